@@ -4,6 +4,7 @@
  * The release attaches these files.
  */
 import { execFileSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Spec, Validation } from "@cyclonedx/cyclonedx-library";
@@ -15,11 +16,15 @@ const FOLDER = join(REPOSITORY, ".cache/sbom");
 const validator = new Validation.JsonStrictValidator(Spec.Version.v1dot5);
 const bundled = new Set(BUNDLED.keys());
 
+// Without `--workspace`: npm 11 puts the name into a selector unescaped, and fails on the dot of `@rollcall/socket.io`.
+// It also needs valid peers in the whole tree, which is why the root overrides the range of pino for Moleculer.
+const args = ["sbom", "--package-lock-only", "--sbom-format", "cyclonedx", "--loglevel", "error"];
+const text = execFileSync("npm", args, { cwd: REPOSITORY, encoding: "utf8", maxBuffer: 64 * 1024 * 1024 });
+const repository = JSON.parse(text) as BillOfMaterials;
+
 mkdirSync(FOLDER, { recursive: true });
 for (const { shortName, manifest } of workspacePackages()) {
-  const args = ["sbom", "--package-lock-only", "--sbom-format", "cyclonedx", "-w", manifest.name];
-  const text = execFileSync("npm", args, { cwd: REPOSITORY, encoding: "utf8", maxBuffer: 64 * 1024 * 1024 });
-  const bill = billOf(manifest.name, JSON.parse(text) as BillOfMaterials, bundled);
+  const bill = { ...billOf(manifest.name, repository, bundled), serialNumber: `urn:uuid:${randomUUID()}` };
   const written = `${JSON.stringify(bill, undefined, 2)}\n`;
   const errors = await validator.validate(written);
   if (errors !== null) throw new Error(`The bill of ${manifest.name} is not CycloneDX 1.5: ${JSON.stringify(errors)}`);

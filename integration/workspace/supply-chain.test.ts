@@ -69,6 +69,7 @@ describe("a bill of materials", () => {
     components: [
       part("pkg:npm/%40rollcall/core@0.1.0", "core"),
       part("pkg:npm/tslib@1.14.1", "tslib"),
+      part("pkg:npm/of-another-package@1.0.0", "of-another-package"),
       ...[part("pkg:npm/written-in@1.0.0", "written-in"), part("pkg:npm/builder@1.0.0", "builder")].map((component) => {
         const properties = [{ name: "cdx:npm:package:development", value: "true" }];
         return { ...component, scope: "optional", properties };
@@ -76,7 +77,10 @@ describe("a bill of materials", () => {
     ],
     dependencies: [
       { ref: "pkg:npm/rollcall@0.0.0", dependsOn: ["pkg:npm/%40rollcall/core@0.1.0"] },
-      { ref: "pkg:npm/%40rollcall/core@0.1.0", dependsOn: ["pkg:npm/tslib@1.14.1", "pkg:npm/builder@1.0.0"] },
+      {
+        ref: "pkg:npm/%40rollcall/core@0.1.0",
+        dependsOn: ["pkg:npm/tslib@1.14.1", "pkg:npm/builder@1.0.0", "pkg:npm/written-in@1.0.0"],
+      },
       { ref: "pkg:npm/tslib@1.14.1", dependsOn: [] },
     ],
   };

@@ -26,8 +26,8 @@ interface Edge {
 const DEVELOPMENT = "cdx:npm:package:development";
 
 /**
- * Makes the bill of one package from the output of `npm sbom`. That output describes the root of this repository,
- * which is never installed, and lists the package as a component. Development dependencies are removed here, because
+ * Makes the bill of one package from the output of `npm sbom`. That output describes the whole repository; the bill
+ * keeps what the package depends on, directly or not. Development dependencies are removed here, because
  * `npm sbom --omit dev` also omits packages that are a development dependency of one package and a real one of
  * another.
  *
@@ -38,11 +38,14 @@ const DEVELOPMENT = "cdx:npm:package:development";
 export function billOf(name: string, bill: BillOfMaterials, bundled: ReadonlySet<string>): BillOfMaterials {
   const own = bill.components.find(({ purl }) => nameIn(purl) === name);
   if (own === undefined) throw new Error(`npm sbom does not list ${name}.`);
-  const components = bill.components
-    .filter((component) => component !== own)
-    .filter((component) => !isForDevelopment(component) || bundled.has(nameIn(component.purl)))
-    .map(asInstalled);
-  const there = new Set([own, ...components].map((component) => component["bom-ref"]));
+  const shipped = bill.components.filter((each) => !isForDevelopment(each) || bundled.has(nameIn(each.purl)));
+  const shippedRefs = new Set(shipped.map((each) => each["bom-ref"]));
+  const there = new Set([own["bom-ref"]]);
+  for (const from of there) {
+    const { dependsOn = [] } = bill.dependencies.find(({ ref }) => ref === from) ?? {};
+    for (const ref of dependsOn) if (shippedRefs.has(ref)) there.add(ref);
+  }
+  const components = shipped.filter((each) => each !== own && there.has(each["bom-ref"])).map(asInstalled);
   return {
     ...bill,
     metadata: { ...bill.metadata, component: asInstalled(own) },
