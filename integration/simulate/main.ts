@@ -1,10 +1,10 @@
 /** `npm run simulate`: runs random scenarios of whole clusters in virtual time, and reports violated invariants. */
 import { parseArgs } from "node:util";
 import { describeStory, type StoryOptions } from "@rollcall/testkit";
+import { FEW_SHARDS } from "./lib/bundle.ts";
 import { runAll } from "./lib/pool.ts";
 import { Progress } from "./lib/progress.ts";
-import type { Task } from "./lib/protocol.ts";
-import { runScenario } from "./lib/run-scenario.ts";
+import type { Report, Task } from "./lib/protocol.ts";
 import { parseRange, parseSeeds, type SeedRange } from "./lib/seed-range.ts";
 
 const HELP = `npm run simulate -- [options]
@@ -17,6 +17,7 @@ const HELP = `npm run simulate -- [options]
   --trace          with --seed: prints each event with time and node; for a failing scenario, only the necessary ones
   --nodes 5-9      size of the clusters (default: 5-9; with --planned 3-6)
   --steps 25       events in a scenario besides the first starts (default: 25; with --planned 8)
+  --shards 1024    shards of entities: 1024 as in production, which is slower (default: ${FEW_SHARDS})
   --workers 2      number of processes (default: 2)
   --twice 50       runs every 50th seed twice and compares the traces (default: 50; 0: never)
   --mutants        adds known faults to the code, one at a time, and prints which seed detects each
@@ -34,6 +35,7 @@ const { values: options } = parseArgs({
     trace: { type: "boolean", default: false },
     nodes: { type: "string" },
     steps: { type: "string" },
+    shards: { type: "string" },
     workers: { type: "string", default: "2" },
     twice: { type: "string", default: "50" },
     mutants: { type: "boolean", default: false },
@@ -52,6 +54,7 @@ async function main(): Promise<number> {
   let plan: {
     seeds: ReturnType<typeof parseSeeds>;
     task: Omit<Task, "seed" | "twice">;
+    shards: number;
     workers: number;
     twice: number;
   };
@@ -68,6 +71,7 @@ async function main(): Promise<number> {
         ...(planned ? { plannedMoves: true } : {}),
         ...(check === undefined ? {} : { check }),
       },
+      shards: options.shards === undefined ? FEW_SHARDS : parseRange("--shards", options.shards).most,
       workers: parseRange("--workers", options.workers).most,
       twice: options.twice === "0" ? 0 : parseRange("--twice", options.twice).most,
     };
@@ -75,8 +79,16 @@ async function main(): Promise<number> {
     console.error(`${(error as Error).message}.\n\n${HELP}`);
     return 2;
   }
-  const { seeds, task, workers, twice } = plan;
-  if (options.seed !== undefined) return await runOne({ ...task, seed: seeds.first, twice: !options.trace });
+  const { seeds, shards, task, workers, twice } = plan;
+  const interrupted = new AbortController();
+  const { signal } = interrupted;
+  process.once("SIGINT", () => interrupted.abort());
+  if (options.seed !== undefined) {
+    const only = { ...task, seed: seeds.first, twice: !options.trace, trace: options.trace };
+    const reports: Report[] = [];
+    await runAll([only].values(), { workers: 1, shards, signal, onReport: (report) => reports.push(report) });
+    return reports[0] === undefined ? 130 : printReport(reports[0]);
+  }
 
   const chosen = chooseSeeds(seeds, options.about, task);
   if (chosen.length === 0) {
@@ -89,17 +101,20 @@ async function main(): Promise<number> {
   function* tasks(): Generator<Task, undefined> {
     for (const seed of chosen) yield { ...task, seed, twice: twice > 0 && seed % twice === 0 };
   }
-  const interrupted = new AbortController();
-  process.once("SIGINT", () => interrupted.abort());
   const count = chosen.length;
   console.log(`Running ${count} seeds with ${workers} processes.`);
-  const progress = new Progress(count, options.planned ? "--planned --trace " : "");
+  const progress = new Progress(count, scenarioFlags());
   try {
-    await runAll(tasks(), Math.min(workers, count), interrupted.signal, (report) => progress.add(report));
+    await runAll(tasks(), {
+      workers: Math.min(workers, count),
+      shards,
+      signal,
+      onReport: (each) => progress.add(each),
+    });
   } finally {
     progress.end();
   }
-  if (interrupted.signal.aborted) return 130;
+  if (signal.aborted) return 130;
   return progress.failed === 0 ? 0 : 1;
 }
 
@@ -109,12 +124,14 @@ function chooseSeeds({ first, last }: SeedRange, about: string | undefined, opti
   return about === undefined ? all : all.filter((seed) => describeStory(seed, options).includes(about));
 }
 
-async function runOne(task: Task): Promise<number> {
-  let report = await runScenario(task);
-  if (options.trace) {
-    const operations = report.kind === "failed" ? report.operations : undefined;
-    report = await runScenario({ ...task, ...(operations && { operations }) }, (line) => console.log(line));
-  }
+/** The given options that a command needs to repeat a scenario. */
+function scenarioFlags(): string {
+  const given = (["nodes", "steps", "shards"] as const).filter((name) => options[name] !== undefined);
+  return `${options.planned ? "--planned " : ""}${given.map((name) => `--${name} ${options[name]} `).join("")}--trace `;
+}
+
+/** @returns the exit code */
+function printReport(report: Report): number {
   if (report.kind === "failed") {
     console.log(report.message);
     return 1;

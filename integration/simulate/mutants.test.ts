@@ -1,10 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { bundleRunner } from "./mutants/bundle.ts";
+import { withBundle } from "./lib/bundle.ts";
 import { MUTANTS } from "./mutants/mutants.ts";
 import { runMutant, runOriginal, TIMEOUT_MS } from "./mutants/run-mutant.ts";
 
@@ -22,15 +19,13 @@ describe("the simulation", { timeout: TIMEOUT_MS + 30_000 }, () => {
 });
 
 it("ends a mutant runner when its parent process is killed", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "rollcall-mutant-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  const program = join(folder, "mutant-runner.mjs");
-  await bundleRunner(program);
-  const runner = spawn(process.execPath, [program, JSON.stringify({ lastSeed: 1_000_000_000 })], {
-    stdio: ["pipe", "ignore", "inherit"],
+  await withBundle("mutant-runner", [], async (program) => {
+    const runner = spawn(process.execPath, [program, JSON.stringify({ lastSeed: 1_000_000_000 })], {
+      stdio: ["pipe", "ignore", "inherit"],
+    });
+    onTestFinished(() => void runner.kill("SIGKILL"));
+    await once(runner, "spawn");
+    runner.stdin.destroy();
+    expect(await once(runner, "exit")).toEqual([1, null]);
   });
-  onTestFinished(() => void runner.kill("SIGKILL"));
-  await once(runner, "spawn");
-  runner.stdin.destroy();
-  expect(await once(runner, "exit")).toEqual([1, null]);
 });

@@ -174,7 +174,8 @@ export class EntitiesProgram implements TallyObserver {
     });
     const owned = shards.reduce((sum, each) => sum + each.owned, 0);
     const changing = shards.reduce((sum, each) => sum + each.changing, 0);
-    return owned === 1_024 && changing === 0 ? undefined : `${owned} shards have an owner, ${changing} wait for one`;
+    const isComplete = shards.length > 0 && shards.every((each) => each.owned + each.idle === owned);
+    return isComplete && changing === 0 ? undefined : `${owned} shards have an owner, ${changing} wait for one`;
   }
 
   #historyOf(key: string): KeyHistory {
@@ -201,7 +202,7 @@ export class EntitiesProgram implements TallyObserver {
 }
 
 interface Explanation {
-  readonly tally?: { readonly host?: { readonly shards: { readonly owned: number; readonly changing: number } } };
+  readonly tally?: { readonly host?: { readonly shards: Readonly<Record<"owned" | "changing" | "idle", number>> } };
 }
 
 function nameOf({ call, caller }: CallId): string {

@@ -1,26 +1,32 @@
 import { type ChildProcess, fork } from "node:child_process";
-import { fileURLToPath } from "node:url";
+import { withBundle, withShards } from "./bundle.ts";
 import type { Report, Task } from "./protocol.ts";
 
-const WORKER = fileURLToPath(new URL("../programs/worker.ts", import.meta.url));
+/** Nearly all objects of a scenario end with it, so a large young generation saves most of the garbage collection. */
+const NODE_FLAGS = ["--min-semi-space-size=128", "--max-semi-space-size=128", "--single-threaded-gc"];
+
+export interface PoolOptions {
+  readonly workers: number;
+  /** Number of shards of entities. */
+  readonly shards: number;
+  /** Stops the distribution, and discards running tasks. */
+  readonly signal: AbortSignal;
+  readonly onReport: (report: Report) => void;
+}
 
 /**
  * Distributes tasks over several processes.
  *
- * @param signal stops the distribution, and discards running tasks
  * @throws Error if a worker ends, with the seed it was running
  */
-export async function runAll(
-  tasks: Iterator<Task>,
-  workers: number,
-  signal: AbortSignal,
-  onReport: (report: Report) => void,
-): Promise<void> {
-  await Promise.all(Array.from({ length: workers }, () => work(tasks, signal, onReport)));
+export async function runAll(tasks: Iterator<Task>, options: PoolOptions): Promise<void> {
+  await withBundle("worker", [withShards(options.shards)], (program) =>
+    Promise.all(Array.from({ length: options.workers }, () => work(program, tasks, options))),
+  );
 }
 
-async function work(tasks: Iterator<Task>, signal: AbortSignal, onReport: (report: Report) => void): Promise<void> {
-  const worker = fork(WORKER);
+async function work(program: string, tasks: Iterator<Task>, { onReport, signal }: PoolOptions): Promise<void> {
+  const worker = fork(program, { execArgv: NODE_FLAGS });
   try {
     for (let next = tasks.next(); !next.done && !signal.aborted; next = tasks.next()) {
       const report = await ask(worker, next.value, signal);

@@ -12,6 +12,8 @@ export interface Task {
   readonly operations?: readonly Operation[];
   /** Runs the scenario twice, and compares the traces. */
   readonly twice: boolean;
+  /** Prints each event; of a failing scenario, only the necessary ones. */
+  readonly trace?: boolean;
   /** How often a failing scenario is repeated to shorten it. Default: as often as necessary. */
   readonly shrinkAttempts?: number;
 }

@@ -1,5 +1,5 @@
 import { RULES } from "../entities/key-history.ts";
-import type { Mutant } from "./bundle.ts";
+import type { Mutant } from "../lib/bundle.ts";
 
 /** The faults that the invariants of entities have to detect. */
 export const ENTITY_MUTANTS: readonly Mutant[] = [

@@ -1,5 +1,5 @@
 import { FENCE_RULES } from "../fences/fenced-program.ts";
-import type { Mutant } from "./bundle.ts";
+import type { Mutant } from "../lib/bundle.ts";
 
 /** The faults that the invariants of leases and fencing tokens have to detect. */
 export const LEASE_MUTANTS: readonly Mutant[] = [

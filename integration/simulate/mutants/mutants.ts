@@ -1,4 +1,4 @@
-import type { Mutant } from "./bundle.ts";
+import type { Mutant } from "../lib/bundle.ts";
 import { ENTITY_MUTANTS } from "./entity-mutants.ts";
 import { LEASE_MUTANTS } from "./lease-mutants.ts";
 

@@ -1,11 +1,7 @@
 import { execFile } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { promisify } from "node:util";
+import { FEW_SHARDS, type Mutant, withBundle, withShards } from "../lib/bundle.ts";
 import type { Finding, MutantTask } from "../programs/mutant-runner.ts";
-import type { Mutant } from "./bundle.ts";
-import { bundleRunner } from "./bundle.ts";
 
 /** Enough for several hundred seeds on a busy machine. */
 export const TIMEOUT_MS = 480_000;
@@ -24,15 +20,10 @@ export async function runOriginal(lastSeed: number, plannedMoves: boolean): Prom
   return await run({ lastSeed, twice: false, plannedMoves });
 }
 
-async function run(task: MutantTask, mutant?: Mutant): Promise<Finding> {
-  const folder = await mkdtemp(join(tmpdir(), "rollcall-mutant-"));
-  try {
-    const program = join(folder, "mutant-runner.mjs");
-    await bundleRunner(program, mutant);
+async function run(task: MutantTask, ...mutants: Mutant[]): Promise<Finding> {
+  return await withBundle("mutant-runner", [withShards(FEW_SHARDS), ...mutants], async (program) => {
     const args = [program, JSON.stringify(task)];
     const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: TIMEOUT_MS });
     return JSON.parse(stdout) as Finding;
-  } finally {
-    await rm(folder, { recursive: true });
-  }
+  });
 }

@@ -7,5 +7,16 @@ import { runScenario } from "../lib/run-scenario.ts";
 process.on("SIGINT", () => {});
 process.on("disconnect", () => process.exit());
 process.on("message", async (task: Task) => {
-  process.send?.(await runScenario(task));
+  // Scenarios make thousands of expected errors. Their stacks are only recorded when a failure is repeated.
+  Error.stackTraceLimit = 0;
+  let report = await runScenario(task);
+  if (task.trace || report.kind === "failed") {
+    Error.stackTraceLimit = 10;
+    const operations = report.kind === "failed" ? report.operations : undefined;
+    const again = { ...task, ...(operations && { operations }), shrinkAttempts: 0 };
+    const repeated = await runScenario(again, task.trace ? console.log : undefined);
+    if (repeated.kind === "failed") report = repeated;
+  }
+  // The parent may end this process as soon as it has the report.
+  process.stdout.write("", () => process.send?.(report));
 });
