@@ -71,7 +71,8 @@ export class EntitiesProgram implements TallyObserver {
     const random = seededRandom(`${system.cluster.self.id} entities`);
     const tallies: EntityRefs<Tally> = entities(system).proxy(TYPE, Tally);
     const onEnd = (call: MadeCall, outcome: Outcome) => this.#ended(system, call, outcome);
-    const options = { system, tallies, keys: KEYS, clock, random, pauseMs: this.#pauseMs, onEnd };
+    const isQuiet = () => scene.isQuiet === true;
+    const options = { system, tallies, isQuiet, keys: KEYS, clock, random, pauseMs: this.#pauseMs, onEnd };
     const program = { calls: new TallyCalls(options), random, isHost: false };
     this.#programs.set(system, program);
     if (random() * ONLY_CALL >= 1) clock.schedule(random() < 0.5 ? 0 : random() * 2_000, () => this.#host(system));

@@ -9,6 +9,8 @@ export const CALL_TIMEOUT_MS = 5_000;
 const MAX_IN_FLIGHT = 8;
 /** The maximum number of calls at the same time. Half of them go to the same key. */
 const MAX_AT_ONCE = 4;
+/** The share of the calls that are made while nothing changes in the cluster. */
+const WHILE_QUIET = 0.03;
 
 export interface MadeCall extends CallId {
   readonly key: string;
@@ -27,6 +29,7 @@ export interface TallyCallsOptions {
   readonly random: Random;
   /** The longest pause between two calls, in milliseconds. */
   readonly pauseMs: number;
+  readonly isQuiet: () => boolean;
   readonly onEnd: (call: MadeCall, outcome: Outcome) => void;
 }
 
@@ -52,6 +55,7 @@ export class TallyCalls {
     this.#timer = clock.schedule(random() * pauseMs, () => {
       if (!isStaying(system)) return;
       this.#callLater();
+      if (this.#options.isQuiet() && random() > WHILE_QUIET) return;
       const choose = () => keys[Math.floor(random() * keys.length)] as string;
       const first = choose();
       for (let left = Math.ceil(random() * MAX_AT_ONCE); left > 0 && this.inFlight.size < MAX_IN_FLIGHT; left--) {

@@ -21,6 +21,8 @@ export interface Scene {
   readonly hasLeases: boolean;
   /** Whether all faults are over and all nodes agree. */
   readonly atRest: boolean;
+  /** Whether no operation or cluster event has just happened, and no operation is near. Programs can do less then. */
+  readonly isQuiet?: boolean;
 }
 
 /**

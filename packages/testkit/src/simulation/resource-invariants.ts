@@ -8,12 +8,17 @@ export function resourceInvariants(): Invariant[] {
 /** The maximum number of timers of a node: a base, and more per peer. */
 const TIMERS = 20;
 const TIMERS_A_PEER = 6;
+/** The interval of checks while nothing changes, in milliseconds: `explain()` costs more than a quiet second. */
+const QUIET_CHECK_MS = 5_000;
 
 /** The data that a node keeps for others is bounded. */
 function boundedQueues(): Invariant {
+  let checkedAt = 0;
   return {
     name: "no queue grows without bound",
-    check({ cluster, running, size, atRest, limits }) {
+    check({ cluster, running, size, atRest, isQuiet, limits }) {
+      if (isQuiet && !atRest && cluster.clock.now() - checkedAt < QUIET_CHECK_MS) return undefined;
+      checkedAt = cluster.clock.now();
       // Former members may still be remembered, but not at rest.
       const peers = 2 * size + 2;
       for (const system of running) {

@@ -116,10 +116,14 @@ class Run {
       for (const operation of [...this.#scenario.opening, ...operations]) {
         this.#trace(describeOperation(operation));
         await world.perform(operation);
+        world.changedAt = clock.now();
+        world.nextOperationAt = clock.now() + operation.thenMs;
         await this.#pass(operation.thenMs);
       }
       if (this.#scenario.isPlanned) await this.#finishMoves();
       world.mend();
+      world.changedAt = clock.now();
+      world.nextOperationAt = Number.POSITIVE_INFINITY;
       this.#trace("all faults end");
       await this.#agree();
       await this.#agreeOnPrograms();
@@ -186,6 +190,7 @@ class Run {
       cluster: this.#world.cluster,
       options,
       isPlanned,
+      isQuiet: () => this.#world.isQuiet,
       onViolation: (invariant, message) => this.#note(invariant, message),
       tell: (system, what) => this.#trace(what, system),
     });
@@ -232,6 +237,7 @@ class Run {
 
   async #observe(system: ClusterSystem): Promise<void> {
     for await (const event of system.cluster.events) {
+      this.#world.changedAt = this.#world.cluster.clock.now();
       if (event.kind === "membership") this.#trace(`sees ${event.member.node.host} ${event.to}`, system);
       for (const { name, onEvent } of this.#invariants) {
         const message = onEvent?.(event, system, this.#world);

@@ -17,6 +17,9 @@ const UNUSED = Object.freeze({ host: "10.2.0.1", port: PORT });
 /** Low enough to be reached in a run. */
 const LOW_LIMITS = Object.freeze({ bufferedFrames: 8, maxHandshakes: 16 });
 
+/** How long before an operation, and how long after any change, a scenario is not quiet, in milliseconds. */
+const BUSY_MS = 500;
+
 export interface SimulationWorldOptions {
   readonly seed: number;
   readonly size: number;
@@ -39,6 +42,9 @@ export class SimulationWorld implements Scene {
   readonly faults = new FaultLedger();
   readonly size: number;
   atRest = false;
+  /** The virtual times of the last operation or cluster event, and of the next operation. */
+  changedAt = 0;
+  nextOperationAt = 0;
   readonly hasLeases: boolean;
   decidesByLease = false;
   sparesTheReachable = true;
@@ -89,6 +95,11 @@ export class SimulationWorld implements Scene {
 
   get running(): ClusterSystem[] {
     return this.cluster.running.filter((system) => system !== this.#foreignNode);
+  }
+
+  get isQuiet(): boolean {
+    const now = this.cluster.clock.now();
+    return now - this.changedAt > BUSY_MS && this.nextOperationAt - now > BUSY_MS;
   }
 
   /** The virtual time until the last paused process resumes, in milliseconds. */

@@ -12,6 +12,8 @@ const MAX_IN_FLIGHT = 6;
 const MAX_AT_ONCE = 3;
 /** One in this many batches of calls goes to a registered actor, the others go to the singleton. */
 const LOOKED_UP = 3;
+/** The share of the calls that are made while nothing changes in the cluster. */
+const WHILE_QUIET = 0.03;
 
 export interface MadeCall extends CallId {
   readonly atMs: number;
@@ -29,6 +31,7 @@ export interface CallerOptions {
   readonly random: Random;
   /** The longest pause between two calls, in milliseconds. */
   readonly pauseMs: number;
+  readonly isQuiet: () => boolean;
   readonly onEnd: (call: MadeCall, outcome: Outcome) => void;
 }
 
@@ -58,6 +61,7 @@ export class Caller {
     const { clock, pauseMs, random } = this.#options;
     this.#timer = clock.schedule(random() * pauseMs, () => {
       this.#callLater();
+      if (this.#options.isQuiet() && random() > WHILE_QUIET) return;
       const count = 1 + Math.floor(random() * MAX_AT_ONCE);
       const echo = random() * LOOKED_UP < 1 ? this.#lookUp() : undefined;
       for (let made = 0; made < count && this.#inFlight.size < MAX_IN_FLIGHT; made++) void this.#call(echo);

@@ -28,6 +28,7 @@ export interface SimulatedActorsContext {
   readonly options: ActorsOptions;
   /** Whether the scenario has only planned moves, in which no call or state may be lost. */
   readonly isPlanned: boolean;
+  readonly isQuiet: () => boolean;
   readonly onViolation: (invariant: string, message: string) => void;
   /** Adds a line to the trace. */
   readonly tell: (system: ClusterSystem, what: string) => void;
@@ -75,6 +76,7 @@ export class SimulatedActors implements ActorsObserver {
       numbers: system.singleton.proxy(SINGLETON, Numbers),
       clock,
       random,
+      isQuiet: this.#context.isQuiet,
       pauseMs: options.callPauseMs,
       onEnd: (call, outcome) => {
         const to = call.toSingleton ? "the singleton" : "an echo";
