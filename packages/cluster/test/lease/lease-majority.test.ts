@@ -72,6 +72,59 @@ describe("a registry that is away", () => {
   });
 });
 
+describe("a registry that is lost after a downing", () => {
+  it("the side that cannot keep the lease goes down, because a slower side may get it", async () => {
+    await using world = new Simulation({ leases: true, configure });
+    const [a, b, c] = await world.form(3);
+    world.network.partition(hosts(1, 2), hosts(3));
+    world.leases.cutOff(hosts(3));
+    await world.united([a, b]);
+    world.leases.cutOff(hosts(1, 2, 3));
+    await world.clock.until(() => world.leases.store.ownerOf("simulated/$majority") === undefined);
+    world.leases.cutOff(hosts(1, 2));
+    await world.clock.advance(30_000);
+    expect([a, b, c].map(isUp)).toEqual([false, false, true]);
+  });
+
+  it("the side goes on if it gets the lease back in time, and then releases it", async () => {
+    await using world = new Simulation({ leases: true, configure });
+    const [a, b, c] = await world.form(3);
+    world.kill(c);
+    await world.united([a, b]);
+    world.leases.fail();
+    await world.clock.advance(25_000);
+    world.leases.recover();
+    await world.clock.advance(60_000);
+    expect(areUnited([a, b])).toBe(true);
+    expect(world.leases.store.ownerOf("simulated/$majority")).toBeUndefined();
+  });
+
+  it("a cluster goes on without the registry if the missing member was downed by hand", async () => {
+    await using world = new Simulation({ leases: true, configure });
+    const [a, b, c] = await world.form(3);
+    world.leases.fail();
+    world.kill(c);
+    await world.clock.advance(5_000);
+    b.cluster.down(c.cluster.self);
+    await world.clock.advance(120_000);
+    expect(areUnited([a, b])).toBe(true);
+  });
+});
+
+it("a node without a leader closes the connection to an unreachable member that it has downed", async () => {
+  const waiting = (settings: ClusterSettings) => {
+    configure(settings);
+    settings.formation.minimumMembers = 3;
+  };
+  await using world = new Simulation({ leases: true, configure: waiting });
+  const [a, b] = await world.startMany(2);
+  await world.join([b], a);
+  world.network.partition(hosts(1), hosts(2));
+  await world.clock.until(() => statusOf(a, b) === "down");
+  await world.clock.advance(2_000);
+  expect(a.cluster.explain().held.associations).toBe(0);
+});
+
 describe("several crashes with a lease", () => {
   it("the others survive the crash of a node that still has the lease for an earlier one", async () => {
     await using world = new Simulation({ leases: true, configure });

@@ -14,6 +14,8 @@ export interface UnreachableMember {
 export interface DowningLeaseView extends LeaseStanding {
   /** How long this node has asked for the lease without holding it, in milliseconds. */
   readonly missedForMs: number;
+  /** Whether this node held the lease, lost it while it was needed, and has not got it back. */
+  readonly isLost?: boolean;
   /**
    * How long ago the last member went down that was unreachable and has not restarted, in milliseconds. Infinite if
    * there is none. Its side of a partition may still be active.

@@ -21,6 +21,8 @@ export class DowningWatch {
   readonly #downed = new Map<UniqueNode, number>();
   /** Since when this node has needed the lease without holding it. */
   #missedSince: number | undefined;
+  /** Whether this node has held the lease since it began to need it. */
+  #wasHeld = false;
   #stableSince: number;
   last: DowningDecision = NOTHING;
 
@@ -65,12 +67,14 @@ export class DowningWatch {
     const { standing } = this.#lease;
     const isMissed = standing.state !== "unused" && standing.state !== "held";
     this.#missedSince = isMissed ? (this.#missedSince ?? now) : undefined;
+    if (!isMissed) this.#wasHeld = standing.state === "held";
     let downedAt = -Infinity;
     for (const [node, at] of this.#downed) {
       if (now - at > REMEMBER_MS || this.#table.livingAt(node) !== undefined) this.#downed.delete(node);
       else downedAt = Math.max(downedAt, at);
     }
-    return { ...standing, missedForMs: now - (this.#missedSince ?? now), downedForMs: now - downedAt };
+    const missedForMs = now - (this.#missedSince ?? now);
+    return { ...standing, missedForMs, isLost: isMissed && this.#wasHeld, downedForMs: now - downedAt };
   }
 
   #view(self: Member, leader: Member | undefined, now: number): DowningView {

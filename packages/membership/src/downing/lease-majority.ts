@@ -43,7 +43,7 @@ const LEADER_MARGINS = 3;
 /**
  * The side that gets a lease from a registry survives, and the other ones go down. The majority asks first. Unlike the
  * strategies that count, it keeps one node of two, whichever crashes. The registry is needed only while members are
- * missing. If it does not answer then, all nodes go down.
+ * missing, and for `holdMs` after they were downed. If it does not answer then, all nodes go down.
  *
  * @throws ClusterError `INVALID_SETTING`
  */
@@ -58,7 +58,8 @@ function decide(view: DowningView, timing: Timing): DowningDecision {
   const { lease, self, unreachable } = view;
   if (!isLiving(self)) return DOWN_ALREADY;
   if (lease === undefined) return { down: [], because: "This node has no lease, so no member is downed." };
-  const isGuarded = lease.downedForMs < timing.holdMs;
+  // A lease that was lost early is needed beyond `holdMs`: only the registry knows whether the other side has taken it.
+  const isGuarded = lease.downedForMs < (lease.isLost ? Infinity : timing.holdMs);
   if (unreachable.length === 0) return isGuarded ? guard(view, lease, timing) : ALL_REACHABLE;
   const now = standings(view).at(-1) as Standing;
   const isCounted = now.there + now.doubtful > 0 && [...view.membership].some(({ upNumber }) => upNumber > 0);
@@ -113,7 +114,7 @@ function decideWithout(
     return { down, because: `${count}, and another one has the lease, so ${down.length} of them go down.` };
   }
   const leftMs = withoutMs - lease.missedForMs;
-  const problem = lease.problem === undefined ? "" : ` (${lease.problem})`;
+  const problem = problemOf(lease);
   if (leftMs <= 0) return { down: side, because: `${count} and did not get the lease${problem}, so it goes down.` };
   const because = `${count} and asks for the lease${problem}; without it, this side goes down.`;
   return { down: [], reconsiderInMs: whole(leftMs), needsLease: true, because };
@@ -126,13 +127,24 @@ function countOf({ here, there }: Standing): string {
 /** Keeps the lease after a downing, because the other side may not have asked for it yet. */
 function guard(view: DowningView, lease: DowningLeaseView, { holdMs, withoutMs }: Timing): DowningDecision {
   if (speakerOf(view)?.node.id !== view.self.node.id) return ALL_REACHABLE;
-  const leftMs = whole(holdMs - lease.downedForMs);
-  if (lease.state === "refused" && lease.missedForMs >= withoutMs) {
-    const side = [...view.membership].filter(isAvailable).map(({ node }) => node);
-    return { down: side, because: "After a partition, another side has taken the lease, so this one goes down." };
+  const isInDoubt = lease.isLost || lease.state === "refused";
+  if (!isInDoubt) {
+    const because = "Members have gone down; this side keeps the lease until the last of them has noticed.";
+    return { down: [], reconsiderInMs: whole(holdMs - lease.downedForMs), needsLease: true, because };
   }
-  const because = "Members have gone down; this side keeps the lease until the last of them has noticed.";
-  return { down: [], reconsiderInMs: leftMs, needsLease: true, because };
+  const why =
+    lease.state === "refused" ? "another node has the lease" : `this side has lost the lease${problemOf(lease)}`;
+  const leftMs = withoutMs - lease.missedForMs;
+  if (leftMs > 0) {
+    const because = `Members have gone down, and ${why}; this side goes down unless it gets it.`;
+    return { down: [], reconsiderInMs: whole(leftMs), needsLease: true, because };
+  }
+  const side = [...view.membership].filter(isAvailable).map(({ node }) => node);
+  return { down: side, because: `Members that were downed may still be active, and ${why}, so this side goes down.` };
+}
+
+function problemOf({ problem }: DowningLeaseView): string {
+  return problem === undefined ? "" : ` (${problem})`;
 }
 
 /** The larger a side, the earlier it asks. Of equal ones, that with the oldest member is first. */

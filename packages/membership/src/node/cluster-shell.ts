@@ -226,12 +226,12 @@ export class ClusterShell implements Joiner, MembershipView {
     return UniqueNode.of(this.#context.self.system, host, port, id);
   };
 
-  /** Sends a message that is useless later. Without a connection, at most one such frame waits for it. */
   get #observer(): Partial<ConnectionObserver> | undefined {
     const { port } = this.#context;
     return "running" in port ? port.running : port;
   }
 
+  /** Sends a message that is useless later. Without a connection, at most one such frame waits for it. */
   #sendTo(nodeId: string, message: SwimMessage): void {
     const { table } = this.core;
     const probe = isProbe(message) ? encodeProbe(message, table.digest) : undefined;
@@ -285,13 +285,19 @@ export class ClusterShell implements Joiner, MembershipView {
       void this.#closeUnlessMember(change.member.node.id, CLOSE_REMOVED_AFTER_MS);
       this.leaving.removed(change.member.node.id);
     }
+    // Without a leader, such a member is never removed, and nothing is sent that would show a broken connection.
+    if (change.kind === "membership" && change.to === "down" && change.member.reachability === "unreachable") {
+      void this.#closeUnlessMember(change.member.node.id, CLOSE_REMOVED_AFTER_MS);
+    }
     this.#context.onChange(change);
     for (const listener of this.#listeners) listener();
   }
 
   async #closeUnlessMember(nodeId: string, inMs: number): Promise<void> {
     await sleep(this.#context.clock, inMs, this.#stopping.signal);
-    if (this.core.table.get(nodeId) === undefined) this.associations.close(nodeId);
+    const member = this.core.table.get(nodeId);
+    if (member === undefined || (!isLiving(member) && member.reachability === "unreachable"))
+      this.associations.close(nodeId);
   }
 
   /** A packet that is too large for the path blocks all data behind it. A new connection works until the next one. */
