@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { type ServiceDiscovery, systemClock, systemRandom } from "@rollcall/core";
 import type { JoinCollaborators } from "@rollcall/join";
 import { JoinScheduler } from "@rollcall/join/scheduler";
@@ -49,7 +48,7 @@ export async function compose(settings: ClusterSettings): Promise<Composition> {
   return {
     clock,
     random,
-    nodeId: choose("nodeId", () => () => randomBytes(8).toString("hex")),
+    nodeId: choose("nodeId", () => randomNodeId),
     logger,
     nonce: choose("nonce", () => () => randomBytes(32)),
     // Inside the factory, because the check applies only to the default transport.
@@ -73,6 +72,28 @@ export async function compose(settings: ClusterSettings): Promise<Composition> {
         limits: { maxConcurrentJoins },
       }),
   };
+}
+
+function randomBytes(count: number): Buffer {
+  return process.getBuiltinModule("node:crypto").randomBytes(count);
+}
+
+/** On Linux, the id comes from the kernel: `node:crypto` takes 450 kB, and only a secret or TLS needs it. */
+function randomNodeId(): string {
+  const id = Buffer.alloc(8);
+  // Deno would ask for a permission.
+  if (process.platform === "linux" && !("deno" in process.versions)) {
+    const { closeSync, openSync, readSync } = process.getBuiltinModule("node:fs");
+    try {
+      const device = openSync("/dev/urandom", "r");
+      const bytes = readSync(device, id);
+      closeSync(device);
+      if (bytes === id.length) return id.toString("hex");
+    } catch {
+      // A sandbox hides the device.
+    }
+  }
+  return randomBytes(id.length).toString("hex");
 }
 
 function farewell(reason: string): Uint8Array {

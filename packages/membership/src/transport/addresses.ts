@@ -1,8 +1,9 @@
-import { lookup } from "node:dns/promises";
-import { isIP } from "node:net";
 import { canonicalHost } from "@rollcall/core";
 import { ClusterError } from "../cluster-error.js";
 import type { TlsSettings } from "./tls/tls-settings.js";
+
+/** An import would read every export of the module, and so load the parts that Node.js leaves until they are used. */
+export const net: typeof import("node:net") = process.getBuiltinModule("node:net");
 
 /** Matches whole addresses, so a name like 127.example.com is not one. */
 const LOOPBACK = /^(127(\.\d{1,3}){3}|::1|localhost)$/;
@@ -35,7 +36,8 @@ export function refuseExposure({ insecure, node, secret, tls }: Exposure): void 
 
 /** Without duplicates. IPv4 and IPv6 alternate, so that an unreachable family causes little delay. */
 export async function hostAddresses(host: string): Promise<string[]> {
-  if (isIP(host) !== 0) return [host];
+  if (net.isIP(host) !== 0) return [host];
+  const { lookup } = process.getBuiltinModule("node:dns/promises");
   const families = new Map<number, Set<string>>();
   for (const { address, family } of await lookup(host, { all: true, order: "verbatim" })) {
     families.set(family, (families.get(family) ?? new Set()).add(address));

@@ -1,7 +1,7 @@
-import { connect, isIP, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import { type Clock, type Endpoint, formatEndpoint, type Timer } from "@rollcall/core";
 import { ClusterError } from "../cluster-error.js";
-import { hostAddresses } from "./addresses.js";
+import { hostAddresses, net } from "./addresses.js";
 
 export interface DialContext {
   readonly clock: Clock;
@@ -54,7 +54,7 @@ export async function dial(
       timer?.cancel();
       const address = addresses.shift();
       if (address === undefined || isOver) return;
-      const socket = connect({ host: address, port: to.port });
+      const socket = net.connect({ host: address, port: to.port });
       onSocket(socket);
       const giveUp = (error: NodeJS.ErrnoException) => {
         connecting.get(socket)?.cancel();
@@ -88,7 +88,7 @@ export async function dial(
     abort = () => reject(signal.reason);
     signal.addEventListener("abort", abort);
     // An IP address needs no look-up, so this saves a turn of the event loop.
-    if (isIP(to.host) !== 0) {
+    if (net.isIP(to.host) !== 0) {
       tryAll([to.host]);
       return;
     }

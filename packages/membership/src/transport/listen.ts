@@ -1,9 +1,9 @@
 import type { Cluster } from "node:cluster";
-import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import type { AddressInfo, Server, Socket } from "node:net";
 import { type Endpoint, formatEndpoint } from "@rollcall/core";
 import { ClusterError } from "../cluster-error.js";
 import type { Logger } from "../logging/logger.js";
-import { hostAddresses, isLoopback } from "./addresses.js";
+import { hostAddresses, isLoopback, net } from "./addresses.js";
 
 interface Listening {
   readonly port: number;
@@ -65,7 +65,7 @@ async function listenOnAll(
 }
 
 function listenOn(at: Endpoint, onSocket: (socket: Socket) => void): Promise<Server> {
-  const server = createServer(onSocket);
+  const server = net.createServer(onSocket);
   return new Promise((resolve, reject) => {
     server.once("error", (cause: NodeJS.ErrnoException) => reject(bindError(at, cause)));
     // Exclusive, because the workers of node:cluster would otherwise share the port and its connections.

@@ -1,6 +1,7 @@
-import { isIPv6, type Server, type Socket } from "node:net";
+import type { Server, Socket } from "node:net";
 import type { Clock, Endpoint } from "@rollcall/core";
 import { type Logger, quietLogger } from "../logging/logger.js";
+import { net } from "./addresses.js";
 import { dial } from "./dial.js";
 import { listen } from "./listen.js";
 import { TcpConnection, type TcpConnectionOptions } from "./tcp-connection.js";
@@ -8,7 +9,7 @@ import type { Connection, Listener, Transport } from "./transport.js";
 
 // Node.js compiles its pattern for IPv6 addresses on first use, which takes 3 ms, a third of the start of a node. It
 // happens here, while the module loads, because later other nodes may be waiting for this one.
-isIPv6("::1");
+net.isIPv6("::1");
 
 /** Most firewalls and NAT gateways silently drop connections that are idle for a minute or more. */
 const KEEP_ALIVE_MS = 20_000;

@@ -1,6 +1,3 @@
-import { isUtf8 } from "node:buffer";
-import { existsSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import { fileError, secretText } from "@rollcall/core";
 import { ClusterError } from "../../cluster-error.js";
 
@@ -81,7 +78,8 @@ function isSecretFile(value: unknown): value is SecretFile {
 /** @throws ClusterError `INVALID_SETTING` */
 async function readSecretFile(setting: string, { file }: SecretFile): Promise<string | Uint8Array> {
   try {
-    const bytes = await readFile(file);
+    const bytes = await process.getBuiltinModule("node:fs/promises").readFile(file);
+    const { isUtf8 } = process.getBuiltinModule("node:buffer");
     return isUtf8(bytes) || UTF16.test(bytes.toString("hex", 0, 2)) ? secretText(bytes) : bytes;
   } catch (error) {
     const cause = fileError(error);
@@ -103,5 +101,5 @@ function looksLikePath(text: string): boolean {
       .replace(PATH, "")
       .split(/[\\/]/)
       .every((name) => WORD.test(name));
-  return isSpelledLikeOne || existsSync(text);
+  return isSpelledLikeOne || process.getBuiltinModule("node:fs").existsSync(text);
 }
