@@ -56,7 +56,11 @@ export interface MembershipSettings {
     jitter: number;
     /** Up to this number of members, a change is sent to all at once. Beyond it, it spreads by gossip. Default 128. */
     directPushMembers: number;
-    /** Longest delay of a change while many occur, so that one message carries several. Default 20. */
+    /**
+     * Longest delay of a change while many occur, so that one message carries several. While more than 20 members are
+     * joining, new nodes are pushed when none has come for eight times as long, and at the latest after three times
+     * `intervalMs`. Default 20.
+     */
     pushSpacingMs: number;
   };
   /** When a cluster has a leader. */

@@ -36,6 +36,8 @@ export interface FailureDetectorContext {
   readonly renew: (nodeId: string) => void;
   /** How many bytes the connection to a member has received; undefined if that is unknown. */
   readonly received: (nodeId: string) => number | undefined;
+  /** Whether many members are joining. Further ones then arrive in batches, with long pauses between them. */
+  readonly isFilling?: () => boolean;
   /** Reports when a member becomes unreachable or reachable again. Suspicions are not reported. */
   readonly onReachability: (nodeId: string, reachability: Reachability) => void;
 }
@@ -69,8 +71,11 @@ export class FailureDetector {
     if (this.#made !== undefined || !watched) return;
     const now = this.#context.clock.now();
     this.#latestStartAt ??= now + LONGEST_START_DELAY_MS;
-    this.#startAt = Math.min(now + START_DELAY_MS, this.#latestStartAt);
-    this.#startDelay ??= this.#delayStart(now);
+    const before = this.#startAt;
+    this.#startAt = Math.min(this.#context.isFilling?.() ? Infinity : now + START_DELAY_MS, this.#latestStartAt);
+    if (this.#startDelay !== undefined && this.#startAt >= before) return;
+    this.#startDelay?.cancel();
+    this.#startDelay = this.#delayStart(now);
   }
 
   /** @throws Error if the value is not a detector message */

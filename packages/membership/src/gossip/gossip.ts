@@ -2,7 +2,7 @@ import { type Random, shuffled } from "@rollcall/core";
 import type { Convergence } from "../members/convergence.js";
 import { type Digest, digestKey, sameDigest } from "../members/digest.js";
 import { isAvailable, type Member, statusRank } from "../members/member.js";
-import { hashEntry, type MembershipEntry } from "../members/membership-entry.js";
+import { type MembershipEntry, supersedes } from "../members/membership-entry.js";
 import type { MembershipTable } from "../members/membership-table.js";
 import type { UniqueNode } from "../members/node.js";
 import type { MembershipSettings } from "../membership-settings.js";
@@ -24,6 +24,9 @@ export interface GossipContext {
   /** The leader as this node sees it. Reports go there. */
   readonly leader: () => UniqueNode | undefined;
 }
+
+/** For how many gossip intervals new nodes are collected for one push, at most. */
+const BATCH_ROUNDS = 3;
 
 interface News {
   readonly entry: MembershipEntry;
@@ -50,6 +53,8 @@ export class Gossip {
   /** Peers that have not answered the greeting yet, with this node's digest at that time. */
   readonly #greeted = new Map<string, { readonly peer: UniqueNode; readonly held: Digest }>();
   #reported: { readonly to: string; readonly digest: Digest } | undefined;
+  /** The node that this one joined through, unless it has greeted others, too. */
+  #contactId: string | undefined;
   #seen: Digest;
   /** How often two addresses claimed the same node id. */
   duplicateIds = 0;
@@ -84,6 +89,7 @@ export class Gossip {
       this.#context.send([peer], { kind: "digest", digest: this.#table.digest, answer: "different" });
       return;
     }
+    this.#contactId = this.#table.size === 1 && this.#greeted.size === 0 ? peer.id : undefined;
     this.#greeted.set(peer.id, { peer, held: this.#table.digest });
     this.#sendEntries([peer], [...this.#table.members()], true, true);
   }
@@ -122,7 +128,7 @@ export class Gossip {
         break;
       }
     }
-    this.#noticeChange(now);
+    this.#noticeChange(now, (message.kind === "push" && message.greeting) || from.id === this.#contactId);
   }
 
   /** Does what is due. An early call is harmless. */
@@ -171,12 +177,12 @@ export class Gossip {
     // A node that knows no other member has no peer to forward to.
     this.#merge(from, entries, forward && this.#table.size > 1, now);
     if (greeting) {
-      const lacking = this.#table.entriesByHash();
-      for (const entry of entries) {
-        const lacksAttributes = entry.attributes === undefined && this.#table.get(entry.node.id)?.attributes;
-        if (!lacksAttributes) lacking.delete(digestKey(hashEntry(entry)));
-      }
-      this.#sendEntries([from], [...lacking.values()], true);
+      const theirs = new Map(entries.map((entry) => [entry.node.id, entry]));
+      const lacking = [...this.#table.members()].filter((member) => {
+        const entry = theirs.get(member.node.id);
+        return entry === undefined || supersedes(member, entry);
+      });
+      this.#sendEntries([from], lacking, true);
     }
     const greeted = this.#greeted.get(from.id);
     if (greeted === undefined || this.#table.get(from.id) === undefined) return;
@@ -190,7 +196,8 @@ export class Gossip {
     const table = this.#table;
     convergence.note(from.id, message.digest);
     const same = sameDigest(message.digest, table.digest);
-    if (!same) this.#trickle.reset(now);
+    // While nodes join, most reports are out of date when they arrive.
+    if (!same && !(table.isFilling && message.answer === "no")) this.#trickle.reset(now);
     if (!same && message.answer !== "no" && this.#repairs.spend(table.size, now)) {
       send([from], { kind: "summary", hashes: [...table.hashes()] });
     }
@@ -220,10 +227,24 @@ export class Gossip {
     if (removed.length > 0) this.#sendEntries([from], removed, false);
   }
 
-  #noticeChange(now: number): void {
+  /**
+   * While many nodes join, their contact point pushes them together, and the new nodes wait for that push. One push for
+   * each would wake all members n times. Any other change ends the wait.
+   *
+   * @param isJoin whether the change comes from a new node, or from the contact point
+   */
+  #noticeChange(now: number, isJoin = false): void {
     if (sameDigest(this.#seen, this.#table.digest)) return;
     this.#seen = this.#table.digest;
-    this.#trickle.reset(now);
+    const isNewNode = ({ entry, from }: News) => entry.status === "joining" && entry.node.id === from;
+    if (isJoin && this.#table.isFilling && [...this.#news.values()].every(isNewNode)) {
+      const longestMs = BATCH_ROUNDS * this.#context.options.intervalMs;
+      if (this.#news.size > 0) this.#pace.hold(now, longestMs);
+      this.#trickle.postpone(now, longestMs);
+    } else {
+      this.#pace.release();
+      this.#trickle.reset(now);
+    }
   }
 
   #push(): void {
@@ -237,17 +258,10 @@ export class Gossip {
       // A downed member is no longer a peer but has to learn of its status.
       if (isEnd(entry) && entry.node.id !== self.id) this.#sendEntries([entry.node], [entry], false);
     }
-    const entriesFor = (nodeId?: string) =>
-      news
-        .filter(({ from }) => nodeId === undefined || from !== nodeId)
-        .map(({ entry }) => current(entry, this.#table));
-    const sources = new Set(news.map(({ from }) => from));
-    const others = targets.filter(({ id }) => !sources.has(id));
-    this.#sendEntries(others, entriesFor(), !direct);
-    for (const target of targets) {
-      const entries = sources.has(target.id) ? entriesFor(target.id) : [];
-      if (entries.length > 0) this.#sendEntries([target], entries, !direct);
-    }
+    // A peer that sent only a part of the news gets that back, so that one frame serves all.
+    const needs = ({ id }: UniqueNode) => news.some(({ from }) => from !== id);
+    const entries = news.map(({ entry }) => current(entry, this.#table));
+    this.#sendEntries(targets.filter(needs), entries, !direct);
   }
 
   /** The leader, if it does not know this node's digest yet. */

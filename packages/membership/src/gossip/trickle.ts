@@ -50,6 +50,13 @@ export class Trickle {
     this.nextAt = Math.min(this.#lastAt, this.#after(now));
   }
 
+  /** Leaves out the fast rounds, because the differences that they would find are about to be pushed. */
+  postpone(now: number, delayMs: number): void {
+    this.#intervalMs = this.#options.intervalMs / 2;
+    this.nextAt = this.#after(now + delayMs);
+    this.#lastAt = this.nextAt;
+  }
+
   advance(now: number): void {
     this.#intervalMs = Math.min(this.#options.intervalMs, this.#intervalMs * 2);
     this.nextAt = this.#after(now);
@@ -69,6 +76,8 @@ export class Trickle {
 
 /** The pause is reset after a quiet time of this many longest pauses. */
 const QUIET_PAUSES = 4;
+/** A push that is held leaves after a quiet time of this many longest pauses. */
+const HELD_PAUSES = 8;
 const SHORTEST_PAUSE_MS = 1;
 
 /**
@@ -78,6 +87,8 @@ const SHORTEST_PAUSE_MS = 1;
 export class Pace {
   readonly #longestMs: number;
   #pauseMs = 0;
+  #heldSince: number | undefined;
+  #heldUntil = -Infinity;
   #lastAt = -Infinity;
 
   constructor(longestMs: number) {
@@ -86,10 +97,22 @@ export class Pace {
 
   /** When the next push is allowed. */
   get nextAt(): number {
-    return this.#lastAt + this.#pauseMs;
+    return Math.max(this.#lastAt + this.#pauseMs, this.#heldUntil);
+  }
+
+  /** Delays the next push until the calls of this method pause, or for `longestMs` after the first one. */
+  hold(now: number, longestMs: number): void {
+    this.#heldSince ??= now;
+    this.#heldUntil = Math.min(now + HELD_PAUSES * this.#longestMs, this.#heldSince + longestMs);
+  }
+
+  release(): void {
+    this.#heldSince = undefined;
+    this.#heldUntil = -Infinity;
   }
 
   advance(now: number): void {
+    this.release();
     const quiet = now - this.#lastAt >= QUIET_PAUSES * this.#longestMs;
     this.#pauseMs = Math.min(this.#longestMs, quiet ? SHORTEST_PAUSE_MS : this.#pauseMs * 2);
     this.#lastAt = now;

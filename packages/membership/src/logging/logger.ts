@@ -15,6 +15,7 @@ export interface Logger {
 export const quietLogger: Logger = Object.freeze(makeLogger(() => () => {}));
 
 export function guardedLogger(logger: Logger): Logger {
+  if (logger === quietLogger) return logger;
   const ignore = () => {};
   return makeLogger((level) => (details, message) => callSafely(() => logger[level](details, message), ignore));
 }

@@ -23,6 +23,8 @@ export type MergeResult =
   /** Two addresses claim the same node id, so that id is down now. */
   | "duplicate-id";
 
+const FEW_JOINING = 20;
+
 interface Row {
   readonly member: Member;
   readonly hash: Digest;
@@ -42,6 +44,7 @@ export class MembershipTable {
   #snapshot: Membership | undefined = Membership.empty;
   #lastUpNumber = 0;
   #living = 0;
+  #joining = 0;
 
   constructor(tombstones: TombstonesOptions, onChange: (change: MemberChange) => void) {
     this.tombstones = new Tombstones(tombstones);
@@ -54,6 +57,11 @@ export class MembershipTable {
 
   get living(): number {
     return this.#living;
+  }
+
+  /** Whether many members are joining, as when a large cluster starts. Then more are likely to follow. */
+  get isFilling(): boolean {
+    return this.#joining > FEW_JOINING;
   }
 
   /** Covers all members except removed ones. */
@@ -147,14 +155,15 @@ export class MembershipTable {
     const plain: Member = Object.freeze({ node, status, reachability, upNumber, ...(attributes && { attributes }) });
     const before = this.#rows.get(node.id);
     const hash = hashEntry(plain);
-    if (before !== undefined) {
-      this.#digest = combine(this.#digest, before.hash);
-      this.#unindex(before.member.node);
+    if (before !== undefined) this.#digest = combine(this.#digest, before.hash);
+    if (before?.member.node !== node) {
+      if (before !== undefined) this.#unindex(before.member.node);
+      this.#index(node);
     }
-    this.#index(node);
     this.#digest = combine(this.#digest, hash);
     this.#rows.set(node.id, { member: plain, hash });
     this.#living += Number(isLiving(plain)) - Number(before !== undefined && isLiving(before.member));
+    this.#joining += Number(status === "joining") - Number(from === "joining");
     this.#lastUpNumber = Math.max(this.#lastUpNumber, upNumber);
     this.#snapshot = undefined;
     this.#onChange({ kind: "membership", member: plain, from, to: status });

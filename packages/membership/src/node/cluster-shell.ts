@@ -129,6 +129,7 @@ export class ClusterShell implements Joiner, MembershipView {
       redial: (nodeId) => this.associations.redial(nodeId),
       renew: (nodeId) => this.associations.renew(nodeId),
       received: (nodeId) => this.associations.find(nodeId)?.connection?.received,
+      isFilling: () => table.isFilling,
       onReachability: (nodeId, reachability) => this.core.setReachability(nodeId, reachability),
     });
     this.refusals = new Refusals({ ...context, view, logger: this.peerLog, reminders: this.#reminders });
