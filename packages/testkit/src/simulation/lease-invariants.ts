@@ -7,14 +7,28 @@ import type { Invariant, Scene } from "./invariant.js";
  */
 const GOES_ON_MS = 60_000;
 
-/** With a lease for the formation, a node founds a cluster only while no other one exists. */
+/** A node that founds a cluster this soon after it began to lead got the lease with its first request. Milliseconds. */
+const FIRST_REQUEST_MS = 1_500;
+
+/**
+ * With a lease for the formation, a node founds a cluster only while no other one exists. The documented exception: that
+ * cluster has lost the lease, and the first request of the node comes before it can get it back.
+ */
 export function oneClusterAtATime(): Invariant {
+  const leadsSince = new Map<ClusterSystem, number>();
+  const isFirstRequest = (founder: ClusterSystem, { clock, leases }: Scene["cluster"]) => {
+    const { self } = founder.cluster;
+    const ledMs = clock.now() - (leadsSince.get(founder) ?? 0);
+    return ledMs < FIRST_REQUEST_MS && leases.store.ownerOf(`${self.system}/$first`) === String(self);
+  };
   return {
     name: "no cluster forms beside another",
-    onEvent(event, by, { running }) {
+    onEvent(event, by, { cluster, running }) {
+      if (event.kind === "leadership" && event.to?.node.id === by.cluster.self.id)
+        leadsSince.set(by, cluster.clock.now());
       if (event.kind !== "membership" || event.to !== "up" || event.member.upNumber !== 1) return undefined;
       // The other members learn later that they are up.
-      if (event.member.node.id !== by.cluster.self.id) return undefined;
+      if (event.member.node.id !== by.cluster.self.id || isFirstRequest(by, cluster)) return undefined;
       const other = running.find((system) => system !== by && isUp(system));
       return other && `${by.cluster.self} has formed a cluster, although ${other.cluster.self} is up in another one`;
     },
