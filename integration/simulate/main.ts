@@ -82,7 +82,7 @@ async function main(): Promise<number> {
   const { seeds, shards, task, workers, twice } = plan;
   const interrupted = new AbortController();
   const { signal } = interrupted;
-  process.once("SIGINT", () => interrupted.abort());
+  process.on("SIGINT", () => interrupted.abort());
   if (options.seed !== undefined) {
     const only = { ...task, seed: seeds.first, twice: !options.trace, trace: options.trace };
     const reports: Report[] = [];

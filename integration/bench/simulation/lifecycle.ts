@@ -9,8 +9,8 @@ export interface RestCost {
   readonly bytes: number;
 }
 
-/** Each node probes one other every 500 ms, so this is enough for all pairs to have met. */
-const WARM_UP_MS_A_NODE = 600;
+/** Each node exchanges a probe with one other every 900 ms, so this is enough for all pairs to have met. */
+const WARM_UP_MS_A_NODE = 2_000;
 const WARM_UP_MS = 20_000;
 /** The default delay of the downing strategy. */
 const DOWNING_MS = 1_000;
