@@ -13,7 +13,7 @@ const wire: WireContext = {
 function batchOf(...values: readonly unknown[]): Buffer {
   const writer = new BatchWriter(wire, 4_096);
   for (const value of values) writer.add(value);
-  return Buffer.from(writer.take());
+  return writer.take((bytes) => Buffer.from(bytes));
 }
 
 const WELL_FORMED = batchOf({ item: "tea", count: 2 }, { item: "mug", count: 1 });

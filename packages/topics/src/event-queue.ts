@@ -103,7 +103,7 @@ export class EventQueue<T> implements AsyncIterator<TopicEvent<T>, undefined>, S
 
   next(): Promise<Result<T>> {
     // A subscriber that never waits for anything else would keep the event loop from its other work.
-    if (!this.#turns.hasTime()) return this.#turns.next().then(() => this.#next());
+    if (!this.#turns.hasTime()) return this.#turns.next().then(this.#nextLater);
     return this.#next();
   }
 
@@ -133,8 +133,12 @@ export class EventQueue<T> implements AsyncIterator<TopicEvent<T>, undefined>, S
     const value = this.#take();
     if (value !== undefined) return Promise.resolve({ done: false, value });
     if (this.#isEnded) return Promise.resolve(END);
-    return new Promise((resolve) => this.#readers.push(resolve));
+    return new Promise(this.#addReader);
   }
+
+  // Inside the methods, these functions would cost memory for each message.
+  readonly #nextLater = () => this.#next();
+  readonly #addReader = (reader: (result: Result<T>) => void) => this.#readers.push(reader);
 
   /** Passes events to calls of `next` that wait for them. */
   #serve(): void {

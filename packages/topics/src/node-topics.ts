@@ -77,11 +77,17 @@ export class NodeTopics {
    * published much
    */
   publish(name: string, value: unknown): number | Promise<number> {
-    if (!this.#held.isHolding) {
-      const nodes = this.#publish(name, value);
-      if (++this.#published % MESSAGES_A_TURN !== 0) return nodes;
-      return this.#services.node.turns.next().then(() => nodes);
-    }
+    // No functions are created here, because they would cost memory for each message.
+    if (this.#held.isHolding) return this.#publishLater(name, value);
+    const nodes = this.#publish(name, value);
+    return ++this.#published % MESSAGES_A_TURN === 0 ? this.#nextTurn(nodes) : nodes;
+  }
+
+  #nextTurn(nodes: number): Promise<number> {
+    return this.#services.node.turns.next().then(() => nodes);
+  }
+
+  #publishLater(name: string, value: unknown): Promise<number> {
     this.#reviewSoon();
     return this.#held.add(() => this.#publish(name, value));
   }

@@ -2,8 +2,10 @@ import type { ActorServices, BatchWriter } from "@rollcall/cluster/extension";
 import { Confirmation } from "./confirmation.js";
 import type { TopicMessage } from "./topic-message.js";
 
-/** Larger batches are sent before the turn is over, so that the other nodes can start to read them. In bytes. */
-const LARGE_BATCH_BYTES = 16_384;
+/** Larger batches are sent before the turn is over. This size fits into one read of 64 KiB. In bytes. */
+const LARGE_BATCH_BYTES = 60_000;
+/** What the message of a batch has besides its values and the name of the topic, at most. In bytes. */
+const ENVELOPE_BYTES = 40;
 
 export interface PublisherContext {
   readonly services: ActorServices;
@@ -69,7 +71,7 @@ export class Publisher {
       this.#first = ++this.#next;
       return undefined;
     }
-    this.#writer ??= this.#context.services.batchWriter();
+    this.#writer ??= this.#context.services.batchWriter(ENVELOPE_BYTES + Buffer.byteLength(this.name));
     if (!this.#writer.add(value)) {
       this.flush();
       this.#writer.add(value);
@@ -88,17 +90,18 @@ export class Publisher {
     this.#first = this.#next;
     const confirmation = this.#confirmation;
     this.#confirmation = undefined;
-    const values = (this.#writer as BatchWriter).take();
     const isConfirmed = confirmation !== undefined;
-    const batch = { name: this.name, first, size, values, stamp: this.#stamp, isConfirmed };
-    for (const id of this.subscribers) {
-      const isSent = this.#context.send(id, { kind: "batch", batch });
-      if (!isSent) {
-        this.#behind.add(id);
-        this.#context.onBehind();
+    (this.#writer as BatchWriter).take((values) => {
+      const batch = { name: this.name, first, size, values, stamp: this.#stamp, isConfirmed };
+      for (const id of this.subscribers) {
+        const isSent = this.#context.send(id, { kind: "batch", batch });
+        if (!isSent) {
+          this.#behind.add(id);
+          this.#context.onBehind();
+        }
+        confirmation?.sent(id, isSent);
       }
-      confirmation?.sent(id, isSent);
-    }
+    });
     if (confirmation === undefined) return;
     this.#unconfirmed.set(first, confirmation);
     confirmation.begin(() => this.#unconfirmed.delete(first));

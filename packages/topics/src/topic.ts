@@ -62,10 +62,11 @@ export function topic<T = unknown>(system: ActorSystem, name: string, options: T
     publish(value, given) {
       try {
         if (given !== undefined) checkOptions("publish()", given, PUBLISH_RULES);
-        const { confirmed = false, signal } = given ?? {};
-        signal?.throwIfAborted();
+        given?.signal?.throwIfAborted();
         const checked = validate(value);
-        const nodes = confirmed ? topics.publishConfirmed(name, checked, signal) : topics.publish(name, checked);
+        const nodes = given?.confirmed
+          ? topics.publishConfirmed(name, checked, given.signal)
+          : topics.publish(name, checked);
         return typeof nodes === "number" ? sentTo(nodes) : nodes.then(sentTo);
       } catch (error) {
         return Promise.reject(error);

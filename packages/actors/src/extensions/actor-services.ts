@@ -116,8 +116,8 @@ export abstract class ActorServices {
   abstract pack(value: unknown): Uint8Array;
   /** @throws Error if the bytes are not a packed value */
   abstract unpack(bytes: Uint8Array): unknown;
-  /** Encodes many values once for several nodes. */
-  abstract batchWriter(): BatchWriter;
+  /** Encodes many values once for several nodes. @param envelopeBytes the most that your message adds to a batch */
+  abstract batchWriter(envelopeBytes?: number): BatchWriter;
   /** Decodes what one {@link batchWriter} of another node has written. */
   abstract batchReader(): BatchReader;
 

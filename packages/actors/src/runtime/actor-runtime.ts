@@ -249,8 +249,8 @@ export class ActorRuntime extends ActorServices {
     return unpackValue(this.#wire, bytes, this.node.settings.maxDepth);
   }
 
-  batchWriter(): BatchWriter {
-    return new BatchWriter(this.#wire, this.node.settings.maxMessageBytes);
+  batchWriter(envelopeBytes?: number): BatchWriter {
+    return new BatchWriter(this.#wire, this.node.settings.maxMessageBytes, envelopeBytes);
   }
 
   batchReader(): BatchReader {

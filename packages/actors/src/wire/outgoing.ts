@@ -2,7 +2,7 @@ import { ActorError } from "../actor-error.js";
 import { type CallContext, MAX_CONTEXT_TEXTS } from "../calls/interception/call-context.js";
 import { writePlain } from "./plain-values.js";
 import { FRAME_HEADER_BYTES, type Position, RECORD, RecordWriter } from "./records.js";
-import { notSendable, type Packed, tooLarge, ValueWriter } from "./value-codec.js";
+import { type Packed, packSendable, tooLarge, ValueWriter } from "./value-codec.js";
 import type { WireContext } from "./wire-types.js";
 
 /** Maximum number of numbered names. Beyond it, a new epoch begins, so that neither node has to keep more. */
@@ -271,12 +271,7 @@ export class Outgoing {
   }
 
   #pack(value: unknown): Packed {
-    let packed: Packed;
-    try {
-      packed = this.#values.pack(value);
-    } catch (cause) {
-      throw notSendable(cause);
-    }
+    const packed = packSendable(this.#values, value);
     const shapes = this.#values.takeShapes();
     if (shapes !== undefined) {
       this.#begin(RECORD.shapes);

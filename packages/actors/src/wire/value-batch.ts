@@ -1,6 +1,6 @@
 import { Unreadable } from "./incoming.js";
 import { RecordReader, RecordWriter } from "./records.js";
-import { notSendable, tooLarge, ValueReader, ValueWriter } from "./value-codec.js";
+import { packSendable, tooLarge, ValueReader, ValueWriter } from "./value-codec.js";
 import type { WireContext } from "./wire-types.js";
 
 /** The first byte of a batch: it has only texts, or values of any kind. */
@@ -11,6 +11,14 @@ const HEADER_BYTES = 5;
 /** Beyond this size of their keys, in bytes, the writer begins with new ones. */
 const MAX_KEY_BYTES = 4_096;
 const NO_KEYS = Buffer.from("[]");
+/** Size of the length before a text, and at most before another value. */
+const LENGTH_BYTES = 4;
+/** UTF-8 has at most so many bytes for each code unit. */
+const UNIT_BYTES = 3;
+
+/** All writers encode texts here, because memory outside the heap is expensive to collect. */
+let spare: Buffer | undefined;
+const SPARE_BYTES = 256 * 1024;
 
 /**
  * Encodes values one by one, for any number of nodes that read them together. Texts are joined and encoded at once. The
@@ -19,6 +27,8 @@ const NO_KEYS = Buffer.from("[]");
 export class BatchWriter {
   readonly #context: WireContext;
   readonly #maxMessageBytes: number;
+  /** Size of all that a message has besides the values and their keys. */
+  readonly #fixedBytes: number;
   readonly #writer = new RecordWriter();
   #values: ValueWriter | undefined;
   #shapes: (readonly string[])[] = [];
@@ -26,14 +36,16 @@ export class BatchWriter {
   #texts: string[] = [];
   #textLength = 0;
 
-  constructor(context: WireContext, maxMessageBytes: number) {
+  /** @param envelopeBytes the most that the message which carries a batch adds to it */
+  constructor(context: WireContext, maxMessageBytes: number, envelopeBytes = 0) {
+    this.#fixedBytes = envelopeBytes + HEADER_BYTES;
     this.#context = context;
     this.#maxMessageBytes = maxMessageBytes;
   }
 
   /** Approximate size of the values since the last {@link take}, in bytes. */
   get bytes(): number {
-    return this.#writer.length + this.#textLength;
+    return this.#writer.length + this.#textLength + LENGTH_BYTES * this.#texts.length;
   }
 
   /**
@@ -41,23 +53,22 @@ export class BatchWriter {
    * @throws ActorError `NOT_SENDABLE` or `TOO_LARGE`
    */
   add(value: unknown): boolean {
-    if (typeof value === "string") {
-      if (this.#writer.length > 0) return false;
-      // No character has more than three bytes for each code unit.
-      if (value.length * 3 > this.#maxMessageBytes && Buffer.byteLength(value) > this.#maxMessageBytes)
-        throw tooLarge(Buffer.byteLength(value), this.#maxMessageBytes);
-      this.#texts.push(value);
-      this.#textLength += value.length;
-      return true;
-    }
-    if (this.#texts.length > 0) return false;
-    this.#addValue(value);
-    return true;
+    if (typeof value === "string") return this.#writer.length === 0 && this.#addText(value);
+    return this.#texts.length === 0 && this.#addValue(value);
   }
 
-  /** Returns the values since the last call, of which there must be one. */
-  take(): Uint8Array {
-    if (this.#texts.length > 0) return this.#takeTexts();
+  /** Passes on the values since the last call, of which there must be one. The bytes are valid until `use` returns. */
+  take<T>(use: (bytes: Uint8Array) => T): T {
+    if (this.#texts.length === 0) return use(this.#takeValues());
+    // `use` can reach a logger that publishes, and so take another batch.
+    const buffer = spare ?? Buffer.allocUnsafeSlow(SPARE_BYTES);
+    spare = undefined;
+    const result = use(this.#takeTexts(buffer));
+    spare = buffer;
+    return result;
+  }
+
+  #takeValues(): Uint8Array {
     const writer = this.#writer;
     const at = writer.length;
     writer.reserve(this.#keys.length);
@@ -68,46 +79,66 @@ export class BatchWriter {
   }
 
   /** The lengths, in code units, and all texts as one. */
-  #takeTexts(): Uint8Array {
+  #takeTexts(buffer: Buffer): Uint8Array {
     const texts = this.#texts;
     this.#texts = [];
     this.#textLength = 0;
     const all = texts.length === 1 ? (texts[0] as string) : texts.join("");
-    let at = HEADER_BYTES + 4 * texts.length;
-    // A buffer of the right size, because memory outside the heap is expensive to collect.
-    const bytes = Buffer.allocUnsafeSlow(at + Buffer.byteLength(all));
+    const at = HEADER_BYTES + LENGTH_BYTES * texts.length;
+    const bytes =
+      at + UNIT_BYTES * all.length <= SPARE_BYTES ? buffer : Buffer.allocUnsafeSlow(at + Buffer.byteLength(all));
     bytes[0] = TEXTS;
     bytes.writeUInt32BE(at, 1);
-    bytes.write(all, at);
-    at = HEADER_BYTES;
-    for (const { length } of texts) at = bytes.writeUInt32BE(length, at);
-    return bytes;
+    const end = at + bytes.write(all, at);
+    const lengths = new DataView(bytes.buffer, HEADER_BYTES);
+    for (let index = 0; index < texts.length; index++)
+      lengths.setUint32(LENGTH_BYTES * index, (texts[index] as string).length);
+    return bytes.subarray(0, end);
   }
 
-  #addValue(value: unknown): void {
+  #addText(text: string): boolean {
+    const others = this.#fixedBytes + LENGTH_BYTES * (this.#texts.length + 1);
+    if (others + UNIT_BYTES * (this.#textLength + text.length) > this.#maxMessageBytes) {
+      if (this.#texts.length > 0) return false;
+      const size = others + Buffer.byteLength(text);
+      if (size > this.#maxMessageBytes) throw tooLarge(size, this.#maxMessageBytes);
+    }
+    this.#texts.push(text);
+    this.#textLength += text.length;
+    return true;
+  }
+
+  #addValue(value: unknown): boolean {
+    const writer = this.#writer;
+    const isFresh = this.#values === undefined;
     if (this.#values === undefined) {
+      if (writer.length > 0) return false;
       this.#values = new ValueWriter(this.#context, this.#maxMessageBytes);
       this.#shapes = [];
       this.#keys = NO_KEYS;
     }
-    try {
-      const { bytes, end, start } = this.#values.pack(value);
-      if (end - start > this.#maxMessageBytes) throw tooLarge(end - start, this.#maxMessageBytes);
-      if (this.#writer.length === 0) {
-        this.#writer.reserve(HEADER_BYTES);
-        this.#writer.byte(VALUES);
-        this.#writer.length = HEADER_BYTES;
-      }
-      this.#writer.block(bytes, start, end);
-    } catch (cause) {
-      throw notSendable(cause);
-    } finally {
-      const shapes = this.#values.takeShapes();
-      if (shapes !== undefined) {
-        this.#shapes.push(...shapes);
-        this.#keys = Buffer.from(JSON.stringify(this.#shapes));
-      }
+    const values = this.#values;
+    // If the value is not added, the encoder may know keys that the batch lacks, and must not be used again.
+    this.#values = undefined;
+    const { bytes, end, start } = packSendable(values, value);
+    const shapes = values.takeShapes();
+    if (shapes !== undefined) this.#shapes.push(...shapes);
+    const keys = shapes === undefined ? this.#keys : Buffer.from(JSON.stringify(this.#shapes));
+    const size = this.#fixedBytes + writer.length + LENGTH_BYTES + end - start + keys.length;
+    if (size > this.#maxMessageBytes) {
+      if (isFresh) throw tooLarge(size, this.#maxMessageBytes);
+      // It may fit without the other values and their keys.
+      return this.#addValue(value);
     }
+    this.#values = values;
+    this.#keys = keys;
+    if (writer.length === 0) {
+      writer.reserve(HEADER_BYTES);
+      writer.byte(VALUES);
+      writer.length = HEADER_BYTES;
+    }
+    writer.block(bytes, start, end);
+    return true;
   }
 }
 
@@ -158,12 +189,13 @@ export class BatchReader {
 }
 
 function readTexts(bytes: Buffer, end: number): string[] {
+  if (end > bytes.length) throw new Error("it is too short for its texts");
   const all = bytes.toString("utf8", end);
-  const texts: string[] = [];
-  let start = 0;
-  for (let at = HEADER_BYTES; at < end; at += 4) {
-    const next = start + bytes.readUInt32BE(at);
-    texts.push(all.slice(start, next));
+  const lengths = new DataView(bytes.buffer, bytes.byteOffset + HEADER_BYTES, end - HEADER_BYTES);
+  const texts = new Array<string>(Math.floor(lengths.byteLength / LENGTH_BYTES));
+  for (let index = 0, start = 0; index < texts.length; index++) {
+    const next = start + lengths.getUint32(LENGTH_BYTES * index);
+    texts[index] = all.slice(start, next);
     start = next;
   }
   return texts;

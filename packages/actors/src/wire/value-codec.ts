@@ -205,7 +205,16 @@ export function tooLarge(bytes: number, allowed: number): ActorError {
   return new ActorError("TOO_LARGE", `It has ${bytes} bytes, and settings.actors.maxMessageBytes allows ${allowed}.`);
 }
 
-export function notSendable(cause: unknown): ActorError {
+/** @throws ActorError `NOT_SENDABLE` or `TOO_LARGE` */
+export function packSendable(writer: ValueWriter, value: unknown): Packed {
+  try {
+    return writer.pack(value);
+  } catch (cause) {
+    throw notSendable(cause);
+  }
+}
+
+function notSendable(cause: unknown): ActorError {
   return isActorError(cause) ? cause : new ActorError("NOT_SENDABLE", `${(cause as Error).message}.`, { cause });
 }
 

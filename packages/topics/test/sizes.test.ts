@@ -1,0 +1,51 @@
+import { describe, expect, it } from "vitest";
+import { Simulation } from "../../cluster/test/support/simulation.js";
+import { topic } from "../src/index.js";
+import { Reader } from "./support/reader.js";
+
+const LIMIT = 4_096;
+
+/** Publishes the values in one turn. @returns those that were accepted, the codes of the others, and what arrived */
+async function publishAll(values: readonly unknown[]) {
+  await using world = new Simulation({
+    configure: (settings) => {
+      settings.actors.maxMessageBytes = LIMIT;
+    },
+  });
+  const [a, b] = await world.form(2);
+  const name = "€".repeat(200);
+  const news = topic(a, name);
+  const subscription = topic(b, name).subscribe();
+  const reader = new Reader(subscription);
+  await world.clock.settle(subscription.ready);
+  const results = await world.clock.settle(Promise.allSettled(values.map((value) => news.publish(value))));
+  await world.clock.advance(1_000);
+  const accepted = values.filter((_, at) => results[at]?.status === "fulfilled");
+  const codes = new Set(results.flatMap((result) => (result.status === "rejected" ? [result.reason.code] : [])));
+  return { accepted, codes: [...codes], received: reader.values };
+}
+
+describe.each([
+  ["texts", (length: number) => "x".repeat(length)],
+  ["texts with several bytes for each character", (length: number) => "€".repeat(length / 3)],
+  ["objects", (length: number) => ({ text: "x".repeat(length) })],
+  ["objects with ever new keys", (length: number, at: number) => ({ [`key ${at}`]: "x".repeat(length) })],
+])("a topic of %s", (_, make) => {
+  it.each([0, 99])(
+    "delivers more messages of %i bytes in one turn than maxMessageBytes allows for one",
+    async (size) => {
+      const values = Array.from({ length: 2_000 }, (_, at) => make(size, at));
+      const { received } = await publishAll(values);
+      expect(received.length).toBe(values.length);
+      expect(received).toEqual(values);
+    },
+  );
+
+  it("delivers a message near the limit, or refuses it with TOO_LARGE", async () => {
+    const values = Array.from({ length: 400 }, (_, at) => make(LIMIT - 1_000 + 3 * at, at));
+    const { accepted, codes, received } = await publishAll(values);
+    expect(codes).toEqual(["TOO_LARGE"]);
+    expect(accepted.length).toBeGreaterThan(90);
+    expect(received.length).toBe(accepted.length);
+  });
+});
