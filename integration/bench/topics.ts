@@ -1,6 +1,6 @@
 /**
  * Measures topics: one process publishes messages of 100 bytes, two others receive them. Side by side with Redis pub/sub
- * and NATS, and with a slow subscriber.
+ * and NATS, with bare sockets, and with a slow subscriber.
  */
 import { cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
@@ -28,6 +28,7 @@ const { values: options } = parseArgs({
 });
 
 const OURS = "rollcall";
+const FLOOR = "bare sockets";
 const RATE_MS = 700;
 const DELAY_MS = 500;
 const SLOW_MS = 10;
@@ -53,7 +54,7 @@ async function measure(verdicts: Verdicts): Promise<void> {
   const ours = started.use(await Subject.start(OURS, "rollcall"));
   const others = options.only === "ours" ? [] : await startOthers();
   for (const other of others) started.use(other);
-  const subjects = [ours, ...others];
+  const subjects = [ours, started.use(await Subject.start(FLOOR, "floor")), ...others];
   const measured = new Map(subjects.map(({ name }) => [name, { rates: [] as number[], delays: [] as number[] }]));
   for (const subject of subjects) await subject.rate(RATE_MS);
   for (let round = 0; round < rounds; round++) {
@@ -67,7 +68,7 @@ async function measure(verdicts: Verdicts): Promise<void> {
   table.print();
   const { delays, rates } = measured.get(OURS) as { rates: number[]; delays: number[] };
   for (const [name, other] of measured) {
-    if (name === OURS) continue;
+    if (name === OURS || name === FLOOR) continue;
     const times = median(rates.map((rate, round) => rate / (other.rates[round] as number)));
     const part = median(delays.map((delay, round) => delay / (other.delays[round] as number)));
     verdicts.atLeast("messages a second", times, 5, ` × ${name}`);

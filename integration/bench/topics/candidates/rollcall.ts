@@ -20,7 +20,8 @@ export const candidate: Candidate = {
         void (async () => {
           for await (const event of subscription) {
             // Only the slow subscriber gets gaps.
-            if (event.kind === "message") await onMessage(event.value);
+            const work = event.kind === "message" ? onMessage(event.value) : undefined;
+            if (work !== undefined) await work;
           }
         })();
         await subscription.ready;

@@ -1,0 +1,55 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import type { Candidate } from "../candidate.ts";
+
+const MESSAGE_BYTES = 100;
+
+/** The least that Node.js can do: texts of a fixed length on a socket to each subscriber, which counts them back. */
+export const candidate: Candidate = {
+  async connect(address) {
+    /** The number of messages that each subscriber has received. */
+    const counts = new Map<Socket, number>();
+    const flushes: { readonly upTo: number; readonly resolve: () => void }[] = [];
+    let waiting: string[] = [];
+    let sent = 0;
+    const server = createServer({ noDelay: true }, (socket) => {
+      counts.set(socket, 0);
+      socket.on("error", () => {});
+      socket.on("data", (chunk: Buffer) => {
+        counts.set(socket, chunk.readUInt32BE(chunk.length - 4));
+        const least = Math.min(...counts.values());
+        while (flushes[0] !== undefined && flushes[0].upTo <= least) flushes.shift()?.resolve();
+      });
+      socket.write("!");
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    return {
+      address: String((server.address() as AddressInfo).port),
+      subscribe: (onMessage) => subscribe(Number(address), onMessage),
+      publish: (text) => void waiting.push(text),
+      flush() {
+        const all = waiting.join("");
+        sent += waiting.length;
+        waiting = [];
+        for (const socket of counts.keys()) socket.write(all, "latin1");
+        return new Promise<void>((resolve) => flushes.push({ upTo: sent, resolve }));
+      },
+    };
+  },
+};
+
+async function subscribe(port: number, onMessage: (text: string) => unknown): Promise<void> {
+  const socket = connect({ host: "127.0.0.1", port, noDelay: true }).on("error", () => {});
+  await once(socket, "data");
+  let rest = "";
+  let count = 0;
+  socket.on("data", (chunk: Buffer) => {
+    const all = rest + chunk.toString("latin1");
+    let at = 0;
+    for (; at + MESSAGE_BYTES <= all.length; at += MESSAGE_BYTES, count++) onMessage(all.slice(at, at + MESSAGE_BYTES));
+    rest = all.slice(at);
+    const answer = Buffer.allocUnsafe(4);
+    answer.writeUInt32BE(count);
+    socket.write(answer);
+  });
+}
