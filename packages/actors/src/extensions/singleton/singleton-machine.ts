@@ -64,6 +64,11 @@ function newClaim(number: number, ownMoves: number, hasFloor = false): Claim {
   return { number, ...answers, ownMoves, hasFloor, isUncertain: false, pullingFrom: undefined };
 }
 
+function keepOnly(known: Set<string> | Map<string, unknown>, nodes: ReadonlySet<string>): void {
+  // A thousand shards are reviewed with each change of the members, and most of them are idle.
+  if (known.size > 0) for (const nodeId of known.keys()) if (!nodes.has(nodeId)) known.delete(nodeId);
+}
+
 /**
  * Decides whether this node runs the instance of a singleton.
  *
@@ -153,12 +158,12 @@ export class SingletonMachine {
         for (const nodeId of this.#others) if (!others.has(nodeId)) this.#untold += UNTOLD;
       }
       this.#others = others;
-      for (const known of [this.#pending, this.#claim.granted, this.#claim.asked]) {
-        for (const nodeId of known.keys()) if (!others.has(nodeId)) known.delete(nodeId);
-      }
+      keepOnly(this.#pending, others);
+      keepOnly(this.#claim.granted, others);
+      keepOnly(this.#claim.asked, others);
     }
     // Members that knew of other members than this node have not granted the claim. They may now.
-    if (view !== this.#view) this.#claim.asked.clear();
+    if (view !== this.#view && this.#claim.asked.size > 0) this.#claim.asked.clear();
     this.#view = view;
     this.proceed(now);
     if (this.phase === "idle") this.#grantPending();
@@ -322,13 +327,18 @@ export class SingletonMachine {
       missing = this.#missing;
     }
     const { asked, number: claim } = this.#claim;
-    const message = { kind: "claim", claim, generation: this.generation, view: this.#view } as const;
     for (const nodeId of missing) {
       this.#wakeAt(now + retryMs);
       if (asked.has(nodeId)) continue;
       if (nodeId === last && (missing.length > 1 || mayTakeOver?.() === false)) continue;
       asked.add(nodeId);
-      send(nodeId, { ...message, active: this.phase === "active" });
+      send(nodeId, {
+        kind: "claim",
+        claim,
+        generation: this.generation,
+        view: this.#view,
+        active: this.phase === "active",
+      });
     }
   }
 
@@ -368,6 +378,7 @@ export class SingletonMachine {
   }
 
   #grantPending(): void {
+    if (this.#pending.size === 0) return;
     const { name, send, states } = this.#context;
     for (const [nodeId, { claim, view }] of this.#pending) {
       if (view !== this.#view) continue;
