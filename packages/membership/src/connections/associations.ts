@@ -142,8 +142,10 @@ export class Associations {
     }
   }
 
-  /** Connects to a peer unless there is a connection. */
+  /** Connects to a peer unless there is a connection. The backoff of an unreachable member is not cut short. */
   reach(peer: UniqueNode): void {
+    const isPaused = this.#associations.get(peer.id)?.retry !== undefined;
+    if (isPaused && this.#context.view.member(peer.id)?.reachability === "unreachable") return;
     if (!this.#stopped && this.hasRoom(peer.id)) this.#reconnector.reach(this.#association(peer));
   }
 
