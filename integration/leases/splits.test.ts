@@ -49,6 +49,10 @@ async function writtenBy(register: Register, nodes: readonly Owner[]): Promise<O
   return owner as Owner;
 }
 
+function hasEnded(node: Owner): boolean {
+  return node.said("terminated").length > 0;
+}
+
 describe.skipIf(!namespaces || !postgres)("two nodes with leaseMajority", { timeout: 5 * IN_TIME_MS }, () => {
   it("after splits and their healing, no write of an older owner was accepted", async ({ onTestFinished }) => {
     const { site, register, nodes } = await start(onTestFinished);
@@ -60,7 +64,14 @@ describe.skipIf(!namespaces || !postgres)("two nodes with leaseMajority", { time
       await site.cut([here], [there]);
       // Until the other side has the lease, the owner does not reach the registry either.
       if (isOwnerCutOff) await site.deafen(here, [there, THREE]);
-      const [survivor, downed] = isOwnerCutOff ? [other, owner] : [owner, other];
+      // If both reach the registry, the older node asks first, unless it notices the split much later.
+      else
+        await until(
+          () => nodes.some(hasEnded),
+          () => "one node has ended",
+          IN_TIME_MS,
+        );
+      const [survivor, downed] = isOwnerCutOff || hasEnded(owner) ? [other, owner] : [owner, other];
       if (isOwnerCutOff) {
         await writtenBy(register, [survivor]);
         await site.deafen(here, [there]);

@@ -27,6 +27,17 @@ describe("two nodes with a lease", () => {
     expect(areUnited([left])).toBe(true);
   });
 
+  it("a pause of two seconds downs no node, whenever it begins", async () => {
+    for (let afterMs = 0; afterMs < 1_000; afterMs += 50) {
+      await using world = new Simulation({ seed: afterMs, leases: true, configure });
+      const [a, b] = await world.form(2);
+      await world.clock.advance(afterMs);
+      world.pause(b, 2_000);
+      await world.clock.advance(10_000);
+      expect(areUnited([a, b]), `after ${afterMs} ms`).toBe(true);
+    }
+  });
+
   it("if the network splits, one node goes on and the other one ends", async () => {
     await using world = new Simulation({ leases: true, configure });
     const [a, b] = await world.form(2);
@@ -99,6 +110,27 @@ describe("a registry that is lost after a downing", () => {
     expect(world.leases.store.ownerOf("simulated/$majority")).toBeUndefined();
   });
 
+  it("the side goes down as soon as it learns that another one has taken its lease", async () => {
+    await using world = new Simulation({ leases: true, configure });
+    const [a, b] = await world.form(2);
+    world.network.partition(hosts(1), hosts(2));
+    await world.united([a]);
+    world.leases.store.lose();
+    await world.united([b]);
+    await world.clock.advance(6_000);
+    expect([a, b].map(isUp)).toEqual([false, true]);
+  });
+
+  it("if the owner leaves, the next node takes the lease, even if it never saw the downed member unreachable", async () => {
+    await using world = new Simulation({ leases: true, configure });
+    const [a, b, c] = await world.form(3);
+    world.network.partition(hosts(1, 2), hosts(3));
+    a.cluster.down(c.cluster.self);
+    await world.clock.settle(a.shutdown());
+    await world.clock.advance(60_000);
+    expect([b, c].map(isUp)).toEqual([true, false]);
+  });
+
   it("a cluster goes on without the registry if the missing member was downed by hand", async () => {
     await using world = new Simulation({ leases: true, configure });
     const [a, b, c] = await world.form(3);
@@ -121,7 +153,7 @@ it("a node without a leader closes the connection to an unreachable member that 
   await world.join([b], a);
   world.network.partition(hosts(1), hosts(2));
   await world.clock.until(() => statusOf(a, b) === "down");
-  await world.clock.advance(2_000);
+  await world.clock.advance(5_000);
   expect(a.cluster.explain().held.associations).toBe(0);
 });
 

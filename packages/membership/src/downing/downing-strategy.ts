@@ -17,7 +17,7 @@ export interface DowningLeaseView extends LeaseStanding {
   /** Whether this node held the lease, lost it while it was needed, and has not got it back. */
   readonly isLost?: boolean;
   /**
-   * How long ago the last member went down that was unreachable and has not restarted, in milliseconds. Infinite if
+   * How long ago the last member went down that has neither left nor restarted, in milliseconds. Infinite if
    * there is none. Its side of a partition may still be active.
    */
   readonly downedForMs: number;

@@ -17,7 +17,7 @@ export class DowningWatch {
   readonly #table: MembershipTable;
   readonly #unreachableSince = new Map<string, number>();
   readonly #lease: DecidingLease | undefined;
-  /** Members that went down while they were unreachable, with the time, if the strategy has a lease. */
+  /** Members that went down and may still be active, with the time, if the strategy has a lease. */
   readonly #downed = new Map<UniqueNode, number>();
   /** Since when this node has needed the lease without holding it. */
   #missedSince: number | undefined;
@@ -37,7 +37,8 @@ export class DowningWatch {
     if (change.kind === "leadership") return;
     const { member } = change;
     if (this.#lease !== undefined && change.kind === "membership" && change.to === "down") {
-      if (member.reachability === "unreachable") this.#downed.set(member.node, now);
+      // The news that a member is down can arrive before this node finds it unreachable.
+      if (member.reachability === "unreachable" || change.from === "up") this.#downed.set(member.node, now);
     }
     if (member.reachability === "unreachable" && isLiving(member)) {
       if (!this.#unreachableSince.has(member.node.id)) this.#unreachableSince.set(member.node.id, now);

@@ -11,8 +11,8 @@ export interface LeaseMajorityOptions {
   readonly lease?: Lease | undefined;
   /**
    * How long the reachable members have to stay the same before a side asks for the lease, in milliseconds. Default
-   * 1,000. A higher value makes it more likely that the larger side asks first. With two members, there is nothing to
-   * wait for.
+   * 1,000. A higher value makes it more likely that the larger side asks first. With two members, the older one
+   * waits at most 850.
    */
   readonly stableMs?: number;
   /** How much later a side without a majority asks, in milliseconds; with half of the members ¾ of it. Default 2,000. */
@@ -35,6 +35,8 @@ type Timing = Required<Omit<LeaseMajorityOptions, "lease">>;
 /** How much later a side without the oldest member asks, and how much later one without any other, in milliseconds. */
 const BY_AGE_MS = 200;
 const BY_SIZE_MS = 750;
+/** The least wait of one of two members, so that a pause of two seconds downs no node. In milliseconds. */
+const PAIR_MS = 850;
 /** If members come and go, a side asks this long after the first one became unreachable, in milliseconds. */
 const RESTLESS_MS = 10_000;
 /** How many margins the leader adds to the time in which the oldest member decides. They cover that it notices later. */
@@ -60,6 +62,12 @@ function decide(view: DowningView, timing: Timing): DowningDecision {
   if (lease === undefined) return { down: [], because: "This node has no lease, so no member is downed." };
   // A lease that was lost early is needed beyond `holdMs`: only the registry knows whether the other side has taken it.
   const isGuarded = lease.downedForMs < (lease.isLost ? Infinity : timing.holdMs);
+  if (isGuarded && lease.isLost && lease.state === "refused") {
+    return {
+      down: sideOf(view),
+      because: "After a partition, another side has taken the lease, so this one goes down.",
+    };
+  }
   if (unreachable.length === 0) return isGuarded ? guard(view, lease, timing) : ALL_REACHABLE;
   const now = standings(view).at(-1) as Standing;
   const isCounted = now.there + now.doubtful > 0 && [...view.membership].some(({ upNumber }) => upNumber > 0);
@@ -106,7 +114,7 @@ function decideWithout(
   { withoutMs }: Timing,
 ): DowningDecision {
   const count = countOf(standing);
-  const side = [...membership].filter(isAvailable).map(({ node }) => node);
+  const side = sideOf({ membership });
   // After an earlier downing, the lease may still belong to a node of this side that has crashed since.
   if (lease.state === "refused" && !isGuarded) {
     // Perhaps only this node cannot reach the others. Then the rest of a majority is on their side.
@@ -118,6 +126,10 @@ function decideWithout(
   if (leftMs <= 0) return { down: side, because: `${count} and did not get the lease${problem}, so it goes down.` };
   const because = `${count} and asks for the lease${problem}; without it, this side goes down.`;
   return { down: [], reconsiderInMs: whole(leftMs), needsLease: true, because };
+}
+
+function sideOf({ membership }: Pick<DowningView, "membership">): DowningDecision["down"] {
+  return [...membership].filter(isAvailable).map(({ node }) => node);
 }
 
 function countOf({ here, there }: Standing): string {
@@ -139,7 +151,7 @@ function guard(view: DowningView, lease: DowningLeaseView, { holdMs, withoutMs }
     const because = `Members have gone down, and ${why}; this side goes down unless it gets it.`;
     return { down: [], reconsiderInMs: whole(leftMs), needsLease: true, because };
   }
-  const side = [...view.membership].filter(isAvailable).map(({ node }) => node);
+  const side = sideOf(view);
   return { down: side, because: `Members that were downed may still be active, and ${why}, so this side goes down.` };
 }
 
@@ -153,7 +165,7 @@ function waitOf({ here, oldestIsHere, there }: Standing, { marginMs, stableMs }:
   const byAgeMs = oldestIsHere ? 0 : BY_AGE_MS;
   if (here > there) return restMs + byAgeMs;
   // The second of two nodes has to go on soon after a crash of the first.
-  if (here === there) return restMs + (oldestIsHere ? 0 : 0.75 * marginMs);
+  if (here === there) return Math.max(restMs + (oldestIsHere ? 0 : 0.75 * marginMs), Math.min(stableMs, PAIR_MS));
   return Math.round(restMs + marginMs + byAgeMs + BY_SIZE_MS * ((there - here) / (here + there)));
 }
 

@@ -35,6 +35,8 @@ export const PORT_FRAME = 3;
 
 /** How long the connection to a removed member stays open for the message about its removal, in milliseconds. */
 const CLOSE_REMOVED_AFTER_MS = 1_000;
+/** The same for a member that is down. */
+const CLOSE_DOWN_AFTER_MS = 4_000;
 
 /**
  * Exchanges frames that begin with {@link PORT_FRAME} with the same component of other nodes, such as the actors. A port
@@ -286,9 +288,9 @@ export class ClusterShell implements Joiner, MembershipView {
       void this.#closeUnlessMember(change.member.node.id, CLOSE_REMOVED_AFTER_MS);
       this.leaving.removed(change.member.node.id);
     }
-    // Without a leader, such a member is never removed, and nothing is sent that would show a broken connection.
-    if (change.kind === "membership" && change.to === "down" && change.member.reachability === "unreachable") {
-      void this.#closeUnlessMember(change.member.node.id, CLOSE_REMOVED_AFTER_MS);
+    // Without a leader, the member is never removed, and nothing is sent that would show a broken connection.
+    if (change.kind === "membership" && change.to === "down") {
+      void this.#closeUnlessMember(change.member.node.id, CLOSE_DOWN_AFTER_MS);
     }
     this.#context.onChange(change);
     for (const listener of this.#listeners) listener();
@@ -296,9 +298,7 @@ export class ClusterShell implements Joiner, MembershipView {
 
   async #closeUnlessMember(nodeId: string, inMs: number): Promise<void> {
     await sleep(this.#context.clock, inMs, this.#stopping.signal);
-    const member = this.core.table.get(nodeId);
-    if (member === undefined || (!isLiving(member) && member.reachability === "unreachable"))
-      this.associations.close(nodeId);
+    if (!this.isMember(nodeId)) this.associations.close(nodeId);
   }
 
   /** A packet that is too large for the path blocks all data behind it. A new connection works until the next one. */
