@@ -157,6 +157,16 @@ it("a node without a leader closes the connection to an unreachable member that 
   expect(a.cluster.explain().held.associations).toBe(0);
 });
 
+it("a majority without the lease is down long before the other side releases it", async () => {
+  await using world = new Simulation({ leases: true, configure });
+  const [first, ...others] = await world.form(5);
+  const majority = others.map(({ cluster }) => cluster.self.host);
+  world.network.partition(hosts(1), majority);
+  for (const { cluster } of others) first.cluster.down(cluster.self);
+  await world.clock.advance(15_000);
+  expect([isUp(first), others.filter(isUp).length]).toEqual([true, 0]);
+});
+
 describe("several crashes with a lease", () => {
   it("the others survive the crash of a node that still has the lease for an earlier one", async () => {
     await using world = new Simulation({ leases: true, configure });

@@ -37,8 +37,10 @@ export class DowningWatch {
     if (change.kind === "leadership") return;
     const { member } = change;
     if (this.#lease !== undefined && change.kind === "membership" && change.to === "down") {
-      // The news that a member is down can arrive before this node finds it unreachable.
-      if (member.reachability === "unreachable" || change.from === "up") this.#downed.set(member.node, now);
+      // The news that a member is down can arrive before this node finds it unreachable. If others are
+      // unreachable already, the member is one of this side that did not get the lease.
+      const isUnnoticed = change.from === "up" && this.#unreachableSince.size === 0;
+      if (member.reachability === "unreachable" || isUnnoticed) this.#downed.set(member.node, now);
     }
     if (member.reachability === "unreachable" && isLiving(member)) {
       if (!this.#unreachableSince.has(member.node.id)) this.#unreachableSince.set(member.node.id, now);
