@@ -56,6 +56,8 @@ const results = await runSteps([
   { name: "packages", command: run("check:packages"), env },
   { name: "fuzzing", command: run("fuzz", "--", "--seconds", "5") },
   { name: "simulation", command: run("simulate", "--", "--seeds", "300") },
+  { name: "all shards", command: run("simulate", "--", "--seeds", "60", "--shards", "1024") },
+  { name: "small clusters", command: run("simulate", "--", "--seeds", "1000", "--nodes", "2-5", "--steps", "8") },
   { name: "planned moves", command: run("simulate", "--", "--planned", "--seeds", "200") },
   { name: "large simulation", command: run("simulate", "--", "--seeds", "2", "--nodes", "100") },
   { name: "servers", command: run("test:servers"), env },

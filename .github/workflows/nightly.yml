@@ -11,7 +11,7 @@ permissions:
 jobs:
   search:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
@@ -25,4 +25,5 @@ jobs:
       # Other seeds every night.
       - run: npm run simulate -- --seeds "$((GITHUB_RUN_NUMBER * 20000))-$((GITHUB_RUN_NUMBER * 20000 + 19999))"
       - run: npm run simulate -- --planned --seeds "$((GITHUB_RUN_NUMBER * 20000))-$((GITHUB_RUN_NUMBER * 20000 + 19999))"
+      - run: npm run simulate -- --nodes 2-5 --steps 8 --seeds "$((GITHUB_RUN_NUMBER * 20000))-$((GITHUB_RUN_NUMBER * 20000 + 19999))"
       - run: npm run fuzz -- --seconds 120
