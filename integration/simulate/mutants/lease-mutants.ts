@@ -24,7 +24,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     invariant: FENCE_RULES.neverBack,
     fault: "the next owner gets the fence of the one before",
     file: "packages/actors/src/extensions/singleton/singleton-machine.ts",
-    edits: [["this.generation += this.#untold + 1;", "this.generation += 0;"]],
+    edits: [["hasFloor ? this.generation : undefined", "hasFloor ? 1 : undefined"]],
   },
   {
     invariant: FENCE_RULES.canWrite,

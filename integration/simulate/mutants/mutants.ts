@@ -78,7 +78,7 @@ export const MUTANTS: readonly Mutant[] = [
     invariant: "no queue grows without bound",
     fault: "connections to removed members stay open",
     file: "packages/membership/src/node/cluster-shell.ts",
-    edits: [["if (this.core.table.get(nodeId) === undefined) this.associations.close(nodeId);", ""]],
+    edits: [["if (!this.isMember(nodeId)) this.associations.close(nodeId);", ""]],
   },
   {
     invariant: "retries are bounded",
