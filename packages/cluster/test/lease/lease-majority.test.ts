@@ -131,6 +131,18 @@ describe("a registry that is lost after a downing", () => {
     expect([b, c].map(isUp)).toEqual([true, false]);
   });
 
+  it("if the owner leaves, and the next node does not reach the registry, their side goes down", async () => {
+    await using world = new Simulation({ leases: true, configure });
+    const [a, b, c] = await world.form(3);
+    world.network.partition(hosts(1, 2), hosts(3));
+    world.leases.cutOff(hosts(2, 3));
+    await world.united([a, b]);
+    await world.clock.settle(a.shutdown());
+    world.leases.cutOff(hosts(2));
+    await world.clock.advance(25_000);
+    expect([b, c].map(isUp)).toEqual([false, true]);
+  });
+
   it("a cluster goes on without the registry if the missing member was downed by hand", async () => {
     await using world = new Simulation({ leases: true, configure });
     const [a, b, c] = await world.form(3);

@@ -16,6 +16,8 @@ export interface DowningLeaseView extends LeaseStanding {
   readonly missedForMs: number;
   /** Whether this node held the lease, lost it while it was needed, and has not got it back. */
   readonly isLost?: boolean;
+  /** Whether this node has to take the lease over from one that left after a downing, and has not got it yet. */
+  readonly isInherited?: boolean;
   /**
    * How long ago the last member went down that has neither left nor restarted, in milliseconds. Infinite if
    * there is none. Its side of a partition may still be active.

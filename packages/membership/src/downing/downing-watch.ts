@@ -23,6 +23,9 @@ export class DowningWatch {
   #missedSince: number | undefined;
   /** Whether this node has held the lease since it began to need it. */
   #wasHeld = false;
+  /** Whether it began to need the lease for an earlier downing of a member that was up. */
+  #isHeir = false;
+  #latestDowned: { readonly wasUp: boolean; isNew: boolean } = { wasUp: false, isNew: false };
   #stableSince: number;
   last: DowningDecision = NOTHING;
 
@@ -40,7 +43,11 @@ export class DowningWatch {
       // The news that a member is down can arrive before this node finds it unreachable. If others are
       // unreachable already, the member is one of this side that did not get the lease.
       const isUnnoticed = change.from === "up" && this.#unreachableSince.size === 0;
-      if (member.reachability === "unreachable" || isUnnoticed) this.#downed.set(member.node, now);
+      if (member.reachability === "unreachable" || isUnnoticed) {
+        this.#downed.set(member.node, now);
+        const { isNew, wasUp } = this.#latestDowned;
+        this.#latestDowned = { wasUp: member.upNumber > 0 || (isNew && wasUp), isNew: true };
+      }
     }
     if (member.reachability === "unreachable" && isLiving(member)) {
       if (!this.#unreachableSince.has(member.node.id)) this.#unreachableSince.set(member.node.id, now);
@@ -60,6 +67,9 @@ export class DowningWatch {
   /** The decision for now. The strategy is not called while all members are reachable. */
   decide(self: Member, leader: Member | undefined, now: number): DowningDecision {
     const isNeeded = this.#unreachableSince.size > 0 || this.last.down.length > 0 || this.#downed.size > 0;
+    const { isNew, wasUp } = this.#latestDowned;
+    if (!this.last.needsLease) this.#isHeir = wasUp && !isNew && this.#unreachableSince.size === 0;
+    this.#latestDowned.isNew = false;
     this.last = isNeeded ? this.#strategy.decide(this.#view(self, leader, now)) : NOTHING;
     this.#lease?.want(this.last.needsLease === true);
     return this.last;
@@ -77,7 +87,13 @@ export class DowningWatch {
       else downedAt = Math.max(downedAt, at);
     }
     const missedForMs = now - (this.#missedSince ?? now);
-    return { ...standing, missedForMs, isLost: isMissed && this.#wasHeld, downedForMs: now - downedAt };
+    return {
+      ...standing,
+      missedForMs,
+      isLost: isMissed && this.#wasHeld,
+      isInherited: isMissed && this.#isHeir,
+      downedForMs: now - downedAt,
+    };
   }
 
   #view(self: Member, leader: Member | undefined, now: number): DowningView {

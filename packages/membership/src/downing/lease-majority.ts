@@ -61,7 +61,7 @@ function decide(view: DowningView, timing: Timing): DowningDecision {
   if (!isLiving(self)) return DOWN_ALREADY;
   if (lease === undefined) return { down: [], because: "This node has no lease, so no member is downed." };
   // A lease that was lost early is needed beyond `holdMs`: only the registry knows whether the other side has taken it.
-  const isGuarded = lease.downedForMs < (lease.isLost ? Infinity : timing.holdMs);
+  const isGuarded = lease.downedForMs < (lease.isLost || lease.isInherited ? Infinity : timing.holdMs);
   if (isGuarded && lease.isLost && lease.state === "refused") {
     return {
       down: sideOf(view),
@@ -139,7 +139,7 @@ function countOf({ here, there }: Standing): string {
 /** Keeps the lease after a downing, because the other side may not have asked for it yet. */
 function guard(view: DowningView, lease: DowningLeaseView, { holdMs, withoutMs }: Timing): DowningDecision {
   if (speakerOf(view)?.node.id !== view.self.node.id) return ALL_REACHABLE;
-  const isInDoubt = lease.isLost || lease.state === "refused";
+  const isInDoubt = lease.isLost || lease.isInherited || lease.state === "refused";
   if (!isInDoubt) {
     const because = "Members have gone down; this side keeps the lease until the last of them has noticed.";
     return { down: [], reconsiderInMs: whole(holdMs - lease.downedForMs), needsLease: true, because };
