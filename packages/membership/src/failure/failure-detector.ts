@@ -20,6 +20,8 @@ const ANSWERED_MS = 3;
  * cluster has priority: if many of them share a machine, they would suspect each other, and be busy with that.
  */
 const START_DELAY_MS = 200;
+/** Nodes that joined with many others wait one to three times this long instead, so that they do not start together. */
+const START_SPREAD_MS = 600;
 /** Probing starts this long after the first member was added, even if others are still being added. */
 const LONGEST_START_DELAY_MS = 5_000;
 
@@ -52,6 +54,7 @@ export class FailureDetector {
   /** When probing starts, and when it starts at the latest. */
   #startAt = 0;
   #latestStartAt: number | undefined;
+  #spreadMs: number | undefined;
   readonly #alarm: Alarm;
   /** Whether a ping was sent since the alarm was set. */
   #pinged = false;
@@ -72,7 +75,9 @@ export class FailureDetector {
     const now = this.#context.clock.now();
     this.#latestStartAt ??= now + LONGEST_START_DELAY_MS;
     const before = this.#startAt;
-    this.#startAt = Math.min(this.#context.isFilling?.() ? Infinity : now + START_DELAY_MS, this.#latestStartAt);
+    const isFilling = this.#context.isFilling?.() === true;
+    if (isFilling) this.#spreadMs ??= START_SPREAD_MS * (1 + 2 * this.#context.random());
+    this.#startAt = Math.min(isFilling ? Infinity : now + (this.#spreadMs ?? START_DELAY_MS), this.#latestStartAt);
     if (this.#startDelay !== undefined && this.#startAt >= before) return;
     this.#startDelay?.cancel();
     this.#startDelay = this.#delayStart(now);

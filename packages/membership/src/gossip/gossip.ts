@@ -133,7 +133,7 @@ export class Gossip {
 
   /** Does what is due. An early call is harmless. */
   wake(now: number): void {
-    if (now >= this.#pace.nextAt && (this.#news.size > 0 || this.#owedReport !== undefined)) {
+    if (this.#pace.isDue(now) && (this.#news.size > 0 || this.#owedReport !== undefined)) {
       if (this.#news.size > 0) this.#push();
       this.#report();
       this.#pace.advance(now);

@@ -78,6 +78,8 @@ export class Trickle {
 const QUIET_PAUSES = 4;
 /** A push that is held leaves after a quiet time of this many longest pauses. */
 const HELD_PAUSES = 8;
+/** A timer that is later than this shows a busy process or machine, in milliseconds. */
+const LATE_MS = 5;
 const SHORTEST_PAUSE_MS = 1;
 
 /**
@@ -87,7 +89,7 @@ const SHORTEST_PAUSE_MS = 1;
 export class Pace {
   readonly #longestMs: number;
   #pauseMs = 0;
-  #heldSince: number | undefined;
+  #heldAtMost: number | undefined;
   #heldUntil = -Infinity;
   #lastAt = -Infinity;
 
@@ -102,12 +104,18 @@ export class Pace {
 
   /** Delays the next push until the calls of this method pause, or for `longestMs` after the first one. */
   hold(now: number, longestMs: number): void {
-    this.#heldSince ??= now;
-    this.#heldUntil = Math.min(now + HELD_PAUSES * this.#longestMs, this.#heldSince + longestMs);
+    this.#heldAtMost ??= now + longestMs;
+    this.#heldUntil = Math.min(now + HELD_PAUSES * this.#longestMs, this.#heldAtMost);
+  }
+
+  /** A process that wakes up late has not read its sockets, so the quiet time of a held push begins again. */
+  isDue(now: number): boolean {
+    if (this.#heldAtMost !== undefined && now - this.#heldUntil > LATE_MS) this.hold(now, 0);
+    return now >= this.nextAt;
   }
 
   release(): void {
-    this.#heldSince = undefined;
+    this.#heldAtMost = undefined;
     this.#heldUntil = -Infinity;
   }
 
