@@ -68,7 +68,9 @@ for (const commit of RELEASES) {
         for (const packages of [release, TODAY]) await start(packages, false);
         await eachSeesAll(nodes);
         const callers = nodes.splice(2);
-        await Promise.all(callers.map((caller) => caller.ask("take")));
+        // Protocol 1.1 has no farewell, so the news that a leaving node is down can overtake its refusals.
+        const tolerated = commit === "98cbdf9" ? ["NODE_DOWN"] : [];
+        await Promise.all(callers.map((caller) => caller.ask("take", tolerated)));
 
         for (const packages of [TODAY, TODAY, release, release]) {
           await start(packages);

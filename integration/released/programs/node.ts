@@ -138,14 +138,16 @@ const answers = {
   },
   /** The address of the node that hosts the singleton. */
   host: async () => (await numbers.next()).by,
-  /** Calls the singleton continuously until {@link answers.taken} is called. */
-  async take(): Promise<void> {
+  /** Calls the singleton continuously until {@link answers.taken} is called. @param tolerated error codes */
+  async take(tolerated: readonly string[] = []): Promise<void> {
     const first = await numbers.next();
     taking = (async () => {
       const taken = [first];
       for (let isLast = false; !isLast; await pause(PACE_MS)) {
         const isEnough = hasEnough;
-        const next = await numbers.next().catch(unlessTimedOut);
+        const next = await numbers
+          .next()
+          .catch((error) => (tolerated.includes(error.code) ? undefined : unlessTimedOut(error)));
         if (next !== undefined) taken.push(next);
         isLast = isEnough && next !== undefined;
       }
