@@ -19,7 +19,7 @@ export interface ExtensionPort {
   readonly receive: (from: string, message: unknown) => void;
   /** A connection to the node was opened or replaced. */
   readonly connected?: (nodeId: string) => void;
-  /** The node has left or is down. Its last messages have been received. */
+  /** The node has left or is down. Its last messages have been received. Called again when it is removed. */
   readonly gone?: (nodeId: string) => void;
   /** A message was not handled, because the node does not use the extension. It may begin to use it later. */
   readonly absent?: (nodeId: string) => void;
@@ -149,7 +149,8 @@ export abstract class ActorServices {
     this.#ports.push(port);
     this.#absent.set(topic, port);
     this.onMessage(topic, ({ id }, message) => {
-      if (standing(id) === "member") port.receive(id, message);
+      // The last messages of a member can be read after it is down. Its channel closes before `gone` is called.
+      if (standing(id) !== "unknown") port.receive(id, message);
     });
     return (to, message) => {
       const node = member(to)?.node;

@@ -61,3 +61,21 @@ describe("an extension whose functions all throw", () => {
     }
   });
 });
+
+describe("an extension on a node whose peer goes down", () => {
+  it("receives the messages that had arrived but were not read, and then hears that the peer is gone", async () => {
+    await using world = new Simulation();
+    const [a, b] = await world.form(2);
+    const heard: unknown[] = [];
+    actorsOf(a).connect("$last", {
+      receive: (_, message) => {
+        heard.push(message);
+        if (message === "first") a.cluster.down(b.cluster.self);
+      },
+      gone: () => heard.push("gone"),
+    });
+    for (const message of ["first", "last"]) actorsOf(b).send(a.cluster.self, "$last", message);
+    await world.clock.advance(1_000);
+    expect(heard.slice(0, 3)).toEqual(["first", "last", "gone"]);
+  });
+});
