@@ -75,6 +75,9 @@ for (const commit of RELEASES) {
         for (const packages of [TODAY, TODAY, release, release]) {
           await start(packages);
           await eachSeesAll([...nodes, ...callers]);
+          // Two released nodes that disagree about the hosts can lose the state between them.
+          const clerks = [...nodes, ...callers].map(() => "here");
+          await Promise.all(nodes.map((node) => node.answers(clerks, "clerks")));
           errors.push(...((await nodes.shift()?.leave()) ?? []));
           await eachSeesAll([...nodes, ...callers]);
         }
@@ -105,10 +108,10 @@ for (const commit of RELEASES) {
   });
 }
 
-/** Numbers that do not continue the series, although the previous node hands its state over. */
-function restarts(taken: readonly NumberGiven[], handingOver: ReadonlySet<string>): NumberGiven[] {
+/** Numbers that do not continue the series, except after a move between two released nodes. */
+function restarts(taken: readonly NumberGiven[], ofToday: ReadonlySet<string>): NumberGiven[] {
   return taken.filter(({ number, by }, index) => {
     const before = taken[index - 1];
-    return before && before.number >= number && (before.by === by || handingOver.has(before.by));
+    return before && before.number >= number && (before.by === by || ofToday.has(before.by) || ofToday.has(by));
   });
 }

@@ -20,11 +20,11 @@ export {
   type Recipients,
 } from "./extensions/handover/handover-states.js";
 export { MovingCalls, type MovingPlace, MovingTarget } from "./extensions/moving-calls.js";
+export { viewOf } from "./extensions/singleton/singleton-claim.js";
 export {
   SingletonMachine as OwnershipMachine,
   type SingletonMachineContext as OwnershipMachineContext,
   type SingletonPhase as OwnershipPhase,
-  viewOf,
 } from "./extensions/singleton/singleton-machine.js";
 export type {
   ClaimMessage,

@@ -7,8 +7,8 @@ import type { HandoverStates } from "../handover/handover-states.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
 import type { AllocationSituation, SingletonAllocation } from "./allocation.js";
 import { hostedActor } from "./singleton-hooks.js";
-import { SingletonMachine, type SingletonPhase } from "./singleton-machine.js";
-import { hostsKey, instanceKey, instanceName, type SingletonMessage } from "./singleton-message.js";
+import { SingletonMachine, type SingletonMachineContext, type SingletonPhase } from "./singleton-machine.js";
+import { hostsKey, instanceKey, instanceName } from "./singleton-message.js";
 
 /** Default maximum size of a state, in bytes. */
 const MAX_STATE_BYTES = 64 * 1024 * 1024;
@@ -21,11 +21,10 @@ export interface Hosting {
   readonly allocation: SingletonAllocation;
 }
 
-export interface SingletonHostContext {
+export interface SingletonHostContext extends Required<Pick<SingletonMachineContext, "mayHideState" | "send">> {
   readonly runtime: ActorServices;
   readonly receptionist: NodeReceptionist;
   readonly states: HandoverStates;
-  readonly send: (to: string, message: SingletonMessage) => void;
 }
 
 /** The state of a singleton's host on this node, for `explain()`. */
@@ -67,13 +66,13 @@ export class SingletonHost {
   #stopped = false;
 
   constructor(name: string, hosting: Hosting, context: SingletonHostContext) {
-    const { receptionist, runtime, send, states } = context;
+    const { mayHideState, receptionist, runtime, send, states } = context;
     const { clock, member, self, singletons } = runtime.node;
     this.#name = name;
     this.#hosting = hosting;
     this.#context = context;
     this.machine = new SingletonMachine({
-      ...{ selfId: self.id, name, states },
+      ...{ selfId: self.id, name, states, mayHideState },
       ...{ retryMs: singletons.claimRetryMs, restartMs: singletons.restartDelayMs },
       precedes: (nodeId) => {
         const other = member(nodeId)?.node;

@@ -1,6 +1,6 @@
-import { combine, digestKey, EMPTY_DIGEST, hashText } from "@rollcall/membership";
 import type { FenceFloor } from "../../definition/actor-runtime-context.js";
 import type { HandoverStates } from "../handover/handover-states.js";
+import { keepOnly, newClaim, viewOf } from "./singleton-claim.js";
 import type { ClaimMessage, GrantMessage, SingletonMessage } from "./singleton-message.js";
 
 /**
@@ -33,6 +33,8 @@ export interface SingletonMachineContext {
    * call {@link SingletonMachine.proceed} later.
    */
   readonly mayTakeOver?: () => boolean;
+  /** Whether a member may grant a claim and not say that it holds the state. If so, all are asked once more. */
+  readonly mayHideState?: () => boolean;
   /** Call {@link SingletonMachine.proceed} when it changes. Default: instances have no fence. */
   readonly floor?: (() => FenceFloor) | undefined;
 }
@@ -41,33 +43,6 @@ export interface SingletonMachineContext {
 const UNTOLD = 8;
 
 const NO_NODES: readonly string[] = Object.freeze([]);
-
-/** A request to all members to confirm that they run no instance, and their answers. */
-interface Claim {
-  readonly number: number;
-  /** Members that have received the claim since the last retry. */
-  readonly asked: Set<string>;
-  /** Members that granted the claim, with the generation of the state that each one holds. */
-  readonly granted: Map<string, number | undefined>;
-  /** Number of states that had left this node when the claim began. */
-  readonly ownMoves: number;
-  /** Whether the claim tells the other members that the generation is above the floor of fences. */
-  readonly hasFloor: boolean;
-  /** Whether a state may have moved between two grants. */
-  isUncertain: boolean;
-  /** The node that the state of the last instance is being fetched from. */
-  pullingFrom: string | undefined;
-}
-
-function newClaim(number: number, ownMoves: number, hasFloor = false): Claim {
-  const answers = { asked: new Set<string>(), granted: new Map<string, number | undefined>() };
-  return { number, ...answers, ownMoves, hasFloor, isUncertain: false, pullingFrom: undefined };
-}
-
-function keepOnly(known: Set<string> | Map<string, unknown>, nodes: ReadonlySet<string>): void {
-  // A thousand shards are reviewed with each change of the members, and most of them are idle.
-  if (known.size > 0) for (const nodeId of known.keys()) if (!nodes.has(nodeId)) known.delete(nodeId);
-}
 
 /**
  * Decides whether this node runs the instance of a singleton.
@@ -108,6 +83,8 @@ export class SingletonMachine {
   /** Digest of all members that are not down. Equal on nodes that know the same members. */
   #view = "";
   #notBefore = 0;
+  /** Whether the members have been asked once more for a hidden state, since this node began to claim. */
+  #hasAskedAgain = false;
   /** Whether the instance must stay because its state cannot be handed over. */
   #isPinned = false;
   /** Whether the instance must stop even if its state is lost: this node leaves, or another instance has priority. */
@@ -239,9 +216,10 @@ export class SingletonMachine {
         return;
       }
       this.phase = "claiming";
+      this.#hasAskedAgain = false;
       this.#claimAnew();
     }
-    if (this.phase === "claiming" && this.#missing.length === 0) this.#allGranted();
+    if (this.phase === "claiming" && this.#missing.length === 0) this.#allGranted(now);
     if (this.phase === "active" && this.fence === undefined) this.#fenceLate();
     // A member that joined after the start may run an instance too, if two clusters have merged.
     if (this.phase === "claiming" || this.phase === "active") this.#ask(now);
@@ -259,8 +237,8 @@ export class SingletonMachine {
     return this.#pending.get(this.#chosen)?.view === this.#view;
   }
 
-  #allGranted(): void {
-    const { name, start, states } = this.#context;
+  #allGranted(now: number): void {
+    const { mayHideState, name, retryMs, start, states } = this.#context;
     const { granted, isUncertain, ownMoves, pullingFrom } = this.#claim;
     if (isUncertain || states.moves(name) !== ownMoves) {
       this.#claimAnew();
@@ -273,6 +251,14 @@ export class SingletonMachine {
       if (generation <= newest) continue;
       newest = generation;
       holder = nodeId;
+    }
+    if (newest === 0 && !this.#hasAskedAgain && mayHideState?.()) {
+      this.#hasAskedAgain = true;
+      this.#claimAnew();
+      // The new claim is first sent with the retry, so that the holder has time to choose this node.
+      for (const nodeId of this.#others) this.#claim.asked.add(nodeId);
+      this.nextAt = now + retryMs;
+      return;
     }
     if (holder === undefined) {
       const floor = this.#context.floor?.();
@@ -391,11 +377,4 @@ export class SingletonMachine {
   #wakeAt(at: number): void {
     this.nextAt = Math.min(this.nextAt, at);
   }
-}
-
-/** A digest of the members that a node knows. */
-export function viewOf(selfId: string, others: ReadonlySet<string>): string {
-  let whole = combine(EMPTY_DIGEST, hashText(selfId));
-  for (const nodeId of others) whole = combine(whole, hashText(nodeId));
-  return digestKey(whole);
 }

@@ -8,16 +8,9 @@ import { HandoverStates, type Recipients } from "../handover/handover-states.js"
 import { MovingCalls, MovingTarget } from "../moving-calls.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
 import { onLeader, type SingletonAllocation } from "./allocation.js";
-import { packState, SingletonHost, type SingletonHostExplanation } from "./singleton-host.js";
-import {
-  fromWire,
-  type GrantedState,
-  hostsKey,
-  instanceKey,
-  instanceName,
-  type SingletonMessage,
-  toWire,
-} from "./singleton-message.js";
+import { GrantedStates } from "./granted-states.js";
+import { SingletonHost, type SingletonHostExplanation } from "./singleton-host.js";
+import { fromWire, hostsKey, instanceKey, instanceName, type SingletonMessage, toWire } from "./singleton-message.js";
 
 /** Topics of the messages of singletons, and of those that hand over their states. */
 export const SINGLETON_TOPIC = "$singleton";
@@ -25,9 +18,6 @@ export const HANDOVER_TOPIC = "$handover";
 
 /** Maximum size of a state's part in one message, in bytes. */
 const PART_BYTES = 256 * 1024;
-
-/** Minor version of the protocol since which states have messages of their own. Before, they were part of the grant. */
-const MINOR_VERSION = 2;
 
 /** An actor class to host, with options. */
 export interface SingletonSpec<Class extends ActorClass> extends Omit<SpawnOptions, "name"> {
@@ -83,10 +73,7 @@ export class NodeSingletons {
   readonly #receptionist: NodeReceptionist;
   /** The states that singletons on this node left for their next instances. */
   readonly #states: HandoverStates;
-  /** The last state that was sent to a node of protocol 1.1, by name, in case the grant was lost. */
-  readonly #granted = new Map<string, { readonly to: string; readonly state: GrantedState }>();
-  /** Generations of the last states that nodes of protocol 1.1 have sent, by name. */
-  readonly #received = new Map<string, number>();
+  readonly #granted: GrantedStates;
   readonly #sendWire: (to: string, message: unknown) => boolean;
   readonly #known = new Map<string, Known>();
   #stopped = false;
@@ -107,7 +94,11 @@ export class NodeSingletons {
       onProgress: () => runtime.progressed(),
       onPulled: (name, isHere) => this.#known.get(name)?.host?.update((machine, now) => machine.pulled(isHere, now)),
     });
-    this.#sendWire = runtime.connect(SINGLETON_TOPIC, { receive: (from, message) => this.#receive(from, message) });
+    this.#granted = new GrantedStates(runtime, this.#states);
+    this.#sendWire = runtime.connect(SINGLETON_TOPIC, {
+      receive: (from, message) => this.#receive(from, message),
+      gone: (nodeId) => this.#granted.gone(nodeId),
+    });
     runtime.onChange(() => {
       for (const { host } of this.#known.values()) host?.review();
     });
@@ -134,7 +125,8 @@ export class NodeSingletons {
       this.#runtime.node.fences?.renew();
       const context = { runtime: this.#runtime, receptionist: this.#receptionist, states: this.#states };
       const send = (to: string, message: SingletonMessage) => this.#send(to, name, message);
-      known.host = new SingletonHost(name, { actor, args, options, allocation }, { ...context, send });
+      const mayHideState = () => "onPassivate" in actor.prototype && this.#granted.hasOldMembers();
+      known.host = new SingletonHost(name, { actor, args, options, allocation }, { ...context, send, mayHideState });
       this.#receptionist.observe(hostsKey(name), () => known.host?.review());
     }
     return this.proxy(name, actor);
@@ -208,15 +200,7 @@ export class NodeSingletons {
     const [name, message, granted] = fromWire(wire);
     const host = this.#known.get(name)?.host;
     const newest = Math.max(message.generation, host?.machine.generation ?? 0);
-    // A node of protocol 1.1 repeats the state in its grant even if there have been other instances since. With fences,
-    // claims raise the generation, too, so only a state that this node has received before is old.
-    const following = (this.#received.get(name) ?? -1) + 1;
-    const least = this.#runtime.node.fences === undefined ? newest : Math.min(newest, following);
-    if (granted !== undefined && granted.generation >= least) {
-      const { generation, value } = granted;
-      this.#received.set(name, generation);
-      this.#states.keep(name, { generation, bytes: packState(this.#runtime, value) });
-    }
+    if (granted !== undefined) this.#granted.receive(name, granted, newest);
     if (host !== undefined) host.update((machine, now) => machine.receive(from, message, now));
     else if (message.kind === "claim") {
       // This node hosts no instance, but it may hold the state of the last one.
@@ -227,7 +211,10 @@ export class NodeSingletons {
 
   #send(to: string, name: string, message: SingletonMessage): void {
     if (this.#runtime.node.member(to) === undefined) return;
-    const granted = message.kind === "grant" ? this.#grantedTo(name, to, message.generation) : undefined;
+    const isGrant = message.kind === "grant";
+    const isChosen = this.#known.get(name)?.host?.chosen?.id === to;
+    if (isGrant && !isChosen && this.#granted.defers(name, to, message.claim)) return;
+    const granted = isGrant ? this.#granted.release(name, to, message.generation) : undefined;
     if (this.#sendWire(to, toWire(name, message, granted)) || granted === undefined) return;
     // The node waits for the grant, but cannot receive a state that is larger than one message.
     const why = "the state of a singleton is lost: a node of an older release cannot receive it";
@@ -235,31 +222,18 @@ export class NodeSingletons {
     this.#sendWire(to, toWire(name, message));
   }
 
-  /** The state to send with a grant. Undefined if the node can fetch it. */
-  #grantedTo(name: string, to: string, generation: number): GrantedState | undefined {
-    if (this.#runtime.node.minorVersion(to) >= MINOR_VERSION) return undefined;
-    const held = this.#states.release(name, to);
-    if (held !== undefined) {
-      // The node only accepts a state of the highest generation that it knows, and claims may have raised that since.
-      const state = { generation: Math.max(held.generation, generation), value: this.#runtime.unpack(held.bytes) };
-      this.#granted.set(name, { to, state });
-    }
-    const granted = this.#granted.get(name);
-    return granted?.to === to ? granted.state : undefined;
-  }
-
   /** In this order: the next host, other hosts, other members, joining and leaving ones. */
   #recipients(name: string): Recipients {
-    const { members, minorVersion, self, standing } = this.#runtime.node;
+    const { members, self, standing } = this.#runtime.node;
     const hosts = this.#receptionist.origins(hostsKey(name));
     const chosen = this.#known.get(name)?.host?.chosen?.id;
-    if (chosen !== undefined && chosen !== self.id && minorVersion(chosen) < MINOR_VERSION) {
+    if (chosen !== undefined && chosen !== self.id && this.#granted.isOld(chosen)) {
       return { nodes: [], isExpected: standing(chosen) === "member" };
     }
     const ranks: [rank: number, nodeId: string][] = [];
     for (const { node, reachability, status } of members()) {
       const { id } = node;
-      const isThere = standing(id) === "member" && reachability === "reachable" && minorVersion(id) >= MINOR_VERSION;
+      const isThere = standing(id) === "member" && reachability === "reachable" && !this.#granted.isOld(id);
       if (id === self.id || !isThere) continue;
       const isHost = hosts.includes(id);
       const rank = id === chosen ? 0 : status === "leaving" ? 4 : status === "joining" ? 3 : isHost ? 1 : 2;

@@ -1,0 +1,35 @@
+import { combine, digestKey, EMPTY_DIGEST, hashText } from "@rollcall/membership";
+
+/** A request to all members to confirm that they run no instance, and their answers. */
+export interface Claim {
+  readonly number: number;
+  /** Members that have received the claim since the last retry. */
+  readonly asked: Set<string>;
+  /** Members that granted the claim, with the generation of the state that each one holds. */
+  readonly granted: Map<string, number | undefined>;
+  /** Number of states that had left this node when the claim began. */
+  readonly ownMoves: number;
+  /** Whether the claim tells the other members that the generation is above the floor of fences. */
+  readonly hasFloor: boolean;
+  /** Whether a state may have moved between two grants. */
+  isUncertain: boolean;
+  /** The node that the state of the last instance is being fetched from. */
+  pullingFrom: string | undefined;
+}
+
+export function newClaim(number: number, ownMoves: number, hasFloor = false): Claim {
+  const answers = { asked: new Set<string>(), granted: new Map<string, number | undefined>() };
+  return { number, ...answers, ownMoves, hasFloor, isUncertain: false, pullingFrom: undefined };
+}
+
+export function keepOnly(known: Set<string> | Map<string, unknown>, nodes: ReadonlySet<string>): void {
+  // A thousand shards are reviewed with each change of the members, and most of them are idle.
+  if (known.size > 0) for (const nodeId of known.keys()) if (!nodes.has(nodeId)) known.delete(nodeId);
+}
+
+/** A digest of the members that a node knows. */
+export function viewOf(selfId: string, others: ReadonlySet<string>): string {
+  let whole = combine(EMPTY_DIGEST, hashText(selfId));
+  for (const nodeId of others) whole = combine(whole, hashText(nodeId));
+  return digestKey(whole);
+}
