@@ -121,13 +121,15 @@ export class NodeEntities {
   }
 
   host(type: string, given: ActorClass | EntitySpec<ActorClass>, ...args: readonly unknown[]): EntityRefs<never> {
-    const spec: EntitySpec<ActorClass> = typeof given === "function" ? { actor: given } : given;
+    const spec: EntitySpec<ActorClass> = typeof given === "object" && given !== null ? given : { actor: given };
     const { idleMs = 120_000, maxLive = 100_000, capacity = 1 } = spec;
     const { member, self } = this.#services.node;
     const { actor, placement, zone = member(self.id)?.attributes?.zone, mailboxSize, reentrant } = spec;
     const names = [...Object.keys(RULES), "actor"];
     const unknown = Object.keys(spec).find((name) => !names.includes(name));
-    if (unknown !== undefined) throw invalid(`there is no option ${unknown}: ${listNames(unknown, names)}`);
+    if (unknown !== undefined) {
+      throw new ActorError("INVALID_OPTION", `there is no option ${unknown}: ${listNames(unknown, names)}`);
+    }
     checkValues({ capacity, idleMs, mailboxSize, maxLive, reentrant, zone }, RULES, (name, what, shown) =>
       invalid(`${name} is ${shown}; it has to be ${what}`),
     );

@@ -23,6 +23,14 @@ class Greeter extends DistributedActor.with("greet") {
 const onFirst: Placement = { name: "first", choose: (_, [first]) => first as NonNullable<typeof first> };
 
 describe("hosting", () => {
+  it.each([undefined, null, "Counter", {}, { actor: 3 }, () => {}])("%o is refused as a class", async (given) => {
+    await using simulation = new Simulation();
+    const all = entities(await simulation.start());
+    const refusal = expect.objectContaining({ code: "INVALID_ACTOR" });
+    expect(() => all.host("counter", given as typeof Greeter, "")).toThrow(refusal);
+    expect(() => all.proxy("counter", given as typeof Greeter)).toThrow(refusal);
+  });
+
   it("several types live side by side, with equal keys", async () => {
     await using simulation = new Simulation();
     const systems = await simulation.form(2);

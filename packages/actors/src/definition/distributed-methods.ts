@@ -1,3 +1,4 @@
+import { describeValue } from "@rollcall/core";
 import { ActorError, Refusal } from "../actor-error.js";
 import type { ActorClass } from "./actor-class.js";
 import { type AnyActor, type MethodsOf, NAMES } from "./distributed-actor.js";
@@ -75,6 +76,9 @@ const RESERVED = /^(then|constructor|toJSON|toString|onStart|onStop|terminated)$
 export function methodTable(actor: ActorClass): MethodTable {
   let table = TABLES.get(actor);
   if (table === undefined) {
+    if (typeof actor !== "function" || actor.prototype === undefined) {
+      throw new ActorError("INVALID_ACTOR", `${describeValue(actor)} is not a class that extends DistributedActor.`);
+    }
     table = makeTable(actor as unknown as ActorStatics);
     TABLES.set(actor, table);
   }
