@@ -1,6 +1,6 @@
 import type { ActorSettings } from "@rollcall/actors";
 import { ActorHost } from "@rollcall/actors/host";
-import { type Announcer, type Clock, callSafely, canAnnounce, detached, type Timer } from "@rollcall/core";
+import { Alarm, type Announcer, type Clock, callSafely, canAnnounce, detached, type Timer } from "@rollcall/core";
 import type { HeldLease } from "@rollcall/core/lease";
 import type { JoinScheduler } from "@rollcall/join/scheduler";
 import {
@@ -275,16 +275,14 @@ export class RunningNode {
   /** Waits for work until no progress was made for the given time. @returns whether the work has ended */
   #bounded(work: (onProgress: () => void) => Promise<unknown>, withinMs: number): Promise<boolean> {
     return new Promise((resolve) => {
-      const giveUp = () => resolve(false);
-      let timer = this.#clock.schedule(withinMs, giveUp);
-      const done = () => {
-        timer.cancel();
-        resolve(true);
+      const alarm = new Alarm(this.#clock, () => end(false));
+      const end = (isDone: boolean) => {
+        alarm.stop();
+        resolve(isDone);
       };
-      const onProgress = () => {
-        timer.cancel();
-        timer = this.#clock.schedule(withinMs, giveUp);
-      };
+      const done = () => end(true);
+      const onProgress = () => alarm.ringAt(this.#clock.now() + withinMs);
+      onProgress();
       work(onProgress).then(done, done);
     });
   }

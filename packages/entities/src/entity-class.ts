@@ -1,4 +1,4 @@
-import type { ActorClass } from "@rollcall/cluster/extension";
+import type { ActorClass, ActorServices } from "@rollcall/cluster/extension";
 
 /** Optional hooks of entities, besides those of all actors. */
 export interface EntityHooks<State = unknown> {
@@ -32,16 +32,22 @@ interface Hooks extends EntityHooks {
 }
 
 /** Derives a class that also calls the hooks of entities. Entities without hooks do not pay for them. */
-export function entityClass(actor: ActorClass, states: EntityStates): ActorClass {
+export function entityClass(
+  actor: ActorClass,
+  states: EntityStates,
+  turns: ActorServices["node"]["turns"],
+): ActorClass {
   const Base = actor as unknown as new (...args: unknown[]) => Hooks;
   class Entity extends Base {}
   const prototype = Base.prototype as Partial<Hooks>;
   const define = (name: "onStart" | "onStop", value: (this: Hooks) => Promise<void>) =>
     Object.defineProperty(Entity.prototype, name, { value, configurable: true, writable: true });
-  if (prototype.onActivate ?? prototype.onPassivate ?? prototype.onStart) {
+  if (prototype.onActivate ?? prototype.onPassivate ?? prototype.onStart ?? prototype.onStop) {
     const active = new WeakSet<object>();
     define("onStart", async function () {
       const { name } = this.context.id;
+      // Thousands of entities start or stop together when shards move.
+      if (!turns.tryStep()) await turns.step();
       try {
         await prototype.onStart?.call(this);
         await this.onActivate?.(states.stateOf(name));
@@ -53,6 +59,7 @@ export function entityClass(actor: ActorClass, states: EntityStates): ActorClass
       active.add(this);
     });
     define("onStop", async function () {
+      if (!turns.tryStep()) await turns.step();
       try {
         // An entity that failed to start leaves the state that it was to receive.
         if (active.has(this)) states.passivated(this.context.id.name, await this.onPassivate?.());

@@ -76,7 +76,7 @@ export class EntityHost implements EntityStates, ShardHost {
     this.services = services;
     this.#context = context;
     this.#options = options;
-    this.#class = entityClass(options.actor, this);
+    this.#class = entityClass(options.actor, this, services.node.turns);
     const precedes = (nodeId: string) => {
       const address = member(nodeId)?.node.address;
       return address !== undefined && address < self.address;

@@ -243,6 +243,7 @@ export class HostedShard {
     const finish = async (name: string) => {
       await this.#services.stopNamed(name);
       this.#finishing--;
+      this.#services.progressed();
     };
     await Promise.all([...this.live.keys()].map(finish));
     // Calls of this node may have started others meanwhile.

@@ -48,6 +48,8 @@ export class TurnScheduler {
   #nextTurn: Timer | undefined;
   #waiting: (() => void)[] = [];
   #turn = 0;
+  /** Callers of {@link step}. They share one place in the line, so that thousands do not delay an actor. */
+  readonly #stepping = new Queue<() => void>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -107,6 +109,33 @@ export class TurnScheduler {
     this.#readClock(FIRST_STEPS);
     return !this.#isOver;
   }
+
+  /**
+   * Takes a step for work that runs later, in the reaction to a promise. {@link hasTime} does not limit such work: any
+   * number of loops can ask before the first has used its time.
+   *
+   * @returns false if the caller has to wait for {@link step}
+   */
+  tryStep(): boolean {
+    if (this.#isOver || this.#steps <= 0 || this.#stepping.length > 0) return false;
+    this.#steps--;
+    return true;
+  }
+
+  /** Resolves when there is time for one step, in the order of the calls. */
+  step(): Promise<void> {
+    // The steps that were taken must run before the clock is read.
+    if (this.#stepping.length === 0) void RESOLVED.then(() => detached(() => this.act(this.#grantSteps)));
+    return new Promise((resolve) => this.#stepping.push(resolve));
+  }
+
+  readonly #grantSteps: Work = {
+    work: (steps) => {
+      let left = steps;
+      for (; left > 0 && this.#stepping.length > 0; left--) this.#stepping.shift()?.();
+      return this.#stepping.length > 0 ? 0 : Math.max(1, left);
+    },
+  };
 
   #add(line: Line, work: Work): void {
     line.push(work);

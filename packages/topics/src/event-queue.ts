@@ -39,6 +39,7 @@ interface Segment {
 }
 
 type Result<T> = IteratorResult<TopicEvent<T>, undefined>;
+type Reader<T> = (result: Result<T> | Promise<Result<T>>) => void;
 type Turns = ActorServices["node"]["turns"];
 
 const END = Object.freeze({ done: true, value: undefined });
@@ -52,7 +53,7 @@ export class EventQueue<T> implements AsyncIterator<TopicEvent<T>, undefined>, S
   readonly #options: QueueOptions<T>;
   readonly #onEnd: () => void;
   readonly #waiting = new Queue<Segment | Gap>();
-  readonly #readers = new Queue<(result: Result<T>) => void>();
+  readonly #readers = new Queue<Reader<T>>();
   /** What was dropped before the first message that waits. */
   #before: Gap | undefined;
   /** The last element of the queue, if that is a gap. Further gaps are added to it. */
@@ -61,6 +62,7 @@ export class EventQueue<T> implements AsyncIterator<TopicEvent<T>, undefined>, S
   /** Number of messages that wait. */
   length = 0;
   #isEnded = false;
+  #isClosed = false;
 
   /** @param onEnd called once, when no more events are accepted */
   constructor(turns: Turns, options: QueueOptions<T>, onEnd: () => void) {
@@ -102,9 +104,10 @@ export class EventQueue<T> implements AsyncIterator<TopicEvent<T>, undefined>, S
   }
 
   next(): Promise<Result<T>> {
-    // A subscriber that never waits for anything else would keep the event loop from its other work.
-    if (!this.#turns.hasTime()) return this.#turns.next().then(this.#nextLater);
-    return this.#next();
+    const value = this.#take();
+    if (value !== undefined) return Promise.resolve(this.#inTurn(value));
+    if (this.#isEnded) return Promise.resolve(END);
+    return new Promise(this.#addReader);
   }
 
   /** The subscriber has left its loop. */
@@ -123,29 +126,32 @@ export class EventQueue<T> implements AsyncIterator<TopicEvent<T>, undefined>, S
 
   /** Ends the subscription at once. */
   close(): void {
+    this.#isClosed = true;
     this.#waiting.drain();
     this.#before = undefined;
     this.length = 0;
     this.end();
   }
 
-  #next(): Promise<Result<T>> {
-    const value = this.#take();
-    if (value !== undefined) return Promise.resolve({ done: false, value });
-    if (this.#isEnded) return Promise.resolve(END);
-    return new Promise(this.#addReader);
+  /** Subscribers that never wait for anything else would keep the event loop from its other work. */
+  #inTurn(value: TopicEvent<T>): Result<T> | Promise<Result<T>> {
+    return this.#turns.tryStep() ? { done: false, value } : this.#later(value);
   }
 
-  // Inside the methods, these functions would cost memory for each message.
-  readonly #nextLater = () => this.#next();
-  readonly #addReader = (reader: (result: Result<T>) => void) => this.#readers.push(reader);
+  async #later(value: TopicEvent<T>): Promise<Result<T>> {
+    await this.#turns.step();
+    return this.#isClosed ? END : { done: false, value };
+  }
+
+  // Inside the method, this function would cost memory for each message.
+  readonly #addReader = (reader: Reader<T>) => this.#readers.push(reader);
 
   /** Passes events to calls of `next` that wait for them. */
   #serve(): void {
     while (this.#readers.length > 0) {
       const value = this.#take();
       if (value === undefined) return;
-      this.#readers.shift()?.({ done: false, value });
+      this.#readers.shift()?.(this.#inTurn(value));
     }
   }
 

@@ -57,7 +57,7 @@ export class DeadLetters implements AsyncIterable<DeadLetter> {
     this.#subscribers.add(subscriber);
     try {
       for (;;) {
-        if (!this.#turns.hasTime()) await this.#turns.next();
+        if (!this.#turns.tryStep()) await this.#turns.step();
         const letter = subscriber.waiting.shift();
         if (letter !== undefined) yield letter;
         else if (this.#ended) return;

@@ -34,6 +34,7 @@ export interface LocalCallsContext {
  */
 export class LocalCalls implements Calls, Work {
   readonly interception: Interception;
+  readonly time: Calls["time"];
   readonly pending: PendingCalls;
   readonly copy: LocalCallsContext["copy"];
   readonly signals = new CallSignals();
@@ -44,6 +45,7 @@ export class LocalCalls implements Calls, Work {
 
   constructor(interception: Interception, context: LocalCallsContext) {
     this.interception = interception;
+    this.time = context.node;
     this.#context = context;
     const { copy, delay, totals } = context;
     this.copy = copy;

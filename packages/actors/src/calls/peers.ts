@@ -14,6 +14,7 @@ const EPOCHS_OF_CHANNEL = 4_096;
 /** The channels to other nodes. */
 export class Peers implements Calls {
   readonly interception: Interception;
+  readonly time: Calls["time"];
   readonly #context: PeerChannelContext;
   readonly #channels = new Map<string, PeerChannel>();
   #made = 0;
@@ -22,6 +23,7 @@ export class Peers implements Calls {
 
   constructor(interception: Interception, context: PeerChannelContext) {
     this.interception = interception;
+    this.time = context;
     this.#context = context;
   }
 

@@ -4,7 +4,7 @@ import { ActorError } from "../actor-error.js";
 import type { ActorCall } from "../calls/interception/call-channels.js";
 import type { CallContext } from "../calls/interception/call-context.js";
 import type { Interception } from "../calls/interception/interception.js";
-import { StreamReader } from "../calls/streams/stream-reader.js";
+import { type CallerTime, StreamReader } from "../calls/streams/stream-reader.js";
 
 /** Identifies an actor: a name on one incarnation of a node. */
 export class ActorId {
@@ -72,6 +72,8 @@ const OPTIONS: unique symbol = Symbol.for("@rollcall/cluster.callOptions") as ne
 /** The actor that a reference calls, on this or another node. */
 export interface Target {
   readonly id: ActorId;
+  /** For the reader, if the actor runs a stream. */
+  readonly time?: CallerTime;
   /** @param intercepted the call, if this is the part of it that interceptors and channels surround */
   call(
     method: string,
@@ -92,6 +94,10 @@ export class ActorTarget implements Target {
     this.id = id;
     this.#calls = calls;
     this.#className = className;
+  }
+
+  get time(): CallerTime {
+    return this.#calls.time;
   }
 
   call(
@@ -129,6 +135,7 @@ export function intercept(
 /** Calls to the actors of this node, or to those of others. */
 export interface Calls {
   readonly interception: Interception;
+  readonly time: CallerTime;
   call(
     to: ActorId,
     method: string,
@@ -189,10 +196,7 @@ export function refShape(key: string): RefShape {
       return this[TARGET].call(name, args, this[OPTIONS]);
     };
     const read = function (this: Reference, ...args: unknown[]): StreamReader {
-      const open = async () => {
-        const source = targetOf((await call.apply(this, args)) as AnyActorRef);
-        return source.call.bind(source);
-      };
+      const open = async () => targetOf((await call.apply(this, args)) as AnyActorRef);
       return new StreamReader(open, this[OPTIONS]);
     };
     Object.defineProperty(ActorReference.prototype, name, { value: name === each ? call : read });

@@ -244,7 +244,7 @@ export abstract class ActorServices {
     for (const listener of this.#stopListeners) this.callExtension("onStop", listener);
   }
 
-  /** Reports that this node has sent a part of a state that it hands over, so that leaving may take longer. */
+  /** Reports that this node has done a part of a limited task, such as a handover, so that leaving may take longer. */
   progressed(): void {
     this.#onProgress();
   }

@@ -190,7 +190,7 @@ export class MovingCalls {
     const giveUp = (reject: () => void) => () => {
       this.#waiting.splice(this.#waiting.indexOf(call), 1);
       call.release?.();
-      reject();
+      this.runtime.node.turns.each([call], reject);
     };
     const why = () => `No instance of ${describe(to.name)} handled ${method} in time: ${whyNone()}.`;
     const timeOut = giveUp(() => fail("TIMED_OUT", why()));

@@ -95,7 +95,15 @@ export class LocalActors implements CellOwner {
   }
 
   async drain(): Promise<void> {
-    await Promise.all([...this.#cells.values()].map((cell) => cell.drain()));
+    const drained: Promise<void>[] = [];
+    for (const cell of [...this.#cells.values()]) {
+      if (!this.turns.tryStep()) {
+        await this.turns.step();
+        this.#runtime.progressed();
+      }
+      drained.push(cell.drain());
+    }
+    await Promise.all(drained);
   }
 
   /** Stops all actors. Watches do not fire. */

@@ -76,7 +76,10 @@ class Subscription implements AsyncIterableIterator<ClusterEvent> {
   push(change: Change): void {
     const reader = this.#readers.shift();
     if (reader !== undefined) {
-      reader({ done: false, value: change });
+      const { turns } = this.#events;
+      const deliver = () => reader({ done: false, value: change });
+      if (turns.tryStep()) deliver();
+      else void turns.step().then(deliver);
     } else if (this.#missed > 0) {
       this.#missed++;
     } else if (this.#queue.length < this.#events.buffered) {
@@ -99,7 +102,7 @@ class Subscription implements AsyncIterableIterator<ClusterEvent> {
     if (value !== undefined) {
       const result = { done: false, value } as const;
       const { turns } = this.#events;
-      return turns.hasTime() ? Promise.resolve(result) : turns.next().then(() => result);
+      return turns.tryStep() ? Promise.resolve(result) : turns.step().then(() => result);
     }
     if (this.#ended) return Promise.resolve({ done: true, value: undefined });
     return new Promise((resolve) => {

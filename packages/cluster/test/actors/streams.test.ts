@@ -1,3 +1,4 @@
+import { sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { DistributedActor, withOptions } from "../../../actors/src/index.js";
 import { Simulation } from "../support/simulation.js";
@@ -82,6 +83,17 @@ describe("a method that is a generator", () => {
     const expected = Array.from({ length: 20_000 }, (_, at) => at + 1);
     expect(await simulation.clock.settle(read(world[which].count(20_000)))).toEqual(expected);
     expect(await simulation.clock.settle(world.feed.ended())).toMatchObject({ finished: 1 });
+  });
+
+  it("continues for a reader that takes minutes for the values that have arrived", async () => {
+    const { feed, simulation } = await scene();
+    await using _ = simulation;
+    let last = 0;
+    const slowly = async () => {
+      for await (last of feed.count(40_000)) if (last % 1_000 === 0) await sleep(simulation.clock, 5_000);
+    };
+    await Promise.all([slowly(), simulation.clock.advance(210_000)]);
+    expect(last).toBe(40_000);
   });
 
   it("runs its finally after the reader's break", async () => {

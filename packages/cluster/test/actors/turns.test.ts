@@ -1,14 +1,19 @@
 import { CLUSTER_TOKENS, type ClusterSystem } from "@rollcall/cluster";
+import { entities } from "@rollcall/entities";
+import { topic } from "@rollcall/topics";
 import { describe, expect, it } from "vitest";
 import { type ActorRef, DistributedActor, deadLetters, withOptions } from "../../../actors/src/index.js";
 import { BusyClock } from "../../../membership/test/support/busy-clock.js";
 import { Simulation } from "../support/simulation.js";
 
 const MANY = 1_000;
-/** Maximum duration of a turn of the event loop if each piece of work takes one millisecond. In milliseconds. */
-const TURN_MS = 60;
+/**
+ * Maximum duration of a turn of the event loop if each piece of work takes one millisecond, in milliseconds. After 10 ms,
+ * two batches of 32 steps can be under way if the work follows an `await`.
+ */
+const TURN_MS = 74;
 
-class Worker extends DistributedActor.with("work", "workLater", "answer", "hang") {
+class Worker extends DistributedActor.with("work", "workLater", "answer", "hang", "values") {
   readonly #work: () => void;
 
   constructor(work: () => void) {
@@ -30,6 +35,31 @@ class Worker extends DistributedActor.with("work", "workLater", "answer", "hang"
   hang(): Promise<void> {
     return new Promise(() => {});
   }
+
+  async *values(count: number, isWork: boolean): AsyncGenerator<number> {
+    for (let at = 0; at < count; at++) {
+      if (isWork) this.#work();
+      yield at;
+    }
+  }
+}
+
+/** Works in one of its hooks. */
+function workingIn(hook: "onActivate" | "onPassivate" | "onStop", work: () => void) {
+  class Hooked extends DistributedActor.with("answer") {
+    answer(): void {}
+  }
+  Object.assign(Hooked.prototype, { [hook]: work });
+  return Hooked;
+}
+
+async function read(values: AsyncIterable<unknown>, count: number, use = () => {}): Promise<void> {
+  let left = count;
+  for await (const _ of values) {
+    use();
+    if (--left === 0) return;
+  }
+  throw new Error(`${left} values are missing`);
 }
 
 /** Two nodes whose clocks advance with each piece of work, and actors of one of them as both see them. */
@@ -57,6 +87,7 @@ async function scene() {
     /** Simulates the caller's work for each answer. */
     use: () => here.clock.work(1),
     settle: (promises: readonly Promise<unknown>[]) => simulation.clock.settle(Promise.all(promises)),
+    advance: (ms: number) => simulation.clock.advance(ms),
     longest: () => Math.max(here.clock.longestTurnMs, there.clock.longestTurnMs),
     [Symbol.asyncDispose]: () => simulation[Symbol.asyncDispose](),
   };
@@ -137,16 +168,57 @@ describe("the event loop continues during a thousand of", () => {
       "dead letters",
       ({ here, settle, use }) => {
         const missing = here.resolve(Worker, { node: here.cluster.self, name: "missing" });
-        const read = async () => {
-          let left = MANY;
-          for await (const _ of deadLetters(here)) {
-            use();
-            if (--left === 0) return;
-          }
-        };
-        return settle([read(), ...repeat(() => missing.answer().catch(() => {}))]);
+        return settle([read(deadLetters(here), MANY, use), ...repeat(() => missing.answer().catch(() => {}))]);
       },
     ],
+    [
+      "values that a generator yields",
+      ({ remote, settle }) => settle(remote.slice(0, 1).map((worker) => read(worker.values(MANY, true), MANY))),
+    ],
+    [
+      "values that a caller reads",
+      ({ remote, settle, use }) =>
+        settle(remote.slice(0, 1).map((worker) => read(worker.values(MANY, false), MANY, use))),
+    ],
+    [
+      "subscribers of a topic",
+      async ({ here, settle, there, use }) => {
+        const subscriptions = repeat(() => topic(here, "news").subscribe());
+        const reading = subscriptions.map((subscription) => read(subscription, 2, use));
+        await settle(subscriptions.map(({ ready }) => ready));
+        await settle([...reading, ...[1, 2].map((value) => topic(there, "news").publish(value))]);
+      },
+    ],
+    [
+      "subscribers of the cluster's events",
+      ({ here, settle, there, use }) => settle([...repeat(() => read(here.cluster.events, 2, use)), there.shutdown()]),
+    ],
+    [
+      "calls that are aborted while they wait for a singleton",
+      ({ here, settle, use }) => {
+        const over = new AbortController();
+        const missing = withOptions(here.singleton.proxy("missing", Worker), { signal: over.signal });
+        const failed = repeat(() => missing.answer().catch(use));
+        over.abort();
+        return settle(failed);
+      },
+    ],
+    [
+      "actors that stop because their node leaves",
+      ({ here, settle, use }) => {
+        const actor = workingIn("onStop", use);
+        repeat(() => here.spawn(actor));
+        return settle([here.shutdown()]);
+      },
+    ],
+    ...(["onActivate", "onPassivate", "onStop"] as const).map((hook): [string, (scene: Scene) => Promise<void>] => [
+      `entities that work in ${hook}`,
+      async ({ advance, here, settle, use }) => {
+        const rooms = entities(here).host("room", { actor: workingIn(hook, use), idleMs: 10_000 });
+        await settle(repeat((at) => rooms.get(String(at)).answer()));
+        await advance(20_000);
+      },
+    ]),
   ])("%s", async (_, run) => {
     await using world = await scene();
     await run(world);

@@ -1,3 +1,5 @@
+import type { Clock } from "@rollcall/core";
+import type { TurnScheduler } from "@rollcall/membership";
 import { READ_MS, type StreamPart } from "./stream-part.js";
 
 /** Size of the values that are requested at once, in bytes. As many again can wait for the reader. */
@@ -5,12 +7,21 @@ const CREDIT_BYTES = 128 * 1024;
 /** Time limit for the answer to one request, in milliseconds. */
 const REQUEST_MS = 2 * READ_MS;
 
-/** Calls the actor that runs the generator. */
-export type CallSource = (
-  method: "read" | "end",
-  args: readonly unknown[],
-  options?: { readonly timeoutMs: number; readonly signal: AbortSignal | undefined },
-) => Promise<unknown>;
+/** The time of the node that calls. */
+export interface CallerTime {
+  readonly clock: Clock;
+  readonly turns: TurnScheduler;
+}
+
+/** The actor that runs the generator. */
+export interface CallSource {
+  readonly time?: CallerTime;
+  call(
+    method: "read" | "end",
+    args: readonly unknown[],
+    options: { readonly timeoutMs: number; readonly signal: AbortSignal | undefined } | undefined,
+  ): Promise<unknown>;
+}
 
 export interface ReadOptions {
   readonly signal?: AbortSignal | undefined;
@@ -27,6 +38,9 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
   #isDone = false;
   /** The request for the next values. It begins when the reader starts on the previous ones. */
   #requested: Promise<StreamPart> | undefined;
+  /** The source, once it is open, and when it was last called: infinite after its last answer. */
+  #opened: CallSource | undefined;
+  #calledAt = 0;
   /** Reads wait for each other, because a program may call `next` without waiting for the last one. */
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -55,6 +69,13 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
 
   async #next(): Promise<IteratorResult<unknown, undefined>> {
     const signal = this.#options?.signal;
+    const source = this.#opened;
+    if (source?.time !== undefined) {
+      const { clock, turns } = source.time;
+      if (!turns.tryStep()) await turns.step();
+      // The values that have arrived can last a slow reader for longer than the source waits for a request.
+      if (!this.#isDone && clock.now() - this.#calledAt > READ_MS) void this.#request(source, 0);
+    }
     while (this.#at >= this.#values.length) {
       if (this.#isDone) return { done: true, value: undefined };
       try {
@@ -76,17 +97,23 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
     return { done: false, value: this.#values[this.#at++] };
   }
 
-  #request(source: CallSource): Promise<StreamPart> {
+  #request(source: CallSource, credit = CREDIT_BYTES): Promise<StreamPart> {
+    this.#opened = source;
+    this.#calledAt = source.time?.clock.now() ?? 0;
     const signal = this.#options?.signal;
-    const requested = source("read", [CREDIT_BYTES], { timeoutMs: REQUEST_MS, signal }) as Promise<StreamPart>;
+    const requested = source.call("read", [credit], { timeoutMs: REQUEST_MS, signal }) as Promise<StreamPart>;
     // The reader gets the error when it asks for the values.
-    requested.catch(() => {});
+    void requested
+      .catch(() => ({ isDone: true }))
+      .then(({ isDone }) => {
+        if (isDone) this.#calledAt = Number.POSITIVE_INFINITY;
+      });
     return requested;
   }
 
   async #end(source: Promise<CallSource>): Promise<void> {
     try {
-      await (await source)("end", []);
+      await (await source).call("end", [], undefined);
     } catch {
       // The generator has ended, or its node is gone.
     }

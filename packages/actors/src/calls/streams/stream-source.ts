@@ -12,6 +12,8 @@ const FORSAKEN_MS = 3 * READ_MS;
 
 /** Number of promises after which a generator that does not wait for anything has yielded its next value. */
 const READY_AFTER = 6;
+/** Number of turns of the event loop for which a value waits for further ones, at most. */
+const TURNS_OF_PART = 2;
 
 /** A value that a generator is producing, or has produced. */
 class Step {
@@ -81,11 +83,16 @@ export class StreamSource extends DistributedActor.with("read", "end") {
   async read(credit: number): Promise<StreamPart> {
     this.#expectReader();
     const values: unknown[] = [];
+    const { turns } = this.#owner.services.node;
+    let firstTurn = 0;
     for (let left = credit; left > 0; ) {
+      if (!turns.tryStep()) await turns.step();
+      // A generator that computes for long must not keep its first values from the reader.
+      if (values.length > 0 && turns.turn - firstTurn > TURNS_OF_PART) break;
       this.#next ??= new Step(this.#generator.next());
       const step = this.#next;
       // What is ready now goes along.
-      for (let turns = 0; turns < READY_AFTER && !step.isSettled; turns++) await undefined;
+      for (let ticks = 0; ticks < READY_AFTER && !step.isSettled; ticks++) await undefined;
       if (!step.isSettled && values.length === 0) await this.#wait(step);
       if (this.#ending.signal.aborted) throw this.#ending.signal.reason;
       if (!step.isSettled || (step.result === undefined && values.length > 0)) break;
@@ -98,7 +105,7 @@ export class StreamSource extends DistributedActor.with("read", "end") {
         void this.context.stop();
         return { values, isDone: true };
       }
-      values.push(step.result.value);
+      if (values.push(step.result.value) === 1) firstTurn = turns.turn;
       left -= sizeOf(step.result.value);
     }
     return { values, isDone: false };
