@@ -12,6 +12,9 @@ const SERVERS = Object.keys(SERVER_TESTS).map(patternOf);
 /** More than there are processors, as many tests wait for time to pass, or for processes that they have started. */
 const WORKERS = availableParallelism() + 3;
 
+// Tests start hundreds of processes, which would each strip the types of the same files and compile them.
+process.env.NODE_COMPILE_CACHE ??= `${REPOSITORY}/node_modules/.cache/compiled`;
+
 export default defineConfig({
   plugins: [
     {

@@ -2,13 +2,15 @@ import type { ServerName } from "../../integration/servers/fetch.ts";
 
 /**
  * The tests of `npm run test:servers`, as files or as folders with a final slash, with the servers that each needs.
- * Those without a server need a network namespace, or run for minutes. All others belong to `npm test`.
+ * Those without a server need a network namespace, or much processor time. All others belong to `npm test`, which has
+ * to end within four minutes on two cores.
  */
 export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "adapters/mdns/test/swarm.test.ts": [],
   "integration/cli/demo-keep.test.ts": [],
   "integration/cli/demo-network.test.ts": [],
   "integration/cli/demo-registry.test.ts": ["consul", "bind", "etcd-old", "etcd-new", "nats-old", "kubernetes"],
+  "integration/cli/demo.test.ts": [],
   "integration/cli/discover-registries.test.ts": [
     "consul",
     "bind",
@@ -20,14 +22,20 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   ],
   "integration/cli/rooms.test.ts": [],
   "integration/cluster/connection-floods.test.ts": [],
+  "integration/cluster/fifty-systems.test.ts": [],
   "integration/cluster/networks.test.ts": [],
   "integration/cluster/two-copies.test.ts": [],
   "integration/consul/": ["consul"],
   "integration/dns/": ["bind", "knot", "dnsmasq", "coredns"],
   "integration/entities/moves.test.ts": [],
   "integration/etcd/": ["etcd-old", "etcd-new"],
+  "integration/failure/broken-connections.test.ts": [],
   "integration/failure/partial-faults.test.ts": [],
   "integration/failure/partitions.test.ts": [],
+  "integration/fuzz/command-line.test.ts": [],
+  "integration/fuzz/search.test.ts": [],
+  "integration/guide/downing.test.ts": [],
+  "integration/guide/testing-your-cluster.test.ts": [],
   "integration/kubernetes/": ["etcd-new", "kubernetes", "kubectl"],
   "integration/leases/": ["postgres"],
   "integration/management/page.test.ts": [],
@@ -38,14 +46,24 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "integration/redis/": ["redis", "valkey"],
   "integration/released/": ["consul", "etcd-old", "nats-old"],
   "integration/rolling-restart/": [],
+  "integration/simulate/command-line.test.ts": [],
   "integration/simulate/mutants.test.ts": [],
   "integration/soak/": [],
   "integration/socket.io/failures.test.ts": [],
+  "packages/cluster/test/many-joining.test.ts": [],
+  "packages/cluster/test/scenarios/failure-detection.test.ts": [],
+  "packages/cluster/test/scenarios/formation-guard.test.ts": [],
+  "packages/cluster/test/scenarios/healing.test.ts": [],
   "packages/cluster/test/scenarios/scale.test.ts": [],
+  "packages/conformance/test/runners.test.ts": [],
   "packages/management/test/nodes/scale.test.ts": [],
   "packages/schedule/test/many-restarts.test.ts": [],
+  "packages/swim/test/scenarios/detection.test.ts": [],
   "packages/swim/test/scenarios/dissemination.test.ts": [],
+  "packages/swim/test/scenarios/false-alarms.test.ts": [],
+  "packages/swim/test/scenarios/lifeguard.test.ts": [],
   "packages/swim/test/scenarios/message-loss.test.ts": [],
+  "packages/testkit/test/simulation/simulate.test.ts": [],
 };
 
 /** The tests of `npm run check:packages`, which packs and installs the published packages. */
