@@ -1,3 +1,4 @@
+import { register } from "prom-client";
 import { describe, expect, it } from "vitest";
 import { WITH_TOKEN } from "./support/ask.js";
 import { ManagedCluster } from "./support/world.js";
@@ -41,6 +42,8 @@ describe("the routes that read", () => {
   });
 
   it("/metrics has the metrics of this node for Prometheus", async () => {
+    // The default registry outlives the copies of this package that earlier test files have loaded.
+    register.clear();
     await using world = new ManagedCluster();
     const [a] = await world.form(3);
     world.manage([a]);
