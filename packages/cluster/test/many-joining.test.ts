@@ -20,6 +20,15 @@ describe("many nodes that join through one contact point", () => {
     expect(contact.cluster.explain().associations.sentFrames / others.length).toBeLessThan(8);
   });
 
+  it("connect to the leader only when the contact point has told it of them", async () => {
+    await using world = new Simulation();
+    const [leader, contact] = await world.form(2);
+    const others = await world.startMany(35);
+    await joinInTurn(world, others, contact, 25);
+    expect(others.slice(25).map(({ cluster }) => cluster.explain().associations.open)).toEqual(Array(10).fill(1));
+    await world.united([leader, contact, ...others], 300);
+  });
+
   it("are up after three seconds if further ones keep coming", async () => {
     await using world = new Simulation();
     const [contact, ...others] = await world.startMany(60);

@@ -55,6 +55,11 @@ export class Gossip {
   #reported: { readonly to: string; readonly digest: Digest } | undefined;
   /** The node that this one joined through, unless it has greeted others, too. */
   #contactId: string | undefined;
+  /**
+   * Whether this node joined among many, and its contact point has not pushed them yet. The leader does not know this
+   * node then, so a report would cost a connection and a repair for nothing.
+   */
+  #awaitsBatch = false;
   #seen: Digest;
   /** How often two addresses claimed the same node id. */
   duplicateIds = 0;
@@ -139,6 +144,7 @@ export class Gossip {
       this.#pace.advance(now);
     }
     if (now >= this.#trickle.nextAt) {
+      this.#awaitsBatch = false;
       this.#round();
       this.#trickle.advance(now);
     }
@@ -174,8 +180,10 @@ export class Gossip {
 
   #receivePush(from: UniqueNode, { entries, forward, greeting }: PushMessage, now: number): void {
     const held = this.#table.digest;
+    const wasAlone = this.#table.size === 1;
     // A node that knows no other member has no peer to forward to.
-    this.#merge(from, entries, forward && this.#table.size > 1, now);
+    this.#merge(from, entries, forward && !wasAlone, now);
+    this.#awaitsBatch = wasAlone && from.id === this.#contactId && this.#table.isFilling;
     if (greeting) {
       const theirs = new Map(entries.map((entry) => [entry.node.id, entry]));
       const lacking = [...this.#table.members()].filter((member) => {
@@ -242,6 +250,7 @@ export class Gossip {
       if (this.#news.size > 0) this.#pace.hold(now, longestMs);
       this.#trickle.postpone(now, longestMs);
     } else {
+      this.#awaitsBatch = false;
       this.#pace.release();
       this.#trickle.reset(now);
     }
@@ -258,8 +267,9 @@ export class Gossip {
       // A downed member is no longer a peer but has to learn of its status.
       if (isEnd(entry) && entry.node.id !== self.id) this.#sendEntries([entry.node], [entry], false);
     }
-    // A peer that sent only a part of the news gets that back, so that one frame serves all.
-    const needs = ({ id }: UniqueNode) => news.some(({ from }) => from !== id);
+    // A peer that sent only a part of the news gets that back, so that one frame serves all. A new node waits for its
+    // batch even if it is alone in it.
+    const needs = ({ id }: UniqueNode) => this.#table.isFilling || news.some(({ from }) => from !== id);
     const entries = news.map(({ entry }) => current(entry, this.#table));
     this.#sendEntries(targets.filter(needs), entries, !direct);
   }
@@ -267,7 +277,7 @@ export class Gossip {
   /** The leader, if it does not know this node's digest yet. */
   get #owedReport(): UniqueNode | undefined {
     const leader = this.#context.leader();
-    if (leader === undefined || leader.id === this.#context.self.id) return undefined;
+    if (leader === undefined || leader.id === this.#context.self.id || this.#awaitsBatch) return undefined;
     const isKnown = leader.id === this.#reported?.to && sameDigest(this.#reported.digest, this.#table.digest);
     return isKnown ? undefined : leader;
   }
