@@ -15,6 +15,10 @@ import { findPgBouncer, findPostgres } from "./postgres.ts";
 import { findPrometheus } from "./prometheus.ts";
 import { findRedis, findValkey } from "./redis.ts";
 import type { Found } from "./report.ts";
+import { which } from "./run.ts";
+
+const HAS_CONDA = which("micromamba") !== undefined;
+const CONDA = { from: "conda-forge" };
 
 /** The source of each server that is not installed, and the usual build time in minutes on two processors. */
 const SERVERS = {
@@ -33,8 +37,8 @@ const SERVERS = {
   "etcd-new": { find: () => findEtcd("new"), from: "Go modules", minutes: 2 },
   coredns: { find: findCoreDns, from: "Go modules", minutes: 4 },
   consul: { find: findConsul, from: "Go modules", minutes: 4 },
-  kubernetes: { find: findKubeApiServer, from: "Go modules", minutes: 15 },
-  kubectl: { find: findKubectl, from: "Go modules", minutes: 2 },
+  kubernetes: { find: findKubeApiServer, ...(HAS_CONDA ? CONDA : { from: "Go modules", minutes: 15 }) },
+  kubectl: { find: findKubectl, ...(HAS_CONDA ? CONDA : { from: "Go modules", minutes: 2 }) },
 } satisfies Readonly<Record<string, { find: () => Promise<Found>; from: string; minutes?: number }>>;
 
 export type ServerName = keyof typeof SERVERS;

@@ -1,4 +1,6 @@
+import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
+import { cached } from "./cache.ts";
 import { unpackedPackages } from "./debian-packages.ts";
 import { builtTool, type GoTool } from "./go-tools.ts";
 import type { Found } from "./report.ts";
@@ -14,6 +16,8 @@ export interface ProgramSources {
   readonly accepts?: (version: string) => boolean;
   /** Debian packages, and the path of the program in them. */
   readonly debian?: { readonly packages: readonly string[]; readonly path: string };
+  /** A package of conda-forge, as `name=version`, whose program needs no other package. Takes micromamba. */
+  readonly conda?: string;
   readonly go?: GoTool;
 }
 
@@ -30,12 +34,12 @@ export interface FindProgramOptions {
 }
 
 /**
- * Finds an installed program, unpacks it from Debian packages, or builds it from source.
+ * Finds an installed program, unpacks it from packages of Debian or conda-forge, or builds it from source.
  *
  * @throws Error if the program is not available, with all reasons
  */
 export async function findProgram(sources: ProgramSources, options: FindProgramOptions = {}): Promise<Program> {
-  const { program, accepts = () => true, debian, go } = sources;
+  const { program, accepts = () => true, debian, conda, go } = sources;
   const installed = options.ignoreInstalled ? undefined : which(program);
   if (installed !== undefined) {
     const found = await describe(installed, sources);
@@ -44,6 +48,7 @@ export async function findProgram(sources: ProgramSources, options: FindProgramO
   const reasons: string[] = installed === undefined ? [] : [`${installed} is another version`];
   const attempts = [
     debian && (async () => join(await unpackedPackages(program, debian.packages, options.cache), debian.path)),
+    conda === undefined ? undefined : () => condaProgram(program, conda, options.cache),
     go && (() => builtTool(go, options.cache)),
   ];
   for (const attempt of attempts) {
@@ -55,6 +60,18 @@ export async function findProgram(sources: ProgramSources, options: FindProgramO
     }
   }
   throw new Error(reasons.join("; ") || `${program} is not on the path`);
+}
+
+/** @returns the path of the program in the cache */
+async function condaProgram(program: string, spec: string, cache?: string): Promise<string> {
+  const install = async (root: string, work: string) => {
+    const micromamba = which("micromamba");
+    if (micromamba === undefined) throw new Error(`there is no micromamba on the path to fetch ${spec}`);
+    const places = ["--root-prefix", work, "--prefix", join(work, "environment")];
+    await run([micromamba, "create", "--yes", "--no-deps", "--override-channels", "-c", "conda-forge", ...places, spec]);
+    await copyFile(join(work, "environment/bin", program), join(root, program));
+  };
+  return join(await cached(spec.replace("=", "-"), install, cache), program);
 }
 
 async function describe(path: string, { versionArguments }: ProgramSources): Promise<Program> {

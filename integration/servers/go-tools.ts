@@ -41,8 +41,10 @@ export async function builtTool(tool: GoTool, cache = serverCache()): Promise<st
     await writeFile(join(work, "go.mod"), `module rollcall.invalid/servers/${name}\n\ngo 1.${LEAST_GO}\n`);
     await run([go, "get", `${module}@${version}`, ...requires], { cwd: work, env });
     const parallel = Math.min(MOST_AT_ONCE, availableParallelism());
-    const flags = ["-p", String(parallel), "-ldflags", `-s -w ${linkerFlags}`.trim()];
-    await run([go, "build", ...flags, "-o", join(root, name), tool.package ?? module], { cwd: work, env });
+    // The compiler is faster without debug information, and if it collects garbage less often.
+    const flags = ["-p", String(parallel), "-gcflags=all=-dwarf=false", "-ldflags", `-s -w ${linkerFlags}`.trim()];
+    const options = { cwd: work, env: { ...env, GOGC: "400" } };
+    await run([go, "build", ...flags, "-o", join(root, name), tool.package ?? module], options);
   };
   return join(await cached(`${name}-${version}`, build, cache), name);
 }

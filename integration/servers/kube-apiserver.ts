@@ -10,7 +10,7 @@ import type { GoTool } from "./go-tools.ts";
 import { answers, ServerProcess } from "./server-process.ts";
 
 /** The version of Kubernetes. Its parts are modules with the same version, except for a leading 0. */
-const VERSION = "1.34.4";
+const VERSION = "1.34.3";
 /** Parts that its go.mod replaces by local folders, which do not exist when it is fetched as a module. */
 const PARTS = [
   ...["api", "apiextensions-apiserver", "apimachinery", "apiserver", "cli-runtime", "client-go", "cloud-provider"],
@@ -36,14 +36,14 @@ function goTool(name: "kube-apiserver" | "kubectl"): GoTool {
 
 /** @throws Error if the API server is not available, with the reason */
 export function findKubeApiServer(options?: FindProgramOptions): Promise<Program> {
-  const go = goTool("kube-apiserver");
-  return findProgram({ program: "kube-apiserver", versionArguments: ["--version"], go }, options);
+  const sources = { conda: `kubernetes-server=${VERSION}`, go: goTool("kube-apiserver") };
+  return findProgram({ program: "kube-apiserver", versionArguments: ["--version"], ...sources }, options);
 }
 
 /** @throws Error if kubectl is not available, with the reason */
 export function findKubectl(options?: FindProgramOptions): Promise<Program> {
-  const versionArguments = ["version", "--client"];
-  return findProgram({ program: "kubectl", versionArguments, go: goTool("kubectl") }, options);
+  const sources = { conda: `kubernetes-client=${VERSION}`, go: goTool("kubectl") };
+  return findProgram({ program: "kubectl", versionArguments: ["version", "--client"], ...sources }, options);
 }
 
 export interface KubeApiServerOptions {
