@@ -7,6 +7,13 @@ const MINOR_VERSION = 4;
 /** Maximum size of the frames that are sent but not acknowledged, in bytes. */
 const WINDOW_BYTES = 4 * 1024 * 1024;
 
+/**
+ * Multiples of the maximum size at which calls of the other node wait, and at which their answers are dropped. A call
+ * can be refused before anything has happened, but an answer is all that is left of a handled call.
+ */
+const DELAY_CALLS_AT = 2;
+const DROP_ANSWERS_AT = 4;
+
 export interface OutboxContext {
   readonly minorVersion: () => number;
   /** Maximum size of the frames that wait for an acknowledgement, in bytes. */
@@ -43,6 +50,15 @@ export class Outbox {
 
   get hasRoom(): boolean {
     return this.#bytes < this.#context.maxBytes;
+  }
+
+  get hasRoomForAnswers(): boolean {
+    return this.#bytes < this.#context.maxBytes * DROP_ANSWERS_AT;
+  }
+
+  /** Whether further calls of the other node should wait, so that there is room for the answers of the running ones. */
+  get isFull(): boolean {
+    return this.#bytes >= this.#context.maxBytes * DELAY_CALLS_AT;
   }
 
   /** Whether a new frame would have to wait until the other node acknowledges earlier ones. */

@@ -9,6 +9,7 @@ import { Incoming, type RecordHandler, Unreadable } from "../wire/incoming.js";
 import { Outgoing } from "../wire/outgoing.js";
 import { acknowledgement, FRAME_HEADER_BYTES, type Position, positionOf } from "../wire/records.js";
 import type { WireContext } from "../wire/wire-types.js";
+import { Backpressure } from "./backpressure.js";
 import { type CallDetails, fromFailure, undecodable } from "./call-errors.js";
 import { Inbox } from "./inbox.js";
 import { type CallContext, checkContext } from "./interception/call-context.js";
@@ -98,7 +99,7 @@ export class PeerChannel implements RecordHandler {
     this.outgoing = new Outgoing({
       ...{ firstEpoch, wire, maxMessageBytes, frameKind: context.frameKind },
       ...{ maxFrameBytes: context.maxFrameBytes, maxWaitingBytes: context.maxWaitingBytes },
-      isReady: () => this.#isReady(),
+      isReady: (forAnswers) => this.#isReady(forAnswers),
       takeRead: () => this.inbox.takeRead(),
       send: (frame) => {
         const isSent = this.#outbox.push(frame);
@@ -117,6 +118,7 @@ export class PeerChannel implements RecordHandler {
     const { exposeStacks } = settings;
     this.#answers = new Answers({
       ...{ peer, handling: context.handling, outgoing: this.outgoing, types: wire.types, exposeStacks },
+      backpressure: new Backpressure({ clock, turns, isFull: () => this.#outbox.isFull }),
     });
   }
 
@@ -134,13 +136,13 @@ export class PeerChannel implements RecordHandler {
 
   /** Whether the present connection has been given everything written. */
   isSent(): boolean {
-    this.outgoing.flush();
+    this.outgoing.flush(true);
     return this.#outbox.isSent;
   }
 
   /** Calls `act` when everything written has been passed to the connection, or at once if there is none. */
   onceSent(act: () => void): void {
-    this.outgoing.flush();
+    this.outgoing.flush(true);
     if (this.#context.isConnected(this.peer.id)) this.#outbox.onceSent(act);
     else act();
   }
@@ -167,6 +169,7 @@ export class PeerChannel implements RecordHandler {
     this.pending.fail(reason);
     const message = `${this.peer} has left the cluster, and waits for no answer.`;
     this.#answers.signals.abortAll(new ActorError("NODE_DOWN", message));
+    this.#answers.backpressure.close();
     this.watches.close(termination);
   }
 
@@ -216,6 +219,7 @@ export class PeerChannel implements RecordHandler {
     this.#outbox.read(upTo);
     // Otherwise the records of this turn would leave in two frames.
     if (!hadRoom) this.#flush();
+    this.#answers.backpressure.acknowledged();
   }
 
   onLost(epoch: number): void {
@@ -266,11 +270,12 @@ export class PeerChannel implements RecordHandler {
     this.#answers.failLate();
   }
 
-  #isReady(): boolean {
+  #isReady(forAnswers: boolean): boolean {
     const { isConnected, reach, standing } = this.#context;
-    if (isConnected(this.peer.id)) return this.#outbox.hasRoom;
+    const outbox = this.#outbox;
+    if (isConnected(this.peer.id)) return forAnswers ? outbox.hasRoomForAnswers : outbox.hasRoom;
     if (standing(this.peer.id) === "member") reach(this.peer);
-    return false;
+    return forAnswers && outbox.isKeeping && outbox.hasRoomForAnswers;
   }
 
   #dropped(): void {

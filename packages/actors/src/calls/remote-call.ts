@@ -4,6 +4,7 @@ import type { Behaviour, MethodTable } from "../definition/distributed-methods.j
 import type { Delivery } from "../lifecycle/actor-cell.js";
 import type { Outgoing } from "../wire/outgoing.js";
 import type { WireTypes } from "../wire/wire-types.js";
+import type { Backpressure } from "./backpressure.js";
 import { toFailure, toRemoteError, unsentResult } from "./call-errors.js";
 import { CallSignals } from "./call-signals.js";
 import type { CallContext } from "./interception/call-context.js";
@@ -52,6 +53,14 @@ export class RemoteCall implements Delivery {
     return this.#answers.peer;
   }
 
+  get mustWait(): boolean {
+    return this.#answers.backpressure.mustWait;
+  }
+
+  wait(start: () => void): void {
+    this.#answers.backpressure.delay(start);
+  }
+
   succeed(value: unknown): void {
     this.#answers.signals.end(this.#number);
     this.#answers.succeed(this.#number, this.method, value);
@@ -68,6 +77,7 @@ export interface AnswersOptions {
   readonly peer: UniqueNode;
   readonly handling: Interception;
   readonly outgoing: Outgoing;
+  readonly backpressure: Backpressure;
   readonly types: WireTypes;
   readonly exposeStacks: boolean;
 }
@@ -76,6 +86,7 @@ export interface AnswersOptions {
 export class Answers {
   readonly peer: UniqueNode;
   readonly handling: Interception;
+  readonly backpressure: Backpressure;
   readonly signals = new CallSignals();
   readonly #outgoing: Outgoing;
   readonly #types: WireTypes;
@@ -83,9 +94,10 @@ export class Answers {
   /** Calls whose answers did not fit into the send buffer. */
   #late: number[] = [];
 
-  constructor({ exposeStacks, handling, outgoing, peer, types }: AnswersOptions) {
+  constructor({ backpressure, exposeStacks, handling, outgoing, peer, types }: AnswersOptions) {
     this.peer = peer;
     this.handling = handling;
+    this.backpressure = backpressure;
     this.#outgoing = outgoing;
     this.#types = types;
     this.#exposeStacks = exposeStacks;
@@ -95,7 +107,9 @@ export class Answers {
     try {
       this.#outgoing.result(number, value);
     } catch (error) {
-      this.fail(number, unsentResult(error, method));
+      // CONGESTED would tell the caller that the call was not sent.
+      if (isActorError(error) && error.code === "CONGESTED") this.#late.push(number);
+      else this.fail(number, unsentResult(error, method));
     }
   }
 
@@ -113,7 +127,8 @@ export class Answers {
 
   /** There may be room again for answers that did not fit. Their callers get an error. */
   failLate(): void {
-    const message = "The actor handled the call, but its node had no room to send the answer.";
+    const advice = "Make fewer calls with large results at a time, or raise settings.association.maxUnsentBytes.";
+    const message = `The actor handled the call, but its node had no room to send the answer. ${advice}`;
     for (const number of this.#late.splice(0)) this.fail(number, new Refusal("TIMED_OUT", message));
   }
 }

@@ -17,6 +17,9 @@ export interface Delivery extends CallEnd {
   readonly signal?: AbortSignal;
   /** The node that called. Undefined for calls of this node. */
   readonly from?: UniqueNode;
+  /** Whether there is no room for the answer yet. `wait` then calls `start` when there is. */
+  readonly mustWait?: boolean;
+  wait?(start: () => void): void;
   /** @param name the name of the actor */
   invoke(actor: Behaviour, table: MethodTable, name: string): unknown;
 }
@@ -52,10 +55,12 @@ export class ActorCell implements Work {
   handled = 0;
   /** The call that started last. Undefined when none is in progress, because most actors are idle and many. */
   call: Delivery | undefined;
+  /** All calls in progress, if the actor is reentrant and they did not end at once. */
+  #calls: Set<Delivery> | undefined;
   /** The fencing token, as soon as it is known. */
   fence: number | undefined;
   /** The method or hook that started last. */
-  #current = "";
+  current = "";
   /** The turn of the event loop in which the last call started. */
   #startedInTurn = 0;
   /** Whether a hook runs. Nothing else runs at the same time, even if the actor is reentrant. */
@@ -100,11 +105,12 @@ export class ActorCell implements Work {
   /** What keeps calls waiting, as a sentence. Undefined if the actor is not busy. */
   get delay(): string | undefined {
     if (!this.#isBusy) return undefined;
-    const others = this.#waiting === 1 ? "1 call waits" : `${this.#waiting} calls wait`;
-    return `The actor is still handling ${this.#current}${this.#waiting === 0 ? "" : `, and ${others} for it`}.`;
+    const others = this.waiting === 1 ? "1 call waits" : `${this.waiting} calls wait`;
+    return `The actor is still handling ${this.current}${this.waiting === 0 ? "" : `, and ${others} for it`}.`;
   }
 
-  get #waiting(): number {
+  /** Number of calls in the mailbox. */
+  get waiting(): number {
     return this.#mailbox === undefined ? 0 : this.#mailbox.length;
   }
 
@@ -128,7 +134,7 @@ export class ActorCell implements Work {
       this.#run(delivery);
       this.#proceed();
     } else {
-      const isFull = this.#waiting >= this.#mailboxSize && this.#isBusy;
+      const isFull = this.waiting >= this.#mailboxSize && this.#isBusy;
       if (isFull || this.#waitingBytes > MAX_WAITING_BYTES) {
         // A call that started in this turn may end before the next one.
         if (!this.#isBusy || this.#startedInTurn === this.#owner.turns.turn) return false;
@@ -163,8 +169,13 @@ export class ActorCell implements Work {
     return this.#stopping;
   }
 
-  /** Stops after the current call. Waiting calls fail, unless another instance takes them. Resolves after `onStop`. @param cause why the actor stops */
-  stop(cause?: unknown): Promise<void> {
+  /**
+   * Stops after the current call. Waiting calls fail, unless another instance takes them. Resolves after `onStop`.
+   *
+   * @param cause why the actor stops
+   * @param refusal the error for a waiting call
+   */
+  stop(cause?: unknown, refusal = () => this.#hasStopped()): Promise<void> {
     this.#cause ??= cause;
     const waiting = this.#mailbox?.drain() ?? [];
     this.group.waiting -= waiting.length;
@@ -172,8 +183,20 @@ export class ActorCell implements Work {
     this.#waitingBytes = 0;
     const stopped = this.drain();
     const refused = this.#owner.passOn(this, waiting);
-    this.#owner.turns.each(refused, (delivery) => this.#observed(delivery).fail(this.#hasStopped()));
+    this.#owner.turns.each(refused, (delivery) => this.#observed(delivery).fail(refusal()));
     return stopped;
+  }
+
+  /**
+   * Counts the actor as stopped although a call or a hook still runs. If that ever ends, `onStop` still follows.
+   *
+   * @param failure the error for a call of another node that is in progress
+   */
+  abandon(failure: (call: Delivery) => Refusal): void {
+    void this.stop();
+    const inProgress = this.#calls ?? (this.#active > 0 ? [this.call] : []);
+    for (const call of inProgress) if (call?.from !== undefined) call.fail(failure(call));
+    this.#finish();
   }
 
   get #isBusy(): boolean {
@@ -191,9 +214,26 @@ export class ActorCell implements Work {
   }
 
   #run(delivery: Delivery): void {
+    if (delivery.mustWait === true) this.#delay(delivery);
+    else this.#start(delivery);
+  }
+
+  /** The call counts as in progress, so that no later one overtakes it. */
+  #delay(delivery: Delivery): void {
+    this.#active++;
+    this.current = delivery.method;
+    this.#goesOn(delivery);
+    delivery.wait?.(() => {
+      this.#ended(delivery);
+      this.#start(delivery);
+      this.#proceed();
+    });
+  }
+
+  #start(delivery: Delivery): void {
     this.#active++;
     this.handled++;
-    this.#current = delivery.method;
+    this.current = delivery.method;
     this.call = delivery;
     this.#startedInTurn = this.#owner.turns.turn;
     const end = this.#observed(delivery);
@@ -201,31 +241,44 @@ export class ActorCell implements Work {
     try {
       result = delivery.invoke(this.#actor, this.group.table, this.name);
     } catch (error) {
-      this.#ended();
+      this.#ended(delivery);
       end.fail(error);
       return;
     }
     if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") {
-      this.#ended();
+      this.#ended(delivery);
       this.#succeed(delivery, end, result);
       return;
     }
+    this.#goesOn(delivery);
     (result as PromiseLike<unknown>).then(
       (value) => {
-        this.#ended();
+        this.#ended(delivery);
         this.#succeed(delivery, end, value);
         this.#proceed();
       },
       (error: unknown) => {
-        this.#ended();
+        this.#ended(delivery);
         end.fail(error);
         this.#proceed();
       },
     );
   }
 
-  #ended(): void {
-    if (--this.#active === 0) this.call = undefined;
+  #goesOn(delivery: Delivery): void {
+    if (this.#reentrant) {
+      this.#calls ??= new Set();
+      this.#calls.add(delivery);
+    } else this.call = delivery;
+  }
+
+  #ended(delivery: Delivery): void {
+    if (--this.#active > 0) {
+      this.#calls?.delete(delivery);
+      return;
+    }
+    this.call = undefined;
+    this.#calls = undefined;
   }
 
   #succeed(delivery: Delivery, end: CallEnd, result: unknown): void {
@@ -286,18 +339,23 @@ export class ActorCell implements Work {
     if (this.#stopping === undefined || this.#stopped) return;
     if (this.#mailbox !== undefined || this.#active > 0 || this.#isHookRunning) return;
     this.#stopped = true;
-    const finished = (error?: unknown) => {
-      this.#owner.onStopped(this, error);
-      this.#owner.turns.each([...(this.#watchers ?? [])], (watcher) => watcher("stopped"));
-      this.#stop?.();
-    };
-    if (this.#actor.onStop === undefined) finished();
-    else this.#hook("onStop").then(() => finished(), finished);
+    const finish = (error?: unknown) => this.#finish(error);
+    if (this.#actor.onStop === undefined) finish();
+    else this.#hook("onStop").then(finish, finish);
+  }
+
+  #finish(error?: unknown): void {
+    const resolve = this.#stop;
+    if (resolve === undefined) return;
+    this.#stop = undefined;
+    this.#owner.onStopped(this, error);
+    this.#owner.turns.each([...(this.#watchers ?? [])], (watcher) => watcher("stopped"));
+    resolve();
   }
 
   async #hook(name: "onStart" | "onStop"): Promise<void> {
     this.#isHookRunning = true;
-    this.#current = name;
+    this.current = name;
     try {
       await this.#actor[name]?.();
     } finally {
@@ -312,7 +370,7 @@ export class ActorCell implements Work {
 
   #isFull(): Refusal {
     const advice = "Call it less often, or raise settings.actors.mailboxSize.";
-    const message = `${this.#waiting} calls wait for ${this.name}. ${advice}`;
+    const message = `${this.waiting} calls wait for ${this.name}. ${advice}`;
     return new Refusal("MAILBOX_FULL", message, { actor: this.name });
   }
 }

@@ -42,6 +42,11 @@ export class LocalActors implements CellOwner {
     return this.#groups.values();
   }
 
+  /** A copy of the list of actors. */
+  get all(): readonly ActorCell[] {
+    return [...this.#cells.values()];
+  }
+
   find(name: string): ActorCell | undefined {
     return this.#cells.get(name);
   }
@@ -96,7 +101,7 @@ export class LocalActors implements CellOwner {
 
   async drain(): Promise<void> {
     const drained: Promise<void>[] = [];
-    for (const cell of [...this.#cells.values()]) {
+    for (const cell of this.all) {
       if (!this.turns.tryStep()) {
         await this.turns.step();
         this.#runtime.progressed();
@@ -109,7 +114,7 @@ export class LocalActors implements CellOwner {
   /** Stops all actors. Watches do not fire. */
   stop(): void {
     this.#isStopped = true;
-    for (const cell of [...this.#cells.values()]) {
+    for (const cell of this.all) {
       void cell.stop();
       cell.watchers.clear();
     }

@@ -23,8 +23,8 @@ export interface OutgoingContext {
   readonly maxFrameBytes: number;
   /** Maximum size of the records that wait while {@link isReady} returns false, in bytes. */
   readonly maxWaitingBytes: number;
-  /** Whether frames can be sent or queued. Otherwise records wait. */
-  readonly isReady: () => boolean;
+  /** Whether frames can be sent or queued. Otherwise records wait. Answers have more room than other records. */
+  readonly isReady: (forAnswers: boolean) => boolean;
   /** Position up to which frames of the other node were read. Undefined if an acknowledgement can wait. */
   readonly takeRead: () => Position | undefined;
   /** @returns false if the frame was dropped */
@@ -80,7 +80,7 @@ export class Outgoing {
   /** @throws ActorError as {@link call} */
   result(number: number, value: unknown): void {
     if (this.#isClosed) return;
-    this.#prepare();
+    this.#prepare(true);
     if (value === undefined) {
       this.#begin(RECORD.done, number);
     } else if (typeof value === "object" || typeof value === "string") {
@@ -96,7 +96,7 @@ export class Outgoing {
 
   /** @throws ActorError as {@link call} */
   failure(number: number, failure: unknown): void {
-    this.#prepare();
+    this.#prepare(true);
     this.#value(RECORD.failure, number, failure);
   }
 
@@ -126,7 +126,7 @@ export class Outgoing {
   /** @param reason below 128 */
   terminated(actor: string, reason: number): void {
     this.attempt(() => {
-      this.#prepare();
+      this.#prepare(true);
       this.#begin(RECORD.terminated, reason);
       this.#writer.text(actor);
     });
@@ -158,9 +158,9 @@ export class Outgoing {
   }
 
   /** Sends the written records, if possible. */
-  flush(): void {
+  flush(forAnswers = false): void {
     const writer = this.#writer;
-    if (this.#isClosed || (writer.length === 0 && !this.#mustAcknowledge) || !this.#context.isReady()) return;
+    if (this.#isClosed || (writer.length === 0 && !this.#mustAcknowledge) || !this.#context.isReady(forAnswers)) return;
     this.#mustAcknowledge = false;
     const read = this.#context.takeRead();
     if (read !== undefined) {
@@ -202,12 +202,12 @@ export class Outgoing {
   }
 
   /** Flushes a large frame. Call it before the first part of a record, because a new epoch changes the numbers. */
-  #prepare(): void {
+  #prepare(forAnswer = false): void {
     const writer = this.#writer;
     const namesRunOut = this.#names.size > MAX_NAMES - NAMES_OF_CALL;
     // The rest of the record takes at most half a frame: a message and its keys.
     if (writer.length > Math.min(LARGE_FRAME_BYTES, this.#context.maxFrameBytes / 4) || namesRunOut) {
-      this.flush();
+      this.flush(forAnswer);
       if (writer.length > this.#context.maxWaitingBytes || (namesRunOut && writer.length > 0)) {
         throw new ActorError("CONGESTED", `${writer.length} bytes already wait to be sent.`);
       }

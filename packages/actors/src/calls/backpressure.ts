@@ -1,0 +1,84 @@
+import { Alarm, type Clock } from "@rollcall/core";
+import { Queue, type TurnScheduler, type Work } from "@rollcall/membership";
+
+/** If the other node acknowledges nothing for so long, its calls start although there is no room. In milliseconds. */
+const STALL_MS = 1_000;
+
+export interface BackpressureContext {
+  readonly clock: Clock;
+  readonly turns: TurnScheduler;
+  /** Whether so many answers wait to be sent that no further call should start. */
+  readonly isFull: () => boolean;
+}
+
+/**
+ * Delays the calls of one other node while their answers are produced faster than that node reads them. Otherwise
+ * actors would handle calls whose answers have to be dropped.
+ *
+ * A delayed call keeps its actor busy. So the delay ends if the other node stops reading: it must not block the callers
+ * on further nodes.
+ */
+export class Backpressure implements Work {
+  readonly #context: BackpressureContext;
+  readonly #delayed = new Queue<() => void>();
+  readonly #alarm: Alarm;
+  #isStalled = false;
+  #isScheduled = false;
+
+  constructor(context: BackpressureContext) {
+    this.#context = context;
+    this.#alarm = new Alarm(context.clock, () => this.#giveUp());
+  }
+
+  /** Whether a call has to be passed to {@link delay}. It must not overtake those that wait. */
+  get mustWait(): boolean {
+    return this.#delayed.length > 0 || !this.#mayStart;
+  }
+
+  delay(start: () => void): void {
+    this.#delayed.push(start);
+    this.#alarm.ringBy(this.#context.clock.now() + STALL_MS);
+  }
+
+  /** The other node has read frames. */
+  acknowledged(): void {
+    this.#isStalled = false;
+    if (this.#delayed.length === 0) return;
+    this.#alarm.ringAt(this.#context.clock.now() + STALL_MS);
+    this.#schedule();
+  }
+
+  /** The other node is gone. */
+  close(): void {
+    this.#alarm.stop();
+    this.#giveUp();
+  }
+
+  work(steps: number): number {
+    let left = steps;
+    for (; left > 0 && this.#isReady; left--) this.#delayed.shift()?.();
+    if (this.#isReady) return 0;
+    this.#isScheduled = false;
+    if (this.#delayed.length === 0) this.#alarm.ringAt(Number.POSITIVE_INFINITY);
+    return Math.max(1, left);
+  }
+
+  get #mayStart(): boolean {
+    return !this.#context.isFull() || this.#isStalled;
+  }
+
+  get #isReady(): boolean {
+    return this.#delayed.length > 0 && this.#mayStart;
+  }
+
+  #giveUp(): void {
+    this.#isStalled = true;
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || !this.#isReady) return;
+    this.#isScheduled = true;
+    this.#context.turns.act(this);
+  }
+}
