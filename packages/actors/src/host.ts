@@ -32,6 +32,8 @@ interface RunningActors extends NonNullable<FramePort["running"]> {
   changed(change: ClusterChange): void;
   /** @param onProgress is called for each part of a state that is handed over */
   leave(onProgress: () => void): Promise<void>;
+  /** Missing in the runtime of an earlier release. */
+  stalled?(): boolean;
   explain(): ActorsExplanation;
 }
 

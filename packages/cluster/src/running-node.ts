@@ -229,7 +229,8 @@ export class RunningNode {
     const withinMs = this.settings.leave.stepTimeoutMs;
     this.leases?.leave();
     await Promise.all([this.#bounded(() => this.announcement.withdraw(), withinMs), this.scheduler.stop()]);
-    const windUp = () => this.#bounded(async (onProgress) => this.actors.running?.leave(onProgress), withinMs);
+    const leaveActors = async (onProgress: () => void) => this.actors.running?.leave(onProgress);
+    const windUp = () => this.#bounded(leaveActors, withinMs, () => this.actors.running?.stalled?.() ?? false);
     await this.shell.leaving.leave(withinMs, windUp);
     this.#stopped = true;
     this.actors.stop();
@@ -272,10 +273,19 @@ export class RunningNode {
     });
   }
 
-  /** Waits for work until no progress was made for the given time. @returns whether the work has ended */
-  #bounded(work: (onProgress: () => void) => Promise<unknown>, withinMs: number): Promise<boolean> {
+  /**
+   * Waits for work until no progress was made for the given time.
+   *
+   * @param onStall is called then, and returns whether to wait once more
+   * @returns whether the work has ended
+   */
+  #bounded(
+    work: (onProgress: () => void) => Promise<unknown>,
+    withinMs: number,
+    onStall = () => false,
+  ): Promise<boolean> {
     return new Promise((resolve) => {
-      const alarm = new Alarm(this.#clock, () => end(false));
+      const alarm = new Alarm(this.#clock, () => (onStall() ? onProgress() : end(false)));
       const end = (isDone: boolean) => {
         alarm.stop();
         resolve(isDone);

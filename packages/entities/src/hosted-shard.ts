@@ -123,7 +123,7 @@ export class HostedShard {
       return;
     }
     const stopping = this.live.get(name);
-    const { settings, singletons } = this.#services.node;
+    const { settings } = this.#services.node;
     if (phase === "active" && stopping === undefined && this.#held.length === 0 && !this.#isDisputed)
       this.#activate(held);
     else if (phase === "active" && stopping !== undefined) {
@@ -132,7 +132,7 @@ export class HostedShard {
     } else if (this.#mustServe(from)) {
       this.#serve(held);
     } else if (isChosen && phase !== "stopping") {
-      this.#hold(this.#held, held, singletons.bufferSize, "settings.singletons.bufferSize");
+      this.#hold(this.#held, held, settings.mailboxSize, "settings.actors.mailboxSize");
     } else this.#refuse(held);
   }
 

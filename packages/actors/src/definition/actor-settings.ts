@@ -41,7 +41,7 @@ export interface ActorSettings {
 /** Settings for singletons. Durations are milliseconds. */
 export interface SingletonSettings {
   /**
-   * Maximum number of calls of this node that wait for one singleton while it moves. Further calls fail with
+   * Maximum number of calls of this node that wait for one singleton while it moves, besides as many as were under way. Further calls fail with
    * `MAILBOX_FULL`. Default 1,000.
    */
   bufferSize: number;

@@ -61,6 +61,8 @@ export class MovingCalls {
   #current: object | undefined;
   #inFlight = 0;
   #hasRefused = false;
+  /** Calls that were in flight when the first one had to wait. They, or their callers' next ones, wait beyond the limit. */
+  #underWay = 0;
   #stopped = false;
 
   constructor(runtime: ActorServices, place: MovingPlace) {
@@ -177,7 +179,8 @@ export class MovingCalls {
     const fail = (code: ActorErrorCode, message: string) =>
       call.reject(new ActorError(code, message, { actor: to.name, method }));
     const [calls, setting] = limit;
-    if (this.#waiting.length >= calls) {
+    if (this.#waiting.length === 0) this.#underWay = this.#inFlight;
+    if (this.#waiting.length >= calls + this.#underWay) {
       const waiting = `${this.#waiting.length} calls wait for an instance of ${describe(to.name)}`;
       fail("MAILBOX_FULL", `${waiting}, and ${setting} allows no more.`);
       return;

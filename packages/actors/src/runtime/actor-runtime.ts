@@ -37,6 +37,7 @@ import { LocalActors } from "../lifecycle/local-actors.js";
 import { BatchReader, BatchWriter } from "../wire/value-batch.js";
 import { copyValue, packValue, unpackValue } from "../wire/value-codec.js";
 import { type WireContext, WireTypes } from "../wire/wire-types.js";
+import { WindUp } from "./wind-up.js";
 
 /** The part `actors` of `explain()`. */
 export interface ActorsExplanation {
@@ -78,6 +79,7 @@ export class ActorRuntime extends ActorServices {
   readonly #outgoing = new OutgoingTotals();
   #receptionist: NodeReceptionist | undefined;
   #singletons: NodeSingletons | undefined;
+  #windUp: WindUp | undefined;
   /** `leaving`: calls from other nodes are refused. `stopped`: all calls are. */
   #state: "running" | "leaving" | "stopped" = "running";
 
@@ -296,11 +298,18 @@ export class ActorRuntime extends ActorServices {
   /** @internal Lets the actors handle waiting calls, and stops them. @param onProgress see {@link progressed} */
   async leave(onProgress: () => void): Promise<void> {
     if (this.#state !== "running") return;
-    await this.prepareToLeave(onProgress);
-    this.#state = "leaving";
-    await this.#actors.drain();
+    const moves = (name: string) => this.virtual(name) !== undefined;
+    this.#windUp = new WindUp({ node: this.node, actors: this.#actors, moves, onProgress });
+    await this.#windUp.handOver(this.prepareToLeave(onProgress));
+    if (this.#state === "running") this.#state = "leaving";
+    await this.#windUp.drain();
     // The last answers must be sent before the other nodes learn that this node is down, which fails pending calls.
     await this.peers.sent();
+  }
+
+  /** @internal Leaving has made no progress for the time of a step. @returns whether to wait once more */
+  stalled(): boolean {
+    return this.#windUp?.stalled() ?? false;
   }
 
   /** @internal Stops at once. Calls in flight fail with `SHUT_DOWN`. */

@@ -38,7 +38,7 @@ export interface SingletonHostExplanation {
    * starts on this node until they have, or are down.
    */
   readonly waitingFor: readonly string[];
-  /** Why the instance cannot move, or why the allocation failed. */
+  /** Why the instance cannot move or start, or why the allocation failed. */
   readonly problem?: string | undefined;
 }
 
@@ -175,13 +175,17 @@ export class SingletonHost {
   }
 
   #start(): void {
-    const { receptionist, runtime, states } = this.#context;
+    const { receptionist, runtime } = this.#context;
     const { logger, self } = runtime.node;
     const { actor, args, options } = this.#hosting;
     const name = instanceName(this.#name);
     const about = { singleton: this.#name, node: self.toString() };
-    const held = this.#unsendable === undefined ? states.consume(this.#name) : undefined;
-    const state = held === undefined ? this.#unsendable?.value : runtime.unpack(held.bytes);
+    const taken = this.#unsendable ?? this.#takeState();
+    if (taken === undefined) {
+      queueMicrotask(() => this.update((machine, now) => machine.stopped(true, now)));
+      return;
+    }
+    const state = taken.value;
     // If the instance never becomes active, its successor receives the same state.
     let left = state;
     let isActive = false;
@@ -219,6 +223,24 @@ export class SingletonHost {
     }
     this.#stop = () => void runtime.stopActor(ref);
     runtime.watch(ref, onEnded);
+  }
+
+  /** @returns undefined if the state cannot be read. This node then keeps it for another one, and starts no instance */
+  #takeState(): { readonly value: unknown } | undefined {
+    const { runtime, states } = this.#context;
+    const held = states.consume(this.#name);
+    const before = this.#stateProblem;
+    this.#stateProblem = undefined;
+    if (held === undefined) return { value: undefined };
+    try {
+      return { value: runtime.unpack(held.bytes) };
+    } catch (err) {
+      states.keep(this.#name, held);
+      this.#stateProblem = `the state of the last instance cannot be read: ${describeThrown(err)}`;
+      const why = "cannot start a singleton: its state cannot be read";
+      if (this.#stateProblem !== before) runtime.node.logger.error({ singleton: this.#name, err }, why);
+      return undefined;
+    }
   }
 
   /** Keeps the state for the next instance. @returns whether that can run on another node */

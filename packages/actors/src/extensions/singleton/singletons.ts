@@ -110,7 +110,7 @@ export class NodeSingletons {
       for (const { host } of this.#known.values()) host?.update((machine, now) => machine.proceed(now));
     });
     runtime.onLeave(async () => {
-      await Promise.all([...this.#known.values()].map(({ host }) => host?.leave()));
+      await Promise.all([...this.#known.values()].map(({ host }) => host?.leave().then(() => runtime.progressed())));
       await this.#states.handOver((name) => this.#recipients(name));
       const why = "the state of a singleton is lost: the last node that can hold it leaves";
       for (const singleton of this.#states.names) logger.info({ singleton }, why);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { DistributedActor, type SingletonAllocation } from "../../../../actors/src/index.js";
-import type { ClusterSystem, Logger } from "../../../src/index.js";
+import { DistributedActor, type SingletonAllocation, wireType } from "../../../../actors/src/index.js";
+import type { ClusterSettings, ClusterSystem, Logger } from "../../../src/index.js";
 import { Simulation } from "../../support/simulation.js";
 
 class Box extends DistributedActor.with("put", "get", "where") {
@@ -134,6 +134,54 @@ describe("the state of singletons", () => {
     await simulation.clock.settle(box?.put("kept") as Promise<void>);
     await simulation.clock.settle(a.shutdown());
     expect(await simulation.clock.settle(box?.get() as Promise<unknown>)).toBe("kept");
+  });
+
+  it("a state that the next node cannot read is kept for a node that can, and explain() says why", async () => {
+    class Money {
+      cents = 0;
+    }
+    const money = wireType({
+      name: "money",
+      class: Money,
+      encode: ({ cents }) => cents,
+      decode: (cents: number) => Object.assign(new Money(), { cents }),
+    });
+    const knowing = { configure: ({ actors }: ClusterSettings) => void Object.assign(actors, { types: [money] }) };
+    const errors: string[] = [];
+    await using simulation = new Simulation();
+    const a = await simulation.start(knowing);
+    const b = await simulation.start({
+      configure: (settings) => void Object.assign(settings, { logger: recordErrors(errors) }),
+    });
+    const c = await simulation.start(knowing);
+    await simulation.join([b, c], a);
+    await simulation.united([a, b, c]);
+    const [, , box] = [a, b, c].map(({ singleton }) => singleton.host("box", Box));
+    await simulation.clock.settle(box?.put(Object.assign(new Money(), { cents: 90 })) as Promise<void>);
+    await simulation.clock.settle(a.shutdown());
+    await simulation.clock.advance(5_000);
+    expect(b.cluster.explain().actors?.singletons[0]?.host?.problem).toMatch(/cannot be read.*money/);
+    expect(errors).toEqual(["cannot start a singleton: its state cannot be read"]);
+    await simulation.clock.settle(b.shutdown());
+    expect(await simulation.clock.settle(box?.get() as Promise<unknown>)).toEqual({ cents: 90 });
+  });
+
+  it("more calls than bufferSize may be under way when the singleton moves", async () => {
+    await using simulation = new Simulation({
+      configure: (settings) => {
+        settings.singletons.bufferSize = 5;
+      },
+    });
+    const [a, b] = await simulation.form(2);
+    const [, box] = [a, b].map(({ singleton }) => singleton.host("box", Box));
+    await simulation.clock.settle(box?.put("kept") as Promise<void>);
+    const caller = async () => {
+      while ((await box?.where()) === hostOf(a));
+      return await box?.get();
+    };
+    const results = Promise.all(Array.from({ length: 50 }, caller));
+    await simulation.clock.settle(a.shutdown());
+    expect(await simulation.clock.settle(results)).toEqual(Array(50).fill("kept"));
   });
 });
 

@@ -1,0 +1,102 @@
+import { Refusal } from "../actor-error.js";
+import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
+import type { ActorCell } from "../lifecycle/actor-cell.js";
+import type { LocalActors } from "../lifecycle/local-actors.js";
+
+/**
+ * Number of stalls for which one call or hook of a singleton or an entity may run, because the state depends on it. With
+ * the default settings, that is longer than a caller waits.
+ */
+const STALLS_OF_HANDOVER = 3;
+
+/** The hooks of singletons and entities run within those of their actors. */
+const HOOKS: ReadonlyMap<string, string> = new Map([
+  ["onStart", "onStart or onActivate"],
+  ["onStop", "onPassivate or onStop"],
+]);
+
+export interface WindUpContext {
+  readonly node: ActorRuntimeContext;
+  readonly actors: LocalActors;
+  /** Whether an actor moves to another node with its state. */
+  readonly moves: (name: string) => boolean;
+  /** Starts the time limit of the step again. */
+  readonly onProgress: () => void;
+}
+
+/**
+ * Ends the work of a leaving node in two steps: the handover of singletons and entities, then all other actors.
+ *
+ * The node reports a stall when a step has made no progress for `settings.leave.stepTimeoutMs`. The step then gives up
+ * only what it waits for. So one actor that hangs costs no other actor its state, and each call gets an answer.
+ */
+export class WindUp {
+  readonly #context: WindUpContext;
+  #onStall: (() => void) | undefined;
+
+  constructor(context: WindUpContext) {
+    this.#context = context;
+  }
+
+  /** @returns whether the node should wait once more */
+  stalled(): boolean {
+    const act = this.#onStall;
+    act?.();
+    return act !== undefined;
+  }
+
+  /** @param hooks resolves when the leave hooks of all extensions have */
+  async handOver(hooks: Promise<void>): Promise<void> {
+    const { actors, moves, node } = this.#context;
+    const stalls = new Map<string, number>();
+    await this.#step(hooks, (skip) => {
+      const busy = actors.all.filter((cell) => !cell.isIdle && moves(cell.name));
+      for (const cell of busy) {
+        const work = `${cell.name} ${cell.handled} ${cell.current}`;
+        const count = (stalls.get(work) ?? 0) + 1;
+        stalls.set(work, count);
+        if (count >= STALLS_OF_HANDOVER) this.#abandon(cell);
+      }
+      if (busy.length > 0) return;
+      node.logger.warn(
+        {},
+        "leaves without waiting longer: no node has taken a state, or an onLeave hook has not ended",
+      );
+      skip();
+    });
+  }
+
+  async drain(): Promise<void> {
+    const { actors, node } = this.#context;
+    const why = `${node.self} is leaving the cluster, and had no time left to handle the call.`;
+    await this.#step(actors.drain(), () => {
+      const behind = actors.all.filter((cell) => cell.waiting > 0);
+      // Their current calls may have only just begun.
+      for (const cell of behind) void cell.stop(undefined, () => new Refusal("SHUT_DOWN", why));
+      if (behind.length === 0) for (const cell of actors.all) this.#abandon(cell);
+    });
+  }
+
+  async #step(work: Promise<void>, onStall: (skip: () => void) => void): Promise<void> {
+    await new Promise<void>((resolve, reject) => {
+      this.#onStall = () => onStall(resolve);
+      work.then(resolve, reject);
+    }).finally(() => {
+      this.#onStall = undefined;
+    });
+    this.#context.onProgress();
+  }
+
+  #abandon(cell: ActorCell): void {
+    const { moves, node } = this.#context;
+    const { current, name } = cell;
+    const advice = "Raise settings.leave.stepTimeoutMs if it needs more time";
+    if (moves(name)) {
+      const why = `a singleton or an entity did not stop in time, and may have lost its state. ${advice}`;
+      node.logger.error({ actor: name, waitedFor: HOOKS.get(current) ?? current }, why);
+    } else node.logger.warn({ actor: name, waitedFor: current }, `an actor did not stop in time. ${advice}`);
+    cell.abandon(({ method }) => {
+      return new Refusal("NODE_DOWN", `${node.self} has left the cluster while ${name} was handling ${method}.`);
+    });
+  }
+}
