@@ -26,12 +26,20 @@ export function readOutcome(outcome: JoinOutcome): AttemptResult {
 
 /** Converts the error of a joiner. No peer answered. */
 export function readFailure(error: unknown): AttemptResult {
-  const code = (error as { code?: unknown } | null | undefined)?.code;
+  const code = codeOf(error);
   return {
     kind: "failed",
     code: typeof code === "string" && code !== "" ? cut(code, MAX_CODE_LENGTH) : "NO_ANSWER",
     reason: cut(describeThrown(error)),
   };
+}
+
+function codeOf(error: unknown): unknown {
+  try {
+    return Object(error).code;
+  } catch {
+    return undefined;
+  }
 }
 
 function cut(text: unknown, length = MAX_REASON_LENGTH): string {

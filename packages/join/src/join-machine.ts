@@ -44,6 +44,8 @@ export class JoinMachine {
   #members = 1;
   #leftOut = 0;
   #attempts = 0;
+  /** Whether the last call of the policy failed. */
+  #hasPolicyFailed = false;
   readonly #failures = new Map<string, number>();
 
   constructor(options: JoinMachineOptions) {
@@ -263,11 +265,12 @@ export class JoinMachine {
     } catch (error) {
       // The answer can be a promise, and an unhandled rejection would end the process.
       Promise.resolve(answer).catch(() => {});
-      directives.push(
-        note("warn", { error }, "the candidate policy threw or did not return instances, so no endpoint was tried"),
-      );
+      const message = "the candidate policy threw or did not return instances, so no endpoint was tried";
+      directives.push(note(this.#hasPolicyFailed ? "debug" : "warn", { err: error }, message));
+      this.#hasPolicyFailed = true;
       return 0;
     }
+    this.#hasPolicyFailed = false;
     let started = 0;
     for (const record of chosen) {
       if (started === room) break;

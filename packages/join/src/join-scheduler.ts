@@ -5,7 +5,6 @@ import {
   callSafely,
   checkValues,
   type Endpoint,
-  exponentialBackoff,
   formatEndpoint,
   type Listing,
   type Random,
@@ -20,9 +19,9 @@ import { readFailure, readOutcome } from "./attempt-result.js";
 import { randomOrder } from "./candidate-policy.js";
 import type { CandidatePolicy, Joiner, JoinLogger, JoinOutcome, MembershipView } from "./collaborators.js";
 import { DiscoveryReport } from "./discovery-report.js";
+import { guardedBackoff, guardedLogger } from "./guards.js";
 import {
   invalidOption,
-  JOIN_DEFAULTS,
   type JoinLimitOptions,
   type JoinLimits,
   quietJoinLogger,
@@ -102,14 +101,14 @@ export class JoinScheduler implements AsyncDisposable {
     this.#membership = membership;
     this.#clock = clock;
     this.#alarm = new Alarm(clock, () => this.#tell({ kind: "tick" }));
-    this.#logger = options.logger ?? quietJoinLogger;
+    this.#logger = options.logger ? guardedLogger(options.logger) : quietJoinLogger;
     this.#limits = resolveLimits(options);
     this.#machine = new JoinMachine({
       membership,
       random,
       limits: this.#limits,
-      backoff: options.backoff ?? exponentialBackoff(JOIN_DEFAULTS.backoff),
-      permanentBackoff: options.permanentBackoff ?? exponentialBackoff(JOIN_DEFAULTS.permanentBackoff),
+      backoff: guardedBackoff("backoff", options.backoff, this.#logger),
+      permanentBackoff: guardedBackoff("permanentBackoff", options.permanentBackoff, this.#logger),
       policy: options.policy ?? randomOrder(random),
       selfId,
     });
