@@ -1,5 +1,5 @@
 import type { FenceFloor, FenceSource } from "@rollcall/actors";
-import { type Clock, detached, exponentialBackoff, type Random, sleep, type Timer } from "@rollcall/core";
+import { type Clock, exponentialBackoff, type Random, sleep, type Timer } from "@rollcall/core";
 import type { Lease } from "@rollcall/core/lease";
 import type { ClusterChange, Logger } from "@rollcall/membership";
 
@@ -77,7 +77,7 @@ export class Fences implements FenceSource {
       const needed = this.#needed;
       try {
         // The same owner on all nodes: it gets the key at once, and each time a higher token.
-        const held = await detached(async () => lease.acquire(key, { owner: "fences", signal }));
+        const held = await lease.acquire(key, { owner: "fences", signal });
         if (held !== undefined) {
           void held.release();
           if (!Number.isSafeInteger((held.token + 1) * RANGE))

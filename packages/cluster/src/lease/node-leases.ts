@@ -3,6 +3,7 @@ import type { HeldLease, Lease } from "@rollcall/core/lease";
 import { type DecidingLease, type LeaseState, type Logger, loadKeptLease, type UniqueNode } from "@rollcall/membership";
 import type { ClusterSettings } from "../settings.js";
 import { Fences } from "./fences.js";
+import { guardedLease } from "./guarded-lease.js";
 import { noLease } from "./lease.js";
 import { LeaseCheck, type LeaseCheckState } from "./lease-check.js";
 import { UserLeases } from "./user-leases.js";
@@ -43,14 +44,24 @@ export class NodeLeases {
 
   static async create(context: NodeLeasesContext): Promise<NodeLeases> {
     const { KeptLease } = await loadKeptLease();
-    const { self, settings } = context;
+    const { clock, logger, self, settings } = context;
+    // One guard for each registry, even if several settings name it.
+    const guards = new Map<Lease, Lease>();
+    const guard = (lease: Lease | undefined) => {
+      if (lease !== undefined && !guards.has(lease)) guards.set(lease, guardedLease(lease, clock, logger));
+      return lease && guards.get(lease);
+    };
     const keep = (place: Lease | true | undefined, key: string): Kept | undefined => {
-      const lease = place === true ? settings.lease : place;
+      const lease = guard(place === true ? settings.lease : place);
       if (lease === undefined) return undefined;
       const retry = exponentialBackoff({ initialMs: 200, maxMs: lease.ttlMs / 10 });
       return new KeptLease({ ...context, lease, key: `${self.system}/${key}`, owner: String(self), retry });
     };
-    return new NodeLeases(context, keep(settings.downing.lease, "$majority"), keep(settings.formation.lease, "$first"));
+    return new NodeLeases(
+      { ...context, settings: { ...settings, lease: guard(settings.lease) } },
+      keep(settings.downing.lease, "$majority"),
+      keep(settings.formation.lease, "$first"),
+    );
   }
 
   private constructor(context: NodeLeasesContext, downing: Kept | undefined, formation: Kept | undefined) {

@@ -1,4 +1,4 @@
-import { type Clock, detached, exponentialBackoff, type Random, sleep } from "@rollcall/core";
+import { type Clock, exponentialBackoff, type Random, sleep } from "@rollcall/core";
 import type { HeldLease, Lease } from "@rollcall/core/lease";
 import { ClusterError, type Logger, requireArgument } from "@rollcall/membership";
 
@@ -76,7 +76,7 @@ export class UserLeases {
     for (let failures = 0; ; ) {
       let pauseMs = WHILE_TAKEN_MS * (0.5 + random());
       try {
-        const held = await detached(async () => lease.acquire(key, { owner, signal }));
+        const held = await lease.acquire(key, { owner, signal });
         failures = 0;
         if (held !== undefined && !signal.aborted) return held;
         await held?.release();
