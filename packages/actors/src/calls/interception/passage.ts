@@ -62,7 +62,10 @@ export class Passage {
     this.#current = index;
     let outcome: Promise<unknown> | undefined;
     let decide: ((outcome: Promise<unknown>) => void) | undefined;
+    let refusal: Promise<unknown> | undefined;
     const next = () => {
+      // The caller has been told that the call was not made.
+      if (refusal !== undefined) return refusal;
       if (outcome === undefined) {
         outcome = this.#enter(index + 1);
         decide?.(outcome);
@@ -72,19 +75,25 @@ export class Passage {
     let returned: unknown;
     try {
       returned = interceptor.enter(this.#call, next);
-    } catch (error) {
-      return this.#failed(index, error, outcome);
-    }
-    if (outcome !== undefined) {
-      if (returned !== undefined && returned !== outcome) {
-        disown(returned, (error) => void this.#failed(index, error, outcome));
+      if (outcome !== undefined) {
+        if (returned !== undefined && returned !== outcome) {
+          disown(returned, (error) => void this.#failed(index, error, outcome));
+        }
+        return outcome;
       }
-      return outcome;
+    } catch (error) {
+      refusal = this.#failed(index, error, outcome);
+      return refusal;
     }
     return new Promise((resolve) => {
       decide = resolve;
-      const fail = (error: unknown) => resolve(this.#failed(index, error, outcome));
-      const ended = () => outcome ?? fail(this.#error("INVALID_OPTION", index, "ended without calling next()"));
+      const fail = (error: unknown) => {
+        refusal = this.#failed(index, error, outcome);
+        resolve(refusal);
+      };
+      const ended = () => {
+        if (outcome === undefined) fail(this.#error("INVALID_OPTION", index, "ended without calling next()"));
+      };
       Promise.resolve(returned).then(ended, fail);
     });
   }
