@@ -27,8 +27,16 @@ export function handleCall(
   name: string,
 ): unknown {
   const { args, method } = call;
-  if (!handling.isActive) return invokeMethod(actor, table, method, args);
+  if (!handling.isActive) return adopt(invokeMethod(actor, table, method, args));
   const { context = {} } = call;
   const start = { peer, actor: name, actorClass: table.className, method, context };
   return handling.run(start, {}, () => invokeMethod(actor, table, method, args));
+}
+
+/**
+ * Turns a thenable into a promise. A query builder starts its work in `then`, which has to run in the context of the
+ * call. It may call back in the context of another request, which the next call of the actor must not inherit.
+ */
+export function adopt(result: unknown): unknown {
+  return typeof (result as PromiseLike<unknown> | undefined)?.then === "function" ? Promise.resolve(result) : result;
 }
