@@ -130,7 +130,12 @@ export class RunningNode {
       clock,
       turns,
       random,
-      logger,
+      // A hook or an interceptor that fails does so for each actor or call.
+      logger: {
+        ...logger,
+        warn: (details, message) => this.shell.peerLog.warn(details, message),
+        error: (details, message) => this.shell.peerLog.error(details, message),
+      },
       reach: (peer) => this.shell.associations.reach(peer),
       send: (peer, frame) => this.shell.associations.send(peer, frame),
       isConnected: (nodeId) => this.shell.associations.find(nodeId)?.speaking !== undefined,
@@ -226,18 +231,19 @@ export class RunningNode {
   async #end(reason: Termination["reason"]): Promise<void> {
     this.#onDown?.cancel();
     this.#reminder?.cancel();
-    const withinMs = this.settings.leave.stepTimeoutMs;
     this.leases?.leave();
-    await Promise.all([this.#bounded(() => this.announcement.withdraw(), withinMs), this.scheduler.stop()]);
+    const withdrawn = this.#bounded("the announcement of settings.discovery", () => this.announcement.withdraw());
+    await Promise.all([withdrawn, this.scheduler.stop()]);
     const leaveActors = async (onProgress: () => void) => this.actors.running?.leave(onProgress);
-    const windUp = () => this.#bounded(leaveActors, withinMs, () => this.actors.running?.stalled?.() ?? false);
-    await this.shell.leaving.leave(withinMs, windUp);
+    const onStall = () => this.actors.running?.stalled?.() ?? false;
+    const windUp = () => this.#bounded("the last answers of actors", leaveActors, onStall);
+    await this.shell.leaving.leave(this.settings.leave.stepTimeoutMs, windUp);
     this.#stopped = true;
     this.actors.stop();
     const closed = this.#listener.close();
     this.shell.stop();
     this.events.end();
-    await this.#bounded(() => Promise.all([closed, this.leases?.stop()]), withinMs);
+    await this.#bounded("connections, or the release of leases", () => Promise.all([closed, this.leases?.stop()]));
     this.#logger.info({ node: this.self.toString(), reason }, "shut down");
     this.#terminate({ reason });
   }
@@ -274,18 +280,23 @@ export class RunningNode {
   }
 
   /**
-   * Waits for work until no progress was made for the given time.
+   * Waits for a step of leaving until it has made no progress for `stepTimeoutMs`.
    *
    * @param onStall is called then, and returns whether to wait once more
-   * @returns whether the work has ended
+   * @returns whether the step has ended
    */
   #bounded(
+    waitedFor: string,
     work: (onProgress: () => void) => Promise<unknown>,
-    withinMs: number,
     onStall = () => false,
   ): Promise<boolean> {
+    const withinMs = this.settings.leave.stepTimeoutMs;
     return new Promise((resolve) => {
-      const alarm = new Alarm(this.#clock, () => (onStall() ? onProgress() : end(false)));
+      const alarm = new Alarm(this.#clock, () => {
+        if (onStall()) return onProgress();
+        this.#logger.warn({ waitedFor, withinMs }, "a step of leaving took too long; the node goes on with the next");
+        end(false);
+      });
       const end = (isDone: boolean) => {
         alarm.stop();
         resolve(isDone);

@@ -339,9 +339,11 @@ export class ActorCell implements Work {
     if (this.#stopping === undefined || this.#stopped) return;
     if (this.#mailbox !== undefined || this.#active > 0 || this.#isHookRunning) return;
     this.#stopped = true;
-    const finish = (error?: unknown) => this.#finish(error);
-    if (this.#actor.onStop === undefined) finish();
-    else this.#hook("onStop").then(finish, finish);
+    if (this.#actor.onStop === undefined) this.#finish();
+    else {
+      const failed = (error: unknown) => this.#finish(error ?? new Error("onStop failed without a reason"));
+      this.#hook("onStop").then(() => this.#finish(), failed);
+    }
   }
 
   #finish(error?: unknown): void {

@@ -2,6 +2,7 @@ import { detached } from "@rollcall/core";
 import type { TurnScheduler, UniqueNode } from "@rollcall/membership";
 import { ActorError } from "../actor-error.js";
 import { unknownActor } from "../calls/call-errors.js";
+import { adopt } from "../calls/interception/handle-call.js";
 import { type StreamOwner, StreamSource } from "../calls/streams/stream-source.js";
 import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
 import {
@@ -213,7 +214,7 @@ class SpawnedContext implements ActorContext {
         method: "terminated",
         isPersonal: true,
         bytes: 0,
-        invoke: (watcher) => watcher.terminated?.(termination),
+        invoke: (watcher) => adopt(watcher.terminated?.(termination)),
         succeed: () => {},
         fail: (error) => logger.error({ actor: cell.name, err: error }, "a hook of an actor failed"),
       });

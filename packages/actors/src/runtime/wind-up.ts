@@ -58,10 +58,8 @@ export class WindUp {
         if (count >= STALLS_OF_HANDOVER) this.#abandon(cell);
       }
       if (busy.length > 0) return;
-      node.logger.warn(
-        {},
-        "leaves without waiting longer: no node has taken a state, or an onLeave hook has not ended",
-      );
+      const waitedFor = "a node that takes a state, or onLeave of an extension";
+      node.logger.warn({ waitedFor }, "a step of leaving took too long; the node goes on with the next");
       skip();
     });
   }

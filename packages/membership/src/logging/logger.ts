@@ -24,12 +24,15 @@ function makeLogger(write: (level: keyof Logger) => Logger["debug"]): Logger {
   return { debug: write("debug"), info: write("info"), warn: write("warn"), error: write("error") };
 }
 
+/** The maximum number of messages whose rate is tracked. The oldest is dropped first. */
+const MAX_MESSAGES = 1_000;
+
 /** A logger, and the number of lines that it has suppressed since the start. */
 export type BoundedLogger = Logger & { readonly heldBack: number };
 
 /**
- * Limits the rate of log lines that other nodes can cause, separately for each message. The next line after a pause
- * has the number of suppressed ones (`heldBack`). The messages are constants, so there are only a few.
+ * Limits the rate of log lines that other nodes and failing actors can cause, separately for each message. The next
+ * line after a pause has the number of suppressed ones (`heldBack`).
  */
 export function boundedLogger(
   logger: Logger,
@@ -42,6 +45,7 @@ export function boundedLogger(
     const now = clock.now();
     const line = lines.get(message) ?? { since: now, written: 0, heldBack: 0 };
     lines.set(message, line);
+    if (lines.size > MAX_MESSAGES) lines.delete(lines.keys().next().value as string);
     if (now - line.since >= rate.perMs) Object.assign(line, { since: now, written: 0 });
     if (line.written >= rate.lines) {
       line.heldBack++;

@@ -32,3 +32,10 @@ it("lines with other messages are written at their level", () => {
   for (const level of ["debug", "info", "warn", "error"] as const) bounded[level]({}, `a line of ${level}`);
   expect(written).toEqual(["debug", "info", "warn", "error"].map((level) => [level, `a line of ${level}`, {}]));
 });
+
+it("only the last 1,000 messages are remembered, because an extension may log any number of them", () => {
+  const { written, bounded } = setUp();
+  for (const message of ["first", "first", ...Array.from({ length: 1_000 }, (_, at) => `line ${at}`), "first"])
+    bounded.warn({}, message);
+  expect(written).toHaveLength(1_003);
+});
