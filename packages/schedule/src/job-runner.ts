@@ -1,4 +1,4 @@
-import { type Clock, sleep, type Timer, wallTime } from "@rollcall/core";
+import { type Clock, detached, sleep, type Timer, wallTime } from "@rollcall/core";
 import type { CronTimes } from "./cron-times.js";
 import type { ResolvedOptions } from "./schedule-options.js";
 
@@ -190,7 +190,8 @@ export class JobRunner {
       this.#running.delete(run);
       this.#tick();
     };
-    new Promise((resolve) => resolve(job(given))).catch(failed).then(ended);
+    // The run outlives a request that calls `runNow`, and its end may start the next one.
+    detached(() => new Promise((resolve) => resolve(job(given))).catch(failed).then(ended));
   }
 
   #publish(): void {

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import type { Clock } from "@rollcall/core";
 import { VirtualClock } from "@rollcall/testkit";
 import { expect, it } from "vitest";
@@ -6,7 +7,7 @@ import { JobRunner } from "../src/job-runner.js";
 import { resolveOptions } from "../src/schedule-options.js";
 
 /** A runner of a job for every minute, on a clock that can be set. */
-function everyMinute() {
+function everyMinute(onRun = () => {}) {
   const virtual = new VirtualClock(new Date("2027-06-01T08:00Z"));
   const runs: string[] = [];
   const set = { aheadMs: 0 };
@@ -19,7 +20,10 @@ function everyMinute() {
   const runner = new JobRunner({
     ...{ name: "job", clock, times: new CronTimes("job", "* * * * *", "UTC", virtual.wallTime()) },
     options: resolveOptions("job", {}),
-    job: ({ scheduledAt }) => runs.push(scheduledAt.toISOString().slice(0, 16)),
+    job: ({ scheduledAt }) => {
+      runs.push(scheduledAt.toISOString().slice(0, 16));
+      onRun();
+    },
     ...{ logger: { info: ignore, warn: ignore, error: ignore }, publish: ignore, onWait: ignore, fence: () => 1 },
   });
   runner.start({ after: virtual.wallTime() });
@@ -43,5 +47,19 @@ it("a schedule goes on after the clock was wrong by years for a moment", async (
   set.aheadMs = 0;
   await virtual.advance(90_000);
   expect(runs.at(-1)).toBe("2027-06-01T08:03");
+  await runner.stop();
+});
+
+it("neither a run that a request starts nor the next one runs in the context of that request", async () => {
+  const user = new AsyncLocalStorage<string>();
+  const seen: (string | undefined)[] = [];
+  const { virtual, runner, set } = everyMinute(() => {
+    seen.push(user.getStore());
+    // The next time has come when the first run ends.
+    set.aheadMs = 60_000;
+  });
+  user.run("ann", () => runner.runNow());
+  await virtual.advance(1);
+  expect(seen).toEqual([undefined, undefined]);
   await runner.stop();
 });
