@@ -13,6 +13,8 @@ import { findRoute, type RouteContext } from "./routes.js";
 
 /** Maximum number of clients that receive events at the same time. */
 const MAX_STREAMS = 100;
+/** How long `GET /ready` waits for the token, in milliseconds. Then it answers without details. */
+const TOKEN_MS = 500;
 
 /** On all answers: they hold for one moment, and browsers must not take them for anything but what they are. */
 const COMMON_HEADERS = {
@@ -56,7 +58,15 @@ export class Management implements RouteContext {
 
   async isTrusted(request: ManagementRequest): Promise<boolean> {
     // Health must not depend on the function that returns the token.
-    return await hasAccess("read", request, this.options).catch(() => false);
+    return await new Promise((resolve) => {
+      const timer = setTimeout(() => {
+        this.options.log("error", { withinMs: TOKEN_MS }, "the function that returns the token has not answered");
+        resolve(false);
+      }, TOKEN_MS);
+      void hasAccess("read", request, this.options)
+        .then(resolve, () => resolve(false))
+        .then(() => clearTimeout(timer));
+    });
   }
 
   events(): (client: StreamClient) => Promise<void> {

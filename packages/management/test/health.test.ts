@@ -89,6 +89,23 @@ describe("GET /ready", () => {
     expect((await world.ask(late, "/ready", STRANGER)).text).not.toContain(a.cluster.self.host);
   });
 
+  it("is answered, and the problem is logged, if the function that returns the token hangs", async () => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    try {
+      await using world = new ManagedCluster();
+      const [a] = await world.form(2);
+      const error = vi.fn();
+      const logger = { debug() {}, info() {}, warn() {}, error };
+      world.manage([a], { token: () => new Promise(() => {}), logger });
+      const answer = world.ask(a, "/ready", { ...STRANGER, headers: WITH_TOKEN });
+      await vi.advanceTimersByTimeAsync(500);
+      expect(error).toHaveBeenCalledWith({ withinMs: 500 }, expect.stringContaining("token"));
+      expect(await answer).toMatchObject({ status: 200 });
+    } finally {
+      vi.useRealTimers();
+    }
+  });
+
   it("is 503 if a check hangs, whose signal aborts, and runs each check once for all clients", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     try {
