@@ -1,5 +1,5 @@
 import type { FenceFloor, FenceSource } from "@rollcall/actors";
-import { type Clock, exponentialBackoff, type Random, sleep, type Timer } from "@rollcall/core";
+import { Alarm, type Clock, exponentialBackoff, type Random, sleep } from "@rollcall/core";
 import type { Lease } from "@rollcall/core/lease";
 import type { ClusterChange, Logger } from "@rollcall/membership";
 
@@ -30,25 +30,23 @@ export class Fences implements FenceSource {
   #needed = 0;
   #known = 0;
   #floor = 0;
-  #neededAt = 0;
-  #patience: Timer | undefined;
+  /** Set while owners wait for the registry. */
+  readonly #patience: Alarm;
   #isAsking = false;
 
   constructor(context: FencesContext) {
     this.#context = context;
+    this.#patience = new Alarm(context.clock, () => this.#report());
   }
 
   readonly floor = (): FenceFloor => {
     if (this.#known === this.#needed) return this.#floor;
-    return this.#context.clock.now() - this.#neededAt < PATIENCE_MS ? "pending" : undefined;
+    return this.#patience.at < Infinity ? "pending" : undefined;
   };
 
   readonly renew = (): void => {
     const { clock } = this.#context;
-    if (this.#known === this.#needed) {
-      this.#neededAt = clock.now();
-      this.#patience = clock.schedule(PATIENCE_MS, () => this.#report());
-    }
+    if (this.#known === this.#needed) this.#patience.ringAt(clock.now() + PATIENCE_MS);
     this.#needed++;
     if (!this.#isAsking) void this.#ask();
   };
@@ -66,7 +64,7 @@ export class Fences implements FenceSource {
 
   stop(): void {
     this.#stopping.abort();
-    this.#patience?.cancel();
+    this.#patience.stop();
   }
 
   async #ask(): Promise<void> {
@@ -93,7 +91,7 @@ export class Fences implements FenceSource {
       }
       await sleep(clock, RETRY.delayMs(++failures, random), signal);
     }
-    this.#patience?.cancel();
+    this.#patience.ringAt(Infinity);
     this.#isAsking = false;
     this.#report();
   }

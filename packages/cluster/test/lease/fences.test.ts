@@ -1,0 +1,22 @@
+import type { Clock } from "@rollcall/core";
+import { quietLogger } from "@rollcall/membership";
+import { VirtualClock } from "@rollcall/testkit";
+import { expect, it } from "vitest";
+import { Fences } from "../../src/lease/fences.js";
+
+it("owners stop waiting for a registry that fails, even if the timer fires early", async () => {
+  const virtual = new VirtualClock();
+  // Timers of Node.js count whole milliseconds.
+  const clock: Clock = {
+    now: () => virtual.now(),
+    schedule: (delayMs, callback) => virtual.schedule(delayMs > 1 ? delayMs - 0.5 : delayMs, callback),
+  };
+  const lease = { name: "mine", ttlMs: 1_000, acquire: () => Promise.reject(new Error("out of order")) };
+  const fences = new Fences({ lease, key: "fence", clock, random: () => 0.5, logger: quietLogger });
+  const floors: unknown[] = [];
+  fences.onChange(() => floors.push(fences.floor()));
+  fences.renew();
+  await virtual.advance(3_000);
+  fences.stop();
+  expect(floors).toEqual([undefined]);
+});
