@@ -5,7 +5,11 @@ import { check, fail } from "../verdict.js";
 import type { Watcher } from "../watcher.js";
 
 const COMPLETE = "after each change yield the complete listing, not the change alone";
-const READS_ALLOWED = 3;
+/**
+ * A slow consumer may read a few earlier listings: its subscription can lag behind that of the observer. A queue would
+ * hold one for each of the twelve changes.
+ */
+const READS_ALLOWED = 6;
 /** Much more than a write to the backend takes, so that the phases of a start can be told apart. */
 const LATENCY_MS = 100;
 
