@@ -22,6 +22,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   ],
   "integration/cli/rooms.test.ts": [],
   "integration/cluster/connection-floods.test.ts": [],
+  "integration/cluster/departed-members.test.ts": [],
   "integration/cluster/fifty-systems.test.ts": [],
   "integration/cluster/networks.test.ts": [],
   "integration/cluster/two-copies.test.ts": [],

@@ -72,6 +72,8 @@ export class ShardRoute implements MovingPlace {
   readonly onEntered = (place: object): void => {
     const { id } = (place as Place).node;
     if (this.#refusedBy.delete(id)) this.#host.resume(id);
+    const { member } = this.#services.node;
+    for (const nodeId of this.#refusedBy) if (member(nodeId) === undefined) this.#refusedBy.delete(nodeId);
   };
 
   readonly onRefused = (place: object): void => {

@@ -136,6 +136,7 @@ export class SingletonMachine {
       }
       this.#others = others;
       keepOnly(this.#pending, others);
+      keepOnly(this.#moves, others);
       keepOnly(this.#claim.granted, others);
       keepOnly(this.#claim.asked, others);
     }
