@@ -1,3 +1,4 @@
+import { disown } from "./detached.js";
 import { onAbort } from "./on-abort.js";
 
 /**
@@ -9,6 +10,8 @@ export async function forEach<T>(
   signal: AbortSignal,
   onItem: (item: T) => unknown,
 ): Promise<void> {
+  // An asynchronous `subscribe` returns a promise, which fails the next line.
+  disown(source);
   const iterator = source[Symbol.asyncIterator]();
   let leaving: Promise<void> | undefined;
   // A generator that is suspended at a `yield` cleans up now; one that awaits does so after that.

@@ -59,7 +59,7 @@ export class DiscoveryError extends Error {
 
 /** Whether a value is a `DiscoveryError` of any copy of this package. */
 export function isDiscoveryError(value: unknown): value is DiscoveryError {
-  return (value as Record<symbol, unknown> | null | undefined)?.[MARK] === true;
+  return MARK in Object(value) && (value as Record<symbol, unknown>)[MARK] === true;
 }
 
 /** Wraps a thrown value as a `DiscoveryError`. Returns a `DiscoveryError` unchanged. */

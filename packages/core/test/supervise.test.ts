@@ -40,6 +40,15 @@ async function openings(onOpen: Parameters<typeof scriptedSource>[1], ms: number
 }
 
 describe("supervised subscriptions", () => {
+  it("an asynchronous subscribe that rejects fails its session, and does not end the process", async () => {
+    const clock = new VirtualClock();
+    const subscribe = () => Promise.reject(new Error("no registry")) as never;
+    await using discovery = supervise({ name: "inline", lookup: async () => [], subscribe }, { clock });
+    new Consumer(discovery.subscribe());
+    await clock.advance(10);
+    expect(discovery.status.lastError).toBeInstanceOf(DiscoveryError);
+  });
+
   it("a failed session is opened again, the last listing stays, and only changes are listed", async () => {
     const { clock, source, discovery } = supervised();
     const consumer = new Consumer(discovery.subscribe());

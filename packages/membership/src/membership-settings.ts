@@ -99,7 +99,7 @@ export interface MembershipSettings {
     /** Maximum number of tombstones. The oldest is dropped first. Default 10,000. */
     capacity: number;
   };
-  /** Rate limit for log lines that other nodes cause, so that they cannot fill the disk. */
+  /** Rate limit for log lines that other nodes or failing actors cause, so that they cannot fill the disk. */
   logRate: {
     /**
      * Maximum number of lines with the same message within `perMs`. Further lines are counted, and the next line

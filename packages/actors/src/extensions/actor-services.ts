@@ -1,4 +1,4 @@
-import { callSafely, describeThrown } from "@rollcall/core";
+import { callSafely, describeThrown, disown } from "@rollcall/core";
 import { type ClusterChange, isLiving, type UniqueNode } from "@rollcall/membership";
 import type { DeadLetters } from "../calls/dead-letters.js";
 import { Interception } from "../calls/interception/interception.js";
@@ -150,7 +150,7 @@ export abstract class ActorServices {
     this.#absent.set(topic, port);
     this.onMessage(topic, ({ id }, message) => {
       // The last messages of a member can be read after it is down. Its channel closes before `gone` is called.
-      if (standing(id) !== "unknown") port.receive(id, message);
+      return standing(id) === "unknown" ? undefined : port.receive(id, message);
     });
     return (to, message) => {
       const node = member(to)?.node;
@@ -203,7 +203,8 @@ export abstract class ActorServices {
   protected explainExtensions(): Readonly<Record<string, unknown>> {
     const explained = (explain: () => unknown) => {
       try {
-        return explain();
+        const part = explain();
+        return disown(part) ? { problem: "cannot be explained: the function is asynchronous" } : part;
       } catch (error) {
         return { problem: `cannot be explained: ${describeThrown(error)}` };
       }
@@ -267,7 +268,7 @@ export abstract class ActorServices {
     if (topic === ABSENT_TOPIC) this.callExtension("absent", () => this.#absent.get(message)?.absent?.(from.id));
     else if (handler === undefined && topic.startsWith("$")) this.send(from, ABSENT_TOPIC, topic);
     try {
-      handler?.(from, message);
+      disown(handler?.(from, message), (err) => this.#failed("onMessage", err));
     } catch (err) {
       this.undecodable++;
       this.node.logger.warn({ peer: from.toString(), topic, err }, "cannot handle a message of another node");

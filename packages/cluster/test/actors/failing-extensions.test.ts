@@ -79,3 +79,29 @@ describe("an extension on a node whose peer goes down", () => {
     expect(heard.slice(0, 3)).toEqual(["first", "last", "gone"]);
   });
 });
+
+describe("an extension whose functions are asynchronous and reject", () => {
+  it("is reported, and does not end the process", async () => {
+    const logged: object[] = [];
+    await using world = new Simulation({
+      configure: (settings) => {
+        settings.logger = {
+          ...settings.logger,
+          error: (details, message) => void logged.push({ ...details, message }),
+        };
+      },
+    });
+    const [a, b] = await world.form(2);
+    const fail = () => Promise.reject(new Error("the database is away"));
+    actorsOf(a).connect(TOPIC, { receive: fail });
+    actorsOf(a).explainWith(TOPIC, fail);
+    actorsOf(b).connect(TOPIC, { receive: () => {} })(a.cluster.self.id, "hello");
+    await world.clock.advance(100);
+    expect(logged).toMatchObject([
+      { message: expect.stringContaining("onMessage"), err: { message: "the database is away" } },
+    ]);
+    expect(a.cluster.explain().actors?.extensions?.[TOPIC]).toEqual({
+      problem: expect.stringContaining("asynchronous"),
+    });
+  });
+});
