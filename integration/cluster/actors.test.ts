@@ -34,7 +34,7 @@ async function startGreeter(system: ClusterSystem) {
   const program = Program.start("greeter", { args: [system.cluster.self.address] });
   const greeter = system.resolve(Greeter, await program.line());
   // Long enough that no call times out, because these tests are not about time-outs.
-  return { program, greeter: withOptions(greeter, { timeoutMs: 25_000 }) };
+  return { program, greeter: withOptions(greeter, { timeoutMs: 100_000 }) };
 }
 
 /** A node in this process. Its peers are killed after the test, so it does not wait for them when it leaves. */

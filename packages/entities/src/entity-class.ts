@@ -31,6 +31,8 @@ interface Hooks extends EntityHooks {
   onStop?(): unknown;
 }
 
+const HOOKS = ["onStart", "onActivate", "onPassivate", "onStop"] as const;
+
 /** Derives a class that also calls the hooks of entities. Entities without hooks do not pay for them. */
 export function entityClass(
   actor: ActorClass,
@@ -38,36 +40,46 @@ export function entityClass(
   turns: ActorServices["node"]["turns"],
 ): ActorClass {
   const Base = actor as unknown as new (...args: unknown[]) => Hooks;
-  class Entity extends Base {}
   const prototype = Base.prototype as Partial<Hooks>;
-  const define = (name: "onStart" | "onStop", value: (this: Hooks) => Promise<void>) =>
-    Object.defineProperty(Entity.prototype, name, { value, configurable: true, writable: true });
-  if (prototype.onActivate ?? prototype.onPassivate ?? prototype.onStart ?? prototype.onStop) {
-    const active = new WeakSet<object>();
-    define("onStart", async function () {
-      const { name } = this.context.id;
-      // Thousands of entities start or stop together when shards move.
-      if (!turns.tryStep()) await turns.step();
-      try {
-        await prototype.onStart?.call(this);
-        await this.onActivate?.(states.stateOf(name));
-      } catch (error) {
-        states.failed(name, error);
-        throw error;
-      }
-      states.activated(name);
-      active.add(this);
-    });
-    define("onStop", async function () {
-      if (!turns.tryStep()) await turns.step();
-      try {
-        // An entity that failed to start leaves the state that it was to receive.
-        if (active.has(this)) states.passivated(this.context.id.name, await this.onPassivate?.());
-      } finally {
-        await prototype.onStop?.call(this);
-      }
-    });
+  const active = new WeakSet<object>();
+  /** The hooks of entities that have any of them as a field, which hides the methods of a derived class. */
+  const fields = new WeakMap<object, Record<"onStart" | "onStop", Hooks["onStart"]>>();
+
+  async function onStart(this: Hooks): Promise<void> {
+    const { name } = this.context.id;
+    // Thousands of entities start or stop together when shards move.
+    if (!turns.tryStep()) await turns.step();
+    try {
+      await (fields.get(this) ?? prototype).onStart?.call(this);
+      await this.onActivate?.(states.stateOf(name));
+    } catch (error) {
+      states.failed(name, error);
+      throw error;
+    }
+    states.activated(name);
+    active.add(this);
   }
+
+  async function onStop(this: Hooks): Promise<void> {
+    if (!turns.tryStep()) await turns.step();
+    try {
+      // An entity that failed to start leaves the state that it was to receive.
+      if (active.has(this)) states.passivated(this.context.id.name, await this.onPassivate?.());
+    } finally {
+      await (fields.get(this) ?? prototype).onStop?.call(this);
+    }
+  }
+
+  class Entity extends Base {
+    constructor(...args: unknown[]) {
+      super(...args);
+      if (!HOOKS.some((name) => Object.hasOwn(this, name))) return;
+      const hook = (name: "onStart" | "onStop") => (Object.hasOwn(this, name) ? this : prototype)[name];
+      fields.set(this, { onStart: hook("onStart"), onStop: hook("onStop") });
+      Object.assign(this, { onStart, onStop });
+    }
+  }
+  if (HOOKS.some((hook) => prototype[hook] !== undefined)) Object.assign(Entity.prototype, { onStart, onStop });
   Object.defineProperty(Entity, "name", { value: actor.name });
   return Entity as unknown as ActorClass;
 }

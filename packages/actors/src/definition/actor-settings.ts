@@ -41,8 +41,8 @@ export interface ActorSettings {
 /** Settings for singletons. Durations are milliseconds. */
 export interface SingletonSettings {
   /**
-   * Maximum number of calls of this node that wait for one singleton while it moves, besides as many as were under way. Further calls fail with
-   * `MAILBOX_FULL`. Default 1,000.
+   * Maximum number of calls of this node that wait for one singleton while it moves, besides as many as were under
+   * way. Further calls fail with `MAILBOX_FULL`. Default 1,000.
    */
   bufferSize: number;
   /** Time after which a member that has not answered is asked again whether it hosts a singleton. Default 500. */

@@ -28,6 +28,7 @@ export interface Delivery extends CallEnd {
 export interface CellOwner {
   readonly turns: TurnScheduler;
   readonly observer: CallObserver | undefined;
+  readonly hooks: { began(cell: ActorCell): void; ended(cell: ActorCell): void };
   readonly onStopped: (cell: ActorCell, error: unknown) => void;
   /** Runs a generator for the caller. @returns what the caller reads it with */
   readonly stream: (cell: ActorCell, generator: AsyncGenerator, call: Delivery) => unknown;
@@ -358,10 +359,12 @@ export class ActorCell implements Work {
   async #hook(name: "onStart" | "onStop"): Promise<void> {
     this.#isHookRunning = true;
     this.current = name;
+    this.#owner.hooks.began(this);
     try {
       await this.#actor[name]?.();
     } finally {
       this.#isHookRunning = false;
+      this.#owner.hooks.ended(this);
     }
   }
 

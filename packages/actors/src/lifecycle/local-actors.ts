@@ -17,11 +17,19 @@ import { ActorId, type AnyActorRef, isActorName, STREAM_SUFFIX } from "../defini
 import type { ActorServices } from "../extensions/actor-services.js";
 import { ActorCell, type CellOwner, type Delivery } from "./actor-cell.js";
 import { ActorGroup, type CallObserver } from "./actor-group.js";
+import { SlowHooks } from "./slow-hooks.js";
 import type { TerminationListener } from "./watches.js";
+
+/** The hooks of singletons and entities run within those of their actors. */
+const MOVING_HOOKS: ReadonlyMap<string, string> = new Map([
+  ["onStart", "onStart or onActivate"],
+  ["onStop", "onPassivate or onStop"],
+]);
 
 /** The actors of this node. */
 export class LocalActors implements CellOwner {
   readonly turns: TurnScheduler;
+  readonly hooks: SlowHooks;
   observer: CallObserver | undefined;
   readonly #runtime: ActorServices;
   readonly #cells = new Map<string, ActorCell>();
@@ -32,6 +40,10 @@ export class LocalActors implements CellOwner {
   constructor(runtime: ActorServices) {
     this.#runtime = runtime;
     this.turns = runtime.node.turns;
+    this.hooks = new SlowHooks(runtime.node.clock, (cell, afterMs) => {
+      const details = { actor: cell.name, hook: this.workOf(cell), afterMs };
+      runtime.node.logger.warn(details, "a hook of an actor has not ended, and its calls wait");
+    });
   }
 
   get size(): number {
@@ -46,6 +58,16 @@ export class LocalActors implements CellOwner {
   /** A copy of the list of actors. */
   get all(): readonly ActorCell[] {
     return [...this.#cells.values()];
+  }
+
+  /** Whether an actor moves to other nodes with its state: it is a singleton or an entity. */
+  moves({ name }: ActorCell): boolean {
+    return this.#runtime.virtual(name) !== undefined;
+  }
+
+  /** The method or hook that an actor began last, as the program names it. */
+  workOf(cell: ActorCell): string {
+    return (this.moves(cell) ? MOVING_HOOKS.get(cell.current) : undefined) ?? cell.current;
   }
 
   find(name: string): ActorCell | undefined {
@@ -115,6 +137,7 @@ export class LocalActors implements CellOwner {
   /** Stops all actors. Watches do not fire. */
   stop(): void {
     this.#isStopped = true;
+    this.hooks.stop();
     for (const cell of this.all) {
       void cell.stop();
       cell.watchers.clear();

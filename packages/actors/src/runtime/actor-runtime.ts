@@ -298,8 +298,7 @@ export class ActorRuntime extends ActorServices {
   /** @internal Lets the actors handle waiting calls, and stops them. @param onProgress see {@link progressed} */
   async leave(onProgress: () => void): Promise<void> {
     if (this.#state !== "running") return;
-    const moves = (name: string) => this.virtual(name) !== undefined;
-    this.#windUp = new WindUp({ node: this.node, actors: this.#actors, moves, onProgress });
+    this.#windUp = new WindUp({ node: this.node, actors: this.#actors, onProgress });
     await this.#windUp.handOver(this.prepareToLeave(onProgress));
     if (this.#state === "running") this.#state = "leaving";
     await this.#windUp.drain();

@@ -9,17 +9,9 @@ import type { LocalActors } from "../lifecycle/local-actors.js";
  */
 const STALLS_OF_HANDOVER = 3;
 
-/** The hooks of singletons and entities run within those of their actors. */
-const HOOKS: ReadonlyMap<string, string> = new Map([
-  ["onStart", "onStart or onActivate"],
-  ["onStop", "onPassivate or onStop"],
-]);
-
 export interface WindUpContext {
   readonly node: ActorRuntimeContext;
   readonly actors: LocalActors;
-  /** Whether an actor moves to another node with its state. */
-  readonly moves: (name: string) => boolean;
   /** Starts the time limit of the step again. */
   readonly onProgress: () => void;
 }
@@ -47,10 +39,10 @@ export class WindUp {
 
   /** @param hooks resolves when the leave hooks of all extensions have */
   async handOver(hooks: Promise<void>): Promise<void> {
-    const { actors, moves, node } = this.#context;
+    const { actors, node } = this.#context;
     const stalls = new Map<string, number>();
     await this.#step(hooks, (skip) => {
-      const busy = actors.all.filter((cell) => !cell.isIdle && moves(cell.name));
+      const busy = actors.all.filter((cell) => !cell.isIdle && actors.moves(cell));
       for (const cell of busy) {
         const work = `${cell.name} ${cell.handled} ${cell.current}`;
         const count = (stalls.get(work) ?? 0) + 1;
@@ -86,13 +78,16 @@ export class WindUp {
   }
 
   #abandon(cell: ActorCell): void {
-    const { moves, node } = this.#context;
-    const { current, name } = cell;
+    const { actors, node } = this.#context;
+    const { name } = cell;
+    const details = { actor: name, waitedFor: actors.workOf(cell) };
     const advice = "Raise settings.leave.stepTimeoutMs if it needs more time";
-    if (moves(name)) {
-      const why = `a singleton or an entity did not stop in time, and may have lost its state. ${advice}`;
-      node.logger.error({ actor: name, waitedFor: HOOKS.get(current) ?? current }, why);
-    } else node.logger.warn({ actor: name, waitedFor: current }, `an actor did not stop in time. ${advice}`);
+    if (actors.moves(cell)) {
+      node.logger.error(
+        details,
+        `a singleton or an entity did not stop in time, and may have lost its state. ${advice}`,
+      );
+    } else node.logger.warn(details, `an actor did not stop in time. ${advice}`);
     cell.abandon(({ method }) => {
       return new Refusal("NODE_DOWN", `${node.self} has left the cluster while ${name} was handling ${method}.`);
     });

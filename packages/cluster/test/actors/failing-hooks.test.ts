@@ -41,6 +41,16 @@ class Till extends DistributedActor.with("pay", "fail") {
 }
 
 describe("a function that never settles", () => {
+  it("an onActivate that never settles is logged once while the node runs", async () => {
+    await using world = await logging();
+    class Stuck extends Till {
+      onActivate = never;
+    }
+    world.there.singleton.host("till", Stuck);
+    await world.simulation.clock.advance(60_000);
+    expect(world.logged).toMatchObject([{ actor: expect.stringContaining("till"), hook: "onStart or onActivate" }]);
+  });
+
   it("an onStop that never settles is logged with its actor when the node has left", async () => {
     await using world = await logging();
     class Stuck extends Till {

@@ -26,21 +26,24 @@ export function hostedActor(
     ...args: unknown[]
   ) => SingletonHooks & { onStart?(): unknown; onStop?(): unknown };
   class Hosted extends Base {
-    #isActive = false;
-
-    override async onStart(): Promise<void> {
-      await super.onStart?.();
-      await this.onActivate?.(state);
-      this.#isActive = true;
-      onActivated();
-    }
-
-    override async onStop(): Promise<void> {
-      try {
-        if (this.#isActive) onPassivated(await this.onPassivate?.());
-      } finally {
-        await super.onStop?.();
-      }
+    constructor(...args: unknown[]) {
+      super(...args);
+      // Not methods of this class: hooks that the program wrote as fields would hide them.
+      const { onStart, onStop } = this;
+      let isActive = false;
+      this.onStart = async () => {
+        await onStart?.call(this);
+        await this.onActivate?.(state);
+        isActive = true;
+        onActivated();
+      };
+      this.onStop = async () => {
+        try {
+          if (isActive) onPassivated(await this.onPassivate?.());
+        } finally {
+          await onStop?.call(this);
+        }
+      };
     }
   }
   Object.defineProperty(Hosted, "name", { value: actor.name });
