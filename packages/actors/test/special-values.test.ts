@@ -48,6 +48,12 @@ describe("values of which nothing would arrive", () => {
       return this.#cents;
     }
   }
+  class Money {
+    readonly #cents = 5;
+    format(): string {
+      return `${this.#cents} cents`;
+    }
+  }
   const emitter = Object.assign(new EventEmitter(), { on: undefined });
 
   it.each<[string, unknown, string]>([
@@ -69,6 +75,12 @@ describe("values of which nothing would arrive", () => {
     ["shared memory", new SharedArrayBuffer(2), "a SharedArrayBuffer cannot be sent; nothing of it would arrive"],
     ["headers", new Headers({ a: "b" }), "a Headers cannot be sent; nothing of it would arrive"],
     ["private fields", new Account(), "an Account cannot be sent; nothing of it would arrive"],
+    ["private fields behind methods", new Money(), "a Money cannot be sent; nothing of it would arrive"],
+    [
+      "inherited private fields",
+      new (class Price extends Money {})(),
+      "a Price cannot be sent; nothing of it would arrive",
+    ],
     ["a function", () => {}, "a function cannot be sent"],
     ["a class", Account, "a function cannot be sent"],
     ["a symbol", Symbol("a"), "a symbol cannot be sent"],
@@ -85,6 +97,41 @@ describe("values of which nothing would arrive", () => {
   it("the error names the function that prevents an object from being sent", () => {
     expect(() => wire().across([emitter])).not.toThrow(/cannot be sent: /);
     expect(() => wire().across([setTimeout(() => {}, 0)])).toThrow(/^\[0\]\._[\w.]+: a .* cannot be sent/);
+  });
+
+  it("the error names a getter that throws", () => {
+    const order = {
+      get total(): number {
+        throw new Error("no prices");
+      },
+    };
+    expect(() => wire().across([order])).toThrow(new Error("[0]: reading total failed: no prices"));
+  });
+
+  it("a value that overflows the stack is refused as nested too deeply", () => {
+    // Uses up the stack long before the limit of the depth.
+    const descend = (frames: number): object => (frames === 0 ? {} : { ...descend(frames - 1) });
+    const deep = {
+      get next(): object {
+        return descend(1_000_000);
+      },
+    };
+    expect(() => wire().across({ deep })).toThrow(new Error("deep: it is nested too deeply"));
+    let list: unknown = {};
+    for (let level = 0; level < 100_000; level++) list = { next: list };
+    expect(() => wire().across(list)).toThrow(/^next\.next.*…: it is nested too deeply$/);
+  });
+
+  it("an object without fields can be sent if its class has methods but no private fields", () => {
+    class Filter {
+      matches(): boolean {
+        return this.#always();
+      }
+      #always(): boolean {
+        return true;
+      }
+    }
+    expect(wire().across(new Filter())).toEqual({});
   });
 
   it("an object without fields can be sent if its class is registered, if it has toJSON, or if it is empty", () => {
@@ -119,6 +166,27 @@ describe("cycles", () => {
     const before = process.memoryUsage().rss;
     expect(() => wire().across(large)).toThrow(/^again: a cycle/);
     expect(process.memoryUsage().rss - before).toBeLessThan(500_000_000);
+  });
+
+  it.each<[string, (items: object[]) => unknown]>([
+    ["an object", (items) => ((order) => Object.assign(order, { order }))({ items })],
+    ["a map", (items) => ((map) => map.set("map", map))(new Map<string, unknown>([["items", items]]))],
+    ["a set", (items) => ((set) => set.add(set))(new Set<unknown>(items))],
+  ])("a cycle through %s with many other objects is refused after a few rounds", (_, around) => {
+    let rounds = 0;
+    const counted = {
+      get round(): number {
+        return ++rounds;
+      },
+    };
+    const items = [...Array.from({ length: 999 }, () => ({ text: "x".repeat(100) })), counted];
+    expect(() => wire().across(around(items))).toThrow(/a cycle cannot be sent/);
+    expect(rounds).toBeLessThan(300);
+  });
+
+  it("a large value whose objects are used several times is not a cycle", () => {
+    const value = new Array(200).fill({ text: "x".repeat(100_000) });
+    expect(wire().across(value)).toHaveLength(200);
   });
 
   it("an object that is used several times is not a cycle", () => {

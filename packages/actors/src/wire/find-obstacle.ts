@@ -7,6 +7,7 @@ import type { WireTypes } from "./wire-types.js";
 const MAX_DEPTH = 2_000;
 /** Maximum length of the path in a message, in characters. */
 const MAX_PATH = 200;
+const TOO_DEEP = "it is nested too deeply";
 
 type Obstacle = readonly [path: string, why: string];
 
@@ -22,7 +23,7 @@ export function findObstacle(whole: unknown, types: WireTypes): string | undefin
   if (found === undefined) return undefined;
   const [path, why] = found;
   if (path === "") return why;
-  return `${path.length > MAX_PATH ? `${path.slice(0, MAX_PATH)}…` : path.replace(/^\./, "")}: ${why}`;
+  return `${path.slice(0, MAX_PATH).replace(/^\./, "")}${path.length > MAX_PATH ? "…" : ""}: ${why}`;
 
   function look(value: unknown, path: string, depth: number): Obstacle | undefined {
     if (typeof value === "function" || typeof value === "symbol") return [path, `a ${typeof value} cannot be sent`];
@@ -32,12 +33,12 @@ export function findObstacle(whole: unknown, types: WireTypes): string | undefin
       const where = outer === "" ? "the whole value" : outer.replace(/^\./, "");
       return [path, `a cycle cannot be sent; this is ${where} again`];
     }
-    if (depth > MAX_DEPTH) return [path, "it is nested too deeply"];
+    if (depth > MAX_DEPTH) return [path, TOO_DEEP];
     around.set(value, path);
     try {
       return lookInto(value, path, depth + 1);
     } catch (error) {
-      return [path, describeThrown(error)];
+      return [path, isStackOverflow(error) ? TOO_DEEP : describeThrown(error)];
     } finally {
       around.delete(value);
       clear.add(value);
@@ -55,6 +56,18 @@ export function findObstacle(whole: unknown, types: WireTypes): string | undefin
       if (found !== undefined) return found;
     }
     return undefined;
+  }
+}
+
+function isStackOverflow(error: unknown): boolean {
+  return error instanceof RangeError && error.message.includes("call stack");
+}
+
+function fieldOf(value: object, key: string): unknown {
+  try {
+    return Reflect.get(value, key);
+  } catch (cause) {
+    throw isStackOverflow(cause) ? cause : new Error(`reading ${key} failed: ${describeThrown(cause)}`, { cause });
   }
 }
 
@@ -80,7 +93,7 @@ function* partsOf(value: object): Generator<readonly [at: string, part: unknown]
   } else {
     for (const key of Object.keys(value)) {
       if (key === "__proto__") throw new Error("an object has a key called __proto__");
-      yield [/^[\w$]+$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`, Reflect.get(value, key)];
+      yield [/^[\w$]+$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`, fieldOf(value, key)];
     }
   }
 }

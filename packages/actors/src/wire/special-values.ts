@@ -99,6 +99,9 @@ function hasMethod(value: object, name: string): boolean {
   return typeof Reflect.get(value, name) === "function";
 }
 
+/** The use of a private field, but not the call of a private method. Only the source of a class shows them. */
+const PRIVATE_FIELD = /this\.#[\w$]+(?![\w$(])/;
+
 /** Whether an object has content but no fields that can be sent: a generator, a signal, private fields. */
 function isHollow(value: object): boolean {
   if (Object.keys(value).length > 0) return false;
@@ -106,6 +109,8 @@ function isHollow(value: object): boolean {
   for (let at = Object.getPrototypeOf(value); !isRoot(at); at = Object.getPrototypeOf(at)) {
     const members = Object.getOwnPropertyDescriptors(at) as Record<string, PropertyDescriptor>;
     if (Object.values(members).some(({ get }) => get !== undefined)) return true;
+    const owner: unknown = Object.getOwnPropertyDescriptor(at, "constructor")?.value;
+    if (typeof owner === "function" && PRIVATE_FIELD.test(Function.prototype.toString.call(owner))) return true;
   }
   return false;
 }

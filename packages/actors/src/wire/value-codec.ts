@@ -11,6 +11,9 @@ const REUSE_AND_RESET = 512 | 1024;
 /** Maximum number of object shapes that the other node learns. Objects of further shapes are sent with their keys. */
 const SHAPES = 1_024;
 
+/** Beyond this size, a value without a limit of its own is searched for cycles. In bytes. */
+const SUSPICIOUS_BYTES = 64 * 1024 * 1024;
+
 /** Location of the encoded value. Valid until the next value is encoded. */
 export interface Packed {
   bytes: Buffer;
@@ -30,6 +33,9 @@ export class ValueWriter {
   #noted: object | undefined;
   #since = 0;
   #until = 1;
+  /** The current value, until it has been searched for cycles, and the position at which it begins. */
+  #whole: unknown;
+  #start = 0;
 
   /** @param maxBytes maximum size of the new keys in one value */
   constructor(context: WireContext, maxBytes: number) {
@@ -53,6 +59,8 @@ export class ValueWriter {
     const before = current.context;
     current.context = this.#context;
     this.#until = 1;
+    this.#whole = value;
+    this.#start = this.#packr.position;
     try {
       const bytes = this.#packr.pack(value, REUSE_AND_RESET) as Buffer & { start?: number; end?: number };
       const packed = this.#packed;
@@ -67,17 +75,22 @@ export class ValueWriter {
     } finally {
       current.context = before;
       this.#noted = undefined;
+      this.#whole = undefined;
     }
   }
 
   /**
    * Detects a cycle before it exhausts the memory. Remembers an object after 1, 2, 4, 8 … others. An object of a
-   * cycle soon comes up again; an object that is merely used twice may, too.
+   * cycle soon comes up again; an object that is merely used twice may, too. So may one that a cycle merely
+   * contains: only a search of the whole value finds that cycle, which is too slow for values that can still be sent.
    */
   #look(value: object): boolean {
     if (value === this.#noted) {
       this.#noted = undefined;
-      if (findObstacle(value, this.#context.types) !== undefined) throw new Error("it contains itself");
+      const isTooLarge = this.#packr.position - this.#start > Math.min(this.#maxBytes, SUSPICIOUS_BYTES);
+      const suspect = isTooLarge ? this.#whole : value;
+      if (isTooLarge) this.#whole = undefined;
+      if (findObstacle(suspect, this.#context.types) !== undefined) throw new Error("it contains itself");
     } else if (++this.#since >= this.#until) {
       this.#noted = value;
       this.#since = 0;
