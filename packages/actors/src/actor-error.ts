@@ -67,11 +67,21 @@ export class ActorError extends Error {
 
 /** Whether a value is an `ActorError`. Also recognises errors of another copy of this package. */
 export function isActorError(value: unknown): value is ActorError {
-  return typeof value === "object" && value !== null && (value as Record<symbol, unknown>)[MARK] === true;
+  try {
+    return typeof value === "object" && value !== null && (value as Record<symbol, unknown>)[MARK] === true;
+  } catch {
+    // A method can throw a proxy that cannot be read.
+    return false;
+  }
 }
 
 /**
  * An error of the runtime itself, which keeps its code when it crosses nodes. An ActorError that a method throws does
  * not: if a call inside the method timed out, the outer call has failed, not timed out.
  */
-export class Refusal extends ActorError {}
+export class Refusal extends ActorError {
+  /** Never throws, as the usual check does for a revoked proxy. It is applied to whatever a method has thrown. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return isActorError(value) && Object.prototype.isPrototypeOf.call(Refusal.prototype, value);
+  }
+}

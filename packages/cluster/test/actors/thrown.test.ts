@@ -59,4 +59,13 @@ describe("errors that methods throw", () => {
     expect(error.message).toContain(message);
     expect(world.simulation.clock.now() - before).toBeLessThan(1_000);
   });
+
+  it("a caller on the same node catches a thrown value that cannot be read", async () => {
+    await using world = await pair();
+    const call = world.here.spawn(Shop).order("unreadable");
+    // In a list, because a promise reads `then` of its value.
+    const caught = call.catch((thrown: unknown) => Promise.reject([thrown]));
+    const [thrown] = (await world.failure(caught)) as unknown as unknown[];
+    expect(thrown === THROWN.unreadable).toBe(true);
+  });
 });
