@@ -96,6 +96,8 @@ function makeTable(actor: ActorStatics): MethodTable {
     fail("has no distributed methods: mark them with @distributed(), or extend DistributedActor.with(…)");
   const methods = new Map<string, Schemas>();
   for (const name of names) {
+    if (typeof name !== "string")
+      fail(`gives DistributedActor.with(…) ${describeValue(name)}: pass each name as a text`);
     if (RESERVED.test(name)) fail(`cannot have a distributed method called ${name}: choose another name`);
     // The names are part of references on the wire, where commas separate them.
     if (!/^[\w$]{1,256}$/.test(name))
@@ -106,6 +108,7 @@ function makeTable(actor: ActorStatics): MethodTable {
     const implementation: unknown = Reflect.get(actor.prototype, name);
     if (typeof implementation !== "function") fail(`says that ${name} is distributed, but has no method of that name`);
     const parameters = marks.get(name)?.parameters ?? actor.parameters?.[name] ?? [];
+    if (!Array.isArray(parameters)) fail(`gives ${name} parameters that are not a list: write [schema, …]`);
     if (!parameters.every((schema) => typeof schema?.["~standard"]?.validate === "function"))
       fail(`gives ${name} parameters that are not all Standard Schemas`);
     methods.set(name, parameters);

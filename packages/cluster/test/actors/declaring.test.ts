@@ -66,6 +66,21 @@ describe("actor classes", () => {
       },
       /Odd gives greet parameters that are not all Standard Schemas/,
     ],
+    [
+      "has parameters that are not in a list",
+      class Odd extends DistributedActor.with("greet") {
+        static readonly parameters = { greet: {} };
+        greet(): void {}
+      },
+      /Odd gives greet parameters that are not a list/,
+    ],
+    [
+      "names its methods in a list",
+      class Odd extends DistributedActor.with(["greet"] as never) {
+        greet(): void {}
+      },
+      /Odd gives DistributedActor.with\(…\) a list of 1/,
+    ],
   ])("a class is refused if it %s", (_, actor, why) =>
     alone((_simulation, system) => {
       const wrong = expect.objectContaining({ code: "INVALID_ACTOR", message: expect.stringMatching(why) });
