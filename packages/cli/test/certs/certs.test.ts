@@ -57,6 +57,14 @@ describe("rollcall certs", () => {
     expect(out).toContain("do not copy it to the nodes");
   });
 
+  it("writes each host into the certificate as nodes spell it", async () => {
+    const { certs, certificate } = inFolder();
+    await certs("--nodes", "a/B.Example./::ffff:10.0.0.7/fe80::1%eth0");
+    expect(certificate("a").subjectAltName).toBe(
+      "DNS:a, DNS:b.example, IP Address:10.0.0.7, IP Address:FE80:0:0:0:0:0:0:1",
+    );
+  });
+
   it("replaces node certificates only with --force, and never the authority", async () => {
     const { certs, read, certificate } = inFolder();
     await certs("--nodes", "a");

@@ -1,5 +1,5 @@
 import type { X509Certificate } from "node:crypto";
-import { canonicalHost, describeThrown, disown, type Endpoint } from "@rollcall/core";
+import { canonicalHost, describeThrown, disown, type Endpoint, isIPv6 } from "@rollcall/core";
 import { ClusterError } from "../../cluster-error.js";
 import type { UniqueNode } from "../../members/node.js";
 import { nameOf, subjectNames } from "./certificate.js";
@@ -33,14 +33,30 @@ export function contradiction(
   }
   const patterns = typeof rule === "string" ? [rule] : rule;
   const names = subjectNames(certificate);
-  if (patterns.some((pattern) => names.some((name) => fits(pattern, name, claimed)))) return undefined;
+  if (patterns.some((pattern) => names.some((name) => fits(canonical(pattern), canonical(name), claimed))))
+    return undefined;
   const has = names.length === 0 ? "it has no names" : `it is for ${names.slice(0, MAX_NAMES).join(" ")}`;
   return refuse(`${has}, settings.tls.verifyPeer of the other wants ${patterns.join(" or ")}`);
 }
 
+/** A name of a certificate, or a pattern, with its host in canonical form. */
+function canonical(name: string): string {
+  if (name.startsWith("DNS:")) return name.replace(/\.$/, "");
+  const address = name.slice("IP:".length);
+  return name.startsWith("IP:") && isIPv6(address) ? `IP:${certifiedHost(address)}` : name;
+}
+
+/** The host as a certificate has it: in canonical form, and without the zone of an IPv6 address. */
+export function certifiedHost(host: string): string {
+  return canonicalHost(host).replace(/%.*/, "");
+}
+
 function fits(pattern: string, name: string, { host, port, system }: UniqueNode): boolean {
   // Host names are case-insensitive, even within a path.
-  const anyHost = literally(canonicalHost(host)).replace(/[a-z]/g, (letter) => `[${letter}${letter.toUpperCase()}]`);
+  const anyHost = literally(pattern.startsWith("IP:") ? certifiedHost(host) : canonicalHost(host)).replace(
+    /[a-z]/g,
+    (letter) => `[${letter}${letter.toUpperCase()}]`,
+  );
   const filled: Readonly<Record<string, string>> = { host: anyHost, port: String(port), system: literally(system) };
   const source = pattern.replace(/\{(host|port|system)\}|\*|[^*{]+|\{/g, (part, field?: string) => {
     if (part === "*") return "[^./]+";

@@ -19,7 +19,7 @@ import {
   type Trouble,
   unfinished,
 } from "./tls-errors.js";
-import { contradiction, nameAt } from "./tls-identity.js";
+import { certifiedHost, contradiction, nameAt } from "./tls-identity.js";
 import { type TlsExplanation, validateTls } from "./tls-settings.js";
 
 /** The label of the TLS exporter for channel bindings (RFC 9266). */
@@ -150,6 +150,10 @@ export class TlsTransport implements Transport {
       rejectUnauthorized: false,
       checkServerIdentity: (_, certificate) => {
         mismatch = name === false ? undefined : checkServerIdentity(name, certificate);
+        // Node.js does not know that ::ffff:10.0.0.7 is 10.0.0.7.
+        if (mismatch !== undefined && name !== false && isIP(name) === 6) {
+          mismatch = checkServerIdentity(certifiedHost(name), certificate);
+        }
         return mismatch;
       },
     });

@@ -184,6 +184,14 @@ describe("a dialled node with an untrusted certificate", () => {
     await vi.waitFor(() => expect(ends[0]?.ended).toBeDefined(), LONG);
   });
 
+  it("a certificate for an IPv4 address is accepted for that address written as IPv6, and for no other", async () => {
+    const { port } = await listen(await tls());
+    (await dial(await tls({ serverName: "::ffff:127.0.0.1" }), port)).destroy();
+    await expect(dial(await tls({ serverName: "::ffff:127.0.0.9" }), port)).rejects.toMatchObject({
+      code: "TLS_NAME_MISMATCH",
+    });
+  });
+
   it("a certificate for another name fails with TLS_NAME_MISMATCH unless serverName allows it", async () => {
     const certificate = await authority.issue({ names: [{ type: "dns", value: "orders.internal" }] });
     const { port } = await listen(await tls(certificate));
