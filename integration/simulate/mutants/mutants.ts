@@ -142,6 +142,13 @@ export const MUTANTS: readonly Mutant[] = [
     plannedMoves: true,
   },
   {
+    invariant: "no number is given twice",
+    fault: "a new instance handles calls before onActivate has ended",
+    file: "packages/actors/src/extensions/singleton/singleton-hooks.ts",
+    edits: [["await this.onActivate?.(state);", "void this.onActivate?.(state);"]],
+    plannedMoves: true,
+  },
+  {
     invariant: "every call ends",
     fault: "calls have no time-out",
     file: "packages/actors/src/calls/pending-calls.ts",
