@@ -11,12 +11,18 @@ async function run(port: number): Promise<string[]> {
 
 describe("workers of node:cluster", () => {
   it("are separate nodes if each takes any free port", async () => {
-    expect(await run(0)).toEqual(["sees 3", "sees 3", "sees 3"]);
+    const lines = await run(0);
+    expect(lines).toEqual(Array(3).fill(expect.stringMatching(/^sees 3 at http/)));
+    expect(new Set(lines).size).toBe(3);
   });
 
   it("cannot share a port: all but one fail with the reason and the remedy", async () => {
     const lines = await run(await freePort());
     const refused = /^ClusterError: Cannot listen on .* worker of node:cluster.* settings\.node\.port to 0/;
-    expect(lines).toEqual([expect.stringMatching(refused), expect.stringMatching(refused), "sees 1"]);
+    expect(lines).toEqual([
+      expect.stringMatching(refused),
+      expect.stringMatching(refused),
+      expect.stringMatching(/^sees 1 /),
+    ]);
   });
 });

@@ -1,10 +1,12 @@
 /**
  * Runs as three workers of node:cluster, as PM2 starts them: `workers.ts PORT MULTICAST_PORT`. Each worker is a node,
- * and discovers the others by multicast DNS on loopback. Prints for each how many nodes it sees, or its error.
+ * and discovers the others by multicast DNS on loopback. Prints for each how many nodes it sees and the URL of its
+ * management, or its error.
  */
 import cluster from "node:cluster";
 import { once } from "node:events";
 import { ClusterSystem } from "@rollcall/cluster";
+import { managementServer } from "@rollcall/management";
 import { mdnsDiscovery } from "@rollcall/mdns";
 
 const [port, multicastPort] = process.argv.slice(2).map(Number);
@@ -32,7 +34,8 @@ async function work(): Promise<void> {
     });
     // A single node stays in the status joining.
     const wanted = port === 0 ? ({ atLeast: 3 } as const) : ({ atLeast: 1, status: "joining" } as const);
-    process.send?.(`sees ${(await system.cluster.waitFor(wanted)).length}`);
+    await using management = await managementServer(system, { port: 0 });
+    process.send?.(`sees ${(await system.cluster.waitFor(wanted)).length} at ${management.url}`);
     await over;
   } catch (error) {
     process.send?.(String(error));

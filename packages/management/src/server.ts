@@ -63,7 +63,8 @@ function listen(server: Server, host: string, port: number): Promise<void> {
     };
     server.once("error", onError);
     try {
-      server.listen({ host, port }, () => {
+      // Workers of node:cluster would share even a free port. A fixed one stays shared, for reloads that overlap.
+      server.listen({ host, port, exclusive: port === 0 }, () => {
         server.off("error", onError);
         resolve();
       });

@@ -1,5 +1,5 @@
-import { type ActorServices, integer, list, text, Unreadable } from "@rollcall/cluster/extension";
-import { Alarm } from "@rollcall/core";
+import { ActorError, type ActorServices, integer, list, text, Unreadable } from "@rollcall/cluster/extension";
+import { Alarm, describeThrown } from "@rollcall/core";
 import type { TopicState } from "./last-value.js";
 import { type Messages, ownMessage } from "./messages.js";
 import { type NodeTopics, stopped } from "./node-topics.js";
@@ -61,7 +61,8 @@ export class NodePresence implements TopicState, Subscriber {
   track(key: string, meta: unknown): () => void {
     const { id } = this.#services.node.self;
     const number = ++this.#tracked;
-    // If this throws, nothing is tracked.
+    // If this throws, nothing is tracked. Without subscribers on other nodes, publishing does not look at the value.
+    if (meta !== undefined) this.#checkSendable(meta);
     this.#publish([number, key, meta]);
     this.#set(id, number, { key, meta, node: id });
     return () => {
@@ -144,6 +145,14 @@ export class NodePresence implements TopicState, Subscriber {
     if (this.#isStopped) throw stopped();
     this.#ready ??= this.#topics.subscribe(this.#topic, this);
     return this.#ready;
+  }
+
+  #checkSendable(meta: unknown): void {
+    try {
+      this.#services.pack({ meta });
+    } catch (cause) {
+      throw new ActorError("NOT_SENDABLE", `${describeThrown(cause)}.`, { cause });
+    }
   }
 
   #publish(change: unknown[]): void {

@@ -11,6 +11,7 @@ export interface Presence<Meta = unknown> {
    * present several times, on one node or on several.
    *
    * @param meta can contain what messages can contain
+   * @throws ActorError `NOT_SENDABLE`
    */
   track(key: string, meta?: Meta): AsyncDisposable;
   /** What is present on all members that can be reached. */

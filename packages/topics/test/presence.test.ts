@@ -17,6 +17,16 @@ describe("presence", () => {
     expect(listed).toContainEqual({ key: "user 0", meta: { at: 0 }, node: systems[0].cluster.self.id });
   });
 
+  it("an entry that cannot be sent is refused, even while no other node follows", async () => {
+    await using simulation = new Simulation();
+    const [a, b] = await simulation.form(2);
+    const room = presence(a, "room");
+    const refusal = { code: "NOT_SENDABLE", message: expect.stringContaining("meta.signal") };
+    expect(() => room.track("bob", { signal: AbortSignal.abort() })).toThrow(expect.objectContaining(refusal));
+    room.track("alice", { device: "web" });
+    expect(await keysOf(simulation, b)).toEqual(["alice"]);
+  });
+
   it("subscribers see who comes and goes, and how often a key is present", async () => {
     await using simulation = new Simulation();
     const [a, b, c] = await simulation.form(3);

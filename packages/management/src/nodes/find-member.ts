@@ -1,4 +1,5 @@
 import { type ClusterSystem, type Member, Node } from "@rollcall/cluster";
+import { canonicalHost } from "@rollcall/core";
 import { ManagementError } from "../management-error.js";
 
 const WANTED = "use host:port, or system@host:port#id as in GET /members";
@@ -23,7 +24,8 @@ export function findMember({ cluster }: ClusterSystem, named: unknown): Member |
   if (node.system !== cluster.self.system) return undefined;
   if (id === undefined) return cluster.membership.at(node);
   const member = cluster.membership.get(id);
-  return member?.node.address === node.address ? member : undefined;
+  const isThere = member?.node.port === node.port && canonicalHost(member.node.host) === canonicalHost(node.host);
+  return isThere ? member : undefined;
 }
 
 /** @throws ManagementError `UNKNOWN_NODE`, or as {@link findMember} */
