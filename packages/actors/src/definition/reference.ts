@@ -227,7 +227,8 @@ export function withOptions<Ref extends AnyActorRef>(ref: Ref, options: CallOpti
     const message = `timeoutMs is ${timeoutMs}; it has to be a number of milliseconds, at least 0.`;
     throw new ActorError("INVALID_OPTION", message);
   }
-  return shapeOf(ref).make(targetOf(ref), options) as Ref;
+  const target = targetOf(ref);
+  return shapeOf(ref).make(target, options) as Ref;
 }
 
 /** @throws ActorError `INVALID_OPTION` if the value is not a reference */

@@ -159,6 +159,7 @@ export class ActorRuntime extends ActorServices {
       return this.refTo(parseActorId(id, this.self.system, this.node.toNode), shape, className);
     }
     if (!isActorName(id?.name)) throw new ActorError("INVALID_ID", `${String(id?.name)} is not the name of an actor.`);
+    if (typeof id.node?.id !== "string") throw new ActorError("INVALID_ID", "The id has no node: pass { node, name }.");
     return this.refTo(new ActorId(id.node, id.name), shape, className);
   }
 

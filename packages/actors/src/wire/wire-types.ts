@@ -1,3 +1,4 @@
+import { disown } from "@rollcall/core";
 import type { AnyActorRef } from "../definition/reference.js";
 
 /** Defines how objects of a class are sent to other nodes. */
@@ -50,11 +51,27 @@ export interface WireContext {
   readonly toRef: (id: string, shapeKey: string) => AnyActorRef;
 }
 
+/** Wraps a type of the program, so that a promise is an error, and its rejection does not end the process. */
+function synchronous(type: WireType): WireType {
+  const checked = <T>(result: T, what: string): T => {
+    if (!(result instanceof Promise)) return result;
+    disown(result);
+    throw new Error(`${what} of the type ${type.name} is asynchronous`);
+  };
+  return {
+    name: type.name,
+    class: type.class,
+    encode: (value) => checked(type.encode(value), "encode"),
+    decode: (wire) => checked(type.decode(wire), "decode"),
+  };
+}
+
 export class WireTypes {
   readonly #byName: ReadonlyMap<string, WireType>;
   readonly #byClass: ReadonlyMap<unknown, WireType>;
 
-  constructor(types: readonly WireType[]) {
+  constructor(given: readonly WireType[]) {
+    const types = given.map(synchronous);
     this.#byName = new Map(types.map((type) => [type.name, type]));
     this.#byClass = new Map(types.map((type) => [type.class, type]));
   }

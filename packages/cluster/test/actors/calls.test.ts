@@ -230,6 +230,13 @@ describe("references", () => {
       expect(() => world.here.resolve(Greeter, id)).toThrow(expect.objectContaining({ code: "INVALID_ID" }));
     },
   );
+
+  it("an id without a node and a missing reference are refused with a code", async () => {
+    await using world = await pair();
+    const coded = (code: string) => expect.objectContaining({ code });
+    expect(() => world.here.resolve(Greeter, { name: "greeter" } as never)).toThrow(coded("INVALID_ID"));
+    expect(() => withOptions(undefined as never, {})).toThrow(coded("INVALID_OPTION"));
+  });
 });
 
 describe("calls to an actor of the same node", () => {

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import type { ClusterSettings } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
 import { actorsOf } from "../../../actors/src/extension.js";
-import { type CallInterceptor, DistributedActor } from "../../../actors/src/index.js";
+import { type CallInterceptor, DistributedActor, wireType } from "../../../actors/src/index.js";
 import { pair } from "./support/pair.js";
 
 const never = () => new Promise<never>(() => {});
@@ -181,5 +181,19 @@ describe("a method that returns a thenable, as query builders are", () => {
     const orders = world.there.spawn(Orders);
     expect(await world.failure(orders.strict())).toEqual(new Error("there is no then"));
     expect(await world.settle(user.run("ann", () => orders.user()))).toBe("ann");
+  });
+});
+
+describe("a type whose functions are asynchronous", () => {
+  it("fails the call with its name, and does not end the process", async () => {
+    class Money {}
+    const reject = () => Promise.reject(new Error("no rate")) as Promise<never> & Money;
+    await using world = await pair((settings) => {
+      settings.actors.types = [wireType({ name: "money", class: Money, encode: reject, decode: reject })];
+    });
+    expect(await world.failure(world.remote.echo(new Money()))).toMatchObject({
+      code: "NOT_SENDABLE",
+      message: expect.stringContaining("encode of the type money is asynchronous"),
+    });
   });
 });
