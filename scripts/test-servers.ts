@@ -15,9 +15,10 @@ ${Object.entries(SERVER_TESTS)
   .join("\n")}
 
 Servers that are not installed are unpacked from Debian packages, without root, or built from Go modules if there is
-Go 1.24. The first time takes half an hour. The servers are kept in .cache/servers, or in ROLLCALL_SERVER_CACHE. Network
-namespaces need root, and the packages iproute2 and nftables. Tests whose server is not available are skipped and listed
-at the end; ROLLCALL_REQUIRE=avahi,etcd-new makes that a failure.
+Go 1.24. The first time takes half an hour; with micromamba, Kubernetes comes from conda-forge and it takes ten minutes.
+The servers are kept in .cache/servers, or in ROLLCALL_SERVER_CACHE. Network namespaces need root, and the packages
+iproute2 and nftables. Tests whose server is not available are skipped and listed at the end;
+ROLLCALL_REQUIRE=avahi,etcd-new makes that a failure.
 
 Exit codes: 0 if all passed, 2 if only tests failed, 1 if another step failed.`;
 

@@ -68,7 +68,17 @@ async function condaProgram(program: string, spec: string, cache?: string): Prom
     const micromamba = which("micromamba");
     if (micromamba === undefined) throw new Error(`there is no micromamba on the path to fetch ${spec}`);
     const places = ["--root-prefix", work, "--prefix", join(work, "environment")];
-    await run([micromamba, "create", "--yes", "--no-deps", "--override-channels", "-c", "conda-forge", ...places, spec]);
+    await run([
+      micromamba,
+      "create",
+      "--yes",
+      "--no-deps",
+      "--override-channels",
+      "-c",
+      "conda-forge",
+      ...places,
+      spec,
+    ]);
     await copyFile(join(work, "environment/bin", program), join(root, program));
   };
   return join(await cached(spec.replace("=", "-"), install, cache), program);
