@@ -31,6 +31,14 @@ it("a client of an MCP server keeps its session, whichever process its requests 
     ports.push((server.address() as AddressInfo).port);
   }
 
+  // A move of its entity would end a stream, and shards move until all nodes have theirs.
+  const shardsOf = ({ cluster }: ClusterSystem) => {
+    const types = cluster.explain().actors?.extensions?.entities as Record<string, { host: { shards: object } }>;
+    return types.mcp?.host.shards;
+  };
+  const settled = { owned: expect.toSatisfy((owned: number) => owned > 0), changing: 0 };
+  await expect.poll(() => systems.map(shardsOf)).toMatchObject([settled, settled, settled]);
+
   // A load balancer that sends each request to the next process.
   let requests = 0;
   const balanced = (url: string | URL, init?: RequestInit) => {

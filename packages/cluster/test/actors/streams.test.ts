@@ -186,3 +186,48 @@ describe("the signal of a call", () => {
     expect(await simulation.clock.settle(local.aborts())).toBe(1);
   });
 });
+
+describe("a stream of a singleton that moves", () => {
+  it("is opened again at the next instance if its generator had not begun", async () => {
+    let onCalled = () => {};
+    class Single extends DistributedActor.with("hosts") {
+      async *hosts(): AsyncGenerator<string> {
+        yield this.context.id.node.host;
+      }
+    }
+    await using world = new Simulation({
+      latencyMs: [20, 20],
+      configure: (settings) => {
+        settings.actors.interceptors = [{ name: "observer", handle: (_, next) => next().finally(onCalled) }];
+      },
+    });
+    const [a, b] = await world.form(2);
+    let chosen = a;
+    const allocation = { name: "chosen", choose: () => chosen.cluster.self };
+    const [, single] = [a, b].map(({ singleton }) => singleton.host("single", { actor: Single, allocation }));
+    await world.clock.advance(1_000);
+    // Between the call that opens the stream and the first read.
+    onCalled = () => {
+      if (chosen === b) return;
+      chosen = b;
+      void a.shutdown();
+    };
+    const first = single?.hosts()[Symbol.asyncIterator]().next() as Promise<unknown>;
+    expect(await world.clock.settle(first)).toEqual({ done: false, value: b.cluster.self.host });
+  });
+
+  it("is not opened again if its generator fails because another actor is unknown", async () => {
+    await using world = new Simulation();
+    const [a] = await world.form(2);
+    let runs = 0;
+    class Relay extends DistributedActor.with("relay") {
+      async *relay(): AsyncGenerator<unknown> {
+        runs++;
+        yield await a.resolve(Feed, { node: a.cluster.self, name: "missing" }).ended();
+      }
+    }
+    const first = a.singleton.host("relay", Relay).relay()[Symbol.asyncIterator]().next();
+    await expect(world.clock.settle(first)).rejects.toMatchObject({ code: "UNKNOWN_ACTOR" });
+    expect(runs).toBe(1);
+  });
+});

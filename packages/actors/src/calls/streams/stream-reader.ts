@@ -1,11 +1,17 @@
 import type { Clock } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/membership";
+import { isActorError } from "../../actor-error.js";
 import { READ_MS, type StreamPart } from "./stream-part.js";
 
 /** Size of the values that are requested at once, in bytes. As many again can wait for the reader. */
 const CREDIT_BYTES = 128 * 1024;
 /** Time limit for the answer to one request, in milliseconds. */
 const REQUEST_MS = 2 * READ_MS;
+
+/** Codes that mean that the source did not handle a request. */
+const NOT_HANDLED: ReadonlySet<string> = new Set(["UNKNOWN_ACTOR", "SHUT_DOWN"]);
+/** How often a stream is opened again whose generator has not begun. */
+const MAX_REOPENINGS = 3;
 
 /** The time of the node that calls. */
 export interface CallerTime {
@@ -15,6 +21,7 @@ export interface CallerTime {
 
 /** The actor that runs the generator. */
 export interface CallSource {
+  readonly id: object;
   readonly time?: CallerTime;
   call(
     method: "read" | "end",
@@ -80,14 +87,13 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
       if (this.#isDone) return { done: true, value: undefined };
       try {
         signal?.throwIfAborted();
-        this.#source ??= this.#open();
-        this.#requested ??= this.#request(await this.#source);
+        this.#requested ??= this.#source === undefined ? this.#begin() : this.#request(await this.#source);
         const { isDone, values } = await this.#requested;
         this.#requested = undefined;
         this.#values = values;
         this.#at = 0;
         this.#isDone = isDone;
-        if (!isDone && values.length > 0) this.#requested = this.#request(await this.#source);
+        if (!isDone && values.length > 0) this.#requested = this.#request(this.#opened as CallSource);
       } catch (error) {
         this.#isDone = true;
         if (signal?.aborted && this.#source !== undefined) void this.#end(this.#source);
@@ -95,6 +101,24 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
       }
     }
     return { done: false, value: this.#values[this.#at++] };
+  }
+
+  /**
+   * Opens the stream, and requests its first values. A singleton or an entity can move between the two. The generator
+   * has not begun then, so the next instance can run it.
+   */
+  async #begin(): Promise<StreamPart> {
+    for (let reopenings = 0; ; reopenings++) {
+      this.#source = this.#open();
+      const source = await this.#source;
+      try {
+        return await this.#request(source);
+      } catch (error) {
+        // A generator on this node can throw the same codes, for other actors that it calls.
+        const isUnhandled = isActorError(error) && NOT_HANDLED.has(error.code) && error.actor === String(source.id);
+        if (!isUnhandled || this.#isDone || reopenings === MAX_REOPENINGS) throw error;
+      }
+    }
   }
 
   #request(source: CallSource, credit = CREDIT_BYTES): Promise<StreamPart> {
