@@ -8,6 +8,8 @@ import type { LocalActors } from "../lifecycle/local-actors.js";
  * the default settings, that is longer than a caller waits.
  */
 const STALLS_OF_HANDOVER = 3;
+/** Enough for a call and the hook after it. Actors that keep receiving calls must not keep the node for ever. */
+const MAX_STALLS = 2 * STALLS_OF_HANDOVER;
 
 export interface WindUpContext {
   readonly node: ActorRuntimeContext;
@@ -41,6 +43,7 @@ export class WindUp {
   async handOver(hooks: Promise<void>): Promise<void> {
     const { actors, node } = this.#context;
     const stalls = new Map<string, number>();
+    let total = 0;
     await this.#step(hooks, (skip) => {
       const busy = actors.all.filter((cell) => !cell.isIdle && actors.moves(cell));
       for (const cell of busy) {
@@ -49,7 +52,7 @@ export class WindUp {
         stalls.set(work, count);
         if (count >= STALLS_OF_HANDOVER) this.#abandon(cell);
       }
-      if (busy.length > 0) return;
+      if (busy.length > 0 && ++total <= MAX_STALLS) return;
       const waitedFor = "a node that takes a state, or onLeave of an extension";
       node.logger.warn({ waitedFor }, "a step of leaving took too long; the node goes on with the next");
       skip();

@@ -129,6 +129,20 @@ describe("a node whose actors need longer than a step of leaving", () => {
     expect(world.problems).toMatchObject([{ actor: expect.stringContaining("hanging") }]);
   });
 
+  it("leaves although the hook of an extension hangs and its actors never become idle", async () => {
+    await using world = await twoNodes();
+    const { Counter, leaving, staying } = world;
+    actorsOf(leaving).provide({ prefix: "virtual." });
+    actorsOf(leaving).onLeave(() => new Promise(() => {}));
+    const counter = staying.resolve(Counter, String(leaving.spawn({ actor: Counter, name: "virtual.counter" })));
+    const callForEver = async (): Promise<number> => {
+      for (;;) await counter.next(300);
+    };
+    const outcomes = outcomesOf([callForEver(), callForEver()]);
+    expect(await world.leave()).toBeLessThan(20_000);
+    expect(await world.clock.settle(outcomes)).toEqual(["SHUT_DOWN", "SHUT_DOWN"]);
+  });
+
   it("still drains its actors if the leave hook of an extension hangs", async () => {
     await using world = await twoNodes();
     actorsOf(world.leaving).onLeave(() => new Promise(() => {}));
