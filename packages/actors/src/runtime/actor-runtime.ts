@@ -296,8 +296,11 @@ export class ActorRuntime extends ActorServices {
     this.peers.left(nodeId);
   }
 
-  /** @internal Lets the actors handle waiting calls, and stops them. @param onProgress see {@link progressed} */
-  async leave(onProgress: () => void): Promise<void> {
+  /**
+   * @internal Lets the actors handle waiting calls, and stops them.
+   * @param onProgress see {@link progressed}. A system of the first release passes none
+   */
+  async leave(onProgress = () => {}): Promise<void> {
     if (this.#state !== "running") return;
     this.#windUp = new WindUp({ node: this.node, actors: this.#actors, onProgress });
     await this.#windUp.handOver(this.prepareToLeave(onProgress));
