@@ -19,6 +19,8 @@ export interface BackpressureContext {
  * on further nodes.
  */
 export class Backpressure implements Work {
+  /** Whether a call has to be passed to {@link delay}. It must not overtake those that wait. Read for each call. */
+  mustWait = false;
   readonly #context: BackpressureContext;
   readonly #delayed = new Queue<() => void>();
   readonly #alarm: Alarm;
@@ -30,9 +32,9 @@ export class Backpressure implements Work {
     this.#alarm = new Alarm(context.clock, () => this.#giveUp());
   }
 
-  /** Whether a call has to be passed to {@link delay}. It must not overtake those that wait. */
-  get mustWait(): boolean {
-    return this.#delayed.length > 0 || !this.#mayStart;
+  /** Must be called when a frame has been added to those that wait. */
+  review(): void {
+    this.mustWait = this.#delayed.length > 0 || !this.#mayStart;
   }
 
   delay(start: () => void): void {
@@ -43,6 +45,7 @@ export class Backpressure implements Work {
   /** The other node has read frames. */
   acknowledged(): void {
     this.#isStalled = false;
+    this.review();
     if (this.#delayed.length === 0) return;
     this.#alarm.ringAt(this.#context.clock.now() + STALL_MS);
     this.#schedule();
@@ -57,6 +60,7 @@ export class Backpressure implements Work {
   work(steps: number): number {
     let left = steps;
     for (; left > 0 && this.#isReady; left--) this.#delayed.shift()?.();
+    this.review();
     if (this.#isReady) return 0;
     this.#isScheduled = false;
     if (this.#delayed.length === 0) this.#alarm.ringAt(Number.POSITIVE_INFINITY);
@@ -73,6 +77,7 @@ export class Backpressure implements Work {
 
   #giveUp(): void {
     this.#isStalled = true;
+    this.review();
     this.#schedule();
   }
 

@@ -104,6 +104,7 @@ export class PeerChannel implements RecordHandler {
       send: (frame) => {
         const isSent = this.#outbox.push(frame);
         if (isSent) this.#sent = this.#written;
+        this.#answers.backpressure.review();
         return isSent;
       },
       onUnsent: (err) =>

@@ -33,7 +33,7 @@ export class ValueWriter {
   #noted: object | undefined;
   #since = 0;
   #until = 1;
-  /** The current value, until it has been searched for cycles, and the position at which it begins. */
+  /** The current value, until it has been searched for cycles, and the position of its first repeated object, or -1. */
   #whole: unknown;
   #start = 0;
 
@@ -60,7 +60,7 @@ export class ValueWriter {
     current.context = this.#context;
     this.#until = 1;
     this.#whole = value;
-    this.#start = this.#packr.position;
+    this.#start = -1;
     try {
       const bytes = this.#packr.pack(value, REUSE_AND_RESET) as Buffer & { start?: number; end?: number };
       const packed = this.#packed;
@@ -87,6 +87,7 @@ export class ValueWriter {
   #look(value: object): boolean {
     if (value === this.#noted) {
       this.#noted = undefined;
+      if (this.#start < 0) this.#start = this.#packr.position;
       const isTooLarge = this.#packr.position - this.#start > Math.min(this.#maxBytes, SUSPICIOUS_BYTES);
       const suspect = isTooLarge ? this.#whole : value;
       if (isTooLarge) this.#whole = undefined;
