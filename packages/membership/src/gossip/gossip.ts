@@ -52,6 +52,8 @@ export class Gossip {
   readonly #repairs: RepairBudget;
   /** Peers that have not answered the greeting yet, with this node's digest at that time. */
   readonly #greeted = new Map<string, { readonly peer: UniqueNode; readonly held: Digest }>();
+  /** Peers that connected before this node knew them. Unless they greet with their entries, they lack its attributes. */
+  readonly #undescribed = new Set<string>();
   #reported: { readonly to: string; readonly digest: Digest } | undefined;
   /** The node that this one joined through, unless it has greeted others, too. */
   #contactId: string | undefined;
@@ -94,6 +96,7 @@ export class Gossip {
       this.#context.send([peer], { kind: "digest", digest: this.#table.digest, answer: "different" });
       return;
     }
+    this.#undescribed.delete(peer.id);
     this.#contactId = this.#table.size === 1 && this.#greeted.size === 0 ? peer.id : undefined;
     this.#greeted.set(peer.id, { peer, held: this.#table.digest });
     this.#sendEntries([peer], [...this.#table.members()], true, true);
@@ -102,12 +105,14 @@ export class Gossip {
   /** Tells a connected member this node's attributes. It may have learnt of this node through one of version 0.1. */
   describe(peer: UniqueNode): void {
     const own = this.#table.get(this.#context.self.id);
-    if (own?.attributes === undefined || this.#table.get(peer.id) === undefined) return;
-    this.#sendEntries([peer], [own], true);
+    if (own?.attributes === undefined) return;
+    if (this.#table.get(peer.id) === undefined) this.#undescribed.add(peer.id);
+    else this.#sendEntries([peer], [own], true);
   }
 
   forget(nodeId: string): void {
     this.#greeted.delete(nodeId);
+    this.#undescribed.delete(nodeId);
   }
 
   receive(from: UniqueNode, message: GossipMessage, now: number): void {
@@ -185,6 +190,7 @@ export class Gossip {
     this.#merge(from, entries, forward && !wasAlone, now);
     this.#awaitsBatch = wasAlone && from.id === this.#contactId && this.#table.isFilling;
     if (greeting) {
+      this.#undescribed.delete(from.id);
       const theirs = new Map(entries.map((entry) => [entry.node.id, entry]));
       const lacking = [...this.#table.members()].filter((member) => {
         const entry = theirs.get(member.node.id);
@@ -202,6 +208,8 @@ export class Gossip {
   #receiveDigest(from: UniqueNode, message: DigestMessage, now: number): void {
     const { convergence, send } = this.#context;
     const table = this.#table;
+    const own = this.#undescribed.delete(from.id) ? table.get(this.#context.self.id) : undefined;
+    if (own !== undefined) this.#sendEntries([from], [own], true);
     convergence.note(from.id, message.digest);
     const same = sameDigest(message.digest, table.digest);
     // While nodes join, most reports are out of date when they arrive.
