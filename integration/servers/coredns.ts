@@ -7,9 +7,23 @@ import { ServerProcess } from "./server-process.ts";
 
 const VERSION = "v1.15.0";
 
+/** Only the plugins of {@link corefile}. The others need the clients of several clouds, which take minutes to compile. */
+const MAIN = `package main
+
+import (
+	"github.com/coredns/coredns/coremain"
+	_ "github.com/coredns/coredns/plugin/bind"
+	_ "github.com/coredns/coredns/plugin/file"
+	_ "github.com/coredns/coredns/plugin/forward"
+	_ "github.com/coredns/coredns/plugin/loadbalance"
+)
+
+func main() { coremain.Run() }
+`;
+
 /** The name server of Kubernetes. @throws Error if it is not available, with the reason */
 export function findCoreDns(options?: FindProgramOptions): Promise<Program> {
-  const go = { name: "coredns", module: "github.com/coredns/coredns", version: VERSION };
+  const go = { name: "coredns", module: "github.com/coredns/coredns", version: VERSION, main: MAIN };
   return findProgram({ program: "coredns", versionArguments: ["-version"], go }, options);
 }
 

@@ -35,7 +35,7 @@ const SERVERS = {
   prometheus: { find: findPrometheus, from: "Debian packages" },
   "nats-new": { find: () => findNats("new"), from: "Go modules", minutes: 1 },
   "etcd-new": { find: () => findEtcd("new"), from: "Go modules", minutes: 2 },
-  coredns: { find: findCoreDns, from: "Go modules", minutes: 4 },
+  coredns: { find: findCoreDns, from: "Go modules", minutes: 1 },
   consul: { find: findConsul, from: "Go modules", minutes: 4 },
   kubernetes: { find: findKubeApiServer, ...(HAS_CONDA ? CONDA : { from: "Go modules", minutes: 15 }) },
   kubectl: { find: findKubectl, ...(HAS_CONDA ? CONDA : { from: "Go modules", minutes: 2 }) },

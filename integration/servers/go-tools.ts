@@ -15,6 +15,8 @@ export interface GoTool {
   readonly requires?: readonly string[];
   /** The package of the program, if it is not the module itself. */
   readonly package?: string;
+  /** The source of a main package, to build in place of the module's own. */
+  readonly main?: string;
   /** Options for `-ldflags`, such as the version. */
   readonly linkerFlags?: string;
 }
@@ -34,17 +36,21 @@ const MOST_AT_ONCE = 4;
  * @throws Error if the program cannot be built, with the reason
  */
 export async function builtTool(tool: GoTool, cache = serverCache()): Promise<string> {
-  const { name, module, version, requires = [], linkerFlags = "" } = tool;
+  const { name, main, module, version, requires = [], linkerFlags = "" } = tool;
   const build = async (root: string, work: string) => {
     const go = await toolchain(name);
     const env = { ...process.env, GOFLAGS: "-trimpath -buildvcs=false -mod=mod", GOWORK: "off", CGO_ENABLED: "0" };
     await writeFile(join(work, "go.mod"), `module rollcall.invalid/servers/${name}\n\ngo 1.${LEAST_GO}\n`);
+    if (main !== undefined) await writeFile(join(work, "main.go"), main);
     await run([go, "get", `${module}@${version}`, ...requires], { cwd: work, env });
     const parallel = Math.min(MOST_AT_ONCE, availableParallelism());
     // The compiler is faster without debug information, and if it collects garbage less often.
     const flags = ["-p", String(parallel), "-gcflags=all=-dwarf=false", "-ldflags", `-s -w ${linkerFlags}`.trim()];
     const options = { cwd: work, env: { ...env, GOGC: "400" } };
-    await run([go, "build", ...flags, "-o", join(root, name), tool.package ?? module], options);
+    await run(
+      [go, "build", ...flags, "-o", join(root, name), main === undefined ? (tool.package ?? module) : "."],
+      options,
+    );
   };
   return join(await cached(`${name}-${version}`, build, cache), name);
 }
