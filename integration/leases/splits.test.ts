@@ -58,7 +58,8 @@ describe.skipIf(!namespaces || !postgres)("two nodes with leaseMajority", { time
     const { site, register, nodes } = await start(onTestFinished);
     let refused = 0;
     for (const isOwnerCutOff of [true, false, true]) {
-      const owner = await writtenBy(register, nodes);
+      // The singleton moves to the leader, also if that has just been restarted.
+      const owner = await writtenBy(register, [nodes[0]]);
       const other = nodes.find((node) => node !== owner) as Owner;
       const [here, there] = [owner, other].map((node) => nodes.indexOf(node) + 1) as [number, number];
       await site.cut([here], [there]);
