@@ -223,7 +223,8 @@ export class ActorCell implements Work {
   #delay(delivery: Delivery): void {
     this.#active++;
     this.current = delivery.method;
-    this.#goesOn(delivery);
+    if (this.#reentrant) this.#track(delivery);
+    else this.call = delivery;
     delivery.wait?.(() => {
       this.#ended(delivery);
       this.#start(delivery);
@@ -251,7 +252,7 @@ export class ActorCell implements Work {
       this.#succeed(delivery, end, result);
       return;
     }
-    this.#goesOn(delivery);
+    if (this.#reentrant) this.#track(delivery);
     (result as PromiseLike<unknown>).then(
       (value) => {
         this.#ended(delivery);
@@ -266,11 +267,9 @@ export class ActorCell implements Work {
     );
   }
 
-  #goesOn(delivery: Delivery): void {
-    if (this.#reentrant) {
-      this.#calls ??= new Set();
-      this.#calls.add(delivery);
-    } else this.call = delivery;
+  #track(delivery: Delivery): void {
+    this.#calls ??= new Set();
+    this.#calls.add(delivery);
   }
 
   #ended(delivery: Delivery): void {
@@ -279,7 +278,7 @@ export class ActorCell implements Work {
       return;
     }
     this.call = undefined;
-    this.#calls = undefined;
+    if (this.#reentrant) this.#calls = undefined;
   }
 
   #succeed(delivery: Delivery, end: CallEnd, result: unknown): void {

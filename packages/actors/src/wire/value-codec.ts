@@ -13,6 +13,9 @@ const SHAPES = 1_024;
 
 /** Beyond this size, a value without a limit of its own is searched for cycles. In bytes. */
 const SUSPICIOUS_BYTES = 64 * 1024 * 1024;
+const SUSPECTED = new Error("it may contain itself");
+/** In place of a position: the whole value has been searched. */
+const NO_CYCLE = 2 ** 30 - 1;
 
 /** Location of the encoded value. Valid until the next value is encoded. */
 export interface Packed {
@@ -33,9 +36,8 @@ export class ValueWriter {
   #noted: object | undefined;
   #since = 0;
   #until = 1;
-  /** The current value, until it has been searched for cycles, and the position of its first repeated object, or -1. */
-  #whole: unknown;
-  #start = 0;
+  /** The position of the first repeated object in the value, or -1, or {@link NO_CYCLE}. */
+  #start = -1;
 
   /** @param maxBytes maximum size of the new keys in one value */
   constructor(context: WireContext, maxBytes: number) {
@@ -59,8 +61,6 @@ export class ValueWriter {
     const before = current.context;
     current.context = this.#context;
     this.#until = 1;
-    this.#whole = value;
-    this.#start = -1;
     try {
       const bytes = this.#packr.pack(value, REUSE_AND_RESET) as Buffer & { start?: number; end?: number };
       const packed = this.#packed;
@@ -70,13 +70,22 @@ export class ValueWriter {
       packed.end = bytes.start === undefined ? bytes.length : (bytes.end as number);
       return packed;
     } catch (cause) {
-      if (isActorError(cause)) throw cause;
-      throw new Error(findObstacle(value, this.#context.types) ?? describeThrown(cause), { cause });
+      return this.#failed(value, cause);
     } finally {
       current.context = before;
       this.#noted = undefined;
-      this.#whole = undefined;
+      this.#start = -1;
     }
+  }
+
+  /** Names the obstacle. A value that was only suspected of a cycle is encoded again. */
+  #failed(value: unknown, cause: unknown): Packed {
+    if (isActorError(cause)) throw cause;
+    const obstacle = findObstacle(value, this.#context.types);
+    if (obstacle !== undefined || cause !== SUSPECTED) throw new Error(obstacle ?? describeThrown(cause), { cause });
+    this.#start = NO_CYCLE;
+    this.#noted = undefined;
+    return this.pack(value);
   }
 
   /**
@@ -88,10 +97,9 @@ export class ValueWriter {
     if (value === this.#noted) {
       this.#noted = undefined;
       if (this.#start < 0) this.#start = this.#packr.position;
-      const isTooLarge = this.#packr.position - this.#start > Math.min(this.#maxBytes, SUSPICIOUS_BYTES);
-      const suspect = isTooLarge ? this.#whole : value;
-      if (isTooLarge) this.#whole = undefined;
-      if (findObstacle(suspect, this.#context.types) !== undefined) throw new Error("it contains itself");
+      const isLarge = this.#packr.position - this.#start > Math.min(this.#maxBytes, SUSPICIOUS_BYTES);
+      if (isLarge && this.#start !== NO_CYCLE) throw SUSPECTED;
+      if (findObstacle(value, this.#context.types) !== undefined) throw new Error("it contains itself");
     } else if (++this.#since >= this.#until) {
       this.#noted = value;
       this.#since = 0;

@@ -38,5 +38,6 @@ export function handleCall(
  * call. It may call back in the context of another request, which the next call of the actor must not inherit.
  */
 export function adopt(result: unknown): unknown {
+  if (result instanceof Promise) return result;
   return typeof (result as PromiseLike<unknown> | undefined)?.then === "function" ? Promise.resolve(result) : result;
 }
