@@ -135,6 +135,31 @@ describe("a broadcast over three processes", () => {
     expect(await Promise.all(events)).toEqual([[], [], [["number"]]]);
   });
 
+  // As the in-memory adapter of socket.io-adapter does, whose `apply` looks at the number of rooms alone.
+  it("reaches no client through a room that is undefined, null or empty, such as that of an absent user", async () => {
+    const { clients, events, first, nsp } = await connectAll();
+    const found = await first.run(
+      async ({ io }, { last, name }) => {
+        const sockets: unknown[] = [];
+        for (const room of [undefined, null, "", 0] as unknown as string[]) {
+          const absent = io.of(name).to(room);
+          absent.emit("private");
+          absent.to("empty room").emit("private");
+          absent.to(last).emit("to the last");
+          absent.socketsJoin("joined");
+          absent.disconnectSockets();
+          sockets.push(...(await absent.fetchSockets()), ...(await absent.timeout(60_000).emitWithAck("private")));
+        }
+        io.of(name).to("joined").emit("private");
+        io.of(name).emit("end");
+        return sockets.length;
+      },
+      { name: nsp, last: ids(clients)[2] ?? "" },
+    );
+    expect(await Promise.all(events)).toEqual([[], [], Array(4).fill(["to the last"])]);
+    expect(found).toBe(0);
+  });
+
   it("excludes the client that sends it", async () => {
     const { events, first, nsp } = await connectAll();
     await first.run(({ io }, name) => {

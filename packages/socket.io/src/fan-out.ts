@@ -24,8 +24,9 @@ export function fanOut(
     }
     writeEvent(socket, packet, options);
   };
-  const [first, ...others] = selection.rooms;
-  if (first === undefined) for (const id of sids.keys()) write(id);
-  else if (others.length === 0) for (const id of rooms.get(first) ?? []) write(id);
+  // Only their number says whether rooms were named: a program can name the room `undefined`.
+  const named = selection.rooms.length;
+  if (named === 0) for (const id of sids.keys()) write(id);
+  else if (named === 1) for (const id of rooms.get(selection.rooms[0] as string) ?? []) write(id);
   else for (const id of new Set(selection.rooms.flatMap((room) => [...(rooms.get(room) ?? [])]))) write(id);
 }

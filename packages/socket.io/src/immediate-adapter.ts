@@ -10,6 +10,9 @@ import {
 /** Already resolved. */
 export const DONE = Promise.resolve();
 
+/** A room that no client joins. */
+const EMPTY_ROOM = "\0rollcall:empty";
+
 /** What the in-memory adapter does for the clients of this server. */
 export const local = Adapter.prototype;
 
@@ -44,5 +47,8 @@ export function selectionOf({ except, flags, rooms }: BroadcastOptions): {
   except: string[];
   flags: BroadcastFlags;
 } {
-  return { rooms: [...rooms], except: [...(except ?? [])], flags: flags ?? {} };
+  const named = [...rooms];
+  // Nodes of earlier releases take a first room that is `undefined` for all clients.
+  if (named.length > 0 && named[0] === undefined) named.unshift(EMPTY_ROOM);
+  return { rooms: named, except: [...(except ?? [])], flags: flags ?? {} };
 }
