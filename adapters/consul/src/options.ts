@@ -2,6 +2,7 @@ import {
   type Clock,
   checkTlsNames,
   DISCOVERY_DEFAULTS,
+  hasUnencodedPassword,
   type OptionRule,
   type OptionRules,
   optionRule,
@@ -230,7 +231,7 @@ const RULES: OptionRules<ConsulDiscoveryOptions> = {
   service: { what: "the name of a service in Consul", holds: isText, isRequired: true },
   url: {
     what: 'the URL of an agent, such as "http://127.0.0.1:8500" or "unix:///run/consul.sock"',
-    holds: isAddress,
+    holds: (value) => isAddress(value) && !hasUnencodedPassword(String(value)),
     isSecret: true,
   },
   token: {

@@ -1,6 +1,7 @@
 import {
   type Clock,
   formatEndpoint,
+  hasUnencodedPassword,
   type OptionRule,
   type OptionRules,
   optionRule,
@@ -145,6 +146,7 @@ function readServers(servers: unknown): (string | undefined)[] {
 
 /** `host:port`, if it can be read as a server. Credentials in it would be ignored by the client, so they are refused. */
 function readServer(server: unknown): string | undefined {
+  if (hasUnencodedPassword(String(server))) return undefined;
   try {
     if (/^wss?:/i.test(String(server))) return readWebSocket(new URL(String(server)));
     return formatEndpoint(parseEndpoint(String(server).replace(/^nats:\/\//, ""), 4222));

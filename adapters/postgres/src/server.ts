@@ -1,4 +1,4 @@
-import { checkTlsNames, type OptionRule, requireOption, secretTexts } from "@rollcall/core";
+import { checkTlsNames, hasUnencodedPassword, type OptionRule, requireOption, secretTexts } from "@rollcall/core";
 import type { Table } from "./table.js";
 
 /** TLS to the server. Certificates and keys are PEM, as text or bytes. */
@@ -42,7 +42,7 @@ export interface Server extends Access {
 
 export const urlRule: OptionRule = {
   what: "postgres://user:password@host:port/database, with special characters of the password encoded",
-  holds: (value) => /^postgres(ql)?:/.test(String(value)) && URL.canParse(withHost(String(value))),
+  holds: (value) => isUrl(String(value)),
   isSecret: true,
 };
 
@@ -71,4 +71,8 @@ export function serverOf(owner: string, given: Partial<Access>, checked: Access,
 /** A URL may name a Unix socket in its query instead of a host. */
 function withHost(url: string): string {
   return url.replace(/@(?=\/|$)/, "@socket");
+}
+
+function isUrl(url: string): boolean {
+  return /^postgres(ql)?:/.test(url) && URL.canParse(withHost(url)) && !hasUnencodedPassword(url);
 }

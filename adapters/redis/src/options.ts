@@ -5,6 +5,7 @@ import {
   DiscoveryError,
   type Endpoint,
   fileError,
+  hasUnencodedPassword,
   type OptionRules,
   optionRule,
   parseEndpoint,
@@ -157,6 +158,7 @@ function readUrl(text: unknown): ServerOptions["url"] | undefined {
   const { protocol = "", host = "", pathname = "", username = "", password = "" } = URL.parse(String(text)) ?? {};
   const [, database] = /^\/?(\d*)$/.exec(pathname) ?? [];
   if (!/^rediss?:$/.test(protocol) || database === undefined || (username && !password)) return undefined;
+  if (hasUnencodedPassword(String(text))) return undefined;
   try {
     const user = {
       ...(username && { username: decodeURIComponent(username) }),

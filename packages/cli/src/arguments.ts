@@ -28,7 +28,7 @@ export function readOptions(args: readonly string[], options: OptionSpecs, argum
   const values: Record<string, string | boolean> = {};
   for (const token of tokens) {
     if (token.kind === "positional") {
-      if (argument === undefined) throw new UsageError(`unexpected argument "${token.value}"`);
+      if (argument === undefined) throw new UsageError(`unexpected argument ${quoted(token.value)}`);
       // Without its text, which can contain a password.
       if (values[argument] !== undefined) throw new UsageError(`there can be only one <${argument}>`);
       values[argument] = token.value;
@@ -44,6 +44,11 @@ export function readOptions(args: readonly string[], options: OptionSpecs, argum
     values[token.name] = token.value ?? true;
   }
   return values;
+}
+
+/** Quotes an argument for a message, without what stands before an `@`, which can be a password. */
+export function quoted(argument: string): string {
+  return `"${argument.replace(/^([a-z\d+.-]+:\/\/)?.*@/is, "$1…@")}"`;
 }
 
 function suggestion(typed: string, specs: OptionSpecs): string {

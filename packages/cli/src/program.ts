@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { nearestNames } from "@rollcall/core";
-import { readOptions } from "./arguments.js";
+import { quoted, readOptions } from "./arguments.js";
 import { certsCommand } from "./certs/certs-command.js";
 import { type Command, UsageError } from "./command.js";
 import { demoCommand } from "./demo/demo-command.js";
@@ -62,7 +62,7 @@ function unknown(name: string, commands: readonly Command[]): string {
     name,
     commands.map((command) => command.name),
   );
-  return `unknown command "${name}"${nearest === undefined ? "" : `; did you mean ${nearest}?`}`;
+  return `unknown command ${quoted(name)}${nearest === undefined ? "" : `; did you mean ${nearest}?`}`;
 }
 
 function version(): string {

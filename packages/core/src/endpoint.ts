@@ -21,7 +21,7 @@ const ENDPOINT = /^(?:\[([^\]]*)\]|([^:[\]]*))(?::([^:]*))?$/;
 export function parseEndpoint(text: string, defaultPort?: number): Endpoint {
   const fail = (why: string): never => {
     // Hides credentials, in case the text is a URL.
-    const shown = JSON.stringify(text.replace(/(\/\/|:)[^/\s]*@/, "$1…@"));
+    const shown = JSON.stringify(text.replace(/(\/\/|:(?!\/\/)).*@/s, "$1…@"));
     const what = `${shown} is not an endpoint: ${why}; write host:port or [v6]:port.`;
     throw new DiscoveryError("INVALID_ENDPOINT", what);
   };

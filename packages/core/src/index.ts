@@ -59,7 +59,7 @@ export {
 } from "./options.js";
 export { type Random, shuffled, systemRandom } from "./random.js";
 export type { RegistrationDefinition, RegistrationRequest } from "./registration-definition.js";
-export { decodeText, fileError, looksSecret, secretText, secretTexts } from "./secrets.js";
+export { decodeText, fileError, hasUnencodedPassword, looksSecret, secretText, secretTexts } from "./secrets.js";
 export type { DiscoveryRequest, ServiceDiscovery } from "./service-discovery.js";
 export type { Listing, ServiceInstance } from "./service-instance.js";
 export { type SupervisedDiscovery, type SuperviseOptions, supervise } from "./supervise.js";

@@ -1,7 +1,7 @@
 /** File contents, PEM, URLs with credentials, JWTs, UUIDs and random keys. */
 const SECRETS = [
   /[\r\n\0]|-----BEGIN/,
-  /(:|\/\/)[^/\s]*@/,
+  /(:|\/\/).*@/,
   /eyJ[\w-]{8}/,
   /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/i,
   /(?=[a-z+=]*\d)(?=[\d+=]*[a-z])[a-z\d+=]{16}/i,
@@ -13,6 +13,16 @@ const SECRETS = [
  */
 export function looksSecret(text: string): boolean {
   return SECRETS.some((secret) => secret.test(text));
+}
+
+/**
+ * Whether a URL has a `/`, `?` or `#` in its credentials. A URL parser ends the authority there: it takes the user and
+ * the start of the password for the server, which messages show. An `@` in the value of a query parameter is valid.
+ */
+export function hasUnencodedPassword(url: string): boolean {
+  const [, authority = "", rest = ""] = /^[^:]*:(?:\/\/([^/?#]*))?(.*)/s.exec(url) ?? [];
+  if (/:\d*[^\d,:@\]][^,:@\]]*$/.test(authority)) return rest.includes("@");
+  return /^[^?]*@[^?]*[:/]|[?&][^=]*@|#.*@/s.test(rest);
 }
 
 /**

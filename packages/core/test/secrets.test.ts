@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { inspect } from "node:util";
 import { describe, expect, it } from "vitest";
-import { decodeText, fileError, looksSecret, secretText, secretTexts } from "../src/index.js";
+import { decodeText, fileError, hasUnencodedPassword, looksSecret, secretText, secretTexts } from "../src/index.js";
 
 const utf16 = (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le");
 
@@ -95,4 +95,15 @@ describe("files that cannot be read", () => {
     expect(fileError(error)).toBe(error);
     expect(fileError("no").message).toBe("no");
   });
+});
+
+it.each([
+  "postgres://me:p@ss@db:5432/shop",
+  "postgres://me:secret@db/shop?user=me@server&password=a@b/c",
+  "postgres://me@[::1]/shop?password=a@b",
+  "postgres://me:secret@/shop?host=/run/postgresql",
+  "etcd://a:2379,b/orders@eu?tls.ca=@/etc/ca.pem",
+  "consul:orders?token=@token.txt",
+])("the URL %s has no unencoded password", (url) => {
+  expect(hasUnencodedPassword(url)).toBe(false);
 });

@@ -1,3 +1,4 @@
+import { quoted } from "../arguments.js";
 import { type Command, UsageError } from "../command.js";
 import { DEMO_OPTIONS, readDemoOptions, readRoomsOptions } from "./demo-options.js";
 import { runRooms } from "./rooms/run-rooms.js";
@@ -20,7 +21,8 @@ processes are restarted and killed in turn until Ctrl-C, and their rooms move wi
   options: DEMO_OPTIONS,
   run: (values, terminal) => {
     if (values.rooms === undefined) return runDemo(readDemoOptions(values), terminal);
-    if (values.rooms !== "rooms") throw new UsageError(`the only further demo is "rooms", not "${values.rooms}"`);
+    if (values.rooms !== "rooms")
+      throw new UsageError(`the only further demo is "rooms", not ${quoted(String(values.rooms))}`);
     return runRooms(readRoomsOptions(values), terminal);
   },
 };

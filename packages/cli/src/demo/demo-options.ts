@@ -1,3 +1,4 @@
+import { quoted } from "../arguments.js";
 import { type OptionSpecs, type OptionValues, UsageError } from "../command.js";
 import { MAX_NODES } from "./demo-processes.js";
 import { isAddress } from "./registry/address-form.js";
@@ -64,7 +65,7 @@ export function readDemoOptions(values: OptionValues): DemoOptions {
   const { discovery, url, nodes, keep, json } = values;
   if (values.pause !== undefined) throw new UsageError("--pause works only with rollcall demo rooms");
   if (discovery !== undefined && !isDiscoveryName(discovery)) {
-    throw new UsageError(`--discovery must be one of ${DISCOVERY_NAMES.join(", ")}, not "${discovery}"`);
+    throw new UsageError(`--discovery must be one of ${DISCOVERY_NAMES.join(", ")}, not ${quoted(String(discovery))}`);
   }
   const address = url === undefined ? undefined : readAddress(String(url), discovery);
   // The demo kills a node that is not the leader, so it needs two.
@@ -108,7 +109,9 @@ function readAddress(url: string, discovery: DiscoveryName | undefined): string 
     throw new UsageError(`--url does not work with --discovery ${discovery}: ${address.startedOnly}`);
   }
   if (!isAddress(url, address)) {
-    throw new UsageError(`--url for --discovery ${discovery} must be a URL such as ${address.example}, not "${url}"`);
+    throw new UsageError(
+      `--url for --discovery ${discovery} must be a URL such as ${address.example}, not ${quoted(url)}`,
+    );
   }
   return url;
 }

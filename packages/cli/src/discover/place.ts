@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { fileError, formatEndpoint, parseEndpoint, secretText } from "@rollcall/core";
+import { fileError, formatEndpoint, hasUnencodedPassword, parseEndpoint, secretText } from "@rollcall/core";
 import { UsageError } from "../command.js";
 
 /** Where to look, as written on the command line: `etcd://user:password@10.0.0.7:2379/orders?prefix=shop`. */
@@ -26,6 +26,13 @@ const OBJECT = /^(client|clock|random)$/;
 export function parsePlace(text: string): Place | undefined {
   const [, scheme, authority = "", path = "", query = ""] = PLACE.exec(text) ?? [];
   if (scheme === undefined) return undefined;
+  // A # has no meaning here.
+  if (hasUnencodedPassword(text.replaceAll("#", "%23"))) {
+    throw new UsageError(
+      "<where> has an @ after the end of its servers. In a password or token, write %2F for / and %3F for ?; " +
+        "in the name of a service or database, write %40 for @",
+    );
+  }
   const at = authority.lastIndexOf("@");
   const [name = "", password] = authority.slice(0, Math.max(0, at)).split(/:(.*)/s);
   return {

@@ -4,6 +4,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { MECHANISMS } from "../../src/discover/mechanisms.js";
 import { openDiscovery } from "../../src/discover/open-discovery.js";
 import { runProgram } from "../../src/program.js";
 import { MemoryTerminal } from "../support/memory-terminal.js";
@@ -123,5 +124,47 @@ describe("rollcall discover", () => {
     await expect(openDiscovery("redis:orders", { redis })).rejects.toThrow(
       "@rollcall/redis is not installed: npm install @rollcall/redis",
     );
+  });
+});
+
+describe("a password that is not encoded", () => {
+  const passwords = ["Zk81/9Aq", "Zk81?9Aq", "4711/9Aq", "4711?9Aq", "/Zk81", "Zk81/", "Zk81?x=9Aq", "Zk@81/9Aq"];
+  const places = ["redis://app:", "postgres://app:", "etcd://app:", "nats://app:", "consul://app:", "redis:app:"];
+  const SHOWN = /Zk|81|4711|9Aq/;
+
+  it.each(places)("is refused in %s with advice, and no part of it is printed", async (start) => {
+    for (const password of passwords.filter((one) => start.includes("//") || !one.includes("="))) {
+      const { code, out, err } = await discover(`${start}${password}@127.0.0.1:1/orders`);
+      expect([code, out, err], password).toEqual([2, "", expect.stringContaining("write %2F for / and %3F for ?")]);
+      expect(err).not.toMatch(SHOWN);
+    }
+  });
+
+  it.each([
+    [["discover", "nats://Zk81/9Aq@127.0.0.1:1/orders"]],
+    [["redis://app:Zk81/9Aq@127.0.0.1:1/orders"]],
+    [["demo", "redis://app:Zk81/9Aq@127.0.0.1:1/orders"]],
+    [["demo", "--discovery", "etcd", "--url", "http://app:Zk81@127.0.0.1:1"]],
+    [["demo", "--discovery", "consul", "--url", "http://localhost:4711/9Aq@127.0.0.1:1"]],
+    [["members", "--url", "http://localhost:4711/9Aq@127.0.0.1:1"]],
+  ])("is not printed by rollcall %j", async (args) => {
+    const terminal = new MemoryTerminal();
+    expect(await runProgram(args, terminal)).toBe(2);
+    expect(terminal.out + terminal.err).not.toMatch(SHOWN);
+  });
+
+  it.each([
+    ["consul", { url: "http://localhost:4711/9Aq@127.0.0.1:1" }],
+    ["etcd", { urls: "http://localhost:4711/9Aq@127.0.0.1:1" }],
+    ["nats", { servers: "ws://localhost:4711/9Aq@127.0.0.1:1" }],
+    ["postgres", { url: "postgres://localhost:4711/9Aq@127.0.0.1:1/shop" }],
+    ["postgres", { url: "postgres://localhost:4711?9Aq@127.0.0.1:1/shop" }],
+    ["redis", { url: "redis://localhost:4711#9Aq@127.0.0.1:1" }],
+    ["static", { instances: ["tcp://app:Zk81/9Aq@127.0.0.1:1"] }],
+  ])("is refused by the adapter for %s in %j, and not shown", async (scheme, options) => {
+    const place = { scheme, servers: [], path: scheme === "static" ? "" : "orders", options };
+    const opening = MECHANISMS[scheme]?.open(place, options);
+    await expect(opening).rejects.toThrow(Object.keys(options)[0]);
+    await expect(opening).rejects.not.toThrow(SHOWN);
   });
 });

@@ -1,4 +1,5 @@
 import { isIPv4 } from "node:net";
+import { hasUnencodedPassword } from "@rollcall/core";
 
 /** The form of a running registry's address. */
 export interface AddressForm {
@@ -9,7 +10,7 @@ export interface AddressForm {
 /** Checks the form of an address before the demo connects to it. */
 export function isAddress(text: string, { fits }: AddressForm): boolean {
   const url = URL.parse(text);
-  return url !== null && url.hostname !== "" && url.port !== "0" && fits(url);
+  return url !== null && url.hostname !== "" && url.port !== "0" && !hasUnencodedPassword(text) && fits(url);
 }
 
 export const consulAddress: AddressForm = {

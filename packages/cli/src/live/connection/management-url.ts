@@ -1,3 +1,4 @@
+import { hasUnencodedPassword } from "@rollcall/core";
 import { UsageError } from "../../command.js";
 
 /** `MANAGEMENT_PORT` of `@rollcall/management`, which takes too long to load for one number. */
@@ -28,7 +29,7 @@ export function parseManagementUrl(typed: string): URL {
     throw invalid;
   }
   if (!/^https?:$/.test(url.protocol)) throw invalid;
-  if (url.username !== "" || url.password !== "")
+  if (url.username !== "" || url.password !== "" || hasUnencodedPassword(url.href))
     throw new UsageError("--url can have no user; the token of the management belongs in a file, see --token-file");
   if (ANY_HOST.test(url.hostname)) url.hostname = "localhost";
   url.search = "";
