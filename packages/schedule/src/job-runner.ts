@@ -19,7 +19,7 @@ export interface ScheduledRun {
   /** Aborts when the node leaves. If the function throws after that, another node runs it again. */
   readonly signal: AbortSignal;
   /**
-   * The fencing token of the node that runs the job, for a storage to reject an earlier node.
+   * The fencing token of the node that runs the job, for a storage to reject an earlier node. Store it before reading.
    *
    * @throws ActorError `NO_FENCE` if `settings.lease` is not set, or the registry has not answered yet
    */

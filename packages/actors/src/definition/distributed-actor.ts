@@ -92,7 +92,8 @@ export interface ActorContext {
   readonly signal: AbortSignal;
   /**
    * For singletons and entities: a whole number above that of every earlier owner, also after the whole cluster has
-   * restarted. Storage that remembers the highest one can reject writes of an earlier owner.
+   * restarted. Store it in the same atomic step that loads the state, so that the storage rejects writes of an earlier
+   * owner from then on. Storing it only with writes loses those that the earlier owner makes after the load.
    *
    * @throws ActorError `NO_FENCE` for other actors, without `settings.lease`, and while the registry does not answer
    * after members went down

@@ -33,7 +33,7 @@ export interface HeldLease extends AsyncDisposable {
   readonly owner: string;
   /**
    * Fencing token: a safe integer above that of every earlier owner of the key, also after a restart of the registry.
-   * Storage that remembers the highest token can reject writes of an earlier owner.
+   * Store it before reading the data that it protects, so that the storage rejects writes of an earlier owner.
    */
   readonly token: number;
   /**
