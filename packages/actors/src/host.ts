@@ -6,7 +6,7 @@
 
 import type { ClusterChange, FramePort, UniqueNode } from "@rollcall/membership";
 import { ActorError } from "./actor-error.js";
-import { type ActorRuntimeContext, RUNTIME, RUNTIME_VERSION } from "./definition/actor-runtime-context.js";
+import { type ActorRuntimeContext, provided, RUNTIME, RUNTIME_VERSION } from "./definition/actor-runtime-context.js";
 import type { ActorRuntime, ActorsExplanation, CreateActorRuntime } from "./runtime/actor-runtime.js";
 
 export { ActorError, type CreateActorRuntime, RUNTIME };
@@ -17,8 +17,13 @@ const WAITING_BYTES = 16 * 1024 * 1024;
 /** The factory that all systems of this process use. */
 let loaded: CreateActorRuntime | undefined;
 
-/** For programs whose classes come from another copy. Undefined in a bundle, which contains no package to load. */
+/**
+ * The runtime of this copy, for programs whose classes come from another one. Undefined in a bundle that has not loaded
+ * it, because there is no package to load.
+ */
 function ownRuntime(): CreateActorRuntime | undefined {
+  // In a bundle or in Jest, the loader of Node.js would add a second copy.
+  if (provided.createRuntime !== undefined) return provided.createRuntime as CreateActorRuntime;
   try {
     const { createRequire } = process.getBuiltinModule("node:module");
     return createRequire(import.meta.url)("@rollcall/actors").DistributedActor[RUNTIME];
