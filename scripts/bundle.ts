@@ -1,14 +1,14 @@
 /**
  * Bundles each package that every node loads into few files, because loading a module costs more than running it; see
- * docs/decisions/0007-one-file-per-package.md. `tsc -b` writes the types. Also builds the page of
- * `@rollcall/management`.
+ * docs/decisions/0007-one-file-per-package.md. `tsc -b` writes the types. Also writes the page and the version of
+ * `@rollcall/management` into its code.
  */
-import { rmSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { BUNDLED } from "./lib/dependency-rules.ts";
 import { buildPage } from "./lib/page.ts";
-import { entryPoints, REPOSITORY, workspacePackages } from "./lib/workspace.ts";
+import { entryPoints, type Manifest, REPOSITORY, readJson, workspacePackages } from "./lib/workspace.ts";
 
 const PACKAGES: ReadonlySet<string> = new Set(
   ["core", "join", "swim", "membership", "actors", "cluster"].map((name) => `packages/${name}`),
@@ -38,6 +38,11 @@ for (const pkg of workspacePackages()) {
 }
 
 await buildPage();
+
+// In a user's bundle, the manifest beside this module would be the user's own.
+const management = join(REPOSITORY, "packages/management");
+const { version } = readJson<Manifest>(join(management, "package.json"));
+writeFileSync(join(management, "dist/version.js"), `export const ownVersion = () => ${JSON.stringify(version)};\n`);
 
 /** Makes esbuild include the few packages of `BUNDLED`. All others stay external. */
 function bundled(): Plugin {
