@@ -3,6 +3,7 @@ import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { ProjectNames } from "./project-name.js";
 
+const CORE = "@rollcall/core";
 const TEMPLATE = fileURLToPath(new URL("../template", import.meta.url));
 /** Replaces files of the template if nodes cannot register themselves. */
 const LOOKUP_ONLY = fileURLToPath(new URL("../lookup-only", import.meta.url));
@@ -74,11 +75,17 @@ function packed(folder: string): Record<string, string> {
 
 function withDependencies(source: string, dependencies: Record<string, string>): string {
   const manifest = JSON.parse(source) as Manifest;
-  const all = Object.entries({ ...manifest.devDependencies, ...dependencies }).sort(([a], [b]) => (a < b ? -1 : 1));
+  const all = Object.entries({ ...manifest.devDependencies, ...dependencies })
+    // The plugin depends on core, so only a tarball has to be named again.
+    .filter(([name, range]) => name !== CORE || range.startsWith("file:"))
+    .sort(([a], [b]) => (a < b ? -1 : 1));
+  // A wide range, so that the plugin fits the version that the program has.
+  const core = { [CORE]: published()[CORE]?.replace("^", ">=").concat(" <1") };
   const changed = {
     ...manifest,
-    // A wide range, so that the plugin fits the version that the program has.
-    peerDependencies: { "@rollcall/core": published()["@rollcall/core"]?.replace("^", ">=").concat(" <1") },
+    // Yarn does not install peer dependencies.
+    dependencies: core,
+    peerDependencies: core,
     devDependencies: Object.fromEntries(all),
   };
   return `${JSON.stringify(changed, null, 2)}\n`;

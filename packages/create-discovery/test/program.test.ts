@@ -36,6 +36,7 @@ describe("npm create @rollcall/discovery", () => {
     expect(manifest).toMatchObject({
       name: "rollcall-discovery-my-registry",
       keywords: expect.arrayContaining(["rollcall-discovery"]),
+      dependencies: { "@rollcall/core": expect.stringMatching(/^>=\d/) },
       peerDependencies: { "@rollcall/core": expect.stringMatching(/^>=\d/) },
     });
   });
