@@ -9,6 +9,7 @@ import { REPOSITORY, workspacePackages } from "./lib/workspace.ts";
 const packages = workspacePackages().filter(({ manifest }) => manifest.private !== true);
 run("node_modules/typescript/bin/tsc", "-b", ...packages.map(({ folder }) => folder));
 run("scripts/bundle.ts");
+run("scripts/commonjs.ts");
 composePackage(REPOSITORY, packages);
 
 function run(...command: string[]): void {

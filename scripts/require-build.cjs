@@ -3,8 +3,8 @@
 const { existsSync, readFileSync } = require("node:fs");
 
 const { name, exports: entries = {}, bin = {} } = JSON.parse(readFileSync("package.json", "utf8"));
-const pathsOf = (entry) => (typeof entry === "string" ? entry : Object.values(entry));
-const files = [...Object.values(entries), bin].flatMap(pathsOf);
+const pathsOf = (entry) => (typeof entry === "string" ? entry : Object.values(entry).flatMap(pathsOf));
+const files = [...new Set([entries, bin].flatMap(pathsOf))];
 const missing = files.filter((file) => !existsSync(file));
 
 if (missing.length > 0) {

@@ -128,7 +128,8 @@ function manifestProblems(pkg: WorkspacePackage, imported: ReadonlySet<string>):
     if (BUNDLED.has(name)) problems.push(`${file}: ${name} is bundled into dist; make it a development dependency.`);
   }
   const core = `${SCOPE}core`;
-  if (pkg.isAdapter && ordinary.has(core)) problems.push(`${file}: ${core} has to be a peer dependency of adapters.`);
+  if (pkg.isAdapter && ordinary.has(core) && !keys(peerDependencies).includes(core))
+    problems.push(`${file}: ${core} has to be a peer dependency of adapters.`);
   return problems;
 }
 

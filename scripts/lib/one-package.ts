@@ -15,7 +15,7 @@ export function composePackage(root: string, packages: readonly WorkspacePackage
   const entries = entryFiles(packages);
   for (const { folder, shortName } of packages) {
     const built = join(root, folder, "dist");
-    for (const path of globSync("**/*.{js,d.ts}", { cwd: built })) {
+    for (const path of globSync("**/*.{js,cjs,d.ts,d.cts}", { cwd: built })) {
       const file = posix.join(shortName, path.replaceAll("\\", "/"));
       const target = join(destination, file);
       mkdirSync(dirname(target), { recursive: true });
@@ -39,7 +39,7 @@ function withRelativeImports(code: string, file: string, entries: ReadonlyMap<st
   return code.replaceAll(SPECIFIER, (text, quote: string, specifier: string) => {
     const entry = entries.get(specifier);
     if (entry === undefined) return text;
-    const path = posix.relative(posix.dirname(file), entry);
+    const path = posix.relative(posix.dirname(file), file.endsWith(".cjs") ? entry.replace(/\.js$/, ".cjs") : entry);
     return `${quote}${path.startsWith(".") ? path : `./${path}`}${quote}`;
   });
 }
