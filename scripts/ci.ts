@@ -53,7 +53,6 @@ const results = await runSteps([
   { name: "page on configuration", command: run("docs:reference", "--", "--check") },
   { name: "npm test", command: ["npm", "test", "--silent"], env },
   { name: "documentation", command: run("docs:build") },
-  { name: "packages", command: run("check:packages"), env },
   { name: "fuzzing", command: run("fuzz", "--", "--seconds", "5") },
   { name: "simulation", command: run("simulate", "--", "--seeds", "300") },
   { name: "all shards", command: run("simulate", "--", "--seeds", "60", "--shards", "1024") },
@@ -61,6 +60,8 @@ const results = await runSteps([
   { name: "planned moves", command: run("simulate", "--", "--planned", "--seeds", "200") },
   { name: "large simulation", command: run("simulate", "--", "--seeds", "2", "--nodes", "100") },
   { name: "servers", command: run("test:servers"), env },
+  // After the servers, because it needs Consul.
+  { name: "packages", command: run("check:packages"), env },
   { name: "benchmark", command: run("bench", "--", "formation", "--quick") },
   // Fails when calls or actors cost several times their limits.
   { name: "benchmark of calls", command: run("bench", "--", "calls", "--quick", "--check") },

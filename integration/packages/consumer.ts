@@ -1,26 +1,28 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { inject } from "vitest";
 import { REPOSITORY, readJson } from "../../scripts/lib/workspace.ts";
 import { install, run } from "./npm.ts";
 import type { PackedPackage } from "./packed-packages.ts";
+import { environmentOf } from "./user.ts";
 
 /**
  * A user's project outside this repository. It contains only the given packages, their dependencies, and the types of
  * Node.js.
  */
 export class Consumer implements AsyncDisposable {
-  readonly folder = mkdtempSync(join(tmpdir(), "rollcall-consumer-"));
+  readonly folder = mkdtempSync(join(inject("home"), "consumer-"));
 
-  static async installing(packages: readonly PackedPackage[]): Promise<Consumer> {
+  /** Installs from the registry. @param manifest replaces fields of package.json */
+  static async installing(packages: readonly PackedPackage[], manifest = {}, tools = {}): Promise<Consumer> {
     const consumer = new Consumer();
-    const tarballs = packages.map(({ manifest, tarball }) => [manifest.name, `file:${tarball}`] as const);
     const { version } = readJson<{ version: string }>(join(REPOSITORY, "node_modules/@types/node/package.json"));
     consumer.write("package.json", {
       private: true,
       type: "module",
-      dependencies: Object.fromEntries(tarballs),
-      devDependencies: { "@types/node": version },
+      dependencies: Object.fromEntries(packages.map(({ manifest }) => [manifest.name, manifest.version])),
+      devDependencies: { "@types/node": version, ...tools },
+      ...manifest,
     });
     consumer.write("tsconfig.json", {
       // Strict options without the DOM, and only libraries of the oldest supported Node.js.
@@ -33,7 +35,7 @@ export class Consumer implements AsyncDisposable {
         noEmit: true,
       },
     });
-    await install(consumer.folder);
+    await install(consumer.folder, environmentOf(inject("home")));
     return consumer;
   }
 

@@ -1,22 +1,21 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, inject, it } from "vitest";
 import { install, run } from "./npm.ts";
-import { packAll } from "./packed-packages.ts";
+import { TARBALLS } from "./packed-packages.ts";
+import { environmentOf } from "./user.ts";
 
-const root = mkdtempSync(join(tmpdir(), "rollcall-create-"));
-afterAll(() => rmSync(root, { recursive: true, force: true }));
-const packed = await packAll(root);
+const root = mkdtempSync(join(inject("home"), "create-"));
+const env = environmentOf(inject("home"));
 
 describe.each(["--announce", "--no-announce"])("a project made with %s", (kind) => {
   const folder = join(root, "project", kind);
 
   it("compiles, lints, and passes the conformance suite", async () => {
-    const [creator] = packed.filter(({ shortName }) => shortName === "create-discovery");
-    const args = ["My Registry", kind, "--folder", folder, "--packages", root];
-    await run(root, "npm", ["exec", "--yes", `--package=${creator?.tarball}`, "--", "create-discovery", ...args]);
-    await install(folder);
+    // One kind takes the packages from the registry, the other from tarballs.
+    const args = ["My Registry", kind, "--folder", folder, ...(kind === "--announce" ? [] : ["--packages", TARBALLS])];
+    await run(root, "npm", ["create", "@rollcall/discovery", "--", ...args], env);
+    await install(folder, env);
     const { stdout } = await run(folder, "npm", ["test"]);
     expect(stdout).toMatch(/Tests .*\d+ passed/);
   });

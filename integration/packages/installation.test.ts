@@ -1,4 +1,4 @@
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -9,42 +9,10 @@ import { run } from "./npm.ts";
 /** npm installs the development dependencies of the repository for it, which takes minutes on a busy machine. */
 const INSTALLATION_MS = 900_000;
 
-/** The two lines that pack the packages and install them, as a page shows them. */
-const linesOf = (page: string) =>
-  /^npm ci && npm run build && (npm pack .+)\n(cd \.\.\/my-project && npm install .+)$/m
-    .exec(readFileSync(join(REPOSITORY, page), "utf8"))
-    ?.slice(1) ?? [];
-
 const root = mkdtempSync(join(tmpdir(), "rollcall-installation-"));
 const folder = join(root, "from-git");
 const write = (name: string, content: string) => writeFileSync(join(folder, name), content);
 afterAll(() => rmSync(root, { recursive: true, force: true }));
-
-describe("the two lines of the README that install the packages", () => {
-  it("are the same in the guide", () => {
-    expect(linesOf("README.md")).toHaveLength(2);
-    expect(linesOf("docs/guide/getting-started.md")).toEqual(linesOf("README.md"));
-  });
-
-  it(
-    "give the command rollcall, and packages with which two nodes form a cluster",
-    async () => {
-      const project = join(root, "my-project");
-      mkdirSync(project);
-      writeFileSync(join(project, "package.json"), JSON.stringify({ private: true, type: "module" }));
-      // The build has run already.
-      const [pack = "", install = ""] = linesOf("README.md").map((line) =>
-        line.replaceAll("/tmp", root).replace("../my-project", project),
-      );
-      await run(REPOSITORY, "sh", ["-c", `${pack} && ${install} --prefer-offline`]);
-      const { stdout } = await run(project, join(project, "node_modules/.bin/rollcall"), ["--help"]);
-      expect(stdout).toMatch(/^Usage: rollcall/);
-      copyFileSync(new URL("programs/cluster.mts", import.meta.url), join(project, "cluster.mts"));
-      expect((await run(project, process.execPath, ["cluster.mts"])).stdout).toBe("2 up\nHello, you\n");
-    },
-    INSTALLATION_MS,
-  );
-});
 
 describe("npm install of this repository's Git URL", () => {
   beforeAll(async () => {

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { freePort } from "../support/ports.ts";
 import { Consumer } from "./consumer.ts";
 import { install } from "./npm.ts";
-import { packAll, withNeeds } from "./packed-packages.ts";
+import { PACKED } from "./packed-packages.ts";
 
 /** Other runtimes, as npm has them. Their install scripts put the program in its place. */
 const RUNTIMES = { bun: "1.5.0", deno: "2.9.6" };
@@ -18,9 +18,8 @@ beforeAll(async () => {
   const allowScripts = Object.fromEntries(Object.keys(RUNTIMES).map((name) => [name, true]));
   writeFileSync(join(folder, "package.json"), JSON.stringify({ private: true, dependencies: RUNTIMES, allowScripts }));
   await install(folder);
-  const packed = await packAll(folder);
-  const used = packed.filter(({ shortName }) => shortName === "cluster" || shortName === "static");
-  consumer = await Consumer.installing([...new Set(used.flatMap((pkg) => withNeeds(pkg, packed)))]);
+  const used = PACKED.filter(({ shortName }) => shortName === "cluster" || shortName === "static");
+  consumer = await Consumer.installing(used);
   consumer.write("node.mts", readFileSync(new URL("programs/node.mts", import.meta.url), "utf8"));
 }, 600_000);
 afterAll(async () => {
@@ -50,6 +49,13 @@ function start(runtime: Runtime, ports: readonly number[]) {
   const line = Promise.race([once(child.stdout, "data"), exited]).then(([data]) => String(data));
   return { line, leave: () => child.kill("SIGTERM") && exited };
 }
+
+it.each(["bun", "deno"] as const)("%s loads one copy of a class for import and require", async (runtime) => {
+  const same = 'ClusterSystem === require("@rollcall/cluster").ClusterSystem';
+  consumer.write("both.cjs", `import("@rollcall/cluster").then(({ ClusterSystem }) => console.log(String(${same})));`);
+  const [program, ...args] = programs[runtime];
+  expect(await consumer.run(program, ...args, "both.cjs")).toBe("true\n");
+});
 
 it.each<[Runtime, Runtime]>([
   ["bun", "bun"],

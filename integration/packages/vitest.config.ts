@@ -5,8 +5,12 @@ import { results } from "../../scripts/lib/results.ts";
 export default defineConfig({
   test: {
     include: ["integration/packages/**/*.test.ts"],
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
+    globalSetup: ["integration/packages/global-setup.ts"],
+    // Installations wait for the network and the disk about as long as they compute.
+    maxWorkers: 3,
+    maxConcurrency: 2,
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
     reporters: ["default", ...results("packages")],
   },
 });
