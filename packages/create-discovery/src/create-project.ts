@@ -1,5 +1,5 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join, relative, resolve } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { ProjectNames } from "./project-name.js";
 
@@ -33,13 +33,12 @@ export function createProject({ names, folder, announces, packages }: ProjectOpt
   }
   const dependencies = packages === undefined ? published() : packed(packages);
   for (const source of announces ? [TEMPLATE] : [TEMPLATE, LOOKUP_ONLY]) {
-    for (const entry of readdirSync(source, { recursive: true, withFileTypes: true })) {
-      if (!entry.isFile()) continue;
-      const text = readFileSync(join(entry.parentPath, entry.name), "utf8");
+    for (const file of filesBelow(source)) {
+      const text = readFileSync(file, "utf8");
       // npm does not publish .gitignore, and tools would read a second package.json in this package.
-      const name = entry.name.replace(/^_(gitignore)?/, (_, hidden) => (hidden ? `.${hidden}` : ""));
+      const name = basename(file).replace(/^_(gitignore)?/, (_, hidden) => (hidden ? `.${hidden}` : ""));
       const complete = name === "package.json" ? withDependencies(text, dependencies) : text;
-      const target = join(folder, relative(source, entry.parentPath));
+      const target = join(folder, relative(source, dirname(file)));
       mkdirSync(target, { recursive: true });
       writeFileSync(join(target, name), named(complete.replace(LOOKUP_ONLY_LINE, announces ? "" : "    $1"), names));
     }
@@ -89,6 +88,13 @@ function withDependencies(source: string, dependencies: Record<string, string>):
     devDependencies: Object.fromEntries(all),
   };
   return `${JSON.stringify(changed, null, 2)}\n`;
+}
+
+/** In Yarn's zip archives, the option `recursive` of `readdirSync` gives wrong paths. */
+function filesBelow(folder: string): string[] {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) =>
+    entry.isDirectory() ? filesBelow(join(folder, entry.name)) : [join(folder, entry.name)],
+  );
 }
 
 function filesIn(folder: string): string[] {
