@@ -5,7 +5,7 @@ import { results } from "../../scripts/lib/results.ts";
 export default defineConfig({
   test: {
     include: ["integration/packages/**/*.test.ts"],
-    globalSetup: ["integration/packages/global-setup.ts"],
+    globalSetup: [`${import.meta.dirname}/global-setup.ts`],
     // Installations wait for the network and the disk about as long as they compute.
     maxWorkers: 3,
     maxConcurrency: 2,
