@@ -8,6 +8,7 @@ import type {
   AnyActorRef,
   ArgumentsOf,
   Receptionist,
+  SingletonExplanation,
   SingletonSpec,
   Singletons,
   Sound,
@@ -118,7 +119,10 @@ export class ClusterSystem implements AsyncDisposable {
   }
 
   /** Actors with one instance in the cluster. */
-  get singleton(): Singletons {
+  get singleton(): Singletons & {
+    /** The singletons that this node hosts or calls: where each one runs, or why it does not. */
+    explain(): readonly SingletonExplanation[];
+  } {
     return {
       host: <Class extends ActorClass>(name: string, actor: Class | SingletonSpec<Class>, ...args: unknown[]) => {
         const spec: SingletonSpec<ActorClass> = typeof actor === "function" ? { actor } : actor;
@@ -127,6 +131,7 @@ export class ClusterSystem implements AsyncDisposable {
       },
       proxy: <Class extends ActorClass>(name: string, actor: Class) =>
         this.#actorsFor(actor).singletons.proxy(name, actor) as ActorRef<InstanceType<Class>>,
+      explain: () => this.#node.actors.running?.explain().singletons ?? [],
     };
   }
 

@@ -36,9 +36,11 @@ export class DeadLetters implements AsyncIterable<DeadLetter> {
     return this.#count;
   }
 
-  /** @internal */
-  publish(letter: DeadLetter): void {
+  /** Counts a dead letter and passes it on. @param given a function is called only if there are subscribers */
+  publish(given: DeadLetter | (() => DeadLetter)): void {
     this.#count++;
+    if (this.#subscribers.size === 0) return;
+    const letter = typeof given === "function" ? given() : given;
     for (const subscriber of this.#subscribers) {
       subscriber.waiting.push(letter);
       if (subscriber.waiting.length > this.#buffered) subscriber.waiting.shift();
@@ -46,7 +48,7 @@ export class DeadLetters implements AsyncIterable<DeadLetter> {
     }
   }
 
-  /** @internal */
+  /** Called by the node when it stops. Ends all subscriptions. */
   end(): void {
     this.#ended = true;
     for (const { wake } of this.#subscribers) wake?.();

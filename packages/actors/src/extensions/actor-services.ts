@@ -250,13 +250,13 @@ export abstract class ActorServices {
     this.#onProgress();
   }
 
-  /** @internal A connection to the node was opened or replaced, or can be made now. */
+  /** Called by the node when a connection to another node was opened or replaced, or can be made now. */
   connected(nodeId: string): void {
     this.peers.find(nodeId)?.connected();
     for (const port of this.#ports) this.callExtension("connected", () => port.connected?.(nodeId));
   }
 
-  /** @internal Reports a change after the last frames of a node that has gone were read, and after earlier changes. */
+  /** Called by the node. Reports changes in order, each after the last frames of a node that has gone were read. */
   changed(change: ClusterChange): void {
     this.#changes.push(change);
     if (this.#changes.length === 1) this.#reportChanges();

@@ -83,8 +83,8 @@ export class ActorRuntime extends ActorServices {
   /** `leaving`: calls from other nodes are refused. `stopped`: all calls are. */
   #state: "running" | "leaving" | "stopped" = "running";
 
-  /** @internal */
-  constructor(node: ActorRuntimeContext) {
+  /** Use `actorsOf(system)` instead. @param node what `system.actors` passes to its callback */
+  constructor(node: ActorRuntimeContext = missingContext()) {
     super(node);
     const { logger, self, settings, turns } = node;
     this.self = self;
@@ -163,7 +163,7 @@ export class ActorRuntime extends ActorServices {
     return this.refTo(new ActorId(id.node, id.name), shape, className);
   }
 
-  /** @internal */
+  /** A reference with the methods of a shape. @param className the actor's class, if it is known */
   refTo(id: ActorId, shape: RefShape, className?: string): AnyActorRef {
     return shape.make(this.virtual(id.name)?.target?.(id.name) ?? this.targetAt(id, className));
   }
@@ -276,12 +276,12 @@ export class ActorRuntime extends ActorServices {
     };
   }
 
-  /** @internal @param frame begins with `frameKind` */
+  /** Called by the node for each frame of another node. @param frame begins with `frameKind` */
   receive(from: UniqueNode, frame: Uint8Array): void {
     if (this.#state !== "stopped") this.peers.to(from)?.receive(frame);
   }
 
-  /** @internal */
+  /** Called by the node when the connection to another node has closed. */
   connectionLost(nodeId: string): void {
     this.peers.find(nodeId)?.connectionLost();
   }
@@ -297,7 +297,8 @@ export class ActorRuntime extends ActorServices {
   }
 
   /**
-   * @internal Lets the actors handle waiting calls, and stops them.
+   * Called by the node when it leaves. Lets the actors handle waiting calls, and stops them.
+   *
    * @param onProgress see {@link progressed}. A system of the first release passes none
    */
   async leave(onProgress = () => {}): Promise<void> {
@@ -315,7 +316,12 @@ export class ActorRuntime extends ActorServices {
     return this.#windUp?.stalled() ?? false;
   }
 
-  /** @internal Stops at once. Calls in flight fail with `SHUT_DOWN`. */
+  /** Logs the error of an actor's hook, which no caller receives. */
+  reportFailure(actor: string, error: unknown): void {
+    this.node.logger.error({ actor, err: error }, "a hook of an actor failed");
+  }
+
+  /** Called by the node when it stops. Calls in flight fail with `SHUT_DOWN`. */
   stop(): void {
     if (this.#state === "stopped") return;
     this.#state = "stopped";
@@ -327,4 +333,8 @@ export class ActorRuntime extends ActorServices {
     this.peers.stop(shutDown);
     this.deadLetters.end();
   }
+}
+
+function missingContext(): never {
+  throw new ActorError("INVALID_OPTION", "An actor runtime belongs to a system. Get it with actorsOf(system).");
 }

@@ -35,7 +35,7 @@ export class NodeReceptionist implements Receptionist {
     this.#waits = new Waits(clock);
     const send = runtime.connect(RECEPTIONIST_TOPIC, {
       receive: (from, message) => this.#receive(from, message),
-      connected: (nodeId) => this.#update((now) => this.#replication.connected(nodeId, now)),
+      connected: (nodeId) => this.connected(nodeId),
       gone: (nodeId) => this.#replication.gone(nodeId),
     });
     this.#replication = new Replication(
@@ -80,7 +80,7 @@ export class NodeReceptionist implements Receptionist {
     return { unregister, [Symbol.dispose]: unregister };
   }
 
-  /** @internal Registers a name of this node, even if no actor has it. @returns a function that ends the registration */
+  /** Registers a name of this node, even if no actor has it. @returns a function that ends the registration */
   registerName(key: string, name: string, shape: string): () => void {
     const number = this.#update((now) => this.#replication.register(key, name, shape, now));
     return () => {
@@ -101,7 +101,7 @@ export class NodeReceptionist implements Receptionist {
     return reader as unknown as AsyncIterableIterator<readonly ActorRef<Actor>[], undefined>;
   }
 
-  /** @internal Sorted ids of the nodes that have registrations under a key. */
+  /** Sorted ids of the nodes that have registrations under a key. */
   origins(key: string): readonly string[] {
     return this.#lists.get(key)?.origins ?? [];
   }
@@ -111,7 +111,7 @@ export class NodeReceptionist implements Receptionist {
     return this.#lists.get(key)?.names ?? new Map();
   }
 
-  /** @internal Calls `listener` after each change under a key, until the system stops. */
+  /** Calls `listener` after each change under a key, until the system stops. */
   observe(key: string, listener: () => void): void {
     this.#list(key).observers.push(listener);
   }
@@ -137,7 +137,12 @@ export class NodeReceptionist implements Receptionist {
     await catchUp(others.filter(({ node }) => !this.#replication.directory.logs.has(node.id)));
   }
 
-  /** @internal */
+  /** Called by the node when a connection to another node was opened or replaced. */
+  connected(nodeId: string): void {
+    this.#update((now) => this.#replication.connected(nodeId, now));
+  }
+
+  /** Called by the node when it stops. Ends all listings. */
   stop(): void {
     this.#stopped = true;
     this.#alarm.stop();
@@ -146,7 +151,7 @@ export class NodeReceptionist implements Receptionist {
     for (const list of this.#lists.values()) list.end();
   }
 
-  /** @internal */
+  /** The part `actors.receptionist` of `explain()`. */
   explain(): ReceptionistExplanation {
     const { directory, sent } = this.#replication;
     const here = directory.logs.get(this.#runtime.node.self.id)?.size ?? 0;

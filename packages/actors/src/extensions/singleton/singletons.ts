@@ -139,7 +139,7 @@ export class NodeSingletons {
     return shape.make(target);
   }
 
-  /** @internal */
+  /** Called by the node when it stops. Calls that wait for an instance fail with `SHUT_DOWN`. */
   stop(): void {
     this.#stopped = true;
     this.#states.stop();
@@ -149,7 +149,7 @@ export class NodeSingletons {
     }
   }
 
-  /** @internal */
+  /** The singletons that this node hosts or calls. */
   explain(): readonly SingletonExplanation[] {
     const { member } = this.#runtime.node;
     return [...this.#known].map(([name, { calls, host }]) => ({
