@@ -1,11 +1,10 @@
-import { mkdirSync, symlinkSync } from "node:fs";
-import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { Fixture } from "../workspace/fixture.ts";
 import { incompatibilities } from "./support/compatibility.ts";
 
 const START = "export declare function start(options: Options): void;";
 const STATUS = "export declare function status(): Status;";
+const CASE = "export declare const testCase: { run(context: Context): void }; export {};";
 
 /** A change, the declarations before and after it, and the expected message. */
 const CHANGES: readonly (readonly [what: string, then: string, now: string, said?: RegExp])[] = [
@@ -97,6 +96,22 @@ const CHANGES: readonly (readonly [what: string, then: string, now: string, said
     'export declare const CODES: Readonly<{ readonly LOST: "the connection was lost" }>;',
   ],
   [
+    "a new member of a class that is not exported",
+    `declare class Context { #private; wait(): void } ${CASE}`,
+    `declare class Context { #private; wait(): void; skip(): void } ${CASE}`,
+  ],
+  [
+    "a removed member of a class that is not exported",
+    "declare class Letters { #private; end(): void } export declare const letters: Letters; export {};",
+    "declare class Letters { #private; } export declare const letters: Letters; export {};",
+    /Letters .* is not what it was: .*'end'/s,
+  ],
+  [
+    "a type with a symbol as its brand",
+    "declare const REF: unique symbol; export interface Ref { readonly [REF]: 1 } export declare function stop(ref: Ref): void;",
+    "declare const REF: unique symbol; export interface Ref { readonly [REF]: 1 } export declare function stop(ref: Ref): void;",
+  ],
+  [
     "a new alternative of a union",
     `export type Status = "up"; ${STATUS}`,
     `export type Status = "up" | "down"; ${STATUS}`,
@@ -126,7 +141,5 @@ function packageOf(declarations: readonly string[]): Fixture {
   const manifest = { name: "@rollcall/core", version: "0.0.0", type: "module", exports: Object.fromEntries(exports) };
   const fixture = new Fixture({ "packages/core/package.json": JSON.stringify(manifest) });
   for (const [index, text] of declarations.entries()) fixture.write(`packages/core/dist/change-${index}.d.ts`, text);
-  mkdirSync(join(fixture.root, "node_modules/@rollcall"), { recursive: true });
-  symlinkSync(join(fixture.root, "packages/core"), join(fixture.root, "node_modules/@rollcall/core"));
   return fixture;
 }

@@ -1,6 +1,6 @@
 import { describe, it } from "vitest";
 import { freePort } from "../support/ports.ts";
-import { RELEASES } from "./releases.ts";
+import { FIRST_RELEASE, RELEASES } from "./releases.ts";
 import { eachSeesAll, leaseFile, type NodeProcess, startCluster, startNode } from "./support/node-process.ts";
 import type { NumberGiven } from "./support/protocol.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
@@ -10,6 +10,8 @@ const VALUES = { at: new Date(0), big: 2n ** 70n, map: new Map([[1, new Set(["a"
 
 for (const commit of RELEASES) {
   const release = (await findRelease(commit)) ?? TODAY;
+  /** Whether these packages have zones, leases and contexts of calls. */
+  const isRecent = (packages: Packages) => packages === TODAY || commit !== FIRST_RELEASE;
 
   describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, { concurrent: true }, () => {
     it.for([
@@ -18,7 +20,7 @@ for (const commit of RELEASES) {
     ] as const)(
       "form a cluster led by %s, call each other's actors, and continue when one leaves or crashes",
       async ([, one, other], { onTestFinished }) => {
-        const zoneOf = (packages: Packages) => (packages === TODAY ? { zone: "eu" } : {});
+        const zoneOf = (packages: Packages) => (isRecent(packages) ? { zone: "eu" } : {});
         const nodes = await startCluster([one, other, one, other], zoneOf, onTestFinished);
 
         for (const node of nodes) {
@@ -30,10 +32,12 @@ for (const commit of RELEASES) {
           await node.answers(["here", "here", "here", "here"], "clerks");
         }
         for (const [index, packages] of [one, other, one, other].entries()) {
-          // Calls of released nodes have no context, and released nodes ignore that of others.
-          await nodes[index]?.answers(packages === TODAY ? ["acme", "unknown"] : [], "tenants");
-          // Current nodes learn each other's zones although released ones do not pass them on.
-          await nodes[index]?.answers(packages === TODAY ? ["eu", "eu"] : [], "zones");
+          // Calls of the first release have no context, and its nodes ignore that of others.
+          const tenants = isRecent(release) ? ["acme"] : ["acme", "unknown"];
+          await nodes[index]?.answers(isRecent(packages) ? tenants : [], "tenants");
+          // Nodes learn each other's zones although those of the first release do not pass them on.
+          const zones = [one, other, one, other].filter(isRecent).map(() => "eu");
+          await nodes[index]?.answers(isRecent(packages) ? zones : [], "zones");
         }
 
         const [leader, next, ...others] = nodes;
@@ -58,10 +62,10 @@ for (const commit of RELEASES) {
           const contacts = nodes.map(({ address }) => address);
           const node = await startNode(
             packages,
-            { contacts, hosts, ...(packages === TODAY && shared) },
+            { contacts, hosts, ...(isRecent(packages) && shared) },
             onTestFinished,
           );
-          if (packages === TODAY) ofToday.add(node.address);
+          if (isRecent(packages)) ofToday.add(node.address);
           nodes.push(node);
         };
         for (const packages of [release, release]) await start(packages);
@@ -69,7 +73,7 @@ for (const commit of RELEASES) {
         await eachSeesAll(nodes);
         const callers = nodes.splice(2);
         // Protocol 1.1 has no farewell, so the news that a leaving node is down can overtake its refusals.
-        const tolerated = commit === "98cbdf9" ? ["NODE_DOWN"] : [];
+        const tolerated = commit === FIRST_RELEASE ? ["NODE_DOWN"] : [];
         await Promise.all(callers.map((caller) => caller.ask("take", tolerated)));
 
         for (const packages of [TODAY, TODAY, release, release]) {
@@ -95,7 +99,7 @@ for (const commit of RELEASES) {
     );
 
     it("move a singleton to a released node even if its state is too large", async ({ onTestFinished }) => {
-      // Released nodes accept the state in a single message of at most 1 MiB.
+      // Nodes of the first release accept the state in a single message of at most 1 MiB.
       const setup = { hosts: true, ballast: 2 ** 21 };
       const [lowest = 0, ...ports] = (await Promise.all([freePort(), freePort(), freePort()])).sort((a, b) => a - b);
       const first = await startNode(TODAY, { port: ports[0] as number, ...setup }, onTestFinished);
@@ -108,7 +112,7 @@ for (const commit of RELEASES) {
   });
 }
 
-/** Numbers that do not continue the series, except after a move between two released nodes. */
+/** Numbers that do not continue the series, except after a move between two nodes of the first release. */
 function restarts(taken: readonly NumberGiven[], ofToday: ReadonlySet<string>): NumberGiven[] {
   return taken.filter(({ number, by }, index) => {
     const before = taken[index - 1];

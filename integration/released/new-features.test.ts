@@ -1,19 +1,51 @@
-import { describe, it } from "vitest";
-import { RELEASES } from "./releases.ts";
+import { describe, type ExpectStatic, it } from "vitest";
+import { FIRST_RELEASE, RELEASES } from "./releases.ts";
 import { eachSeesAll, leaseFile, type NodeProcess, startCluster } from "./support/node-process.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
 const KEYS = Array.from({ length: 20 }, (_, index) => `key-${index}`);
 const countOf = (number: number) => KEYS.map(() => number);
 
+/** Each of two nodes counts all entities up, publishes to both, and finds the Socket.IO server of the other. */
+async function useTogether(nodes: readonly NodeProcess[], expect: ExpectStatic): Promise<void> {
+  const addresses = nodes.map(({ address }) => address);
+  for (const [index, node] of nodes.entries()) {
+    // Repeated, because entities can take long to start while all processes do.
+    await node.answers(countOf(index), "last", KEYS);
+    expect(await node.ask("count", KEYS)).toEqual(countOf(index + 1));
+    expect(await node.ask("publish", node.address)).toBe(2);
+    await node.answers(addresses.toSpliced(index, 1), "servers");
+  }
+  for (const node of nodes) expect(await node.ask("heard")).toEqual(addresses);
+}
+
 for (const commit of RELEASES) {
   const release = (await findRelease(commit)) ?? TODAY;
 
   describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, { concurrent: true }, () => {
-    it.for([
+    const orders = [
       ["a released node", release, TODAY],
       ["a current node", TODAY, release],
-    ] as const)(
+    ] as const;
+
+    it.for(commit === FIRST_RELEASE ? [] : orders)(
+      "share entities, topics, a job and Socket.IO, and hand them over when %s leaves",
+      async ([, one, other], { expect, onTestFinished }) => {
+        const setup = { lease: leaseFile(onTestFinished), newPackages: true };
+        const nodes = await startCluster([one, other], setup, onTestFinished);
+        const [leaving, staying] = nodes as [NodeProcess, NodeProcess];
+        await useTogether(nodes, expect);
+        const lastRun = await Promise.any(nodes.map((node) => node.ask("nextRun")));
+
+        expect(await leaving.leave()).toEqual([]);
+        await eachSeesAll([staying]);
+        expect(await staying.ask("count", KEYS)).toEqual(countOf(3));
+        expect(await staying.ask("nextRun")).toBeGreaterThan(lastRun);
+        expect(await staying.ask("errors")).toEqual([]);
+      },
+    );
+
+    it.for(commit === FIRST_RELEASE ? orders : [])(
       "form a cluster led by %s, in which current nodes use entities, topics, schedules, Socket.IO and a lease",
       async ([, one, other], { expect, onTestFinished }) => {
         const lease = leaseFile(onTestFinished);
@@ -22,16 +54,7 @@ for (const commit of RELEASES) {
         const isCurrent = (_: unknown, index: number) => [one, other][index % 2] === TODAY;
         const current = nodes.filter(isCurrent);
         const released = nodes.filter((node) => !current.includes(node));
-        const addresses = current.map(({ address }) => address);
-
-        for (const [index, node] of current.entries()) {
-          // Repeated, because entities can take long to start while all processes do.
-          await node.answers(countOf(index), "last", KEYS);
-          expect(await node.ask("count", KEYS)).toEqual(countOf(index + 1));
-          expect(await node.ask("publish", node.address)).toBe(2);
-          await node.answers(addresses.toSpliced(index, 1), "servers");
-        }
-        for (const node of current) expect(await node.ask("heard")).toEqual(addresses);
+        await useTogether(current, expect);
         const [leaving, lastRun] = await Promise.any(
           current.map(async (node) => [node, await node.ask("nextRun")] as const),
         );

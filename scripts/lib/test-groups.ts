@@ -45,7 +45,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "integration/postgres/": ["postgres", "pgbouncer"],
   "integration/prometheus/": ["prometheus"],
   "integration/redis/": ["redis", "valkey"],
-  "integration/released/": ["consul", "etcd-old", "nats-old"],
+  "integration/released/": ["consul", "etcd-old", "nats-old", "postgres", "redis"],
   "integration/rolling-restart/": [],
   "integration/simulate/command-line.test.ts": [],
   "integration/simulate/mutants.test.ts": [],

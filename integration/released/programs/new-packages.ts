@@ -26,7 +26,7 @@ class Counter extends DistributedActor.with("last", "next") implements EntityHoo
   }
 }
 
-/** Uses the packages that released nodes do not have. @returns what a test can ask */
+/** Uses the packages that the first release does not have. @returns what a test can ask */
 export function newPackages(system: ClusterSystem) {
   const { address } = system.cluster.self;
   const counters = entities(system).host("counter", Counter);

@@ -3,7 +3,7 @@
  * parent process, and ends with it. Without `newPackages` and `lease`, the code only uses the API of the first release.
  */
 import { subscribe } from "node:diagnostics_channel";
-import { createRequire } from "node:module";
+import { createRequire, registerHooks } from "node:module";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
@@ -11,17 +11,28 @@ import { inspect } from "node:util";
 import type * as Cluster from "@rollcall/cluster";
 import type * as Actors from "@rollcall/cluster/actors";
 import type { ServiceDiscovery } from "@rollcall/core";
+import type { HeldLease, Lease } from "@rollcall/core/lease";
+import type { AdapterSetup } from "../../failure/support/setup.ts";
 import type { NodeSetup, NumberGiven, Request, Response, View } from "../support/protocol.ts";
 import type { newPackages } from "./new-packages.ts";
 
 const setup = JSON.parse(process.argv[2] ?? "") as NodeSetup;
 const packages = createRequire(join(setup.packages, "package.json"));
 const load = async <Module>(name: string) => (await import(pathToFileURL(packages.resolve(name)).href)) as Module;
+// The modules of this folder that are loaded later import the same packages.
+const PROGRAMS = new URL(".", import.meta.url).href;
+const ROOT = pathToFileURL(join(setup.packages, "package.json")).href;
+registerHooks({
+  resolve(specifier, context, next) {
+    const isOurs = specifier.startsWith("@rollcall/") && context.parentURL?.startsWith(PROGRAMS);
+    return next(specifier, isOurs ? { ...context, parentURL: ROOT } : context);
+  },
+});
 const { ClusterSystem, leaseMajority } = await load<typeof Cluster>("@rollcall/cluster");
 const { DistributedActor, errorType, isActorError, receptionKey } =
   await load<typeof Actors>("@rollcall/cluster/actors");
 
-// Each call of a current node has a context, which released nodes must ignore.
+// Each call has a context, which nodes of the first release must ignore.
 const tenants = new Set<string>();
 const contextOf = (call: unknown) => (call as { readonly context: Record<string, string> }).context;
 subscribe("tracing:rollcall.call:start", (call) => void Object.assign(contextOf(call), { tenant: "acme" }));
@@ -36,7 +47,7 @@ class Clerk extends DistributedActor.with("echo", "tenants", "sell", "callBack")
     return value;
   }
 
-  /** The tenants of earlier calls, from their contexts. Released nodes know none. */
+  /** The tenants of earlier calls, from their contexts. Nodes of the first release know none. */
   tenants(): string[] {
     return [...tenants].sort();
   }
@@ -78,7 +89,9 @@ const errors: string[] = [];
 const ignored = () => {};
 const error = (details: object, message: string) => void errors.push(`${message} ${inspect(details)}`);
 
-const discovery = setup.discovery && (await open(setup.discovery));
+const discovery = setup.discovery && (await open<ServiceDiscovery>(setup.discovery));
+const registryLease = setup.registryLease && (await open<Lease>(setup.registryLease));
+let held: HeldLease | undefined;
 const lease = setup.lease && (await import("./file-lease.ts")).fileLease(setup.lease);
 const system = await ClusterSystem.start("orders", (settings) => {
   settings.node.port = setup.port;
@@ -159,6 +172,12 @@ const answers = {
     hasEnough = true;
     return (await taking) ?? [];
   },
+  /** Tries once to take a key of the registry's lease. @returns its token, or undefined if it has another owner */
+  async acquire(key: string): Promise<number | undefined> {
+    held = await registryLease?.acquire(key, { owner: address });
+    return held?.token;
+  },
+  release: async () => held?.release(),
   errors: () => errors,
   async leave(): Promise<string[]> {
     await system.shutdown();
@@ -179,8 +198,8 @@ function at(other: string): Cluster.UniqueNode {
   return member.node;
 }
 
-async function open({ module, factory, options }: NonNullable<NodeSetup["discovery"]>): Promise<ServiceDiscovery> {
-  const { [factory]: create } = await load<Record<string, (options: object) => ServiceDiscovery>>(module);
+async function open<Adapter>({ module, factory, options }: AdapterSetup): Promise<Adapter> {
+  const { [factory]: create } = await load<Record<string, (options: object) => Adapter>>(module);
   if (create === undefined) throw new Error(`${module} has no ${factory}`);
   return create(options);
 }

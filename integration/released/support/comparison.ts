@@ -1,4 +1,4 @@
-import { NOT_FOR_PROGRAMS } from "../intended-changes.ts";
+import type { Exceptions } from "../intended-changes.ts";
 import { type DeclarationFile, type Declared, isForPrograms, type SyntaxNode } from "./declaration-files.ts";
 import type { Uses } from "./type-uses.ts";
 
@@ -22,8 +22,20 @@ interface Comparison {
 /** Replaces a part of a text. */
 type Edit = readonly [start: number, end: number, text: string];
 
+/** Type arguments for conditional types, which the compiler can compare only with concrete arguments. */
+const SAMPLES: Readonly<Record<string, string>> = { ActorRef: "<SampleActor>", MethodsOf: "<SampleActor>" };
+
 /** Types that the comparisons use. */
 export const HELPERS = `
+import type { DistributedActor } from "@rollcall/cluster/actors";
+export interface SampleActor extends DistributedActor<"plain" | "later" | "nothing" | "anything" | "fails"> {
+  plain(name: string, times?: number): string[];
+  later(...values: number[]): Promise<Map<string, Date>>;
+  nothing(): void;
+  anything(): any;
+  fails(): never;
+  local(): void;
+}
 /** The alternatives of a union that today's type no longer has. */
 export type Lost<Then, Now> = Then extends unknown ? (true extends (Now extends Then ? true : never) ? never : Then) : never;
 type Keys<T> = T extends unknown ? keyof T : never;
@@ -42,20 +54,21 @@ export function comparisonModule(
   { text, declared }: DeclarationFile,
   places: ReadonlyMap<Declared, Place>,
   uses: Uses,
+  exceptions: Exceptions,
   helpers: string,
 ): { readonly text: string; readonly faults: ReadonlyMap<number, string> } {
   const edits: Edit[] = [];
-  const imports = [`import type { AnyTexts, Lost, LostKeys } from "${helpers}";`];
+  const imports = [`import type { AnyTexts, Lost, LostKeys, SampleActor } from "${helpers}";`];
   const comparisons: Comparison[] = [];
   for (const one of declared.values()) {
     const place = places.get(one);
     if (place === undefined) {
-      for (const node of one.nodes) edits.push(...removalsFrom(one, node));
+      for (const node of one.nodes) edits.push(...removalsFrom(one, node, exceptions));
       continue;
     }
     imports.push(`import { ${place.name} as ${one.name} } from "${place.module}"; export { ${one.name} };`);
-    for (const node of one.nodes) edits.push(...editsOf(one, node, text));
-    if (!(one.name in NOT_FOR_PROGRAMS)) comparisons.push(...comparisonsOf(one, place, uses, text));
+    for (const node of one.nodes) edits.push(...editsOf(one, node, text, exceptions));
+    if (!(one.name in exceptions.notForPrograms)) comparisons.push(...comparisonsOf(one, place, uses, text));
   }
   const head = [edited(text, edits), ...imports].join("\n");
   const from = head.split("\n").length + 1;
@@ -66,19 +79,19 @@ export function comparisonModule(
 }
 
 function comparisonsOf(declared: Declared, place: Place, { given, made }: Uses, text: string): Comparison[] {
+  if (declared.isNominal && !given.has(declared)) return [];
   const [node] = declared.nodes as [SyntaxNode];
   const what = `${place.name} of ${place.module}`;
   const [now, then] = [declared.name, declared.name + RELEASED];
   if (place.isValue) {
-    return [
-      { code: `export const ${now}$value: AnyTexts<typeof ${then}> = ${now};`, fault: `${what} is not what it was` },
-    ];
+    return [{ code: `const ${now}$value: AnyTexts<typeof ${then}> = ${now};`, fault: `${what} is not what it was` }];
   }
   const { start = 0, end = 0, params = [] } = node.typeParameters ?? {};
-  const args = params.length === 0 ? "" : `<${params.map(({ name }: SyntaxNode) => name.name).join(", ")}>`;
+  const names: string[] = params.map(({ name }: SyntaxNode) => name.name);
+  const args = SAMPLES[now] ?? (names.length === 0 ? "" : `<${names.join(", ")}>`);
   const compare = (name: string, from: string, to: string, fault: string): Comparison => {
     const signature = `${now}$${name}${text.slice(start, end)}(value: ${from}): ${to}`;
-    return { code: `export function ${signature} { return value; }`, fault: `${what} ${fault}` };
+    return { code: `function ${signature} { return value; }`, fault: `${what} ${fault}` };
   };
   const isPlainAlias = node.type === "TSTypeAliasDeclaration" && args === "";
   const isGiven = given.has(declared) || !made.has(declared);
@@ -94,18 +107,20 @@ function comparisonsOf(declared: Declared, place: Place, { given, made }: Uses, 
   ];
 }
 
-/** Renames a declaration, and removes members that programs cannot use. */
-function editsOf(declared: Declared, node: SyntaxNode, text: string): Edit[] {
+/** Renames a declaration, makes it local to its module, and removes members that programs cannot use. */
+function editsOf(declared: Declared, node: SyntaxNode, text: string, exceptions: Exceptions): Edit[] {
   const ids: SyntaxNode[] = node.declarations?.map(({ id }: SyntaxNode) => id) ?? [node.id];
   const names = ids.filter(({ name }) => name === declared.name).map((id) => id.start + declared.name.length);
   const members: SyntaxNode[] = Array.isArray(node.body?.body) ? node.body.body : [];
   const keys = members.map((member) => text.slice(member.start, signatureOf(member, text)));
+  const keyword = text.endsWith("export ", node.start) ? node.start - "export ".length : node.start;
   return [
+    [keyword, node.start, ""],
     ...names.map((end): Edit => [end, end, RELEASED]),
     ...members.flatMap((member, index): Edit[] => {
       const { start, end, accessibility, kind } = member;
       if (kind === "constructor" && accessibility === "private") return [];
-      if (!isForPrograms(declared, member) || accessibility === "protected") {
+      if (!isForPrograms(declared, member, exceptions) || accessibility === "protected") {
         return [[start, end, kind === "constructor" ? "constructor(...ours: any);" : ""]];
       }
       if (kind !== "method") return [];
@@ -122,10 +137,10 @@ function editsOf(declared: Declared, node: SyntaxNode, text: string): Edit[] {
 }
 
 /** Removes members that programs should not use from a type that is not exported itself. */
-function removalsFrom({ name }: Declared, { body }: SyntaxNode): Edit[] {
+function removalsFrom({ name }: Declared, { body }: SyntaxNode, { notForPrograms }: Exceptions): Edit[] {
   const members: SyntaxNode[] = Array.isArray(body?.body) ? body.body : [];
   return members
-    .filter(({ key }) => `${name}.${key?.name}` in NOT_FOR_PROGRAMS)
+    .filter(({ key }) => `${name}.${key?.name}` in notForPrograms)
     .map(({ start, end }): Edit => [start, end, ""]);
 }
 

@@ -1,12 +1,13 @@
 import { spawnSync } from "node:child_process";
-import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { REPOSITORY, workspacePackages } from "../../../scripts/lib/workspace.ts";
+import { type Exceptions, NO_EXCEPTIONS } from "../intended-changes.ts";
 import { comparisonModule, HELPERS, type Place, RELEASED } from "./comparison.ts";
-import { DeclarationFiles, type Declared } from "./declaration-files.ts";
+import { DeclarationFiles, type Declared, withNamedSymbols } from "./declaration-files.ts";
 import { usesOf } from "./type-uses.ts";
 
-const COMPILER_OPTIONS = {
+export const COMPILER_OPTIONS = {
   module: "nodenext",
   target: "es2023",
   lib: ["es2023", "esnext.disposable"],
@@ -28,7 +29,11 @@ const PROOF = "export { proof } from './helpers.js';";
  * @param today the folder of today's built packages
  * @returns a message for each incompatibility, with the compiler's explanation
  */
-export function incompatibilities(release: string, today: string = REPOSITORY): string[] {
+export function incompatibilities(
+  release: string,
+  today = REPOSITORY,
+  exceptions: Exceptions = NO_EXCEPTIONS,
+): string[] {
   const files = new DeclarationFiles(release, workspacePackages(release));
   const places = new Map<Declared, Place>();
   const exports: string[] = [];
@@ -38,17 +43,23 @@ export function incompatibilities(release: string, today: string = REPOSITORY): 
       exports.push(`export ${isValue ? "" : "type "}{ ${name} as _${exports.length} } from "${module}";`);
     }
   }
-  const uses = usesOf(files, places.keys());
+  const uses = usesOf(files, places.keys(), exceptions);
   for (const file of globSync("*/*/dist/**/*.d.ts", { cwd: release })) files.read(join(release, file));
 
-  const program = new Map([["exports.ts", [...exports, PROOF].join("\n")]]);
+  const program = installedDeclarations(today);
+  // A program gets instances of an unexported class from Rollcall alone, so it has today's instances.
+  for (const declared of [...files.all.values()].flatMap((file) => [...file.declared.values()])) {
+    const module = declared.isNominal && !places.has(declared) ? moduleOfClass(declared, program) : undefined;
+    if (module !== undefined) places.set(declared, { module, name: declared.name, isValue: false });
+  }
+  program.set("exports.ts", [...exports, PROOF].join("\n"));
   program.set("helpers.ts", HELPERS);
   program.set("package.json", JSON.stringify({ type: "module" }));
   program.set("tsconfig.json", JSON.stringify({ compilerOptions: COMPILER_OPTIONS }));
   const faults = new Map(exports.map((_, index) => [`exports.ts(${index + 1}`, "an export is missing"]));
   for (const [file, declarations] of files.all) {
     const path = relative(release, file).replace(/\.d\.ts$/, ".ts");
-    const module = comparisonModule(declarations, places, uses, relative(dirname(path), "helpers.js"));
+    const module = comparisonModule(declarations, places, uses, exceptions, relative(dirname(path), "helpers.js"));
     program.set(path, module.text);
     for (const [line, fault] of module.faults) faults.set(`${path}(${line}`, fault);
   }
@@ -61,11 +72,34 @@ export function incompatibilities(release: string, today: string = REPOSITORY): 
   });
 }
 
-/** The messages of the compiler, with paths relative to the packages. */
+/** The declarations of built packages by their path in a project. Each file and each class can be imported. */
+function installedDeclarations(root: string): Map<string, string> {
+  const installed = new Map<string, string>();
+  for (const { folder, manifest } of workspacePackages(root)) {
+    const exports = { ...manifest.exports, "./dist/*": "./dist/*" };
+    installed.set(`node_modules/${manifest.name}/package.json`, JSON.stringify({ ...manifest, exports }));
+    for (const file of globSync("dist/**/*.d.ts", { cwd: join(root, folder) })) {
+      const text = readFileSync(join(root, folder, file), "utf8").replaceAll(/^declare class /gm, "export $&");
+      installed.set(`node_modules/${manifest.name}/${file}`, withNamedSymbols(text));
+    }
+  }
+  return installed;
+}
+
+/** The module that declares a class of this name today; undefined unless there is exactly one. */
+function moduleOfClass({ name, nodes }: Declared, installed: ReadonlyMap<string, string>): string | undefined {
+  // A class that has become generic needs type arguments, so it is compared by its members where it is used.
+  const next = nodes[0]?.typeParameters ? "<" : " ";
+  const declaration = new RegExp(`^export declare (abstract )?class ${name}${next}`, "m");
+  const [path, another] = [...installed].filter(([, text]) => declaration.test(text)).map(([path]) => path);
+  return another === undefined ? path?.replace(/^node_modules\/(.*)\.d\.ts$/, "$1.js") : undefined;
+}
+
+/** The messages of the compiler, with short paths. */
 function compile(program: ReadonlyMap<string, string>, packages: string): string[] {
   const cache = join(packages, ".cache");
   mkdirSync(cache, { recursive: true });
-  // The compiler looks for the packages in the parent folders.
+  // The compiler looks for external packages in the parent folders.
   const folder = mkdtempSync(join(cache, "released-types-"));
   try {
     for (const [path, text] of program) {
@@ -75,7 +109,11 @@ function compile(program: ReadonlyMap<string, string>, packages: string): string
     const tsc = join(REPOSITORY, "node_modules/.bin/tsc");
     const { stdout, error } = spawnSync(tsc, ["-p", ".", "--pretty", "false"], { cwd: folder, encoding: "utf8" });
     if (error !== undefined) throw error;
-    const text = stdout.replaceAll(`${folder}/`, "released/").replaceAll(`${packages}/`, "").trimEnd();
+    const text = stdout
+      .replaceAll(`${folder}/node_modules/`, "")
+      .replaceAll(`${folder}/`, "released/")
+      .replaceAll(`${packages}/`, "")
+      .trimEnd();
     return text.split(/\n(?=\S)/);
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parseSync } from "vite";
 import { SCOPE, type WorkspacePackage } from "../../../scripts/lib/workspace.ts";
-import { NOT_FOR_PROGRAMS } from "../intended-changes.ts";
+import type { Exceptions } from "../intended-changes.ts";
 
 /** A node of the syntax tree, in the format of ESTree with TypeScript. */
 export interface SyntaxNode {
@@ -18,6 +18,8 @@ export interface Declared {
   readonly file: string;
   readonly name: string;
   readonly nodes: readonly SyntaxNode[];
+  /** Whether it is a class with private fields. No other object can take the place of its instances. */
+  readonly isNominal: boolean;
 }
 
 /** An export of a module. */
@@ -33,6 +35,8 @@ export interface DeclarationFile {
   /** The top-level declarations, exported or not. */
   readonly declared: ReadonlyMap<string, Declared>;
 }
+
+const WAS_PRIVATE = "/* #private */";
 
 /** Reads the `.d.ts` files of built packages, and resolves names to declarations. */
 export class DeclarationFiles {
@@ -105,13 +109,14 @@ export class DeclarationFiles {
     const known = this.#files.get(file);
     if (known !== undefined) return known;
     // Classes are compared structurally. A private field would make them nominal.
-    const text = readFileSync(file, "utf8").replaceAll("#private;", "");
+    const text = withNamedSymbols(readFileSync(file, "utf8")).replaceAll("#private;", WAS_PRIVATE);
     const statements = parseSync(file, text).program.body as unknown as SyntaxNode[];
     const declared = new Map<string, Declared>();
     for (const statement of statements) {
       const node = statement.type === "ExportNamedDeclaration" ? statement.declaration : statement;
       for (const name of namesDeclared(node)) {
-        declared.set(name, { file, name, nodes: [...(declared.get(name)?.nodes ?? []), node] });
+        const isNominal = text.slice(node.start, node.end).includes(WAS_PRIVATE);
+        declared.set(name, { file, name, nodes: [...(declared.get(name)?.nodes ?? []), node], isNominal });
       }
     }
     const read = { text, statements, declared };
@@ -146,12 +151,16 @@ export function childrenOf(node: SyntaxNode): SyntaxNode[] {
 }
 
 /** Whether programs can use a member of a class or interface. True for all other nodes. */
-export function isForPrograms({ name }: Declared, { type, key, accessibility, computed }: SyntaxNode): boolean {
+export function isForPrograms({ name }: Declared, member: SyntaxNode, { notForPrograms }: Exceptions): boolean {
+  const { type, key, accessibility, computed, optional } = member;
   if (!/^(MethodDefinition|PropertyDefinition|TSMethodSignature|TSPropertySignature)$/.test(type)) return true;
-  // Our own symbols are not exported. Standard ones are members of `Symbol`.
-  return (
-    !(computed && key.type === "Identifier") &&
-    accessibility !== "private" &&
-    !(`${name}.${key.name}` in NOT_FOR_PROGRAMS)
-  );
+  // Our own symbols are not exported. Standard ones are members of `Symbol`. A brand identifies its interface.
+  const isBrand = type === "TSPropertySignature" && !optional;
+  const isHidden = computed && key.type === "Identifier" && !isBrand;
+  return !isHidden && accessibility !== "private" && !(`${name}.${key.name}` in notForPrograms);
+}
+
+/** Replaces each unique symbol with its name as a string, so that the symbols of two builds are equal. */
+export function withNamedSymbols(declarations: string): string {
+  return declarations.replaceAll(/\bconst (\w+): unique symbol;/g, 'const $1: "symbol $1";');
 }

@@ -15,11 +15,13 @@ export interface NodeSetup {
   readonly tls?: TlsSettings;
   /** Whether the node can host the singleton, or only calls it. */
   readonly hosts?: boolean;
-  /** What the node says about itself. Released nodes have no such setting. */
+  /** What the node says about itself. The first release has no such setting. */
   readonly zone?: string;
-  /** A file for leases, which all nodes with this setting share. Released nodes do not know leases. */
+  /** A file for leases, which all nodes with this setting share. The first release has no leases. */
   readonly lease?: string;
-  /** Whether the node uses the packages that released ones do not have. */
+  /** An adapter's lease, which the program takes and releases on request. */
+  readonly registryLease?: AdapterSetup;
+  /** Whether the node uses the packages that the first release does not have. */
   readonly newPackages?: boolean;
   /** The additional size of the singleton's state, in bytes. */
   readonly ballast?: number;

@@ -1,4 +1,4 @@
-import { MADE_BY_ROLLCALL } from "../intended-changes.ts";
+import type { Exceptions } from "../intended-changes.ts";
 import {
   childrenOf,
   type DeclarationFiles,
@@ -17,14 +17,16 @@ export interface Uses {
 }
 
 /** Finds out how programs use the types in the signatures of exported functions, constants and classes. */
-export function usesOf(files: DeclarationFiles, exported: Iterable<Declared>): Uses {
+export function usesOf(files: DeclarationFiles, exported: Iterable<Declared>, exceptions: Exceptions): Uses {
   const uses = { given: new Set<Declared>(), made: new Set<Declared>() };
   for (const declared of exported) if (!isType(declared.nodes[0])) enter(declared, "given");
   return uses;
 
   function enter(declared: Declared, wanted: keyof Uses): void {
+    // A class that is only a parameter is out of a program's reach, unless it is exported.
+    if (declared.isNominal && wanted === "made") return;
     // Programs read the instances of a class, even if they call its constructor.
-    const isOurs = declared.nodes[0]?.type === "ClassDeclaration" || declared.name in MADE_BY_ROLLCALL;
+    const isOurs = declared.nodes[0]?.type === "ClassDeclaration" || declared.name in exceptions.madeByRollcall;
     const use = isOurs ? "given" : wanted;
     if (uses[use].has(declared)) return;
     uses[use].add(declared);
@@ -36,7 +38,7 @@ export function usesOf(files: DeclarationFiles, exported: Iterable<Declared>): U
     const meant = name?.type === "Identifier" ? files.lookUp(within.file, name.name) : undefined;
     if (meant !== undefined) enter(meant, use);
     for (const child of childrenOf(node)) {
-      if (isForPrograms(within, child)) visit(within, child, useOf(child, node, use));
+      if (isForPrograms(within, child, exceptions)) visit(within, child, useOf(child, node, use));
     }
   }
 }
