@@ -40,7 +40,12 @@ export default defineConfig({
     hookTimeout: 120_000,
     expect: { poll: { timeout: 60_000 } },
     // The second says at the end which real servers the tests ran against, and fails the run if a required one was not.
-    reporters: ["default", `${REPOSITORY}/integration/servers/reporter.ts`, ...results("tests")],
+    reporters: [
+      `${REPOSITORY}/scripts/lib/progress-reporter.ts`,
+      `${REPOSITORY}/integration/servers/reporter.ts`,
+      ...results("tests"),
+    ],
+    setupFiles: [`${REPOSITORY}/scripts/lib/test-output.ts`],
     // `npm test` runs all but the last, which `npm run test:servers` runs. They begin in the order of their names.
     projects: [
       {

@@ -10,6 +10,7 @@ import { ONLY_TESTS_FAILED } from "./lib/unsteady.ts";
 const HELP = `npm test -- [part of a path …] [options of vitest]
 
 Builds, lints, checks dependencies and runs the tests that need only Node.js. npm run test:servers runs the others.
+Prints progress, failures and a summary. --reporter=default prints each file and the output of all tests.
 Exit codes: 0 if all passed, 2 if only tests failed, 1 if another step failed.`;
 
 const args = process.argv.slice(2);
