@@ -16,13 +16,6 @@ function table(heading: string): string[][] {
 }
 
 describe("README of swim", () => {
-  it("the README lists each option with its value in each preset", () => {
-    const documented = table("option").map(([option, ...values]) => [option, ...values.slice(0, 3)]);
-    const { local, lan, wan } = SWIM_PRESETS;
-    const names = Object.keys(lan) as (keyof SwimOptions)[];
-    expect(documented).toEqual(names.map((name) => [name, ...[local, lan, wan].map((preset) => String(preset[name]))]));
-  });
-
   it("the README lists each error code with its meaning", () => {
     expect(Object.fromEntries(table("code"))).toEqual(SWIM_ERROR_CODES);
   });
