@@ -5,6 +5,7 @@ import { ACTOR_ERROR_CODES } from "@rollcall/cluster/actors";
 import { DISCOVERY_ERROR_CODES } from "@rollcall/core";
 import { JOIN_ERROR_CODES, JOIN_SITUATIONS } from "@rollcall/join";
 import { MANAGEMENT_ERROR_CODES } from "@rollcall/management";
+import { SWIM_ERROR_CODES } from "@rollcall/swim";
 import { describe, expect, it } from "vitest";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
@@ -29,6 +30,7 @@ describe("the page about error codes", () => {
     ["Cluster errors", CLUSTER_ERROR_CODES],
     ["Actor errors", ACTOR_ERROR_CODES],
     ["Management errors", MANAGEMENT_ERROR_CODES],
+    ["Failure detector errors", SWIM_ERROR_CODES],
     ["Handshake rejections", REJECTION_CODES],
     ["Node situations", NODE_SITUATIONS],
   ])("lists the same %s as the code, with the same meanings", (heading, codes) => {

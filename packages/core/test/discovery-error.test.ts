@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import {
   DISCOVERY_ERROR_CODES,
@@ -63,17 +62,5 @@ describe("toDiscoveryError", () => {
       expect(toDiscoveryError(thrown).message).toBe("lost");
     }
     expect(toDiscoveryError(undefined).message).toBe("undefined");
-  });
-});
-
-describe("error codes", () => {
-  it("the README lists all error codes and whether they are retried", () => {
-    const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
-    const section = readme.split(/^## /m).find((part) => part.startsWith("Error codes")) ?? "";
-    const rows = [...section.matchAll(/^\| `([A-Z_]+)` \| (yes|no) \| \S.*\|$/gm)];
-    expect(Object.fromEntries(rows.map(([, code, retried]) => [code, retried === "yes"]))).toEqual(
-      DISCOVERY_ERROR_CODES,
-    );
-    expect(rows).toHaveLength(Object.keys(DISCOVERY_ERROR_CODES).length);
   });
 });

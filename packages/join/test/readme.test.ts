@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { promisesSettled } from "../../testkit/src/promise-activity.js";
-import { JOIN_DEFAULTS, JOIN_ERROR_CODES, JOIN_SITUATIONS, JOIN_TOKENS, REJECTION_PACE } from "../src/index.js";
+import { JOIN_DEFAULTS, JOIN_TOKENS, REJECTION_PACE } from "../src/index.js";
 import { BreakableDiscovery } from "./support/breakable-discovery.js";
 import { connectionRefused } from "./support/fake-joiner.js";
 import { SchedulerWorld } from "./support/scheduler-world.js";
@@ -15,19 +15,9 @@ function table(heading: string): [string, string][] {
 }
 
 describe("README of join", () => {
-  it("the README lists each situation with its meaning", () => {
-    expect(Object.fromEntries(table("situation"))).toEqual(JOIN_SITUATIONS);
-  });
-
   it("the README lists the pace of each rejection", () => {
     const paces = table("code").filter(([, pace]) => pace === "permanent" || pace === "backoff");
     expect(Object.fromEntries(paces)).toEqual(REJECTION_PACE);
-  });
-
-  it("the README lists each error code with its meaning", () => {
-    const errors = readme.slice(readme.indexOf("## Errors"));
-    const rows = [...errors.matchAll(/^\| `([^`]+)` \| (.*?) \|$/gm)].map(([, code, meaning]) => [code, meaning]);
-    expect(Object.fromEntries(rows)).toEqual(JOIN_ERROR_CODES);
   });
 
   it("the README lists the default of each limit", () => {
