@@ -3,14 +3,14 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { REPOSITORY, SCOPE, workspacePackages } from "../../scripts/lib/workspace.ts";
 
-it("the README lists every package and its dependencies", () => {
-  const readme = readFileSync(join(REPOSITORY, "README.md"), "utf8");
-  const rows = [...readme.matchAll(/^\| \[`(@rollcall\/[\w.-]+)`\]\(([\w./-]+)\) \| .+ \| (.+) \|$/gm)];
-  const listed = rows.map(([, name, folder, needs]) => [name, folder, needs]);
+it("the page about packages lists every package and its dependencies", () => {
+  const page = readFileSync(join(REPOSITORY, "docs/reference/packages.md"), "utf8");
+  const rows = [...page.matchAll(/^\| `(@rollcall\/[\w.-]+)` \| .+ \| (.+) \|$/gm)];
+  const listed = rows.map(([, name, needs]) => [name, needs]);
 
-  const actual = workspacePackages().map(({ folder, manifest }) => {
+  const actual = workspacePackages().map(({ manifest }) => {
     const needs = Object.keys({ ...manifest.peerDependencies, ...manifest.dependencies });
-    return [manifest.name, folder, needs.map((name) => name.replace(SCOPE, "")).join(", ") || "nothing"];
+    return [manifest.name, needs.map((name) => name.replace(SCOPE, "")).join(", ") || "nothing"];
   });
   expect(listed.map(normalized).sort()).toEqual(actual.map(normalized).sort());
 });
@@ -27,6 +27,6 @@ it.each([
   expect(pages.filter((page) => !text.includes(linkTo(page)))).toEqual([]);
 });
 
-function normalized([name, folder, needs = ""]: (string | undefined)[]): string {
-  return `${name} ${folder}: ${needs.split(", ").sort().join(", ")}`;
+function normalized([name, needs = ""]: (string | undefined)[]): string {
+  return `${name}: ${needs.split(", ").sort().join(", ")}`;
 }
