@@ -62,8 +62,9 @@ describe.skipIf(postgres === undefined)("the code of the page on fencing, with P
     await expect.poll(keyThere).toBeDefined();
     const key = keyThere() as string;
     const auction = auctions.get(key);
-    // A new owner may start before the registry has answered it.
-    await expect.poll(() => auction.bid(10)).toBe(true);
+    // Until the key has moved, this node answers.
+    await expect.poll(() => auction.top().then(() => owner.lines)).toContain("loading");
+    expect(await auction.bid(10)).toBe(true);
 
     const late = auction.bid(1_000).catch((error) => error.code);
     await owner.line((line) => line === "pausing");

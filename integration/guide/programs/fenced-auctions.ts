@@ -12,6 +12,7 @@ const { hostAuctions } = await import(pathToFileURL(page).href);
 const pool = new pg.Pool({ connectionString: url });
 
 async function query(sql: string, values: unknown[]): Promise<pg.QueryResult> {
+  if (sql.includes("RETURNING")) console.log("loading");
   if (!values.includes(1_000)) return pool.query(sql, values);
   console.log("pausing");
   process.kill(process.pid, "SIGSTOP");
