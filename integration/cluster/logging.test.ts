@@ -59,10 +59,20 @@ it("a system logs only membership and leader changes, its start and its end at t
   expect(said.sort()).toEqual(["leader changed", "listening", "member changed", "shut down"]);
 });
 
-it("a system without a logger writes nothing", async () => {
+it("a healthy cluster writes nothing by default", async () => {
   const program = Program.start("quiet");
 
   expect(await program.exited).toEqual({ code: 0, signal: null });
   expect(program.stdout).toBe("");
   expect(program.stderr).toBe("");
+});
+
+it("a job that throws and a process that stays alone each write a line to stderr by default", async () => {
+  const program = Program.start("troubled");
+
+  await eventually(() => program.stderr).toMatch(/ rollcall error: a scheduled job failed \| .*no paper.*troubled\.ts/);
+  await eventually(() => program.stderr).toMatch(/ rollcall warn: this node is not up yet .*minimumMembers = 1/);
+  expect(program.stderr).toMatch(/^(\S+Z rollcall (warn|error): .+\n)+$/);
+  expect(program.stderr).not.toContain("turned off");
+  expect(program.stdout).toBe("");
 });

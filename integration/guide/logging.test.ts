@@ -3,14 +3,14 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
-const page = readFileSync(join(REPOSITORY, "docs/guide/troubleshooting.md"), "utf8");
+const page = readFileSync(join(REPOSITORY, "docs/guide/logging.md"), "utf8");
 const lines = [...page.matchAll(/^\| (?:warn|error) \| `([^`]+)` \|/gm)].map(([, line = ""]) => line);
 const sources = globSync("packages/*/src/**/*.ts", { cwd: REPOSITORY })
   .map((file) => readFileSync(join(REPOSITORY, file), "utf8"))
   .join("\n");
 
-it("the troubleshooting page lists log messages", () => expect(lines.length).toBeGreaterThan(10));
+it("the page on logging lists log messages", () => expect(lines.length).toBeGreaterThan(10));
 
-it.each(lines)("the troubleshooting page lists a message that exists in the sources: %s", (line) => {
+it.each(lines)("the page on logging lists a message that exists in the sources: %s", (line) => {
   expect(sources.includes(line)).toBe(true);
 });

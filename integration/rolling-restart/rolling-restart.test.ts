@@ -32,7 +32,9 @@ async function start(setup: ServiceSetup): Promise<Program> {
   return program;
 }
 
-it("no request fails while three processes restart one after the other", { timeout: 600_000 }, async () => {
+it("no request fails and nothing is logged while three processes restart one after the other", {
+  timeout: 600_000,
+}, async () => {
   const setups = await plan();
   const balancer = await Balancer.start(setups);
   const isReady = (backend: Backend) => eventually(() => balancer.isReady(backend)).toBe(true);
@@ -45,13 +47,16 @@ it("no request fails while three processes restart one after the other", { timeo
     const program = programs[at] as Program;
     program.kill("SIGTERM");
     expect(await program.exited, program.stderr).toEqual({ code: 0, signal: null });
-    await start(setup);
+    programs.push(await start(setup));
     await isReady(setup);
   }
   const { failures, ...figures } = await load.stop();
 
   console.log(`${figures.requests} requests, ${figures.perSecond} a second; the slowest took ${figures.slowestMs} ms`);
   expect(failures).toEqual([]);
+  // On a busy machine, the first process can wait for the others long enough to say so.
+  const logged = programs.flatMap(({ stderr }) => stderr.split("\n").filter((line) => line !== ""));
+  expect(logged.filter((line) => !line.includes("this node is not up yet"))).toEqual([]);
   if (FULL_RATE) expect(figures.perSecond).toBeGreaterThan(490);
 });
 

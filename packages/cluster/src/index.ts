@@ -83,4 +83,5 @@ export type { LeaseCheckState } from "./lease/lease-check.js";
 export type { LeaseExplanation } from "./lease/node-leases.js";
 export type { Termination } from "./running-node.js";
 export { type ClusterSettings, defaultSettings } from "./settings.js";
+export { stderrLogger } from "./stderr-logger.js";
 export { CLUSTER_TOKENS, type ClusterCollaborators } from "./tokens.js";

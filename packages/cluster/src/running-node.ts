@@ -29,7 +29,8 @@ import { SelfAnnouncement } from "./self-announcement.js";
 import type { ClusterSettings } from "./settings.js";
 
 /** Time after which a node that is still joining logs why, in milliseconds. */
-const LONG_JOINING_MS = 10_000;
+const LONG_JOINING_MS = 5_000;
+const ALONE_ADVICE = "start another node, or set settings.leadership.minimumMembers = 1 to run this one alone";
 
 /** Why a system ended. */
 export interface Termination {
@@ -224,7 +225,9 @@ export class RunningNode {
     this.#reminder = this.#clock.schedule(LONG_JOINING_MS, () => {
       if (this.shell.core.self?.status !== "joining") return;
       const join = this.scheduler.explain().situation.message;
-      this.#logger.warn({ situation: this.situation.message, join }, "this node is not up yet");
+      const { code, message: situation } = this.situation;
+      const advice = code === "NOBODY_FOUND" ? ALONE_ADVICE : undefined;
+      this.#logger.warn({ situation, join, ...(advice && { advice }) }, "this node is not up yet");
     });
   }
 

@@ -5,13 +5,13 @@ import { JOIN_DEFAULTS } from "@rollcall/join/scheduler";
 import {
   type Logger,
   type MembershipSettings,
-  quietLogger,
   type Secret,
   type TlsSettings,
   timeoutDowning,
 } from "@rollcall/membership";
 import { SWIM_PRESETS } from "@rollcall/swim";
 import type { DependencyContainer } from "tsyringe";
+import { stderrLogger } from "./stderr-logger.js";
 
 /**
  * Settings of a node. `ClusterSystem.start` passes them with the defaults to its `configure` function, for it to
@@ -70,7 +70,10 @@ export interface ClusterSettings extends MembershipSettings {
    * a node fails to start with `INSECURE`. Default `false`.
    */
   insecure: boolean;
-  /** Receives the log lines of the node. Default: none, and nothing is logged. */
+  /**
+   * Receives the log lines of the node: a pino logger, `console`, or `quietLogger`, which turns logging off. Default:
+   * `stderrLogger`, which writes warnings and errors to stderr.
+   */
   logger: Logger;
   /** Attempts to join the nodes that `discovery` lists. */
   join: {
@@ -128,7 +131,7 @@ export function defaultSettings(): ClusterSettings {
     admission: undefined,
     tls: undefined,
     insecure: false,
-    logger: quietLogger,
+    logger: stderrLogger,
     join: {
       maxConcurrentJoins: 3,
       backoff: exponentialBackoff(JOIN_DEFAULTS.backoff),

@@ -47,7 +47,7 @@ type Arguments =
  * @throws ClusterError `INVALID_SETTING`
  */
 export function managementHandler(system: ClusterSystem, options: ManagementOptions = {}): ManagementHandler {
-  return handlerOf(new Management(system, readManagementOptions("managementHandler", options)));
+  return handlerOf(new Management(system, readManagementOptions("managementHandler", system, options)));
 }
 
 export function handlerOf(management: Management): ManagementHandler {

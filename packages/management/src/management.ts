@@ -98,10 +98,7 @@ export class Management implements RouteContext {
     const error =
       thrown instanceof ManagementError
         ? thrown
-        : new ManagementError(
-            "FAILED",
-            "The node could not answer this request. The logger of the handler has the reason.",
-          );
+        : new ManagementError("FAILED", "The node could not answer this request. Its log has the reason.");
     const report: ErrorReport = { error: { code: error.code, message: error.message } };
     return jsonAnswer(error.status, report, readable, error.headers);
   }

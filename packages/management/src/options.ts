@@ -1,4 +1,5 @@
-import { ClusterError, type Logger } from "@rollcall/cluster";
+import { ClusterError, type ClusterSystem, type Logger } from "@rollcall/cluster";
+import { actorsOf } from "@rollcall/cluster/actors";
 import { callSafely, checkValues, listNames, type OptionRules, optionRule } from "@rollcall/core";
 import { isToken, TOKEN_VARIABLE, type Token } from "./access/token.js";
 import type { ReadyCheck } from "./health/readiness.js";
@@ -29,7 +30,7 @@ export interface ManagementOptions {
    * Default: none.
    */
   readonly path?: string | undefined;
-  /** Receives a line for each change that a client requests, and for errors. Default: none. */
+  /** Receives a line for each change that a client requests, and for errors. Default: `settings.logger`. */
   readonly logger?: Logger | undefined;
 }
 
@@ -70,7 +71,7 @@ const RULES: OptionRules<ManagementOptions> = {
 };
 
 /** @throws ClusterError `INVALID_SETTING` */
-export function readManagementOptions(owner: string, given: ManagementOptions): CompleteOptions {
+export function readManagementOptions(owner: string, system: ClusterSystem, given: ManagementOptions): CompleteOptions {
   const invalid = (message: string) => new ClusterError("INVALID_SETTING", `${owner}: ${message}`);
   for (const [name, value] of Object.entries(given)) {
     if (value !== undefined && !Object.hasOwn(RULES, name))
@@ -90,7 +91,7 @@ export function readManagementOptions(owner: string, given: ManagementOptions): 
     path: (given.path ?? "").replace(/\/+$/, ""),
     log: (level, details, message) =>
       callSafely(
-        () => given.logger?.[level](details, message),
+        () => (given.logger ?? actorsOf(system).node.logger)[level](details, message),
         () => {},
       ),
   };

@@ -1,4 +1,4 @@
-import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem } from "@rollcall/cluster";
+import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem, quietLogger } from "@rollcall/cluster";
 import { canonicalHost, type Random } from "@rollcall/core";
 import type { ProcessClock } from "./process-clock.js";
 import { randomNodeId, randomNonce, seededRandom } from "./seeded-random.js";
@@ -86,6 +86,8 @@ export class SimulatedCluster implements AsyncDisposable {
     const started = await ClusterSystem.start(system, (settings) => {
       settings.node.host = host;
       settings.actors.copyLocalCalls = true;
+      // Tests cause failures on purpose.
+      settings.logger = quietLogger;
       if (discovery) settings.discovery = this.registry.discovery(process.clock);
       if (leases) settings.lease = this.leases.lease(process.clock, host);
       this.#options.configure?.(settings);

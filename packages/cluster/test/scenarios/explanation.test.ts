@@ -270,7 +270,7 @@ describe("invalid arguments", () => {
   });
 });
 
-it("a node that is not up after ten seconds logs why, once", async () => {
+it("a node that is not up after five seconds logs why and how to run it alone, once", async () => {
   const warned: unknown[] = [];
   await using world = new Simulation({
     configure: (settings) => {
@@ -281,5 +281,6 @@ it("a node that is not up after ten seconds logs why, once", async () => {
   await world.clock.advance(60_000);
   const join = expect.stringMatching(/^There is no discovery/);
   const situation = expect.stringMatching(/^no other member is known yet/);
-  expect(warned).toEqual([["this node is not up yet", { situation, join }]]);
+  const advice = expect.stringContaining("settings.leadership.minimumMembers = 1");
+  expect(warned).toEqual([["this node is not up yet", { situation, join, advice }]]);
 });

@@ -11,7 +11,7 @@ export interface Logger {
   error(details: object, message: string): void;
 }
 
-/** Discards all lines. This is the default. */
+/** Discards all lines. As `settings.logger`, it turns logging off. */
 export const quietLogger: Logger = Object.freeze(makeLogger(() => () => {}));
 
 export function guardedLogger(logger: Logger): Logger {

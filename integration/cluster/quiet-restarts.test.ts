@@ -1,0 +1,60 @@
+import { type ClusterSystem, keepMajority, quietLogger } from "@rollcall/cluster";
+import { DistributedActor } from "@rollcall/cluster/actors";
+import { entities } from "@rollcall/entities";
+import { schedule } from "@rollcall/schedule";
+import { SimulatedCluster } from "@rollcall/testkit";
+import { topic } from "@rollcall/topics";
+import { expect, it } from "vitest";
+
+class Counter extends DistributedActor.with("next") {
+  #last = 0;
+
+  next(): number {
+    return ++this.#last;
+  }
+
+  onActivate(last = 0): void {
+    this.#last = last;
+  }
+
+  onPassivate(): number {
+    return this.#last;
+  }
+}
+
+it.each([1, 2, 3, 4, 5, 6, 7, 8])("a start, a rolling restart and an end log no warning (seed %i)", async (seed) => {
+  const logged: unknown[] = [];
+  const log = (details: object, message: string) => void logged.push([message, details]);
+  await using world = new SimulatedCluster({
+    seed,
+    discovery: true,
+    leases: true,
+    configure(settings) {
+      settings.logger = { ...quietLogger, warn: log, error: log };
+      if (seed % 2 === 0) settings.downing = keepMajority();
+    },
+  });
+  const use = async (system: ClusterSystem) => {
+    const counters = entities(system).host("counter", Counter);
+    const numbers = system.singleton.host("numbers", Counter);
+    const news = topic<number>(system, "news");
+    news.subscribe();
+    schedule(system, "tick", "* * * * * *", () => {});
+    await system.cluster.joined();
+    await news.publish(await numbers.next());
+    await Promise.all([..."abcdefgh"].map((key) => counters.get(key).next()));
+  };
+  const systems: ClusterSystem[] = [];
+  while (systems.length < 2 + (seed % 3)) systems.push(await world.start());
+  await world.clock.settle(Promise.all(systems.map(use)));
+
+  for (const system of systems) {
+    await world.clock.settle(system.shutdown());
+    await world.clock.advance(seed * 100);
+    // Half of the processes come back at their address.
+    await world.clock.settle(use(await (seed % 4 < 2 ? world.restart(system) : world.start())));
+  }
+  await world.clock.advance(20_000);
+  await world.clock.settle(Promise.all(world.running.map((system) => system.shutdown())));
+  expect(logged).toEqual([]);
+});

@@ -1,0 +1,58 @@
+import { describeThrown } from "@rollcall/core";
+import { withoutSecrets } from "@rollcall/join/scheduler";
+import { type Logger, quietLogger } from "@rollcall/membership";
+
+/** Maximum length of one detail, in characters. */
+const MAX_DETAIL = 1_000;
+/** What would start a new line, control a terminal or reverse the direction of writing. */
+const CONTROL = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
+
+/**
+ * Writes warnings and errors to stderr, one line each, with the time and the details. Discards the other levels. This
+ * is the default of `settings.logger`.
+ */
+export const stderrLogger: Logger = Object.freeze({
+  ...quietLogger,
+  warn: (details: object, message: string) => write("warn", details, message),
+  error: (details: object, message: string) => write("error", details, message),
+});
+
+function write(level: string, details: object, message: string): void {
+  const shown = Object.entries(details).flatMap(([name, value]) => {
+    if (value === undefined) return [];
+    const text = describe(name, value);
+    return `${name}: ${text.length > MAX_DETAIL ? `${text.slice(0, MAX_DETAIL)}…` : text}`;
+  });
+  const line = [`${new Date().toISOString()} rollcall ${level}: ${message}`, ...shown].join(" | ");
+  // Unlike `process.stderr`, the console does not end the process if the reader of a pipe has gone.
+  console.error("%s", line.replaceAll(CONTROL, escaped));
+}
+
+function describe(name: string, value: unknown): string {
+  try {
+    return name === "err" ? describeError(value) : describeDetail(value);
+  } catch {
+    // A getter or a proxy of the program throws.
+    return describeThrown(value);
+  }
+}
+
+function describeDetail(value: unknown): string {
+  if (value instanceof Date) return String(value.toJSON());
+  return Array.isArray(value) ? value.map(describeDetail).join(", ") : value === "" ? "" : describeThrown(value);
+}
+
+/** The code, the message, the cause, and the place in the program that threw. */
+function describeError(error: unknown): string {
+  const { cause, code, stack } = Object(error) as { cause?: unknown; code?: unknown; stack?: unknown };
+  const message = describeThrown(error);
+  const because = cause === undefined ? "" : describeThrown(cause);
+  const text = withoutSecrets(message.includes(because) ? message : `${message}, caused by ${because}`);
+  if (typeof code === "string") return text.includes(code) ? text : `${code} ${text}`;
+  const [place] = /(?<=^ +)at .+/m.exec(String(stack)) ?? [];
+  return place === undefined ? text : `${text} (${place})`;
+}
+
+function escaped(character: string): string {
+  return character === "\n" ? "\\n" : `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+}
