@@ -1,20 +1,23 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { join } from "node:path";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { examplesIn } from "../../scripts/lib/examples.ts";
-import { REPOSITORY } from "../../scripts/lib/workspace.ts";
+import { REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
 import { Program } from "../cluster/support/program.ts";
 import { freePort } from "../support/ports.ts";
 
-it("the program of the README prints the output that the README shows for the third terminal", async () => {
-  const page = readFileSync(join(REPOSITORY, "README.md"), "utf8");
+const page = readFileSync(join(REPOSITORY, "README.md"), "utf8");
+const exampleWith = (marker: string) => examplesIn(page).find(({ code }) => code.includes(marker))?.code ?? "";
+const folder = join(REPOSITORY, ".cache/guide");
+mkdirSync(folder, { recursive: true });
+
+it("the actor program of the README prints the output that the README shows for the third terminal", async () => {
   const ports = [await freePort(), await freePort(), await freePort()];
   const withPorts = (text: string) => text.replaceAll(/700([123])/g, (_, number) => String(ports[Number(number) - 1]));
-  const shown = /^\$ node hello\.mts 7003\n([^`]+)\n```/m.exec(page)?.[1] ?? "";
-  const folder = join(REPOSITORY, ".cache/guide");
-  mkdirSync(folder, { recursive: true });
-  const file = join(folder, "hello.mts");
-  writeFileSync(file, withPorts(examplesIn(page)[0]?.code ?? ""));
+  const shown = /^\$ node greet\.mts 7003\n([^`]+)\n```/m.exec(page)?.[1] ?? "";
+  const file = join(folder, "greet.mts");
+  writeFileSync(file, withPorts(exampleWith("Greeter")));
 
   const others = ports.slice(0, 2).map((port) => Program.start(file, { args: [String(port)] }));
   await Promise.all(others.map((program) => program.line()));
@@ -24,10 +27,29 @@ it("the program of the README prints the output that the README shows for the th
   expect(printed.sort()).toEqual(withPorts(shown).split("\n").sort());
 });
 
-it("the landing page shows the same program and output as the README", () => {
-  const landing = readFileSync(join(REPOSITORY, "docs/index.md"), "utf8");
-  const readme = readFileSync(join(REPOSITORY, "README.md"), "utf8");
-  expect(examplesIn(landing)[0]?.code).toBe(examplesIn(readme)[0]?.code);
-  const output = /^\$ node hello[^`]+/m;
-  expect(output.exec(landing)?.[0]).toBe(output.exec(readme)?.[0]);
+it("the plugin of the README lists the nodes of a server, and fails when the server does", async () => {
+  const file = join(folder, "inventory.mts");
+  writeFileSync(file, exampleWith("defineDiscovery"));
+  const { inventoryDiscovery } = await import(file);
+  const server = createServer(({ url }, response) =>
+    response.writeHead(url === "/" ? 200 : 503).end('["10.0.0.7:7337"]'),
+  );
+  const port = await freePort();
+  await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve));
+  onTestFinished(() => void server.close());
+
+  expect(await inventoryDiscovery(`http://127.0.0.1:${port}/`).lookup()).toMatchObject([
+    { host: "10.0.0.7", port: 7337 },
+  ]);
+  await expect(inventoryDiscovery(`http://127.0.0.1:${port}/away`).lookup()).rejects.toThrow("503");
 });
+
+it.each(workspacePackages().filter(({ isAdapter }) => isAdapter))(
+  "the README's table says whether $shortName has leases",
+  async ({ shortName }) => {
+    const exported = await import(`../../adapters/${shortName}/src/index.ts`);
+    const row = page.split("\n").find((line) => line.startsWith(`| [\`@rollcall/${shortName}\`]`));
+    expect(row).toContain(`\`${exported[`${shortName}Discovery`].name}\``);
+    expect(row).toMatch(`${shortName}Lease` in exported ? /\| yes \|$/ : /\| no \|$/);
+  },
+);

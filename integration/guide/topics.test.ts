@@ -6,9 +6,9 @@ import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { Program } from "../cluster/support/program.ts";
 import { freePort } from "../support/ports.ts";
 
-it("in the chat of the README, all processes see what one user types, even if that one has just joined", async () => {
-  const page = readFileSync(join(REPOSITORY, "README.md"), "utf8");
-  const { code } = examplesIn(page).find((example) => example.code.includes('"chat"')) ?? { code: "" };
+it("in the chat of the page on topics, all processes see what one user types, even if that one has just joined", async () => {
+  const page = readFileSync(join(REPOSITORY, "docs/guide/topics.md"), "utf8");
+  const { code } = examplesIn(page).find((example) => example.code.includes("createInterface")) ?? { code: "" };
   expect(code.trim().split("\n").length).toBeLessThanOrEqual(25);
   const ports = [await freePort(), await freePort(), await freePort()];
   const folder = join(REPOSITORY, ".cache/guide");
