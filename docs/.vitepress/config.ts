@@ -1,6 +1,9 @@
 import { defineConfig } from "vitepress";
-import { breakLongNames, markTextTables, showBraces, showIndentedCode } from "./markdown";
+import { adapterNames } from "./adapters";
+import { breakLongNames, linkAdapters, markTextTables, showBraces, showIndentedCode } from "./markdown";
 import { pagesIn } from "./pages";
+
+const adapters = adapterNames().map((name) => ({ text: `@rollcall/${name}`, link: `/adapters/${name}` }));
 
 export default defineConfig({
   title: "Rollcall",
@@ -11,6 +14,7 @@ export default defineConfig({
   srcExclude: ["README.md"],
   markdown: {
     config(markdown) {
+      linkAdapters(markdown);
       showBraces(markdown);
       breakLongNames(markdown);
       showIndentedCode(markdown);
@@ -19,6 +23,7 @@ export default defineConfig({
   },
   transformPageData({ relativePath, frontmatter }) {
     if (relativePath === "reference/configuration.md") frontmatter.pageClass = "reference configuration";
+    if (relativePath.startsWith("adapters/")) frontmatter.pageClass = "reference configuration";
     if (relativePath.startsWith("api/")) frontmatter.pageClass = "reference";
   },
   themeConfig: {
@@ -26,6 +31,7 @@ export default defineConfig({
     outline: [2, 3],
     nav: [
       { text: "Guide", link: "/guide/getting-started", activeMatch: "^/guide/" },
+      { text: "Adapters", items: adapters, activeMatch: "^/adapters/" },
       { text: "Architecture", link: "/architecture" },
       { text: "Reference", link: "/reference/configuration", activeMatch: "^/(reference|api)/" },
       { text: "Decisions", link: "/decisions/", activeMatch: "^/decisions/" },
@@ -36,8 +42,18 @@ export default defineConfig({
         text: "Start",
         items: [
           { text: "Getting started", link: "/guide/getting-started" },
+          { text: "Installing", link: "/guide/installing" },
+          { text: "Projects", link: "/guide/projects" },
           { text: "Forming clusters", link: "/guide/forming-clusters" },
+        ],
+      },
+      {
+        text: "Discovery",
+        items: [
           { text: "Node discovery", link: "/guide/node-discovery" },
+          ...adapters,
+          { text: "Write your own discovery", link: "/guide/write-your-own-discovery" },
+          { text: "Third-party adapters", link: "/reference/third-party-adapters" },
         ],
       },
       {
@@ -53,6 +69,7 @@ export default defineConfig({
         items: [
           { text: "Leaving and rolling restarts", link: "/guide/leaving-and-rolling-restarts" },
           { text: "Management over HTTP", link: "/guide/management" },
+          { text: "Logging", link: "/guide/logging" },
           { text: "Metrics", link: "/guide/metrics" },
           { text: "Command line", link: "/guide/command-line" },
           { text: "Kubernetes", link: "/guide/kubernetes" },
@@ -112,7 +129,6 @@ export default defineConfig({
         text: "Development",
         items: [
           { text: "Testing your cluster", link: "/guide/testing-your-cluster" },
-          { text: "Write your own discovery", link: "/guide/write-your-own-discovery" },
           { text: "Write your own extension", link: "/guide/write-your-own-extension" },
         ],
       },
@@ -122,9 +138,10 @@ export default defineConfig({
         items: [
           { text: "Configuration", link: "/reference/configuration" },
           { text: "Error codes", link: "/reference/error-codes" },
+          { text: "Downing", link: "/reference/downing" },
           { text: "The handshake", link: "/reference/handshake" },
           { text: "Limits", link: "/reference/limits" },
-          { text: "Third-party adapters", link: "/reference/third-party-adapters" },
+          { text: "Packages", link: "/reference/packages" },
         ],
       },
       { text: "API", collapsed: true, items: pagesIn("api") },

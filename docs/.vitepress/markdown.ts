@@ -1,4 +1,15 @@
 import type { MarkdownRenderer } from "vitepress";
+import { linkOnSite } from "./adapters";
+
+/** Links to and from the READMEs of adapters are written for the repository. */
+export function linkAdapters({ core }: MarkdownRenderer): void {
+  core.ruler.push("adapter-links", ({ tokens, env }) => {
+    for (const token of tokens.flatMap(({ children }) => children ?? [])) {
+      if (token.type !== "link_open") continue;
+      token.attrSet("href", linkOnSite(token.attrGet("href") ?? "", env.relativePath ?? ""));
+    }
+  });
+}
 
 /** Text and code with `{{` in them are shown as they are, and not taken for templates of Vue. */
 export function showBraces({ renderer: { rules } }: MarkdownRenderer): void {

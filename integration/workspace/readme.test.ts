@@ -1,6 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { adapterNames } from "../../docs/.vitepress/adapters.ts";
 import { REPOSITORY, SCOPE, workspacePackages } from "../../scripts/lib/workspace.ts";
 
 it("the page about packages lists every package and its dependencies", () => {
@@ -25,6 +26,11 @@ it.each([
     .filter((page) => page !== "index.md");
   expect(pages.length).toBeGreaterThan(0);
   expect(pages.filter((page) => !text.includes(linkTo(page)))).toEqual([]);
+});
+
+it("the README links to the README of every adapter", () => {
+  const text = readFileSync(join(REPOSITORY, "README.md"), "utf8");
+  expect(adapterNames().filter((name) => !text.includes(`(adapters/${name}`))).toEqual([]);
 });
 
 function normalized([name, needs = ""]: (string | undefined)[]): string {

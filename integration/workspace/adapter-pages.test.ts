@@ -1,0 +1,29 @@
+import { basename } from "node:path";
+import { describe, expect, it } from "vitest";
+import { adapterNames, linkOnSite } from "../../docs/.vitepress/adapters.ts";
+import { workspacePackages } from "../../scripts/lib/workspace.ts";
+
+it("every adapter has a page on the site", () => {
+  const adapters = workspacePackages().filter(({ isAdapter }) => isAdapter);
+  expect(adapterNames()).toEqual(adapters.map(({ folder }) => basename(folder)).sort());
+});
+
+describe("a link on the site", () => {
+  it.each([
+    ["index.md", "../adapters/consul/README.md", "/adapters/consul.md"],
+    ["guide/leases.md", "../../adapters/etcd/README.md#leases", "/adapters/etcd.md#leases"],
+    ["adapters/etcd.md", "../../docs/guide/leases.md#rights", "/guide/leases.md#rights"],
+    ["adapters/kubernetes.md", "../dns/README.md", "/adapters/dns.md"],
+    ["adapters/etcd.md", "#leases", "#leases"],
+    ["adapters/etcd.md", "https://etcd.io/docs", "https://etcd.io/docs"],
+    ["guide/leases.md", "../security.md#http", "../security.md#http"],
+  ])("from %s to %s is %s", (page, link, expected) => {
+    expect(linkOnSite(link, page)).toBe(expected);
+  });
+
+  it("fails the build if it leads from an adapter to a file that the site does not have", () => {
+    expect(() => linkOnSite("src/index.ts", "adapters/etcd.md")).toThrow(
+      "adapters/etcd/README.md links to src/index.ts.",
+    );
+  });
+});
