@@ -1,16 +1,15 @@
 /**
- * `npm run docs:reference`: writes the page on configuration from the types of the settings. With `--check` it writes
- * nothing, and fails if the page is out of date.
+ * `npm run docs:reference`: writes the page on configuration, and the option tables in the adapters' READMEs, from the
+ * types of the settings. With `--check` it writes nothing, and fails if a file is out of date.
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { settingsPage } from "./lib/settings-page.ts";
+import { basename, join } from "node:path";
+import { settingsPage, withOptions } from "./lib/settings-page.ts";
 import { SettingsReader } from "./lib/settings-reader.ts";
 import { publicModules, writeSourceProject } from "./lib/source-project.ts";
 import { REPOSITORY, workspacePackages } from "./lib/workspace.ts";
 
 const PAGE = "docs/reference/configuration.md";
-const path = join(REPOSITORY, PAGE);
 const packages = workspacePackages();
 const modules = publicModules(packages);
 const fileOf = (specifier: string): string => {
@@ -21,20 +20,33 @@ const fileOf = (specifier: string): string => {
 
 using reader = new SettingsReader(writeSourceProject(join(REPOSITORY, ".cache/reference"), modules));
 const settings = reader.settings(fileOf("@rollcall/cluster"), "ClusterSettings");
-const adapters = publicModules(packages.filter(({ isAdapter }) => isAdapter)).flatMap(({ specifier, file }) =>
-  reader.functions(file, /(Discovery|Lease)$/).map((found) => ({ ...found, specifier })),
-);
-const page = settingsPage(settings, adapters);
+const adapters = packages
+  .filter(({ isAdapter }) => isAdapter)
+  .map((adapter) => ({
+    name: adapter.manifest.name,
+    readme: `adapters/${basename(adapter.folder)}/README.md`,
+    factories: publicModules([adapter])
+      .flatMap(({ file }) => reader.functions(file, /(Discovery|Lease)$/))
+      .sort((a, b) => a.name.localeCompare(b.name, "en")),
+  }));
+const read = (file: string) => (existsSync(join(REPOSITORY, file)) ? readFileSync(join(REPOSITORY, file), "utf8") : "");
+const outdated = [
+  { file: PAGE, text: settingsPage(settings, adapters) },
+  ...adapters.map((adapter) => ({ file: adapter.readme, text: withOptions(read(adapter.readme), adapter) })),
+].filter(({ file, text }) => read(file) !== text);
 
 if (reader.problems.length > 0) {
   console.error(reader.problems.join("\n"));
   process.exitCode = 1;
-} else if (!process.argv.includes("--check")) {
-  writeFileSync(path, page);
-  console.log(`${PAGE} is written.`);
-} else if (!existsSync(path) || readFileSync(path, "utf8") !== page) {
-  console.error(`${PAGE} is out of date. Run "npm run docs:reference", and commit the page.`);
+} else if (outdated.length === 0) {
+  console.log(`${PAGE} and the options of the adapters are up to date.`);
+} else if (process.argv.includes("--check")) {
+  for (const { file } of outdated)
+    console.error(`${file} is out of date. Run "npm run docs:reference", and commit it.`);
   process.exitCode = 1;
 } else {
-  console.log(`${PAGE} is up to date.`);
+  for (const { file, text } of outdated) {
+    writeFileSync(join(REPOSITORY, file), text);
+    console.log(`${file} is written.`);
+  }
 }

@@ -1,7 +1,6 @@
-import { readFileSync } from "node:fs";
 import { canAnnounce } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
-import { DNS_DEFAULTS, type DnsDiscoveryOptions, dnsDiscovery } from "../src/index.js";
+import { type DnsDiscoveryOptions, dnsDiscovery } from "../src/index.js";
 
 describe("options", () => {
   it.each([
@@ -53,11 +52,5 @@ describe("options", () => {
   it("frozen options are accepted, and the discovery cannot announce", () => {
     const discovery = dnsDiscovery(Object.freeze({ name: "orders.example", servers: Object.freeze(["[::1]:53"]) }));
     expect(canAnnounce(discovery)).toBe(false);
-  });
-
-  it.each(Object.entries(DNS_DEFAULTS))("the README has the current default of %s", (option, value) => {
-    const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
-    const [, written] = new RegExp(`^\\| \`${option}\` \\| \`?([^|\`]+?)\`? \\|`, "m").exec(readme) ?? [];
-    expect(written?.replaceAll(/[",]/g, "")).toBe(String(value));
   });
 });

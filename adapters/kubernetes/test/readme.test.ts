@@ -2,7 +2,6 @@ import { readFile } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { rbacRule } from "../src/api/api-error.js";
-import { KUBERNETES_DEFAULTS, KUBERNETES_LEASE_DEFAULTS } from "../src/index.js";
 import { LEASES } from "../src/lease/lease-objects.js";
 import { checkOptions } from "../src/options.js";
 import { endpointSlices } from "../src/resources/endpoint-slices.js";
@@ -13,14 +12,6 @@ const readme = await readFile(new URL("../README.md", import.meta.url), "utf8");
 const options = checkOptions({ service: "orders" });
 
 describe("README", () => {
-  it.each([...Object.entries(KUBERNETES_DEFAULTS), ...Object.entries(KUBERNETES_LEASE_DEFAULTS)])(
-    "the README has the current default of %s",
-    (option, value) => {
-      const shown = typeof value === "number" ? value.toLocaleString("en") : String(value);
-      expect(readme.replaceAll("`", "")).toMatch(new RegExp(`^\\| ${option} \\| ${shown} \\|`, "m"));
-    },
-  );
-
   it.each<ApiResource>([endpointSlices("orders", options), podsByLabel("app=orders", options), LEASES])(
     "the README has the RBAC rule that errors suggest: $plural",
     (resource) => {

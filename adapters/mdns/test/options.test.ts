@@ -1,6 +1,5 @@
-import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { MDNS_DEFAULTS, type MdnsDiscoveryOptions, mdnsDiscovery } from "../src/index.js";
+import { type MdnsDiscoveryOptions, mdnsDiscovery } from "../src/index.js";
 
 describe("options", () => {
   it.each([
@@ -38,13 +37,5 @@ describe("options", () => {
   it("an undefined option has its default", () => {
     const options = { service: "orders", port: undefined } as unknown as MdnsDiscoveryOptions;
     expect(mdnsDiscovery(options).name).toBe("mdns(orders)");
-  });
-
-  it("the README has the current defaults", () => {
-    const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
-    for (const [name, value] of Object.entries(MDNS_DEFAULTS)) {
-      const [, written] = new RegExp(`^\\| \`${name}\` \\| ([\\d,]+) \\|`, "m").exec(readme) ?? [];
-      expect(Number(written?.replaceAll(",", "")), name).toBe(value);
-    }
   });
 });

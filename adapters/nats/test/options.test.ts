@@ -1,7 +1,6 @@
-import { readFileSync } from "node:fs";
 import { inspect } from "node:util";
 import { describe, expect, it } from "vitest";
-import { NATS_DEFAULTS, type NatsClient, type NatsDiscoveryOptions, natsDiscovery } from "../src/index.js";
+import { type NatsClient, type NatsDiscoveryOptions, natsDiscovery } from "../src/index.js";
 
 const client = {} as NatsClient;
 
@@ -79,14 +78,5 @@ describe("options", () => {
   it("an undefined option has its default", () => {
     const options = { service: "orders", ttlMs: undefined } as unknown as NatsDiscoveryOptions;
     expect(natsDiscovery(options).name).toBe("nats(orders)");
-  });
-
-  it("the README has the current defaults", () => {
-    const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
-    for (const [name, value] of Object.entries(NATS_DEFAULTS)) {
-      const [, written] = new RegExp(`^\\| \`${name}\` \\| (\\S+) \\|`, "m").exec(readme) ?? [];
-      const text = typeof value === "number" ? value.toLocaleString("en") : `\`${value}\``;
-      expect(written, name).toBe(text);
-    }
   });
 });

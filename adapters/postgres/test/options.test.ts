@@ -2,7 +2,6 @@ import { readFile } from "node:fs/promises";
 import {
   createLeaseTableSql,
   createTableSql,
-  POSTGRES_LEASE_DEFAULTS,
   type PostgresDiscoveryOptions,
   type PostgresLeaseOptions,
   postgresDiscovery,
@@ -74,13 +73,9 @@ describe("the options of postgresLease", () => {
   });
 });
 
-it("the README has the defaults and the table of leases", async () => {
+it("the README has the SQL for the table of leases", async () => {
   const readme = await readFile(new URL("../README.md", import.meta.url), "utf8");
   expect(readme).toContain(createLeaseTableSql());
-  for (const option of ["table", "ttlMs", "timeoutMs"] as const) {
-    const shown = POSTGRES_LEASE_DEFAULTS[option].toLocaleString("en");
-    expect(readme.replaceAll("`", "")).toContain(`| ${option} | ${shown} |`);
-  }
 });
 
 it("the SQL for the table quotes its name", () => {
