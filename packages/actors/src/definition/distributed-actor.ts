@@ -114,8 +114,8 @@ export type TerminationReason = "stopped" | "node-down" | "unknown";
 export interface ActorTermination {
   readonly id: ActorId;
   /**
-   * `stopped`: the actor stopped. `node-down`: its node left or is down. `unknown`: there was no such actor when the
-   * watch began.
+   * `stopped`: the actor stopped, or its node left gracefully. `node-down`: its node is down. `unknown`: there was no
+   * such actor when the watch began.
    */
   readonly reason: TerminationReason;
 }
