@@ -12,7 +12,7 @@ describe("a link on the site", () => {
   it.each([
     ["index.md", "../adapters/consul/README.md", "/adapters/consul.md"],
     ["guide/leases.md", "../../adapters/etcd/README.md#leases", "/adapters/etcd.md#leases"],
-    ["adapters/etcd.md", "../../docs/guide/leases.md#rights", "/guide/leases.md#rights"],
+    ["adapters/etcd.md", "../../docs/guide/leases.md#in-a-cluster", "/guide/leases.md#in-a-cluster"],
     ["adapters/kubernetes.md", "../dns/README.md", "/adapters/dns.md"],
     ["adapters/etcd.md", "#leases", "#leases"],
     ["adapters/etcd.md", "https://etcd.io/docs", "https://etcd.io/docs"],

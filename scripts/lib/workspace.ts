@@ -57,7 +57,7 @@ export function entryPoints({ manifest }: WorkspacePackage): [specifier: string,
 export function filesOf(root: string, pattern: string): string[] {
   return globSync(pattern, {
     cwd: root,
-    exclude: (path) => /(^|[\\/])(node_modules|dist|docs[\\/]api|\.cache|\.git)$/.test(path),
+    exclude: (path) => /(^|[\\/])(node_modules|dist|docs[\\/](adapters|api)|\.cache|\.git)$/.test(path),
   })
     .map((path) => path.replaceAll("\\", "/"))
     .sort();
