@@ -31,9 +31,9 @@ export interface ConsulClient {
   readonly _defaults?: { readonly token?: string };
 }
 
-/** TLS to the agent. Certificates and keys are PEM, as text or bytes. */
+/** TLS to the agent. Certificates and keys are PEM, as strings or bytes. */
 export interface ConsulTlsOptions {
-  /** Authorities that may have signed the agent's certificate. Default: the authorities that Node.js trusts. */
+  /** CAs that may have signed the agent's certificate. Default: the CAs that Node.js trusts. */
   readonly ca?: string | Buffer | readonly (string | Buffer)[];
   /** Client certificate, for agents that verify clients (`verify_incoming`). Requires `key`. Default: none. */
   readonly cert?: string | Buffer;
@@ -66,13 +66,13 @@ export interface ConsulDiscoveryOptions {
   readonly token?: string | (() => string | PromiseLike<string>);
   /**
    * Certificates for `https:` URLs. A function is called before each connection, so that certificates can be replaced.
-   * Default: the authorities that Node.js trusts, and no client certificate.
+   * Default: the CAs that Node.js trusts, and no client certificate.
    */
   readonly tls?: ConsulTlsOptions | (() => ConsulTlsOptions | PromiseLike<ConsulTlsOptions>);
   /**
    * Client of the package `consul` to use instead of a new one for each session. Its own configuration replaces `url`,
    * `tls` and `namespace`, and the caller closes its sockets. The adapter adds a hook to it that detects truncated
-   * answers. Default: none.
+   * responses. Default: none.
    */
   readonly client?: ConsulClient;
   /**
@@ -119,7 +119,7 @@ export interface ConsulDiscoveryOptions {
    * `timeoutMs`. Many proxies cut connections that are silent for a minute. 1,000 to 600,000. Default 50,000.
    */
   readonly waitMs?: number;
-  /** Time limit for other requests, and for a query beyond its waiting time. Default 3,000. */
+  /** Timeout for other requests, and for a query beyond its waiting time. Default 3,000. */
   readonly timeoutMs?: number;
   /**
    * Where instances are announced. `agent`: with the agent of this machine. `catalog`: with the servers, for machines
@@ -176,7 +176,7 @@ export interface ConsulLeaseOptions
    * the session, which lasts 20,000, or `ttlMs` if that is longer. 10,000 to 60,000. Default 15,000.
    */
   readonly ttlMs?: number;
-  /** Time limit for a request. Default 3,000. */
+  /** Timeout for a request. Default 3,000. */
   readonly timeoutMs?: number;
 }
 

@@ -43,7 +43,10 @@ export interface DnsDiscoveryOptions {
    * `resolvConf`; 1 with `servers`.
    */
   readonly ndots?: number;
-  /** File that names the servers. Every lookup reads it again. Default `/etc/resolv.conf`. */
+  /**
+   * File with the servers and search domains, see resolv.conf(5). Every lookup reads it again. Default
+   * `/etc/resolv.conf`.
+   */
   readonly resolvConf?: string;
   /**
    * Whether to use TCP from the start, which costs a connection for every question. Use it for servers that silently
@@ -51,12 +54,12 @@ export interface DnsDiscoveryOptions {
    */
   readonly preferTcp?: boolean;
   /**
-   * Time to wait for an answer before the next server, or the same one again, is asked. It doubles with each round. A
-   * later answer still counts. A shorter time is faster when datagrams get lost, and puts more load on slow servers.
+   * Time to wait for a response before the next server, or the same one again, is asked. It doubles with each round. A
+   * later response still counts. A shorter time is faster when datagrams get lost, and puts more load on slow servers.
    * Default 500.
    */
   readonly retransmitMs?: number;
-  /** Time limit for a lookup with all its questions. Default 3,000. */
+  /** Timeout for a lookup with all its questions. Default 3,000. */
   readonly timeoutMs?: number;
   /** Shortest time between polls, even if records live shorter. Default 1,000. */
   readonly minPollMs?: number;
@@ -65,7 +68,7 @@ export interface DnsDiscoveryOptions {
    * is authoritative for the zone, because a resolver answers from its cache. Default 30,000.
    */
   readonly maxPollMs?: number;
-  /** Time until the next poll if an answer has no time to live: an empty one without SOA record. Default 5,000. */
+  /** Time until the next poll if a response has no time to live: an empty one without SOA record. Default 5,000. */
   readonly pollMs?: number;
   /** Source of time, for tests. Default: `systemClock`. */
   readonly clock?: Clock;

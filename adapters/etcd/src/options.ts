@@ -21,9 +21,9 @@ export interface EtcdUser {
   readonly password: string;
 }
 
-/** TLS to the servers. Certificates and keys are PEM, as text or bytes. */
+/** TLS to the servers. Certificates and keys are PEM, as strings or bytes. */
 export interface EtcdTls {
-  /** Certificate of the authority that signs the servers' certificates. Default: the authorities that Node.js trusts. */
+  /** Certificate of the CA that signs the servers' certificates. Default: the CAs that Node.js trusts. */
   readonly ca?: string | Buffer;
   /** Client certificate. Requires `key`. Default: none. */
   readonly cert?: string | Buffer;
@@ -37,11 +37,11 @@ export interface EtcdTls {
 
 /** Options of {@link etcdDiscovery}. Durations are milliseconds. */
 export interface EtcdDiscoveryOptions {
-  /** Name of the service, the same on all nodes of a system, such as `orders`. Any text without a slash. */
+  /** Name of the service, the same on all nodes of a system, such as `orders`. Any string without a slash. */
   readonly service: string;
   /**
-   * URLs of the etcd servers, `http://host:port` or `https://host:port`. One is enough. Default
-   * `http://127.0.0.1:2379`.
+   * URLs of the etcd servers, `http://host:port` or `https://host:port`. One is enough. The adapter tries several in
+   * random order. Default `http://127.0.0.1:2379`.
    */
   readonly urls?: string | readonly string[];
   /**
@@ -63,7 +63,7 @@ export interface EtcdDiscoveryOptions {
   readonly auth?: EtcdUser | (() => EtcdUser | PromiseLike<EtcdUser>);
   /**
    * Certificates for `https` URLs. A function is called for each session, so that certificates can be replaced.
-   * Default: the authorities that Node.js trusts, and no client certificate.
+   * Default: the CAs that Node.js trusts, and no client certificate.
    */
   readonly tls?: EtcdTls | (() => EtcdTls | PromiseLike<EtcdTls>);
   /**
@@ -73,7 +73,7 @@ export interface EtcdDiscoveryOptions {
    */
   readonly ttlMs?: number;
   /**
-   * Interval between pings on a connection. A ping without an answer within `requestTimeoutMs` ends the connection.
+   * Interval between pings on a connection. A ping without a response within `requestTimeoutMs` ends the connection.
    * Servers cut connections that ping more often than `--grpc-keepalive-min-time` allows, normally every 5,000. At
    * least 1,000. Default 10,000.
    */
@@ -83,7 +83,7 @@ export interface EtcdDiscoveryOptions {
    * lost the watch. At least 1,000. Default 60,000.
    */
   readonly progressMs?: number;
-  /** Time limit for the answer of a server before the next one is tried. Default 2,000. */
+  /** Timeout for the response of a server before the next one is tried. Default 2,000. */
   readonly requestTimeoutMs?: number;
   /** Source of time, for tests. Default: `systemClock`. */
   readonly clock?: Clock;
@@ -97,7 +97,7 @@ export interface EtcdDiscoveryOptions {
 /** Options of {@link etcdLease}. Durations are milliseconds. */
 export interface EtcdLeaseOptions
   extends Pick<EtcdDiscoveryOptions, "urls" | "srv" | "srvName" | "auth" | "tls" | "clock" | "random"> {
-  /** Name of the service, the same on all nodes of a system, such as `orders`. Any text without a slash. */
+  /** Name of the service, the same on all nodes of a system, such as `orders`. Any string without a slash. */
   readonly service: string;
   /**
    * Client of the package `etcd3` to use instead of new connections. The adapter does not close it. Replaces `urls`,
@@ -111,7 +111,7 @@ export interface EtcdLeaseOptions
    * 5,000. Default 15,000.
    */
   readonly ttlMs?: number;
-  /** Time limit for the answer of a server before the next one is tried. Default 2,000. */
+  /** Timeout for the response of a server before the next one is tried. Default 2,000. */
   readonly requestTimeoutMs?: number;
 }
 

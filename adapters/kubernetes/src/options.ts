@@ -23,7 +23,8 @@ export interface KubernetesDiscoveryOptions {
    */
   readonly labelSelector?: string | Readonly<Record<string, string>>;
   /**
-   * Namespace of the service or the pods. Default: the pod's own, or that of the kubeconfig's context, or `default`.
+   * Namespace of the service or the pods. Default: the pod's own (`POD_NAMESPACE`, or as mounted), or that of the
+   * kubeconfig's context, or `default`.
    */
   readonly namespace?: string;
   /** Name of the port that nodes listen on, in the service or in the pod's containers. Default: the only TCP port. */
@@ -49,7 +50,7 @@ export interface KubernetesDiscoveryOptions {
   /** Context of the kubeconfig. If this is set, a kubeconfig is used inside a pod too. Default: the current context. */
   readonly context?: string;
   /**
-   * Directory with the `token`, `ca.crt` and `namespace` of the service account. Default
+   * Directory with the `token` of the service account, and optionally its `ca.crt` and `namespace`. Default
    * `/var/run/secrets/kubernetes.io/serviceaccount`.
    */
   readonly serviceAccountPath?: string;
@@ -64,7 +65,7 @@ export interface KubernetesDiscoveryOptions {
    * once a minute. Default 90,000.
    */
   readonly inactivityMs?: number;
-  /** Time limit for the answer to a request, and for the start of a watch. Default 10,000. */
+  /** Timeout for the response to a request, and for the start of a watch. Default 10,000. */
   readonly requestTimeoutMs?: number;
   /** Source of time, for tests. Default: `systemClock`. */
   readonly clock?: Clock;

@@ -34,14 +34,14 @@ export interface MdnsDiscoveryOptions {
    */
   readonly serviceTtlMs?: number;
   /**
-   * Time for which a lookup collects answers, and after which a subscription without answers gives an empty listing.
-   * The normal value leaves time for a repeated question, and for answers that are held back for up to a second. A
-   * shorter time may miss instances. Must be below 3,000, the time limit of a lookup. Default 1,500.
+   * Time for which a lookup collects responses, and after which a subscription without responses gives an empty listing.
+   * The normal value leaves time for a repeated question, and for responses that are held back for up to a second. A
+   * shorter time may miss instances. Must be below 3,000, the timeout of a lookup. Default 1,500.
    */
   readonly firstListingMs?: number;
   /**
    * A subscription that has found instances gives its first listing once it finds no further one for this time. Most
-   * answers arrive within 120 ms; later ones are in the next listing. With 0, the first instance is listed at once.
+   * responses arrive within 120 ms; later ones are in the next listing. With 0, the first instance is listed at once.
    * Default 120.
    */
   readonly settleMs?: number;
@@ -70,7 +70,7 @@ type Defaulted = keyof typeof MDNS_DEFAULTS;
 /** Options with the defaults filled in. */
 export type CheckedOptions = Omit<MdnsDiscoveryOptions, Defaulted> & { readonly [Name in Defaulted]: number };
 
-/** As long as a lookup may take (core's default), so that an empty one is an answer and not a time-out. */
+/** As long as a lookup may take (core's default), so that an empty one is a response and not a timeout. */
 const LOOKUP_MS = 3000;
 const DAY_MS = 86_400_000;
 const WHOLE_SECONDS: OptionRule = {

@@ -36,11 +36,12 @@ export interface NatsDiscoveryOptions {
    */
   readonly servers?: string | readonly string[];
   /**
-   * Credentials: `{ user, pass }`, `{ token }`, `{ nkey }`, `{ creds }` or `{ credsFile }`. Each connection reads them
+   * Credentials: `{ user, pass }`, `{ token }`, `{ nkey }` (the seed), `{ creds }` (the content of a credentials file)
+   * or `{ credsFile }` (its path). A secret may be a function. Each connection calls the function or reads the file
    * again. Default: no credentials.
    */
   readonly auth?: NatsAuth;
-  /** Requires TLS. `{}` trusts the authorities that Node.js trusts. Default: TLS if the server offers it. */
+  /** Requires TLS. `{}` trusts the CAs that Node.js trusts. Default: TLS if the server offers it. */
   readonly tls?: NatsTls;
   /**
    * Connection to use instead of new ones, as `connect` of `@nats-io/transport-node` returns it. The adapter removes
@@ -54,17 +55,17 @@ export interface NatsDiscoveryOptions {
    */
   readonly ttlMs?: number;
   /**
-   * Time for which a lookup collects answers, and the longest time until the first listing of a subscription. Choose
-   * more than the slowest node takes, and less than 3,000, the time limit of a lookup. Default 1,000.
+   * Time for which a lookup collects responses, and the longest time until the first listing of a subscription. Choose
+   * more than the slowest node takes, and less than 3,000, the timeout of a lookup. Default 1,000.
    */
   readonly gatherMs?: number;
   /**
-   * A subscription that has received answers gives its first listing once there is no further answer for this time.
-   * Later answers are in the next listing. Default 100.
+   * A subscription that has received responses gives its first listing once there is no further response for this time.
+   * Later responses are in the next listing. Default 100.
    */
   readonly settleMs?: number;
   /**
-   * Time limit for a server to accept a connection, and then to answer (`TIMED_OUT`). A server that hangs delays the
+   * Timeout for a server to accept a connection, and then to answer (`TIMED_OUT`). A server that hangs delays the
    * attempt at the next one by this time. Default 2,000.
    */
   readonly answerTimeoutMs?: number;
@@ -94,7 +95,7 @@ export type CheckedOptions = Omit<NatsDiscoveryOptions, Timing | "servers" | "pr
   readonly [Name in Timing]: number;
 } & { readonly prefix: string; readonly servers: readonly string[] };
 
-/** As long as a lookup may take (core's default), so that an empty one is an answer and not a time-out. */
+/** As long as a lookup may take (core's default), so that an empty one is a response and not a timeout. */
 const LOOKUP_MS = 3000;
 
 const OWNER = "natsDiscovery";

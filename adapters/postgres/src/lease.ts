@@ -15,7 +15,7 @@ export interface PostgresLeaseOptions extends Pick<PostgresDiscoveryOptions, Sha
   readonly table?: string;
   /** Time after which another owner can get the key of a holder that has stopped. At least 1,000. Default 15,000. */
   readonly ttlMs?: number;
-  /** Time limit for connecting and for each answer. At most a sixth of `ttlMs`. Default 2,000, or that sixth. */
+  /** Timeout for connecting and for each response. At most a sixth of `ttlMs`. Default 2,000, or that sixth. */
   readonly timeoutMs?: number;
 }
 

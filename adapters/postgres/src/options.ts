@@ -13,7 +13,10 @@ export interface PostgresDiscoveryOptions extends PostgresTable {
   readonly url?: string;
   /** Password. A function is called for each connection, so that the password can change. Default: the one in `url`. */
   readonly password?: string | (() => string | PromiseLike<string>);
-  /** Connects with TLS, and these certificates. Default: as `sslmode` in `url` says, and without it no TLS. */
+  /**
+   * Connects with TLS, and these certificates. `{}` uses the CAs that Node.js trusts. Default: as `sslmode` in `url`
+   * says, and without it no TLS.
+   */
   readonly tls?: PostgresTls;
   /**
    * `Pool` or connected `Client` of the package `pg` to use instead of new connections. The adapter leaves it open. A
@@ -28,7 +31,7 @@ export interface PostgresDiscoveryOptions extends PostgresTable {
    * Default 15,000.
    */
   readonly ttlMs?: number;
-  /** Time limit for connecting and for each answer. A lookup may take half as long again. Default 2,000. */
+  /** Timeout for connecting and for each response. A lookup may take half as long again. Default 2,000. */
   readonly timeoutMs?: number;
   /** Source of time, for tests. Default: `systemClock`. */
   readonly clock?: Clock;

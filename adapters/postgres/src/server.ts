@@ -1,9 +1,9 @@
 import { checkTlsNames, hasUnencodedPassword, type OptionRule, requireOption, secretTexts } from "@rollcall/core";
 import type { Table } from "./table.js";
 
-/** TLS to the server. Certificates and keys are PEM, as text or bytes. */
+/** TLS to the server. Certificates and keys are PEM, as strings or bytes. */
 export interface PostgresTls {
-  /** Certificate of the authority that signs the server's certificate. Default: the authorities that Node.js trusts. */
+  /** Certificate of the CA that signs the server's certificate. Default: the CAs that Node.js trusts. */
   readonly ca?: string | Buffer;
   /** Client certificate. Requires `key`. Default: none. */
   readonly cert?: string | Buffer;

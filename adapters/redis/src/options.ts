@@ -24,9 +24,9 @@ export interface RedisUser {
   readonly password: string;
 }
 
-/** TLS to the server. Certificates and keys are PEM, as text or bytes. */
+/** TLS to the server. Certificates and keys are PEM, as strings or bytes. */
 export interface RedisTls {
-  /** Certificate of the authority that signs the server's certificate. Default: the authorities that Node.js trusts. */
+  /** Certificate of the CA that signs the server's certificate. Default: the CAs that Node.js trusts. */
   readonly ca?: string | Buffer;
   /** Client certificate. Requires `key`. Default: none. */
   readonly cert?: string | Buffer;
@@ -52,7 +52,7 @@ export interface RedisDiscoveryOptions {
    * `url`.
    */
   readonly auth?: RedisUser | (() => RedisUser | PromiseLike<RedisUser>);
-  /** Certificates for a `rediss` URL. Default: the authorities that Node.js trusts, and no client certificate. */
+  /** Certificates for a `rediss` URL. Default: the CAs that Node.js trusts, and no client certificate. */
   readonly tls?: RedisTls;
   /**
    * Client to use instead of a new connection: of `redis` from 4 on, connected, or of `ioredis` from 5 on. It can be one
@@ -68,7 +68,7 @@ export interface RedisDiscoveryOptions {
    * Default 15,000.
    */
   readonly ttlMs?: number;
-  /** Time limit for connecting and for each answer. A lookup may take half as long again. Default 2,000. */
+  /** Timeout for connecting and for each response. A lookup may take half as long again. Default 2,000. */
   readonly timeoutMs?: number;
   /** Source of time, for tests. Default: `systemClock`. */
   readonly clock?: Clock;

@@ -19,7 +19,7 @@ export interface StaticFileOptions extends StaticListOptions {
   /** Path of the file. A relative path counts from the working directory at the time of the call. */
   readonly file: string;
   /**
-   * `lines`: `host:port` texts, one per line or between commas; `#` begins a comment. `json`: an array of texts and
+   * `lines`: `host:port` strings, one per line or between commas; `#` begins a comment. `json`: an array of strings and
    * instances, or an object with such an array under `instances`. `auto`: `json` if the file name ends so or the
    * content begins so, otherwise `lines`. Default `auto`.
    */
@@ -40,7 +40,7 @@ export interface StaticFileOptions extends StaticListOptions {
 /** Options for a list of nodes in an environment variable. */
 export interface StaticEnvOptions extends StaticListOptions {
   /**
-   * Name of the variable. Each subscription and lookup reads its value: `host:port` texts between commas, semicolons or
+   * Name of the variable. Each subscription and lookup reads its value: `host:port` strings between commas, semicolons or
    * spaces, or JSON as in a file.
    */
   readonly env: string;

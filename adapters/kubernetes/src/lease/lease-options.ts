@@ -9,7 +9,7 @@ export interface KubernetesLeaseOptions extends Pick<KubernetesDiscoveryOptions,
   readonly service: string;
   /** Time after which another owner can get the key of a holder that has stopped. At least 1,000. Default 15,000. */
   readonly ttlMs?: number;
-  /** Time limit for the answer to a request. At most a sixth of `ttlMs`. Default 2,500, or that sixth. */
+  /** Timeout for the response to a request. At most a sixth of `ttlMs`. Default 2,500, or that sixth. */
   readonly requestTimeoutMs?: number;
 }
 

@@ -3,9 +3,9 @@ import { isIP } from "node:net";
 import { checkServerIdentity as checkIdentity, type PeerCertificate } from "node:tls";
 import { DiscoveryError, fileError, parseEndpoint, secretText, secretTexts } from "@rollcall/core";
 
-/** TLS to the server. Texts are PEM. Files are read again for each connection, so that they can be replaced. */
+/** TLS to the server. Strings are PEM. Files are read again for each connection, so that they can be replaced. */
 export interface NatsTls {
-  /** Certificates of the authorities to trust. Default: the authorities that Node.js trusts. */
+  /** Certificates of the CAs to trust. Default: the CAs that Node.js trusts. */
   readonly ca?: string;
   /** Path of a file with `ca`. Default: none. */
   readonly caFile?: string;
