@@ -34,9 +34,9 @@ export interface MdnsDiscoveryOptions {
    */
   readonly serviceTtlMs?: number;
   /**
-   * Time for which a lookup collects responses, and after which a subscription without responses gives an empty listing.
-   * The normal value leaves time for a repeated question, and for responses that are held back for up to a second. A
-   * shorter time may miss instances. Must be below 3,000, the timeout of a lookup. Default 1,500.
+   * Time for which a lookup collects responses, and after which a subscription without responses gives an empty
+   * listing. The normal value leaves time for a repeated question, and for responses that are held back for up to a
+   * second. A shorter time may miss instances. Must be below 3,000, the timeout of a lookup. Default 1,500.
    */
   readonly firstListingMs?: number;
   /**

@@ -40,8 +40,8 @@ export interface StaticFileOptions extends StaticListOptions {
 /** Options for a list of nodes in an environment variable. */
 export interface StaticEnvOptions extends StaticListOptions {
   /**
-   * Name of the variable. Each subscription and lookup reads its value: `host:port` strings between commas, semicolons or
-   * spaces, or JSON as in a file.
+   * Name of the variable. Each subscription and lookup reads its value: `host:port` strings between commas, semicolons
+   * or spaces, or JSON as in a file.
    */
   readonly env: string;
 }
