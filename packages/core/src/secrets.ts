@@ -20,9 +20,7 @@ export function looksSecret(text: string): boolean {
  * the start of the password for the server, which messages show. An `@` in the value of a query parameter is valid.
  */
 export function hasUnencodedPassword(url: string): boolean {
-  const [, authority = "", rest = ""] = /^[^:]*:(?:\/\/([^/?#]*))?(.*)/s.exec(url) ?? [];
-  if (/:\d*[^\d,:@\]][^,:@\]]*$/.test(authority)) return rest.includes("@");
-  return /^[^?]*@[^?]*[:/]|[?&][^=]*@|#.*@/s.test(rest);
+  return /^[^?]*@[^?]*[:/]|[?&][^=]*@|#.*@/.test(url.replace(/.*?:(\/\/[^/?#]*)?/, ""));
 }
 
 /**

@@ -16,6 +16,8 @@ export interface Place {
 }
 
 const PLACE = /^([a-z][a-z\d+.-]*):(?:\/\/([^/?]*)\/?)?([^?]*)(?:\?(.*))?$/is;
+/** Ends in something other than a number where a port would be, as `user:password` does. */
+const NO_PORT = /:\d*[^\d,:@\]][^,:@\]]*$/;
 /** Options of adapters that are numbers, and those that are lists even if they have one entry. */
 const NUMBER = /Ms$|^(defaultPort|maxInstances|ndots|port)$/;
 const LIST = /^(interfaces|searchDomains|servers|urls)$/;
@@ -26,8 +28,9 @@ const OBJECT = /^(client|clock|random)$/;
 export function parsePlace(text: string): Place | undefined {
   const [, scheme, authority = "", path = "", query = ""] = PLACE.exec(text) ?? [];
   if (scheme === undefined) return undefined;
+  const isCutShort = NO_PORT.test(authority) && `${path}${query}`.includes("@");
   // A # has no meaning here.
-  if (hasUnencodedPassword(text.replaceAll("#", "%23"))) {
+  if (isCutShort || hasUnencodedPassword(text.replaceAll("#", "%23"))) {
     throw new UsageError(
       "<where> has an @ after the end of its servers. In a password or token, write %2F for / and %3F for ?; " +
         "in the name of a service or database, write %40 for @",
