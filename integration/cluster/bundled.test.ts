@@ -27,6 +27,8 @@ it("a program that is bundled into one file can use actors", async ({ onTestFini
     stdin: { contents: PROGRAM, resolveDir: join(REPOSITORY, "integration") },
     outfile,
     bundle: true,
+    // As for packages in node_modules, about which esbuild does not warn.
+    logLevel: "error",
     minify: true,
     platform: "node",
     format: "esm",

@@ -2,6 +2,7 @@ import {
   type Announcement,
   type Announcer,
   type DiscoveryError,
+  describeThrown,
   exponentialBackoff,
   type ServiceInstance,
   sleep,
@@ -47,12 +48,18 @@ export class SelfAnnouncement {
     if (this.state !== "off") this.state = "withdrawn";
   }
 
+  /** Keeps an error. @returns its level in the log: each retry repeats the error, and only the first is a warning */
+  #note(error: Error): "debug" | "warn" {
+    const isRepeated = this.lastError !== undefined && describeThrown(this.lastError) === describeThrown(error);
+    this.lastError = error;
+    return isRepeated ? "debug" : "warn";
+  }
+
   async #announce(announcer: Announcer): Promise<void> {
     const { clock, logger, random } = this.#parts;
     const { signal } = this.#withdrawing;
     const report = (problem: DiscoveryError) => {
-      this.lastError = problem;
-      logger.warn({ err: problem }, "cannot renew the announcement");
+      logger[this.#note(problem)]({ err: problem }, "cannot renew the announcement");
     };
     let isHealthy = true;
     const settle = () => {
@@ -76,10 +83,10 @@ export class SelfAnnouncement {
         return;
       } catch (error) {
         if (signal.aborted) return;
-        this.lastError = error as Error;
+        const level = this.#note(error as Error);
         this.state = "retrying";
         const delayMs = RETRY.delayMs(++failures, random);
-        logger.warn({ err: error, retryInMs: delayMs }, "cannot announce this node");
+        logger[level]({ err: error, retryInMs: Math.round(delayMs) }, "cannot announce this node");
         await sleep(clock, delayMs, signal);
       }
     }

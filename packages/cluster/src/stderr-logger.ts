@@ -1,4 +1,4 @@
-import { describeThrown } from "@rollcall/core";
+import { describeThrown, systemClock, wallTime } from "@rollcall/core";
 import { withoutSecrets } from "@rollcall/join/scheduler";
 import { type Logger, quietLogger } from "@rollcall/membership";
 
@@ -23,7 +23,7 @@ function write(level: string, details: object, message: string): void {
     const text = describe(name, value);
     return `${name}: ${text.length > MAX_DETAIL ? `${text.slice(0, MAX_DETAIL)}…` : text}`;
   });
-  const line = [`${new Date().toISOString()} rollcall ${level}: ${message}`, ...shown].join(" | ");
+  const line = [`${new Date(wallTime(systemClock)).toISOString()} rollcall ${level}: ${message}`, ...shown].join(" | ");
   // Unlike `process.stderr`, the console does not end the process if the reader of a pipe has gone.
   console.error("%s", line.replaceAll(CONTROL, escaped));
 }

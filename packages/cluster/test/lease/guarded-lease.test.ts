@@ -37,7 +37,8 @@ it.each([
   const [a, b] = await world.startMany(2);
   await world.join([b], a);
   await world.clock.advance(5_000);
-  expect(world.warnings).toEqual([expect.stringContaining(problem)]);
+  const waiting = expect.stringContaining("this node is not up yet");
+  expect(world.warnings).toEqual([expect.stringContaining(problem), waiting, waiting]);
   isBroken = false;
   await world.united([a, b]);
 });

@@ -1,5 +1,5 @@
 import { CLUSTER_TOKENS, type ClusterSystem, Node } from "@rollcall/cluster";
-import { type Announcer, inMemoryDiscovery, type ServiceDiscovery } from "@rollcall/core";
+import { type Announcer, defineDiscovery, inMemoryDiscovery, type ServiceDiscovery } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../support/simulation.js";
 import { kindOf, tapped } from "../support/wire.js";
@@ -283,4 +283,24 @@ it("a node that is not up after five seconds logs why and how to run it alone, o
   const situation = expect.stringMatching(/^no other member is known yet/);
   const advice = expect.stringContaining("settings.leadership.minimumMembers = 1");
   expect(warned).toEqual([["this node is not up yet", { situation, join, advice }]]);
+});
+
+it("a node warns once while its announcement fails with the same error", async () => {
+  const warned: string[] = [];
+  let attempts = 0;
+  const announce = async () => {
+    attempts++;
+    throw new Error("the registry is away");
+  };
+  await using world = new Simulation({
+    configure: (settings) => {
+      settings.leadership.minimumMembers = 1;
+      settings.discovery = Object.assign(defineDiscovery({ name: "away", lookup: async () => [] }), { announce });
+      settings.logger = { ...settings.logger, warn: (_, message) => warned.push(message) };
+    },
+  });
+  await world.start();
+  await world.clock.advance(60_000);
+  expect(attempts).toBeGreaterThan(3);
+  expect(warned).toEqual(["cannot announce this node"]);
 });
