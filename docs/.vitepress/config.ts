@@ -23,7 +23,11 @@ export default defineConfig({
   },
   transformPageData({ relativePath, frontmatter }) {
     if (relativePath === "reference/configuration.md") frontmatter.pageClass = "reference configuration";
-    if (relativePath.startsWith("adapters/")) frontmatter.pageClass = "reference configuration";
+    if (relativePath.startsWith("adapters/")) {
+      frontmatter.pageClass = "reference configuration";
+      // The tables of options need the width.
+      frontmatter.aside = false;
+    }
     if (relativePath.startsWith("api/")) frontmatter.pageClass = "reference";
   },
   themeConfig: {

@@ -30,7 +30,7 @@ it.each([
 
 it("the README links to the README of every adapter", () => {
   const text = readFileSync(join(REPOSITORY, "README.md"), "utf8");
-  expect(adapterNames().filter((name) => !text.includes(`(adapters/${name}`))).toEqual([]);
+  expect(adapterNames().filter((name) => !text.includes(`]: adapters/${name}/README.md`))).toEqual([]);
 });
 
 function normalized([name, needs = ""]: (string | undefined)[]): string {
