@@ -10,9 +10,11 @@ import { BUNDLED } from "./lib/dependency-rules.ts";
 import { buildPage } from "./lib/page.ts";
 import { entryPoints, type Manifest, REPOSITORY, readJson, workspacePackages } from "./lib/workspace.ts";
 
-const PACKAGES: ReadonlySet<string> = new Set(
-  ["core", "join", "swim", "membership", "actors", "cluster"].map((name) => `packages/${name}`),
-);
+const PACKAGES: ReadonlySet<string> = new Set([
+  ...["core", "join", "swim", "membership", "actors", "cluster"].map((name) => `packages/${name}`),
+  // For its size limit: a bundle has fewer comments and imports, and one CommonJS twin.
+  "adapters/kubernetes",
+]);
 
 for (const pkg of workspacePackages()) {
   if (!PACKAGES.has(pkg.folder)) continue;

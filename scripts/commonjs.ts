@@ -33,6 +33,9 @@ await build({
   outExtension: { ".js": ".cjs" },
   format: "cjs",
   target: "node22",
+  // Every installation contains the twins, and few load them. Stack traces keep their names.
+  minify: true,
+  keepNames: true,
   // Jest has no `import()` without a flag of Node.js.
   supported: { "dynamic-import": false },
   plugins: [twins()],

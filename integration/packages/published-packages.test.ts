@@ -73,7 +73,7 @@ describe.concurrent.each(PACKED)("$manifest.name, packed", (pkg) => {
 });
 
 describe("the size of an adapter", () => {
-  it.each([["kubernetes", 1_200_000]] as const)(
+  it.each([["kubernetes", 1_000_000]] as const)(
     "of %s is at most %i bytes, including its dependencies",
     async (name, most) => {
       const pkg = PACKED.find(({ shortName }) => shortName === name) as (typeof PACKED)[number];
