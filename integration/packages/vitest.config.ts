@@ -1,5 +1,6 @@
 import { defineConfig } from "vitest/config";
 import { results } from "../../scripts/lib/results.ts";
+import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
 /** A separate configuration, because these tests need the build and a package registry. */
 export default defineConfig({
@@ -11,6 +12,6 @@ export default defineConfig({
     maxConcurrency: 2,
     testTimeout: 300_000,
     hookTimeout: 300_000,
-    reporters: ["default", ...results("packages")],
+    reporters: [`${REPOSITORY}/scripts/lib/progress-reporter.ts`, ...results("packages")],
   },
 });
