@@ -4,10 +4,12 @@ import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { describe, expect, inject, it } from "vitest";
 import { parse } from "yaml";
+import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { PackageStore } from "../../scripts/registry/package-store.ts";
 import { settingsFiles } from "../../scripts/registry/user-settings.ts";
 import { freePort } from "../support/ports.ts";
-import { startRegistry } from "./user.ts";
+import { run } from "./npm.ts";
+import { environmentOf, startRegistry } from "./user.ts";
 
 const newFolder = () => mkdtempSync(join(inject("home"), "other-"));
 
@@ -29,6 +31,25 @@ describe.concurrent("npm run registry", () => {
     expect(next.output).not.toContain("Changed since");
     expect(readFileSync(join(home, ".npmrc"))).toEqual(original);
     expect(existsSync(join(home, ".yarnrc.yml"))).toBe(false);
+  });
+
+  it("removes the blocks of a killed run with --undo", async () => {
+    const home = newFolder();
+    const { npm, yarn } = settingsFiles(home, {});
+    writeFileSync(npm.path, "fund=false\n");
+    for (const file of [npm, yarn]) file.pointAt("http://127.0.0.1:1/");
+    await run(REPOSITORY, "npm", ["run", "registry", "--", "--undo"], environmentOf(home));
+    expect(readFileSync(npm.path, "utf8")).toBe("fund=false\n");
+    expect(existsSync(yarn.path)).toBe(false);
+  });
+
+  it("serves without writing the user's settings with --no-settings", async ({ onTestFinished }) => {
+    const [home, port] = [newFolder(), await freePort()];
+    const registry = await startRegistry(home, port, "--no-settings");
+    onTestFinished(() => registry.stop());
+    const response = await fetch(`http://127.0.0.1:${port}/@rollcall%2fcore`);
+    expect(await response.json()).toMatchObject({ name: "@rollcall/core" });
+    expect([".npmrc", ".yarnrc.yml"].filter((name) => existsSync(join(home, name)))).toEqual([]);
   });
 
   it("says what to do if its port is taken", async () => {

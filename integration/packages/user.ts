@@ -36,8 +36,8 @@ export interface RunningRegistry {
  *
  * @throws Error with its output if it exits instead of serving
  */
-export async function startRegistry(home: string, port: number): Promise<RunningRegistry> {
-  const args = ["run", "registry", "--", "--port", String(port), "--store", join(home, "store")];
+export async function startRegistry(home: string, port: number, ...flags: string[]): Promise<RunningRegistry> {
+  const args = ["run", "registry", "--", "--port", String(port), "--store", join(home, "store"), ...flags];
   const child = spawn("npm", args, { cwd: REPOSITORY, env: environmentOf(home), detached: true });
   const closed = once(child, "close");
   let output = "";
