@@ -75,7 +75,8 @@ async function serve(port: number, store: PackageStore): Promise<void> {
   if (changed.length > 0) {
     console.log(`
 Changed since the last run: ${changed.join(", ")}.
-A project keeps the builds in its lock file. To update it, remove all its @rollcall packages and add them again.`);
+A project keeps the builds in its lock file. To update it, remove all its @rollcall packages and add them again.
+With pnpm, first run: pnpm cache delete "@rollcall/*"`);
   }
   console.log(`
 Serving ${store.packages.length} packages at ${url} until Ctrl-C.`);
