@@ -1,4 +1,5 @@
 import { CLUSTER_TOKENS, type ClusterSystem, Node } from "@rollcall/cluster";
+import { DistributedActor } from "@rollcall/cluster/actors";
 import { type Announcer, defineDiscovery, inMemoryDiscovery, type ServiceDiscovery } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../support/simulation.js";
@@ -303,4 +304,15 @@ it("a node warns once while its announcement fails with the same error", async (
   await world.clock.advance(60_000);
   expect(attempts).toBeGreaterThan(3);
   expect(warned).toEqual(["cannot announce this node"]);
+});
+
+it("system.singleton.explain() lists the singletons of a node, and none before it uses actors", async () => {
+  class Clerk extends DistributedActor.with("ping") {
+    ping(): void {}
+  }
+  await using world = new Simulation();
+  const [system] = await world.form(2);
+  expect(system.singleton.explain()).toEqual([]);
+  await world.clock.settle(system.singleton.host("clerk", Clerk).ping());
+  expect(system.singleton.explain()).toMatchObject([{ name: "clerk", waitingCalls: 0 }]);
 });
