@@ -58,3 +58,28 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])("a start, a rolling restart and an end log no 
   await world.clock.settle(Promise.all(world.running.map((system) => system.shutdown())));
   expect(logged).toEqual([]);
 });
+
+it("a node that starts while listed members leave logs no warning about their rejections", async () => {
+  const logged: unknown[] = [];
+  const codes = new Set<unknown>();
+  const warn = (details: object, message: string) => void logged.push([message, details]);
+  const info = (details: object) => void codes.add(Reflect.get(details, "code"));
+  for (let seed = 1; seed <= 10; seed++) {
+    await using world = new SimulatedCluster({
+      seed,
+      discovery: true,
+      lagMs: [500, 500],
+      configure(settings) {
+        settings.logger = { ...quietLogger, info, warn, error: warn };
+      },
+    });
+    const systems = [await world.start(), await world.start(), await world.start(), await world.start()];
+    await world.clock.advance(3_000);
+    const leaving = systems.slice(0, 3).map((system) => system.shutdown());
+    await world.start();
+    await world.clock.settle(Promise.all(leaving));
+    await world.clock.advance(10_000);
+  }
+  expect(logged).toEqual([]);
+  expect([...codes]).toContainEqual(expect.stringMatching(/^NODE_(LEAVING|DOWN)$/));
+});

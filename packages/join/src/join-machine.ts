@@ -15,6 +15,7 @@ import {
 import { EndpointTable } from "./endpoint-table.js";
 import type { JoinLimits } from "./join-defaults.js";
 import type { AttemptResult, JoinAnswer, JoinDecision, JoinDirective, JoinEvent } from "./join-event.js";
+import { ROUTINE_REJECTIONS } from "./rejection-pace.js";
 
 /** Peers and joiners choose the codes. Further ones are counted together. */
 const MAX_COUNTED_CODES = 50;
@@ -180,7 +181,7 @@ export class JoinMachine {
     record.retryAt = now + Math.max(0, delayMs);
     const { failures, key: endpoint } = record;
     const details = { endpoint, failures, retryInMs: Math.round(delayMs), ...last };
-    const level = last.answered ? "warn" : "info";
+    const level = last.answered && !ROUTINE_REJECTIONS.has(last.code) ? "warn" : "info";
     directives.push(note(record.last?.code === last.code ? "debug" : level, details, "could not join"));
     record.last = last;
     for (const request of record.requests.values()) {

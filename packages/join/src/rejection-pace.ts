@@ -37,3 +37,12 @@ export const REJECTION_PACE: Readonly<Record<string, RejectionPace>> = Object.fr
 export const PERMANENT_REJECTIONS: readonly string[] = Object.freeze(
   Object.keys(REJECTION_PACE).filter((code) => REJECTION_PACE[code] === "permanent"),
 );
+
+/** Rejections that need no warning: a healthy cluster gives them while nodes leave, restart or start together. */
+export const ROUTINE_REJECTIONS: ReadonlySet<string> = new Set([
+  "NODE_LEAVING",
+  "NODE_DOWN",
+  "TOMBSTONED",
+  "WRONG_TARGET",
+  "TOO_MANY_HANDSHAKES",
+]);
