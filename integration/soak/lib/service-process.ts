@@ -33,9 +33,9 @@ export class ServiceProcess {
     this.up.catch(() => {});
   }
 
-  /** The error output, which is empty unless the process had problems. */
+  /** The error output without the node's log, which reports the faults. It is empty unless the process had problems. */
   get complaints(): string {
-    return this.#stderr;
+    return this.#stderr.replaceAll(/^\S+Z rollcall (warn|error): .*\n/gm, "");
   }
 
   signal(signal: NodeJS.Signals): void {

@@ -4,7 +4,7 @@
  */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { ClusterSystem } from "@rollcall/cluster";
+import { ClusterSystem, quietLogger } from "@rollcall/cluster";
 import { inMemoryDiscovery } from "@rollcall/core";
 import { rollcallAdapter } from "@rollcall/socket.io";
 import { Server } from "socket.io";
@@ -16,6 +16,8 @@ const system = await ClusterSystem.start("chat", (settings) => {
   settings.node.port = 0;
   settings.discovery = inMemoryDiscovery(contacts);
   settings.announce = false;
+  // Tests provoke warnings, and this process writes to their terminal.
+  settings.logger = quietLogger;
 });
 const http = createServer();
 const io = new Server(http, recovery === "recovery" ? { connectionStateRecovery: {} } : {});
