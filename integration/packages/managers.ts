@@ -48,7 +48,8 @@ export const MANAGERS: readonly Manager[] = [
     node: "node",
     // For root, Yarn 1 would use folders outside the home folder.
     env: {
-      YARN_CACHE_FOLDER: join(home, "yarn-1/cache"),
+      // One for each project: two runs of Yarn 1 corrupt a shared cache (yarnpkg/yarn #683).
+      YARN_CACHE_FOLDER: ".yarn-cache",
       YARN_GLOBAL_FOLDER: join(home, "yarn-1/global"),
       YARN_LINK_FOLDER: join(home, "yarn-1/link"),
       YARN_PREFIX: join(home, "yarn-1"),
