@@ -44,7 +44,7 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
   },
   cluster: {
     packages: ["core", "join", "swim", "membership", "actors"],
-    builtins: ["composition.ts"],
+    builtins: ["composition.ts", "address/address-rules.ts", "address/machine.ts"],
     // Settings let users register their own implementations in the container.
     external: CONTAINER("tokens.ts", "container-composition.ts", "settings.ts"),
     nondeterminism: [],

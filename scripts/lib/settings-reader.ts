@@ -1,4 +1,4 @@
-import { isPropertySignatureDeclaration } from "typescript/unstable/ast/is";
+import { isPropertySignatureDeclaration, isSetAccessorDeclaration } from "typescript/unstable/ast/is";
 import {
   API,
   type Checker,
@@ -141,11 +141,12 @@ export class SettingsReader implements Disposable {
 
   /** As written: the compiler would spell out types of Node.js, and sort alternatives in an order of its own. */
   #typeText(property: Declaration): string {
-    const declared = property.valueDeclaration?.resolve(this.#project);
+    // A setter can accept more than the getter returns.
+    const declared = property.declarations?.at(-1)?.resolve(this.#project);
+    const typed = declared && isSetAccessorDeclaration(declared) ? declared.parameters[0] : undefined;
+    const written = declared && isPropertySignatureDeclaration(declared) ? declared.type : typed?.type;
     const text =
-      declared !== undefined && isPropertySignatureDeclaration(declared) && declared.type !== undefined
-        ? declared.type.getText()
-        : this.#checker.typeToString(this.#typeOf(property), undefined, FORMAT_WITHOUT_TRUNCATION);
+      written?.getText() ?? this.#checker.typeToString(this.#typeOf(property), undefined, FORMAT_WITHOUT_TRUNCATION);
     return text
       .replaceAll(/\s+/g, " ")
       .replace(/ \| undefined$/, "")

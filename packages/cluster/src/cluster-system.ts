@@ -15,9 +15,10 @@ import type {
   Watch,
 } from "@rollcall/actors";
 import { ActorError, type CreateActorRuntime, RUNTIME } from "@rollcall/actors/host";
-import { canonicalHost, describeValue, detached } from "@rollcall/core";
+import { describeValue, detached } from "@rollcall/core";
 import type { HeldLease } from "@rollcall/core/lease";
 import type { UniqueNode } from "@rollcall/membership";
+import { readPorts } from "./address/own-address.js";
 import { ClusterControl } from "./control/cluster-control.js";
 import { RunningNode, type Termination } from "./running-node.js";
 import { type ClusterSettings, defaultSettings } from "./settings.js";
@@ -42,13 +43,13 @@ export class ClusterSystem implements AsyncDisposable {
    *
    * @param name of the system. Only nodes with the same name form a cluster. Default `rollcall`
    * @param configure receives the default settings and changes them
-   * @throws ClusterError `INVALID_SETTING`, `INSECURE`, `BIND_FAILED`, or a code that begins with `TLS_`
+   * @throws ClusterError `INVALID_SETTING`, `NO_ADDRESS`, `INSECURE`, `BIND_FAILED`, or a code that begins with `TLS_`
    */
   static async start(name = "rollcall", configure: Configure = () => {}): Promise<ClusterSystem> {
     const settings = defaultSettings();
     await configure(settings);
+    readPorts(settings);
     validateSettings(name, settings);
-    settings.node.host = canonicalHost(settings.node.host);
     return new ClusterSystem(await detached(() => RunningNode.start(name, settings)));
   }
 

@@ -10,6 +10,7 @@ import {
   reject,
   TcpTransport,
 } from "@rollcall/membership";
+import { type AddressOrigin, settleAddress } from "./address/own-address.js";
 import type { ClusterSettings } from "./settings.js";
 import { CLUSTER_TOKENS, type ClusterCollaborators, type Replacements } from "./tokens.js";
 
@@ -20,6 +21,7 @@ export type JoinParts = Pick<JoinCollaborators, "joiner" | "membership" | "selfI
 
 /** The parts of a system that the program can replace. */
 export interface Composition extends ClusterCollaborators {
+  readonly addressOrigin: AddressOrigin;
   /** Called when the system can join other nodes. */
   createScheduler(parts: JoinParts): JoinScheduler;
 }
@@ -32,7 +34,7 @@ const NO_REPLACEMENTS: Replacements = {
 /**
  * Creates the parts of a system. Loads the container only for `settings.register`, and TLS only for `settings.tls`.
  *
- * @throws ClusterError `INSECURE`, or `INVALID_SETTING` for `settings.tls`
+ * @throws ClusterError `NO_ADDRESS`, `INSECURE`, or `INVALID_SETTING` for `settings.tls`
  */
 export async function compose(settings: ClusterSettings): Promise<Composition> {
   const { register, association } = settings;
@@ -46,6 +48,7 @@ export async function compose(settings: ClusterSettings): Promise<Composition> {
   const random = choose("random", () => systemRandom);
   const { backoff, maxConcurrentJoins } = settings.join;
   return {
+    addressOrigin: await settleAddress(settings, { clock, logger }),
     clock,
     random,
     nodeId: choose("nodeId", () => randomNodeId),

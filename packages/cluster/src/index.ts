@@ -68,12 +68,15 @@ export {
   type TlsSettings,
   type Transport,
   timeoutDowning,
+  type UnansweredAddress,
   UniqueNode,
   type UnreachableMember,
   type WaitOptions,
 } from "@rollcall/membership";
 export type { SwimExplanation, SwimOptions } from "@rollcall/swim";
 export { SWIM_PRESETS } from "@rollcall/swim";
+export type { AddressExplanation, AddressRule } from "./address/address-explanation.js";
+export type { HostChoice } from "./address/host-choice.js";
 export { ClusterSystem, type Configure } from "./cluster-system.js";
 export { ClusterControl, type WaitForMembers } from "./control/cluster-control.js";
 export type { ClusterEvent, LaggedEvent, SnapshotEvent } from "./control/cluster-events.js";

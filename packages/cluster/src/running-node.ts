@@ -1,6 +1,15 @@
 import type { ActorSettings } from "@rollcall/actors";
 import { ActorHost } from "@rollcall/actors/host";
-import { Alarm, type Announcer, type Clock, callSafely, canAnnounce, detached, type Timer } from "@rollcall/core";
+import {
+  Alarm,
+  type Announcer,
+  type Clock,
+  callSafely,
+  canAnnounce,
+  detached,
+  formatEndpoint,
+  type Timer,
+} from "@rollcall/core";
 import type { HeldLease } from "@rollcall/core/lease";
 import type { JoinScheduler } from "@rollcall/join/scheduler";
 import {
@@ -20,6 +29,8 @@ import {
   TurnScheduler,
   UniqueNode,
 } from "@rollcall/membership";
+import type { AddressOrigin } from "./address/own-address.js";
+import { SharedAddress } from "./address/shared-address.js";
 import { type Composition, compose } from "./composition.js";
 import { ClusterEvents } from "./control/cluster-events.js";
 import { RecentChanges } from "./control/recent-changes.js";
@@ -52,6 +63,8 @@ export class RunningNode {
   readonly changes: RecentChanges;
   readonly scheduler: JoinScheduler;
   readonly announcement: SelfAnnouncement;
+  readonly sharedAddress: SharedAddress;
+  readonly addressOrigin: AddressOrigin & { readonly listensOn: string };
   /** Undefined if the settings name no registry for leases. */
   readonly leases: NodeLeases | undefined;
   /** Resolves when the node has ended and released its resources. Never rejects. */
@@ -113,6 +126,8 @@ export class RunningNode {
     this.#clock = clock;
     this.#logger = logger;
     this.#listener = listener;
+    const listensOn = formatEndpoint({ host: settings.node.bindHost ?? self.host, port: listener.port });
+    this.addressOrigin = { ...parts.addressOrigin, listensOn };
     this.terminated = new Promise((resolve) => {
       this.#terminate = resolve;
     });
@@ -166,6 +181,7 @@ export class RunningNode {
         hasUntried: () => this.scheduler.hasUntried,
         tryAll: () => this.scheduler.tryAll(),
       },
+      listedAt: (nodeId) => this.sharedAddress.addressOf(nodeId),
       // Not in onChange: a listener of an earlier change may subscribe before that, and its snapshot has both changes.
       note: (change) => {
         this.changes.note(change);
@@ -188,6 +204,7 @@ export class RunningNode {
       settings.announce && discovery !== undefined && canAnnounce(discovery) ? discovery : undefined;
     const instance = { host: self.host, port: self.port, id: self.id, metadata: { system: self.system } };
     this.announcement = new SelfAnnouncement(announcer, instance, parts);
+    this.sharedAddress = new SharedAddress(self, this.announcement, parts);
   }
 
   /** Whether the node has ended. */
@@ -219,12 +236,13 @@ export class RunningNode {
     this.#logger.info({ node: this.self.toString() }, "listening");
     this.announcement.start();
     this.leases?.start();
-    // Only the formation guard needs to know when the listing changes.
-    const { stableMs } = this.settings.formation;
-    this.scheduler.start(stableMs > 0 ? () => this.shell.core.listingChanged() : undefined);
+    this.scheduler.start((listing) => {
+      this.sharedAddress.listed(listing);
+      if (this.settings.formation.stableMs > 0) this.shell.core.listingChanged();
+    });
     this.#reminder = this.#clock.schedule(LONG_JOINING_MS, () => {
       if (this.shell.core.self?.status !== "joining") return;
-      const join = this.scheduler.explain().situation.message;
+      const join = this.sharedAddress.explain(true)?.message ?? this.scheduler.explain().situation.message;
       const { code, message: situation } = this.situation;
       const advice = code === "NOBODY_FOUND" ? ALONE_ADVICE : undefined;
       this.#logger.warn({ situation, join, ...(advice && { advice }) }, "this node is not up yet");
@@ -237,6 +255,7 @@ export class RunningNode {
     this.leases?.leave();
     const withdrawn = this.#bounded("the announcement of settings.discovery", () => this.announcement.withdraw());
     await Promise.all([withdrawn, this.scheduler.stop()]);
+    this.sharedAddress.stop();
     const leaveActors = async (onProgress: () => void) => this.actors.running?.leave(onProgress);
     const onStall = () => this.actors.running?.stalled?.() ?? false;
     const windUp = () => this.#bounded("the last answers of actors", leaveActors, onStall);

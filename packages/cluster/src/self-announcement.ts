@@ -35,17 +35,31 @@ export class SelfAnnouncement {
     if (this.#announcer !== undefined) this.#running = this.#announce(this.#announcer);
   }
 
+  /** Withdraws and announces again, so that this announcement is the latest one in the registry. */
+  repeat(): void {
+    this.#running = this.#running.then(async () => {
+      await this.#end();
+      if (this.#announcer !== undefined) await this.#announce(this.#announcer);
+    });
+  }
+
   /** Resolves when the registry no longer lists this node, or that has failed. Never rejects. */
   async withdraw(): Promise<void> {
-    const { logger } = this.#parts;
     this.#withdrawing.abort();
     await this.#running;
+    await this.#end();
+    if (this.state !== "off") this.state = "withdrawn";
+  }
+
+  async #end(): Promise<void> {
+    const { logger } = this.#parts;
+    const announcement = this.#announcement;
+    this.#announcement = undefined;
     try {
-      await this.#announcement?.[Symbol.asyncDispose]();
+      await announcement?.[Symbol.asyncDispose]();
     } catch (error) {
       logger.warn({ err: error }, "cannot withdraw the announcement; the registry removes it when it expires");
     }
-    if (this.state !== "off") this.state = "withdrawn";
   }
 
   /** Keeps an error. @returns its level in the log: each retry repeats the error, and only the first is a warning */

@@ -11,6 +11,8 @@ import {
 } from "@rollcall/membership";
 import { SWIM_PRESETS } from "@rollcall/swim";
 import type { DependencyContainer } from "tsyringe";
+import type { HostChoice } from "./address/host-choice.js";
+import { HOST_TIMEOUT_MS } from "./address/own-address.js";
 import { stderrLogger } from "./stderr-logger.js";
 
 /**
@@ -20,14 +22,23 @@ import { stderrLogger } from "./stderr-logger.js";
 export interface ClusterSettings extends MembershipSettings {
   /** The address of this node, and what it tells other nodes about itself. */
   node: {
-    /** Host name or IP address at which other nodes reach this node. Default `127.0.0.1`. */
-    host: string;
-    /** Port at which other nodes reach this node. 0 takes any free port. Default 7337. */
-    port: number;
+    /**
+     * Host name or IP address at which other nodes reach this node. `auto` finds one of this machine's addresses.
+     * `{ subnet }`, `{ interface }` and `{ family }` do so among some of them; a subnet can also be a string such as
+     * `10.0.0.0/16`. Default `127.0.0.1`.
+     */
+    get host(): string;
+    set host(value: string | HostChoice);
+    /** Port at which other nodes reach this node, also as a string of digits. 0 takes any free port. Default 7337. */
+    get port(): number;
+    set port(value: number | string);
     /** Address to listen on if it differs from `host`, such as `0.0.0.0` or `::` in a container. Default: `host`. */
     bindHost: string | undefined;
     /** Port to listen on if it differs from `port`, as behind a port mapping. Default: `port`. */
-    bindPort: number | undefined;
+    get bindPort(): number | undefined;
+    set bindPort(value: number | string | undefined);
+    /** How long an automatic `host` waits for the network, or for a listing that decides. Default 15,000. */
+    hostTimeoutMs?: number | undefined;
     /**
      * Data that this node sends in a handshake, for the `admission` hook of other nodes. At most 1,024 bytes as JSON.
      * Other nodes do not verify it, and without a secret or TLS any process that connects can read it. Default: none.
@@ -122,7 +133,7 @@ export function defaultSettings(): ClusterSettings {
   return {
     node: {
       ...{ host: "127.0.0.1", port: 7337, bindHost: undefined, bindPort: undefined, metadata: {} },
-      ...{ roles: [], zone: undefined, version: undefined },
+      ...{ roles: [], zone: undefined, version: undefined, hostTimeoutMs: HOST_TIMEOUT_MS },
     },
     discovery: undefined,
     announce: true,

@@ -18,6 +18,7 @@ import {
   MAX_ROLES,
 } from "@rollcall/membership";
 import { resolveSwimOptions } from "@rollcall/swim";
+import { choiceFault, choiceOf } from "./address/host-choice.js";
 import type { ClusterSettings } from "./settings.js";
 
 type Rules = Readonly<Record<string, OptionRule>>;
@@ -31,6 +32,11 @@ const method = required(optionRule.callable);
 const port = rule("a whole number from 1 to 65535, or 0 for any free port", (value) => value === 0 || isPort(value));
 const hasMethods = (value: unknown, ...names: string[]) =>
   names.every((name) => typeof (value as Record<string, unknown> | null | undefined)?.[name] === "function");
+
+const isChoice = (value: unknown) =>
+  typeof value === "string"
+    ? choiceOf(value) !== undefined
+    : Object.prototype.toString.call(value) === "[object Object]";
 
 const isLease = (value: unknown) => {
   const { name, ttlMs } = Object(value) as Readonly<Record<string, unknown>>;
@@ -49,7 +55,11 @@ const ATTRIBUTE = "1 to 64 letters, digits, dots, dashes and underscores";
 /** One rule for each setting, or for each setting of a group. Only optional ones can be undefined. */
 const RULES: { readonly [Name in keyof Required<ClusterSettings>]: OptionRule | Rules } = {
   node: {
-    host: required(optionRule.host),
+    host: rule(
+      `${optionRule.host.what}, "auto", or an object with subnet, interface or family`,
+      (value) => isChoice(value) || optionRule.host.holds(value),
+    ),
+    hostTimeoutMs: optionRule.atLeast(1),
     port,
     bindHost: optionRule.host,
     bindPort: optional(port),
@@ -184,8 +194,11 @@ function checkGroup(path: string, group: unknown, rules: Rules, names?: readonly
 
 /** Rules for combinations of settings. */
 function checkAddress({ node, admission, association }: ClusterSettings): void {
-  if (["0.0.0.0", "::"].includes(canonicalHost(node.host))) {
-    const wanted = "an address that others can reach; put the wildcard into settings.node.bindHost";
+  const choice = choiceOf(node.host);
+  const fault = choice && choiceFault(choice);
+  if (fault !== undefined) throw invalid(`settings.node.host.${fault[0]}`, fault[1], fault[2]);
+  if (choice === undefined && ["0.0.0.0", "::"].includes(canonicalHost(node.host))) {
+    const wanted = '"auto" or an address that others can reach; put the wildcard into settings.node.bindHost';
     throw invalid("settings.node.host", wanted, describeValue(node.host));
   }
   const { admissionTimeoutMs, handshakeTimeoutMs } = association;

@@ -108,6 +108,7 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
         if (!signal.aborted) throw ended(name);
       });
     },
+    addressHints: (request) => definition.addressHints?.(request) ?? {},
     ...(announce && { announce: announceWith(definition, announce, sessions, clock, timeoutMs) }),
     [Symbol.asyncDispose]: () =>
       sessions.dispose(() => within((async () => definition.dispose?.())(), timeoutMs, clock, name, "dispose")),

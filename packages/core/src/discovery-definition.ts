@@ -4,6 +4,7 @@ import { isPort } from "./endpoint.js";
 import type { InstanceLike } from "./listing.js";
 import type { Random } from "./random.js";
 import { checkRegistration, type RegistrationDefinition } from "./registration-definition.js";
+import type { ServiceDiscovery } from "./service-discovery.js";
 import type { ServiceInstance } from "./service-instance.js";
 
 /** The argument of all methods of a definition. */
@@ -41,7 +42,7 @@ export interface Registration {
  * The definition of an adapter: a name, and `lookup` or `subscribe` or both. With `registration` or `announce`, it can
  * also announce instances.
  */
-export interface DiscoveryDefinition {
+export interface DiscoveryDefinition extends Pick<ServiceDiscovery, "addressHints"> {
   /** Mechanism and service, such as `consul(orders)`. */
   readonly name: string;
   /** Reads the current listing. Without `subscribe`, subscriptions poll it. */

@@ -60,7 +60,7 @@ export {
 export { type Random, shuffled, systemRandom } from "./random.js";
 export type { RegistrationDefinition, RegistrationRequest } from "./registration-definition.js";
 export { decodeText, fileError, hasUnencodedPassword, looksSecret, secretText, secretTexts } from "./secrets.js";
-export type { DiscoveryRequest, ServiceDiscovery } from "./service-discovery.js";
+export type { AddressHints, DiscoveryRequest, ServiceDiscovery } from "./service-discovery.js";
 export type { Listing, ServiceInstance } from "./service-instance.js";
 export { type SupervisedDiscovery, type SuperviseOptions, supervise } from "./supervise.js";
 export {

@@ -138,9 +138,6 @@ function endpointKey({ host, port }: ServiceInstance): string {
 /** Equal for equal instances. */
 function fingerprint(instance: ServiceInstance): string {
   const { id, metadata = {} } = instance;
-  return JSON.stringify([endpointKey(instance), id, Object.entries(metadata).sort(byFirst)]);
-}
-
-function byFirst([a]: [string, unknown], [b]: [string, unknown]): number {
-  return a < b ? -1 : 1;
+  const keys = Object.keys(metadata).sort();
+  return JSON.stringify([endpointKey(instance), id, metadata], keys);
 }

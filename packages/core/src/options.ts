@@ -42,7 +42,7 @@ export const optionRule = Object.freeze({
 });
 
 /** All discoveries accept these options, even if they do not use them. */
-const COMMON = Object.freeze(["clock", "random"]);
+const COMMON = ["clock", "random"];
 
 /** The TLS options that adapters document. */
 const TLS_OPTIONS = ["ca", "cert", "key", "passphrase", "servername"];

@@ -20,6 +20,16 @@ export interface DiscoveryRequest {
   readonly onHealth?: ((isHealthy: boolean) => void) | undefined;
 }
 
+/** What a discovery knows about where this process runs. */
+export interface AddressHints {
+  /** The host at which other nodes reach this process. The machine need not have the address, as behind NAT. */
+  readonly host?: string | undefined;
+  /** The port that the platform maps to the one on which the node listens. */
+  readonly port?: number | undefined;
+  /** Hosts of the registry. The node may advertise the local address of the route to them. */
+  readonly registryHosts?: readonly string[] | undefined;
+}
+
 /**
  * Lists the endpoints of nodes. This is the complete contract of an adapter, and `@rollcall/conformance` tests it.
  *
@@ -42,6 +52,12 @@ export interface ServiceDiscovery extends Partial<AsyncDisposable> {
    * the session. Adapters do not retry; {@link supervise} does. Subscriptions are independent of each other.
    */
   subscribe(request?: DiscoveryRequest): AsyncIterable<Listing>;
+
+  /**
+   * Called before a node with `settings.node.host = "auto"` listens on `port`. If it fails, the node calls it again,
+   * and does not start without a result. The sources of a combinator are asked too.
+   */
+  addressHints?(request: { readonly port: number; readonly signal: AbortSignal }): AddressHints | Promise<AddressHints>;
 
   /** Ends all subscriptions and announcements of this object. Idempotent, also before the first use. */
   [Symbol.asyncDispose]?(): Promise<void>;

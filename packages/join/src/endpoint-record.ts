@@ -31,6 +31,8 @@ export interface EndpointRecord {
   self: boolean;
   /** Node id of the peer that answered here. A member can be listed under an address other than its own. */
   boundTo: string | undefined;
+  /** When `self` and `boundTo` were found. */
+  answeredAt: number;
   attempts: number;
   /** Consecutive failures. */
   failures: number;
@@ -57,6 +59,7 @@ export function newRecord(key: string, instance: ServiceInstance): EndpointRecor
     underWay: false,
     self: false,
     boundTo: undefined,
+    answeredAt: Number.NEGATIVE_INFINITY,
     attempts: 0,
     failures: 0,
     retryAt: Number.NEGATIVE_INFINITY,

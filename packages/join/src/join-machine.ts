@@ -15,6 +15,7 @@ import {
 import { EndpointTable } from "./endpoint-table.js";
 import type { JoinLimits } from "./join-defaults.js";
 import type { AttemptResult, JoinAnswer, JoinDecision, JoinDirective, JoinEvent } from "./join-event.js";
+import { Rechecks } from "./rechecks.js";
 import { ROUTINE_REJECTIONS } from "./rejection-pace.js";
 
 /** Peers and joiners choose the codes. Further ones are counted together. */
@@ -41,6 +42,7 @@ export class JoinMachine {
   readonly #options: JoinMachineOptions;
   readonly #permanentCodes: ReadonlySet<string>;
   readonly #table: EndpointTable;
+  readonly #rechecks: Rechecks;
   #underWay = 0;
   #members = 1;
   #leftOut = 0;
@@ -53,6 +55,7 @@ export class JoinMachine {
     this.#options = options;
     this.#permanentCodes = new Set(options.limits.permanentCodes);
     this.#table = new EndpointTable(options.limits.maxEndpoints, options.random);
+    this.#rechecks = new Rechecks(options.random);
   }
 
   handle(event: JoinEvent, now: number): JoinDecision {
@@ -152,6 +155,12 @@ export class JoinMachine {
     if (record === undefined || !record.underWay) return;
     record.underWay = false;
     this.#underWay--;
+    const isRecheck = this.#isAlias(record);
+    if (result.kind !== "abandoned") {
+      record.self = false;
+      record.boundTo = undefined;
+      record.answeredAt = now;
+    }
     if (result.kind === "self") {
       record.self = true;
       directives.push(note("debug", { endpoint: key }, "the endpoint is this node"));
@@ -162,7 +171,7 @@ export class JoinMachine {
         const reason = `${result.nodeId} answered, but is not a member`;
         this.#fail(record, { code: "NOT_A_MEMBER", reason, answered: true }, now, directives);
       } else {
-        directives.push(note("info", { endpoint: key, nodeId: result.nodeId }, "joined"));
+        directives.push(note(isRecheck ? "debug" : "info", { endpoint: key, nodeId: result.nodeId }, "joined"));
       }
     } else if (result.kind !== "abandoned") {
       const answered = result.kind === "rejected";
@@ -217,6 +226,10 @@ export class JoinMachine {
       const started = this.#startChosen(listed, asked, directives);
       if (started < Math.min(asked, listed.length)) wakeAt = Math.min(wakeAt, now + this.#options.limits.policyRetryMs);
     }
+    const aliases = [...this.#table.values()].filter((record) => this.#isAlias(record));
+    const recheck = room() > 0 ? this.#rechecks.next(aliases, alone, now) : Number.POSITIVE_INFINITY;
+    if (typeof recheck === "number") wakeAt = Math.min(wakeAt, recheck);
+    else this.#start(recheck, directives);
     // All slots are taken. The next attempt that ends causes a comparison.
     return room() > 0 ? wakeAt : Number.POSITIVE_INFINITY;
   }
@@ -247,6 +260,15 @@ export class JoinMachine {
     // Without `memberCount`, the members in the listing count. Without a self id, this node can be among them.
     this.#members = membership.memberCount?.() ?? Math.max(1, known.size + (selfId === undefined ? 0 : 1));
     return missing;
+  }
+
+  /** Whether only a handshake says that a listed endpoint leads to this node or to a member. */
+  #isAlias(record: EndpointRecord): boolean {
+    const { membership, selfId } = this.#options;
+    const { boundTo, endpoint, instance, listed, self } = record;
+    if (!listed || !(self || (boundTo !== undefined && membership.isMember(boundTo)))) return false;
+    const isNamed = instance.id !== undefined && (instance.id === selfId || membership.isMember(instance.id));
+    return !isNamed && membership.memberAt(endpoint) === undefined;
   }
 
   #dueAt(record: EndpointRecord, alone: boolean, now: number): number {

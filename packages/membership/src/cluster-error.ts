@@ -3,6 +3,7 @@ import { describeValue } from "@rollcall/core";
 /** The codes of a {@link ClusterError} and their meanings. The codes are stable; the messages are not. */
 export const CLUSTER_ERROR_CODES = Object.freeze({
   INVALID_SETTING: "a setting is invalid; the message names it",
+  NO_ADDRESS: "settings.node.host asks for one of the machine's addresses, and there is none or more than one",
   BIND_FAILED: "the node cannot listen on the address and port in its settings",
   CONNECT_FAILED: "no connection could be opened to the address",
   CONNECT_TIMED_OUT: "the address did not answer in time",

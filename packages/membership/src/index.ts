@@ -12,6 +12,7 @@ export {
   isClusterError,
   requireArgument,
 } from "./cluster-error.js";
+export type { UnansweredAddress } from "./connections/advertised-addresses.js";
 export type { AssociationCounters } from "./connections/associations-context.js";
 export {
   encodeHandshake,
@@ -57,7 +58,7 @@ export type {
 export { ClusterShell, type FramePort, type NodeStanding, PORT_FRAME } from "./node/cluster-shell.js";
 export { loadKeptLease, loadSecretAuthentication, loadTls } from "./on-demand.js";
 export { Queue } from "./queue.js";
-export { refuseExposure } from "./transport/addresses.js";
+export { isLoopback, refuseExposure } from "./transport/addresses.js";
 export { TcpTransport } from "./transport/tcp-transport.js";
 export type {
   CertificateExplanation,

@@ -92,6 +92,8 @@ export class SimulatedCluster implements AsyncDisposable {
       if (leases) settings.lease = this.leases.lease(process.clock, host);
       this.#options.configure?.(settings);
       configure?.(settings);
+      // The addresses of the real machine mean nothing here.
+      if (typeof settings.node.host !== "string" || /^auto$|\//i.test(settings.node.host)) settings.node.host = host;
       const { register } = settings;
       settings.register = (container) => {
         container.registerInstance(CLUSTER_TOKENS.clock, process.clock);

@@ -6,13 +6,23 @@ type Tls = NonNullable<ClusterExplanation["tls"]>;
 type Actors = NonNullable<ClusterExplanation["actors"]>;
 type Singleton = Actors["singletons"][number];
 
-/** Lines for actors and TLS, if the node uses them. */
+/** Lines for the address, actors and TLS, if the node reports them. */
 export function optionalFacts(
-  { actors, tls }: ClusterExplanation,
+  { address, actors, tls }: ClusterExplanation,
   called: (address: string) => string,
   addressOf: (node: string) => string,
 ): Fact[] {
   const facts: Fact[] = [];
+  if (address !== undefined) {
+    const { advertised, listensOn, because, unanswered, shared } = address;
+    const rows = unanswered.map(({ node, dialledBy, reason, usedInstead }) => [
+      `${addressOf(node)} does not answer ${called(addressOf(dialledBy))}`,
+      usedInstead === undefined ? reason : `${reason} Using ${usedInstead} instead.`,
+    ]);
+    const listens = listensOn === advertised ? "" : `; listens on ${listensOn}`;
+    const problems = [...(shared === undefined ? [] : [`${shared.code}: ${shared.message}`]), ...columns(rows)];
+    facts.push(["address", `${advertised}, because ${because}${listens}`, problems]);
+  }
   if (actors !== undefined) {
     const singletons = actors.singletons.map((singleton) => singletonRow(singleton, (node) => called(addressOf(node))));
     facts.push(["actors", actorsState(actors), columns(singletons)]);

@@ -9,6 +9,7 @@ import type {
   TlsExplanation,
 } from "@rollcall/membership";
 import type { SwimExplanation } from "@rollcall/swim";
+import type { AddressExplanation } from "../address/address-explanation.js";
 import type { LeaseExplanation } from "../lease/node-leases.js";
 import type { RecentChange } from "./recent-changes.js";
 
@@ -16,6 +17,8 @@ import type { RecentChange } from "./recent-changes.js";
 export interface ClusterExplanation {
   /** `system@host:port#id` */
   readonly self: string;
+  /** How the address of this node was chosen, and which advertised addresses fail. Absent in reports of older nodes. */
+  readonly address?: AddressExplanation;
   readonly status: MemberStatus | "stopped";
   readonly situation: { readonly code: NodeSituation; readonly message: string };
   readonly leader: string | undefined;

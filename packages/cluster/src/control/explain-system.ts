@@ -14,14 +14,23 @@ export function explainSystem(node: RunningNode): ClusterExplanation {
     reachability,
     ...(attributes && { attributes }),
   }));
+  const join = scheduler.explain();
+  const shared = node.sharedAddress.explain(join.members < 2);
+  const message = `${join.situation.message} ${shared?.message}`;
   return {
     self: self.toString(),
+    address: {
+      advertised: formatEndpoint(self),
+      ...node.addressOrigin,
+      unanswered: associations.unanswered,
+      ...(shared && { shared }),
+    },
     status: isStopped ? "stopped" : (core.self?.status ?? "removed"),
     situation,
     leader: core.leader === undefined ? undefined : formatEndpoint(core.leader.node),
     converged: core.convergence.converged,
     members,
-    join: scheduler.explain(),
+    join: shared === undefined ? join : { ...join, situation: { ...join.situation, message } },
     failureDetector: detector.explain(),
     actors: actors.running?.explain(),
     changes: node.changes.explain(),

@@ -1,3 +1,4 @@
+import { addressFindings } from "./addresses.js";
 import { entityFindings } from "./entities.js";
 import { type Finding, SEVERITIES } from "./finding.js";
 import { historyFindings } from "./history.js";
@@ -10,6 +11,7 @@ import { singletonFindings } from "./singletons.js";
 /** Everything that needs attention. The first one is the answer to "what is wrong". */
 export function findAll(picture: Picture): Finding[] {
   const found = [
+    ...addressFindings(picture),
     ...joinFindings(picture),
     ...reachabilityFindings(picture),
     ...singletonFindings(picture),

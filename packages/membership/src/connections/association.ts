@@ -1,6 +1,7 @@
 import type { Timer } from "@rollcall/core";
 import type { UniqueNode } from "../members/node.js";
 import type { Connection } from "../transport/transport.js";
+import type { Doubt } from "./advertised-addresses.js";
 
 /** This node's relation to one other incarnation: at most one connection, and the frames that wait for it. */
 export class Association {
@@ -21,6 +22,11 @@ export class Association {
    * arrived. The timer is the time limit.
    */
   renewal: { isDrained: boolean; readonly timer: Timer } | undefined;
+  /** Whether the peer has answered at its advertised address. */
+  isAddressConfirmed = false;
+  doubt: Doubt | undefined;
+  /** Why the peer does not reach this node at its advertised address. */
+  complaint: string | undefined;
 
   constructor(peer: UniqueNode, buffer: SendBuffer) {
     this.peer = peer;
@@ -36,6 +42,12 @@ export class Association {
   endPause(): void {
     this.retry?.cancel();
     this.retry = undefined;
+  }
+
+  /** Ends the checks of the advertised address. */
+  endDoubt(): void {
+    this.doubt?.timer?.cancel();
+    this.doubt = undefined;
   }
 
   /** Ends a replacement when there is a new connection or none is wanted. @returns whether no frames were lost */

@@ -1,4 +1,4 @@
-import type { Clock, Random } from "@rollcall/core";
+import type { Clock, Endpoint, Random } from "@rollcall/core";
 import type { Logger } from "../logging/logger.js";
 import type { UniqueNode } from "../members/node.js";
 import type { AdmissionHook, MembershipSettings } from "../membership-settings.js";
@@ -28,6 +28,10 @@ export interface AssociationsContext {
   readonly onUnreached: (peer: UniqueNode, evidence: "refused" | "replaced") => void;
   readonly onFrame: (peer: UniqueNode, frame: Uint8Array) => void;
   readonly onRefused: (refusal: Refusal) => void;
+  /** Called when a connected peer first fails to answer at its advertised address. */
+  readonly onDoubt?: () => void;
+  /** The address at which the discovery lists a node id. */
+  readonly listedAt?: (nodeId: string) => Endpoint | undefined;
 }
 
 /** Totals since the start. */

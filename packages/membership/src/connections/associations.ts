@@ -4,6 +4,7 @@ import { compareNodes, type UniqueNode } from "../members/node.js";
 import type { Connection } from "../transport/transport.js";
 import { Acceptor } from "./acceptor.js";
 import { AdmissionControl } from "./admission-control.js";
+import { ADDRESS_FRAME, AdvertisedAddresses, type UnansweredAddress } from "./advertised-addresses.js";
 import { Association, beginRenewal, receiveRenewal, SendBuffer } from "./association.js";
 import type { AssociationCounters, AssociationsContext } from "./associations-context.js";
 import { Dialler, type DialResult, type Verdict } from "./dialler.js";
@@ -30,6 +31,7 @@ export class Associations {
   readonly #associations = new Map<string, Association>();
   readonly #dialler: Dialler;
   readonly #reconnector: Reconnector;
+  readonly #addresses: AdvertisedAddresses;
   #stopped = false;
   /** The number of connections so far. */
   #opened = 0;
@@ -50,11 +52,24 @@ export class Associations {
       onUse: (connection, peer, minorVersion) => this.#use(connection, peer, minorVersion, true),
       opened: (peer, signal) => this.acceptor.opened(peer, signal),
     });
+    const holds = (association: Association) => this.#holds(association);
+    this.#addresses = new AdvertisedAddresses({
+      ...context,
+      holds,
+      dial: (to, peer, silent) => this.dial(to, peer.id, undefined, silent),
+      send: (peer, frame) => this.send(peer, frame),
+    });
     this.#reconnector = new Reconnector({
       ...context,
-      holds: (association) => this.#holds(association),
-      dial: (peer, silent) => this.dial(peer, peer.id, undefined, silent),
+      holds,
+      dial: (association, silent) => this.#addresses.dial(association, silent),
     });
+  }
+
+  /** Advertised addresses that do not answer: those of members, and that of this node. */
+  get unanswered(): UnansweredAddress[] {
+    const members = [...this.#associations.values()].filter(({ peer }) => this.#context.isWanted(peer.id));
+    return members.flatMap((association) => this.#addresses.explain(association));
   }
 
   get open(): number {
@@ -102,9 +117,12 @@ export class Associations {
     const begun = this.#opened;
     const received = silent?.received;
     // If the silent connection has received data meanwhile, it works and is kept.
-    return this.#dialler.dial(to, targetId, signal, (accept) =>
+    const result = await this.#dialler.dial(to, targetId, signal, (accept) =>
       this.#decide(accept, begun, silent?.received === received ? silent : undefined),
     );
+    const association = result.kind === "associated" ? this.#associations.get(result.peer.id) : undefined;
+    if (association !== undefined) this.#addresses.answered(association, to);
+    return result;
   }
 
   /** Without a connection, opens one, and the frame waits. @returns false if the frame was dropped, which is counted */
@@ -209,7 +227,8 @@ export class Associations {
         this.counters.receivedFrames++;
         this.counters.receivedBytes += frame.length;
         if (receiveRenewal(association, connection, frame, limit)) return;
-        this.#context.onFrame(association.peer, frame);
+        if (frame[0] === ADDRESS_FRAME) this.#addresses.receive(association, frame);
+        else this.#context.onFrame(association.peer, frame);
       },
       onClose: (error) => this.#lost(association, error),
       onRenewal: () => beginRenewal(association, connection, limit),
@@ -217,6 +236,7 @@ export class Associations {
     if (former !== undefined && !isComplete) this.#context.onReplaced(peer);
     for (const frame of association.buffer.drain()) this.#transmit(connection, frame);
     this.#context.logger.debug({ peer: peer.toString(), remote: connection.remote }, "associated");
+    if (!dialled && !this.#context.isWanted(peer.id)) this.#addresses.arrived(association, connection.remote);
     this.#context.onAssociated(peer, dialled);
     this.acceptor.waits.check();
   }
@@ -257,6 +277,7 @@ export class Associations {
     this.#associations.delete(association.peer.id);
     association.endPause();
     association.endRenewal();
+    association.endDoubt();
     this.counters.droppedFrames += association.buffer.drain().length;
   }
 

@@ -1,5 +1,4 @@
 import { type Backoff, detached, exponentialBackoff } from "@rollcall/core";
-import type { UniqueNode } from "../members/node.js";
 import type { Connection } from "../transport/transport.js";
 import type { Association } from "./association.js";
 import type { AssociationsContext } from "./associations-context.js";
@@ -9,7 +8,7 @@ export interface ReconnectorContext extends AssociationsContext {
   /** Whether the peer is still wanted. Called before each attempt. */
   readonly holds: (association: Association) => boolean;
   /** @param silent a connection to replace if the peer answers over the new one */
-  readonly dial: (peer: UniqueNode, silent: Connection | undefined) => Promise<DialResult>;
+  readonly dial: (association: Association, silent: Connection | undefined) => Promise<DialResult>;
 }
 
 /** The first attempt is immediate; these are the pauses after it. */
@@ -25,13 +24,12 @@ export class Reconnector {
 
   /** Dials a peer until it is connected or no longer wanted. */
   reach(association: Association): void {
-    const { peer } = association;
     if (association.dialling || association.connection !== undefined || !this.#context.holds(association)) return;
     association.dialling = true;
     association.endPause();
     // The call of an actor may have caused this. Its async context must not be kept for the life of the connection.
     detached(() =>
-      this.#context.dial(peer, undefined).then(
+      this.#context.dial(association, undefined).then(
         (result) => {
           if (result.kind === "associated") return this.#reached(association, undefined);
           this.#reached(association, result.rejection.reason, isReplacement(result) ? "replaced" : undefined);
@@ -61,7 +59,7 @@ export class Reconnector {
       if (association.connection === undefined) this.reach(association);
       else if (association.connection === connection && this.#context.holds(association)) this.#pause(association);
     };
-    this.#context.dial(peer, connection).then(over, () => over());
+    this.#context.dial(association, connection).then(over, () => over());
   }
 
   #reached(association: Association, failure: unknown, evidence?: "refused" | "replaced"): void {

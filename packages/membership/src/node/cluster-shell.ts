@@ -67,7 +67,7 @@ export interface ClusterShellContext
       ClusterCoreContext,
       "downingLease" | "formationLease" | "listed" | "note" | "onChange" | "random" | "self"
     >,
-    Pick<AssociationsContext, "authentication" | "clock" | "logger" | "transport">,
+    Pick<AssociationsContext, "authentication" | "clock" | "listedAt" | "logger" | "transport">,
     Pick<RefusalsContext, "onExpelled"> {
   readonly settings: MembershipSettings & { readonly node: { readonly metadata: Metadata } };
   readonly port: FramePort;
@@ -159,6 +159,8 @@ export class ClusterShell implements Joiner, MembershipView {
       onUnreached: (peer, evidence) => this.detector.evidence(peer.id, evidence),
       onFrame: (peer, frame) => this.#receive(peer, frame),
       onRefused: (refusal) => this.refusals.note(refusal),
+      // Other members may have the same fault, and then only their listed addresses lead to them.
+      onDoubt: () => context.listed?.tryAll(),
     });
     const { associations, core, waits } = this;
     const isSent = (nodeId: string) => this.#observer?.isSent?.(nodeId) ?? true;

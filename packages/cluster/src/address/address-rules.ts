@@ -1,0 +1,109 @@
+import { BlockList } from "node:net";
+import { isLoopback } from "@rollcall/membership";
+import type { AddressRule } from "./address-explanation.js";
+import { type HostChoice, readSubnet } from "./host-choice.js";
+import type { LocalAddress } from "./machine.js";
+
+/** An address, and the host or variable that it was found through. */
+export interface Clue {
+  readonly address: string;
+  readonly from: string;
+}
+
+/** What is known about the addresses of this machine. Each list is in the order of its source. */
+export interface Clues {
+  readonly environment: readonly Clue[];
+  /** The addresses of the listed hosts. */
+  readonly listed: readonly Clue[];
+  /** The local ends of the routes to them. */
+  readonly toPeers: readonly Clue[];
+  readonly toRegistry: readonly Clue[];
+}
+
+export interface Decision {
+  readonly host: string;
+  readonly rule: AddressRule;
+  readonly because: string;
+}
+
+const LINK_LOCAL_V4 = /^169\.254\./;
+/** These work only with a zone, which means nothing on another machine. */
+const LINK_LOCAL_V6 = /^fe[89ab].:/;
+/** Bridges that lead only to the containers and virtual machines of this machine. */
+const LOCAL_BRIDGE = /^(docker\d+|docker_gwbridge|br-[\da-f]{12}|(cni|lxcbr|lxdbr|podman|virbr)\d+|nomad)$/;
+
+const familyOf = (address: string) => (address.includes(":") ? "ipv6" : "ipv4");
+
+/** Whether an address is in the subnets and of the family of a choice. */
+export function fits(address: string, { subnet, family }: HostChoice): boolean {
+  if (family !== undefined && String(family).at(-1) !== familyOf(address).at(-1)) return false;
+  if (subnet === undefined) return true;
+  const networks = new BlockList();
+  for (const network of [subnet].flat().flatMap((each) => readSubnet(each) ?? [])) {
+    if (familyOf(network.address) === familyOf(address))
+      networks.addSubnet(network.address, network.bits, familyOf(address));
+  }
+  return networks.check(address, familyOf(address));
+}
+
+/** The addresses that a choice allows. Loopback and link-local ones count only if a subnet or interface has no other. */
+export function candidatesOf(addresses: readonly LocalAddress[], choice: HostChoice): readonly LocalAddress[] {
+  const allowed = addresses.filter(
+    (each) =>
+      fits(each.address, choice) &&
+      each.interface === (choice.interface ?? each.interface) &&
+      !LINK_LOCAL_V6.test(each.address),
+  );
+  const usual = allowed.filter(({ address, isInternal }) => !isInternal && !LINK_LOCAL_V4.test(address));
+  const chosen = usual.length > 0 || (choice.subnet ?? choice.interface) === undefined ? usual : allowed;
+  // Several interfaces can have one address.
+  return [...new Map(chosen.map((each) => [each.address, each])).values()];
+}
+
+/** Nodes on one machine: a list that the user wrote has only loopback hosts. */
+export function decideForLoopback({ listed }: Clues, choice: HostChoice): Decision | undefined {
+  if (choice.interface !== undefined || !listed.every(({ from }) => isLoopback(from))) return undefined;
+  const allowed = listed.filter(({ address }) => fits(address, choice));
+  const found = allowed.find(({ address }) => familyOf(address) === "ipv4") ?? allowed[0];
+  return found && { host: found.address, rule: "listed", because: "the discovery lists only loopback addresses" };
+}
+
+/**
+ * Narrows the candidates with each kind of clue, until one is left.
+ *
+ * @param mayGuess whether names and families of interfaces may decide although no clue has pointed to a candidate
+ * @returns the decision, or the candidates that are equal
+ */
+export function decide(
+  candidates: readonly LocalAddress[],
+  clues: Clues,
+  mayGuess: boolean,
+): Decision | readonly LocalAddress[] {
+  const steps: [AddressRule, readonly Clue[], (from: string) => string][] = [
+    ["environment", clues.environment, (from) => `the variable ${from} names it`],
+    ["listed", clues.listed, (from) => `the discovery lists ${from}, which is this machine`],
+    ["route", clues.toPeers, (from) => `the route to the listed ${from} starts there`],
+    ["route", clues.toRegistry, (from) => `the route to the registry at ${from} starts there`],
+  ];
+  let left = candidates;
+  for (const [rule, found, describe] of steps) {
+    const named = left.filter(({ address }) => found.some((clue) => clue.address === address));
+    if (named.length === 0) continue;
+    left = named;
+    const only = oneOf(named);
+    const clue = found.find(({ address }) => address === only?.address);
+    if (clue !== undefined) return { host: clue.address, rule, because: describe(clue.from) };
+  }
+  const outward = left.filter((each) => !LOCAL_BRIDGE.test(each.interface));
+  const only = left.length === 1 ? left[0] : mayGuess ? oneOf(outward) : undefined;
+  if (only === undefined) return left;
+  const apart = left.length === 1 ? "" : ", apart from local bridges and its own IPv6 addresses";
+  return { host: only.address, rule: "only", because: `it is the only candidate${apart} (${only.interface})` };
+}
+
+/** The only address, or the IPv4 address of the only interface. */
+function oneOf(addresses: readonly LocalAddress[]): LocalAddress | undefined {
+  if (addresses.length === 1) return addresses[0];
+  const [first, second] = addresses.filter(({ address }) => familyOf(address) === "ipv4");
+  return second === undefined && addresses.every((each) => each.interface === first?.interface) ? first : undefined;
+}

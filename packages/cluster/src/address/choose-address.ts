@@ -1,0 +1,190 @@
+import {
+  type AddressHints,
+  canAnnounce,
+  canonicalHost,
+  describeThrown,
+  describeValue,
+  isHost,
+  isPort,
+  type ServiceDiscovery,
+  sleep,
+} from "@rollcall/core";
+import { withoutSecrets } from "@rollcall/join/scheduler";
+import { ClusterError } from "@rollcall/membership";
+import type { ClusterSettings } from "../settings.js";
+import type { ClusterCollaborators } from "../tokens.js";
+import { type Clue, candidatesOf, type Decision, decide, decideForLoopback, fits } from "./address-rules.js";
+import type { HostChoice } from "./host-choice.js";
+import { type LocalAddress, type Machine, thisMachine } from "./machine.js";
+
+/** Variables in which platforms name the private address of an instance. */
+const VARIABLES = ["FLY_PRIVATE_IP", "POD_IP"];
+const AGAIN_MS = 500;
+/** A start that takes longer is logged. */
+const SLOW_MS = 5_000;
+/** Names that take longer to resolve are left out of an attempt. */
+const RESOLVE_MS = 2_000;
+/** Routes to more listed hosts say nothing new. */
+const MAX_ROUTES = 16;
+
+export interface AddressContext extends Pick<ClusterCollaborators, "clock" | "logger"> {
+  readonly discovery: ServiceDiscovery | undefined;
+  /** `bindHost` and the port that the node will listen on. */
+  readonly node: Pick<ClusterSettings["node"], "bindHost" | "port">;
+  readonly timeoutMs: number;
+  readonly machine?: Machine;
+}
+
+export interface ChosenAddress extends Decision {
+  /** The port that the platform maps to that of the node. */
+  readonly port?: number | undefined;
+  /** Whether this machine has the address. */
+  readonly isLocal: boolean;
+}
+
+/** Why an attempt found no address. */
+interface Undecided {
+  readonly problem: string;
+  /** Whether waiting cannot help. */
+  readonly isFinal: boolean;
+}
+
+/**
+ * Finds the address for `settings.node.host`. Waits while the machine has no address, and while a listing that could
+ * decide between several is missing.
+ *
+ * @throws ClusterError `NO_ADDRESS`
+ */
+export async function chooseAddress(choice: HostChoice, context: AddressContext): Promise<ChosenAddress> {
+  const { clock, logger, timeoutMs } = context;
+  const deadline = clock.now() + timeoutMs;
+  const timeUp = new AbortController();
+  const limit = clock.schedule(timeoutMs, () => timeUp.abort(new Error(`no response within ${timeoutMs} ms`)));
+  let problem = "the discovery has not responded";
+  const slow = clock.schedule(SLOW_MS, () => logger.warn({ problem }, "this node has not found its own address yet"));
+  try {
+    for (;;) {
+      const found = await attempt(choice, context, timeUp.signal, () => clock.now() + 2 * AGAIN_MS >= deadline);
+      if ("host" in found) return found;
+      problem = found.problem;
+      if (found.isFinal) throw new ClusterError("NO_ADDRESS", `Cannot choose settings.node.host: ${problem}.`);
+      await sleep(clock, AGAIN_MS, timeUp.signal);
+    }
+  } finally {
+    limit.cancel();
+    slow.cancel();
+    timeUp.abort();
+  }
+}
+
+async function attempt(
+  choice: HostChoice,
+  context: AddressContext,
+  signal: AbortSignal,
+  isLate: () => boolean,
+): Promise<ChosenAddress | Undecided> {
+  const { clock, discovery, node, machine = thisMachine } = context;
+  let hints: readonly AddressHints[];
+  try {
+    hints = await unlessAborted(
+      Promise.all(sourcesOf(discovery).map((each) => hintsOf(each, node.port, signal))),
+      signal,
+    );
+  } catch (error) {
+    const problem = `addressHints() of ${discovery?.name} failed: ${withoutSecrets(describeThrown(error))}`;
+    return { problem, isFinal: isLate() };
+  }
+  const all = machine.addresses();
+  const candidates = onBindHost(candidatesOf(all, choice), node.bindHost);
+  const { port } = hints.find((each) => each.port !== undefined) ?? {};
+  for (const host of hints.flatMap((each) => (each.host === undefined ? [] : canonicalHost(each.host)))) {
+    const isAllowed =
+      choice.interface === undefined ? fits(host, choice) : candidates.some(({ address }) => address === host);
+    if (!isAllowed) continue;
+    const isLocal = all.some(({ address }) => address === host);
+    return { host, port, isLocal, rule: "discovery", because: `${discovery?.name} names it as that of this instance` };
+  }
+
+  let failure = "";
+  const listing = await unlessAborted((async () => (await discovery?.lookup({ signal })) ?? [])(), signal).catch(
+    (error: unknown) => {
+      failure = ` The discovery fails: ${withoutSecrets(describeThrown(error)).replace(/\.$/, "")}.`;
+      return [];
+    },
+  );
+  const resolve = async (hosts: readonly string[]): Promise<Clue[]> => {
+    const slow = sleep(clock, RESOLVE_MS, signal).then(() => []);
+    const each = [...new Set(hosts)].map(async (from) =>
+      (await Promise.race([machine.resolve(from), slow])).map((address) => ({ address, from })),
+    );
+    return (await Promise.all(each)).flat();
+  };
+  const routes = async (targets: readonly Clue[]): Promise<Clue[]> => {
+    const each = targets.slice(0, MAX_ROUTES).map(async ({ address, from }) => {
+      const local = await machine.routeTo(address);
+      return local === undefined ? [] : [{ address: local, from }];
+    });
+    return (await Promise.all(each)).flat();
+  };
+  const [listed, registries] = await Promise.all([
+    resolve(listing.map(({ host }) => host)),
+    resolve(hints.flatMap(({ registryHosts = [] }) => registryHosts)),
+  ]);
+  const environment = VARIABLES.map((from) => ({ address: canonicalHost(machine.env[from] ?? ""), from }));
+  const clues = { environment, listed, toPeers: await routes(listed), toRegistry: await routes(registries) };
+
+  // A registry lists this node only after its announcement. A platform lists it by itself, sooner or later.
+  const isListedByOthers = discovery !== undefined && !canAnnounce(discovery);
+  const isComplete = isLate() || (failure === "" && (!isListedByOthers || listed.length > 0));
+  const decision =
+    (isListedByOthers ? decideForLoopback(clues, choice) : undefined) ??
+    decide(candidates, clues, isComplete || !isListedByOthers);
+  if ("host" in decision) return { ...decision, port, isLocal: true };
+  if (decision.length === 0) {
+    const wanted = Object.values(choice).some(Boolean) ? `for ${JSON.stringify(choice)}` : "beyond loopback";
+    const bound = node.bindHost === undefined ? "" : ` that settings.node.bindHost (${node.bindHost}) listens on`;
+    const problem = `this machine has no address ${wanted}${bound}; it has ${show(all)}. Change the setting, or start the node when the network is up`;
+    return { problem, isFinal: isLate() };
+  }
+  const advice = `Set it to { interface: ${JSON.stringify(decision[0]?.interface)} }, { subnet: "…" }, { family: 4 } or one address`;
+  return { problem: `several addresses are possible: ${show(decision)}.${failure} ${advice}`, isFinal: isComplete };
+}
+
+/** A discovery, and all that it combines. */
+function sourcesOf(discovery: ServiceDiscovery | undefined): ServiceDiscovery[] {
+  if (discovery === undefined) return [];
+  const { sources } = discovery as { readonly sources?: unknown };
+  return [discovery, ...(Array.isArray(sources) ? sources.flatMap(sourcesOf) : [])];
+}
+
+async function hintsOf(discovery: ServiceDiscovery, port: number, signal: AbortSignal): Promise<AddressHints> {
+  const hints = (await discovery.addressHints?.({ port, signal })) ?? {};
+  const { host } = hints;
+  if (host !== undefined && !(typeof host === "string" && isHost(host) && !/^[0.:]+$/.test(host)))
+    throw new Error(`its host is ${describeValue(host)}, which is not a name or address that others can reach`);
+  if (hints.port !== undefined && !isPort(hints.port))
+    throw new Error(`its port is ${describeValue(hints.port)}, which is not a number from 1 to 65535`);
+  return hints;
+}
+
+/** The node has to listen on the address that it advertises. */
+function onBindHost(candidates: readonly LocalAddress[], bindHost: string | undefined): readonly LocalAddress[] {
+  const bound = canonicalHost(bindHost ?? "::");
+  if (bound === "0.0.0.0") return candidates.filter(({ address }) => !address.includes(":"));
+  const same = candidates.filter(({ address }) => address === bound);
+  return same.length > 0 ? same : candidates;
+}
+
+/** A discovery of the program may ignore the signal. */
+function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(signal.reason);
+    if (signal.aborted) abort();
+    signal.addEventListener("abort", abort);
+    work.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
+  });
+}
+
+function show(addresses: readonly LocalAddress[]): string {
+  return addresses.map((each) => `${each.address} (${each.interface})`).join(", ") || "none";
+}

@@ -1,0 +1,43 @@
+import { canonicalHost, formatEndpoint } from "@rollcall/core";
+import type { ClusterSettings } from "../settings.js";
+import type { ClusterCollaborators } from "../tokens.js";
+import type { AddressExplanation } from "./address-explanation.js";
+import { choiceOf } from "./host-choice.js";
+
+/** Default of `settings.node.hostTimeoutMs`. */
+export const HOST_TIMEOUT_MS = 15_000;
+
+export type AddressOrigin = Pick<AddressExplanation, "rule" | "because">;
+
+/** Turns ports that are strings, as in environment variables, into numbers. Anything else is left to the validation. */
+export function readPorts({ node }: ClusterSettings): void {
+  for (const name of ["port", "bindPort"] as const) {
+    const value: unknown = node?.[name];
+    if (typeof value === "string" && /^\d+$/.test(value.trim())) node[name] = Number(value);
+  }
+}
+
+/**
+ * Replaces a choice in `settings.node.host` with an address, and adapts the other addresses to a port mapping.
+ *
+ * @throws ClusterError `NO_ADDRESS`
+ */
+export async function settleAddress(
+  { node, discovery }: ClusterSettings,
+  { clock, logger }: Pick<ClusterCollaborators, "clock" | "logger">,
+): Promise<AddressOrigin> {
+  const choice = choiceOf(node.host);
+  if (choice === undefined) {
+    node.host = canonicalHost(node.host);
+    return { rule: "setting", because: "settings.node.host names it" };
+  }
+  const { chooseAddress } = await import("./choose-address.js");
+  const { bindHost, bindPort = node.port, hostTimeoutMs: timeoutMs = HOST_TIMEOUT_MS } = node;
+  const context = { clock, logger, discovery, timeoutMs, node: { bindHost, port: bindPort } };
+  const { host, port, isLocal, rule, because } = await chooseAddress(choice, context);
+  node.host = host;
+  if (!isLocal) node.bindHost ??= host.includes(":") ? "::" : "0.0.0.0";
+  if (port !== undefined) Object.assign(node, { port, bindPort });
+  logger.info({ address: formatEndpoint(node), rule, because }, "chose the address of this node");
+  return { rule, because };
+}

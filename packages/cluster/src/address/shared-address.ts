@@ -1,0 +1,85 @@
+import { canonicalHost, type Endpoint, formatEndpoint, type Listing, type Timer } from "@rollcall/core";
+import type { UniqueNode } from "@rollcall/membership";
+import type { SelfAnnouncement } from "../self-announcement.js";
+import type { ClusterCollaborators } from "../tokens.js";
+import type { AddressExplanation } from "./address-explanation.js";
+
+/** How long another node has to be listed at this address before each new announcement, in milliseconds. */
+const ANNOUNCE_AFTER_MS = [2_000, 8_000, 50_000];
+
+const ADVICE =
+  'set settings.node.host of each node to "auto" or to its own address, and give nodes on one machine different ports';
+
+/**
+ * Notices in the listing that another node announces the address of this one. Registries list the later announcement,
+ * so this node announces itself again, and the other one notices it too. A crashed predecessor at the same address is
+ * listed only until this node is.
+ */
+export class SharedAddress {
+  readonly #self: UniqueNode;
+  readonly #announcement: SelfAnnouncement;
+  readonly #parts: Pick<ClusterCollaborators, "clock" | "logger">;
+  #listing: Listing = [];
+  #wasListed = false;
+  #rounds = 0;
+  #timer: Timer | undefined;
+  #found: AddressExplanation["shared"];
+
+  constructor(self: UniqueNode, announcement: SelfAnnouncement, parts: Pick<ClusterCollaborators, "clock" | "logger">) {
+    this.#self = self;
+    this.#announcement = announcement;
+    this.#parts = parts;
+  }
+
+  listed(listing: Listing): void {
+    this.#listing = listing;
+    this.#wasListed ||= listing.some(({ id }) => id === this.#self.id);
+    if (this.#other === undefined) this.stop();
+    else this.#watch();
+  }
+
+  /** The address at which a node id is listed. */
+  addressOf(nodeId: string): Endpoint | undefined {
+    return this.#listing.find(({ id }) => id === nodeId);
+  }
+
+  /** The other node may have gone once this one is listed and has found members. */
+  explain(isAlone: boolean): AddressExplanation["shared"] {
+    return isAlone || this.#other !== undefined ? this.#found : undefined;
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  /** Only announcements have the system in their metadata. Other ids, such as those of pods, are not node ids. */
+  get #other(): string | undefined {
+    const self = this.#self;
+    const there = this.#listing.find(({ host, port }) => port === self.port && canonicalHost(host) === self.host);
+    return there?.metadata?.system === undefined || there.id === self.id ? undefined : there.id;
+  }
+
+  #watch(): void {
+    const delayMs = ANNOUNCE_AFTER_MS[this.#rounds];
+    if (this.#timer !== undefined || delayMs === undefined || this.#announcement.state === "off") return;
+    this.#timer = this.#parts.clock.schedule(delayMs, () => {
+      this.#timer = undefined;
+      if (this.#announcement.state === "announced") {
+        const isLast = ++this.#rounds === ANNOUNCE_AFTER_MS.length;
+        const isFirstReport = this.#found === undefined && (this.#wasListed || isLast);
+        if (isFirstReport) this.#report();
+        if (isFirstReport || this.#found === undefined) this.#announcement.repeat();
+      }
+      this.#watch();
+    });
+  }
+
+  #report(): void {
+    const [address, nodeId = ""] = [formatEndpoint(this.#self), this.#other];
+    const message = `Another node (${nodeId}) announces the same address as this one, ${address}: ${ADVICE}.`;
+    this.#found = { code: "SAME_ADDRESS", nodeId, message };
+    const details = { code: "SAME_ADDRESS", address, nodeId, advice: ADVICE };
+    this.#parts.logger.warn(details, "another node announces the same address as this one");
+  }
+}

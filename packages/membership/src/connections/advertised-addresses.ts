@@ -1,0 +1,178 @@
+import { canonicalHost, describeThrown, detached, type Endpoint, formatEndpoint, type Timer } from "@rollcall/core";
+import { ClusterError } from "../cluster-error.js";
+import { Reminders } from "../logging/logger.js";
+import { placeOf, type UniqueNode } from "../members/node.js";
+import type { Connection } from "../transport/transport.js";
+import type { Association } from "./association.js";
+import type { AssociationsContext } from "./associations-context.js";
+import { addressIn } from "./connection-limiter.js";
+import type { DialResult } from "./dialler.js";
+import type { RejectionCode } from "./handshake/handshake-message.js";
+
+/** A member's advertised address at which another member does not reach it. */
+export interface UnansweredAddress {
+  /** The member that advertises the address: `system@host:port#id`. */
+  readonly node: string;
+  /** The member that dialled it. */
+  readonly dialledBy: string;
+  readonly reason: string;
+  /** The listed address that the dialling member uses instead. Only that member knows it. */
+  readonly usedInstead?: string;
+}
+
+/** What this node knows about a peer whose advertised address has not answered yet. */
+export interface Doubt {
+  /** Another address at which the peer has answered. */
+  listed: Endpoint | undefined;
+  failures: number;
+  /** Why the last check failed. Set when that has been reported. */
+  reason: string | undefined;
+  timer: Timer | undefined;
+}
+
+export interface AdvertisedAddressesContext extends AssociationsContext {
+  readonly holds: (association: Association) => boolean;
+  readonly dial: (to: Endpoint, peer: UniqueNode, silent?: Connection) => Promise<DialResult>;
+  readonly send: (peer: UniqueNode, frame: Uint8Array) => void;
+}
+
+/** The first byte of a frame about the receiver's address. The rest is the reason why it fails, or empty if it works. */
+export const ADDRESS_FRAME = 6;
+/** Nodes understand that frame since this minor version of the protocol. */
+const MINOR_VERSION = 7;
+const MAX_REASON_BYTES = 500;
+
+/** The delays before the checks that have to fail until it is reported, in milliseconds. A busy peer can miss one. */
+const CHECK_AFTER_MS = [500, 1_000, 2_000];
+/** The delay between further checks. A host name may reach DNS a minute after its node has started. */
+const AGAIN_MS = 30_000;
+
+/** Rejections that come from another process than the peer. */
+const OTHER_PROCESS: ReadonlySet<RejectionCode> = new Set(["SELF", "UNAUTHENTICATED", "WRONG_SYSTEM", "WRONG_TARGET"]);
+
+const ADVICE = 'set its settings.node.host to "auto" or to an address that all nodes can reach, and check its port';
+
+/**
+ * Checks the advertised address of a peer that was met at another address. A wrong one would go unnoticed until the
+ * first connection breaks. While it does not answer, both nodes report it, and the listed address is dialled instead.
+ */
+export class AdvertisedAddresses {
+  readonly #context: AdvertisedAddressesContext;
+  readonly #reminders: Reminders;
+
+  constructor(context: AdvertisedAddressesContext) {
+    this.#context = context;
+    this.#reminders = new Reminders(context.clock);
+  }
+
+  /** Called when a peer has answered at an address. */
+  answered(association: Association, at: Endpoint): void {
+    if (placeOf(at) === placeOf(association.peer)) this.#confirm(association);
+    else this.#doubt(association, at);
+  }
+
+  /** Called when a node that is not a member has connected from `remote`. */
+  arrived(association: Association, remote: string): void {
+    const from = canonicalHost(addressIn(remote).replace(/^\[|\]$/g, ""));
+    if (from !== canonicalHost(association.peer.host)) this.#doubt(association, undefined);
+  }
+
+  /** Dials a peer at its advertised address, and at the listed one if the advertised one has never answered. */
+  async dial(association: Association, silent: Connection | undefined): Promise<DialResult> {
+    const { dial, listedAt } = this.#context;
+    const { peer, doubt } = association;
+    const listed = association.isAddressConfirmed ? undefined : (doubt?.listed ?? listedAt?.(peer.id));
+    if (listed === undefined || placeOf(listed) === placeOf(peer)) {
+      if (!doubt?.failures) return await dial(peer, peer, silent);
+      return await withoutEvidence(dial(peer, peer, silent), peer, true);
+    }
+    const [first, second] = doubt?.failures ? [listed, peer] : [peer, listed];
+    const attempt = (to: Endpoint) => withoutEvidence(dial(to, peer, silent), to, to === peer);
+    return await attempt(first).catch((error: unknown) =>
+      attempt(second).catch((later: unknown) => Promise.reject(first === listed ? error : later)),
+    );
+  }
+
+  /** Handles an {@link ADDRESS_FRAME}. */
+  receive(association: Association, frame: Uint8Array): void {
+    const { logger, view } = this.#context;
+    // The reason is displayed, also on terminals.
+    const reason = new TextDecoder().decode(frame.subarray(1, 1 + MAX_REASON_BYTES)).replace(/\p{Cc}+/gu, " ");
+    association.complaint = reason === "" ? undefined : reason;
+    if (reason === "" || !this.#reminders.isDue("self")) return;
+    const details = { address: formatEndpoint(view.self), peer: association.peer.toString(), reason, advice: ADVICE };
+    logger.warn(details, "another node cannot reach this node at its advertised address");
+  }
+
+  /** What is wrong with the address of the peer, and with that of this node as the peer sees it. */
+  explain({ peer, doubt, complaint }: Association): UnansweredAddress[] {
+    const [self, other] = [this.#context.view.self.toString(), peer.toString()];
+    const usedInstead = doubt?.listed && { usedInstead: formatEndpoint(doubt.listed) };
+    return [
+      ...(complaint === undefined ? [] : [{ node: self, dialledBy: other, reason: complaint }]),
+      ...(doubt?.reason === undefined ? [] : [{ node: other, dialledBy: self, reason: doubt.reason, ...usedInstead }]),
+    ];
+  }
+
+  #confirm(association: Association): void {
+    const { doubt, peer } = association;
+    association.isAddressConfirmed = true;
+    association.endDoubt();
+    if (doubt?.reason === undefined) return;
+    this.#context.logger.info({ peer: peer.toString() }, "the advertised address of a member answers now");
+    this.#tell(association, "");
+  }
+
+  #doubt(association: Association, listed: Endpoint | undefined): void {
+    if (association.isAddressConfirmed) return;
+    if (association.doubt === undefined) {
+      association.doubt = { listed, failures: 0, reason: undefined, timer: undefined };
+      this.#checkLater(association, association.doubt);
+    } else association.doubt.listed = listed ?? association.doubt.listed;
+  }
+
+  #checkLater(association: Association, doubt: Doubt): void {
+    const check = () => void detached(() => this.#check(association, doubt));
+    doubt.timer = this.#context.clock.schedule(CHECK_AFTER_MS[doubt.failures] ?? AGAIN_MS, check);
+  }
+
+  async #check(association: Association, doubt: Doubt): Promise<void> {
+    const { dial, holds, logger, onDoubt, view } = this.#context;
+    const { peer } = association;
+    const reason = await withoutEvidence(dial(peer, peer), peer, false).then(() => undefined, describeThrown);
+    if (association.doubt !== doubt) return;
+    if (reason === undefined) return this.#confirm(association);
+    // Otherwise the peer may have ended, which says nothing about its address.
+    const isAlive = holds(association) && association.connection && view.member(peer.id)?.reachability === "reachable";
+    if (isAlive && ++doubt.failures === 1) onDoubt?.();
+    this.#checkLater(association, doubt);
+    if (!isAlive || doubt.failures < CHECK_AFTER_MS.length) return;
+    if (doubt.reason === undefined) {
+      const usedInstead = doubt.listed && formatEndpoint(doubt.listed);
+      const details = { peer: peer.toString(), reason, usedInstead, advice: ADVICE };
+      logger.warn(details, "a member does not answer at its advertised address");
+    }
+    doubt.reason = reason;
+    this.#tell(association, reason);
+  }
+
+  #tell({ minorVersion, peer }: Association, reason: string): void {
+    if (minorVersion < MINOR_VERSION) return;
+    this.#context.send(peer, Buffer.concat([Uint8Array.of(ADDRESS_FRAME), Buffer.from(reason)]));
+  }
+}
+
+/**
+ * Turns what the failure detector would take for the end of the peer into a plain error: another process may answer
+ * at a wrong or balanced address while the peer runs.
+ *
+ * @param isDoubted whether a refused connection says nothing either
+ */
+async function withoutEvidence(dialling: Promise<DialResult>, to: Endpoint, isDoubted: boolean): Promise<DialResult> {
+  const result = await dialling.catch((error: unknown) => {
+    throw isDoubted ? new ClusterError("CONNECT_FAILED", describeThrown(error)) : error;
+  });
+  if (result.kind === "associated" || !OTHER_PROCESS.has(result.rejection.code)) return result;
+  const message = `Another node answers at ${formatEndpoint(to)}: ${result.rejection.reason}.`;
+  throw new ClusterError("HANDSHAKE_FAILED", message);
+}
