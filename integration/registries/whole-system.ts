@@ -1,7 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { ClusterSystem, quietLogger } from "@rollcall/cluster";
+import type { DefinedDiscovery } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { allSeeAll, gone } from "../failure/support/cluster.ts";
 import { Member, type OnTestFinished } from "../failure/support/member.ts";
+import { freePort } from "../support/ports.ts";
 import { BUSY_MACHINE_MS } from "../support/timeouts.ts";
 import type { Registry, RegistryServer } from "./registry.ts";
 
@@ -61,6 +64,27 @@ export function wholeSystem(registry: Registry): void {
       expect([...ids].sort()).toEqual(others.map(({ id }) => id).sort());
       await allSeeAll(others);
       for (const other of others) await other.hasSeen(`${victim.id} down`, `${victim.id} removed`);
+    });
+
+    it("tells all replicas that announce one address", async ({ expect, onTestFinished }) => {
+      const server = await registry.start({});
+      onTestFinished(() => server[Symbol.asyncDispose]());
+      const create: (options: object) => DefinedDiscovery = (await import(registry.module))[registry.factory];
+      const port = await freePort();
+      const systems: ClusterSystem[] = [];
+      // As containers that have only set bindHost.
+      for (const bindHost of ["127.0.0.2", "127.0.0.3", "127.0.0.4"]) {
+        const discovery = create(server.options(SERVICE, { port: server.port }));
+        onTestFinished(() => discovery[Symbol.asyncDispose]());
+        const system = await ClusterSystem.start(SERVICE, (settings) => {
+          Object.assign(settings, { discovery, logger: quietLogger });
+          Object.assign(settings.node, { port, bindHost });
+        });
+        onTestFinished(() => system.shutdown());
+        systems.push(system);
+      }
+      const codes = () => systems.map(({ cluster }) => cluster.explain().address?.shared?.code);
+      await expect.poll(codes, { timeout: JOIN_LIMIT_MS }).toEqual(systems.map(() => "SAME_ADDRESS"));
     });
 
     it("removes all registrations when its nodes leave", async ({ onTestFinished }) => {

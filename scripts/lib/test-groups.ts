@@ -42,6 +42,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "integration/management/page.test.ts": [],
   "integration/mdns/": ["avahi"],
   "integration/nats/": ["nats-old", "nats-new"],
+  "integration/platforms/": ["redis"],
   "integration/postgres/": ["postgres", "pgbouncer"],
   "integration/prometheus/": ["prometheus"],
   "integration/redis/": ["redis", "valkey"],

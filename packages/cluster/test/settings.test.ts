@@ -20,6 +20,7 @@ function settingsWith(path: string, value: unknown): ClusterSettings {
 }
 
 const NUMBERS: readonly [path: string, least: number][] = [
+  ["node.hostTimeoutMs", 1],
   ["join.maxConcurrentJoins", 1],
   ["association.connectTimeoutMs", 1],
   ["association.handshakeTimeoutMs", 1],

@@ -80,7 +80,7 @@ describe("listed endpoints and members", () => {
     const world = await new SchedulerWorld().start(alias);
     world.membership.add("node-a", A);
     world.joiner.attemptOn(alias).answer({ kind: "joined", nodeId: "node-a" });
-    await world.clock.advance(MINUTE);
+    await world.clock.advance(500);
     expect(world.joiner.tried).toEqual([alias]);
     world.membership.remove("node-a");
     await world.clock.advance(100);
@@ -94,12 +94,12 @@ describe("listed endpoints and members", () => {
 });
 
 describe("this node in the listing", () => {
-  it("after the handshake showed that an endpoint is this node, it is not tried again", async () => {
+  it("after the handshake showed that an endpoint is this node, it is tried again, because it may balance", async () => {
     const alias = "my-other-name.example:7337";
     const world = await new SchedulerWorld().start(alias);
     world.joiner.attemptOn(alias).answer({ kind: "self" });
-    await world.clock.advance(60 * MINUTE);
-    expect(world.joiner.tried).toEqual([alias]);
+    await world.clock.advance(1_000);
+    expect(world.joiner.tried).toEqual([alias, alias]);
     expect(world.stateOf(alias)).toBe("self");
   });
 

@@ -126,10 +126,8 @@ async function attempt(
     });
     return (await Promise.all(each)).flat();
   };
-  const [listed, registries] = await Promise.all([
-    resolve(listing.map(({ host }) => host)),
-    resolve(hints.flatMap(({ registryHosts = [] }) => registryHosts)),
-  ]);
+  const registryHosts = hints.flatMap((each) => each.registryHosts ?? []);
+  const [listed, registries] = await Promise.all([resolve(listing.map(({ host }) => host)), resolve(registryHosts)]);
   const environment = VARIABLES.map((from) => ({ address: canonicalHost(machine.env[from] ?? ""), from }));
   const clues = { environment, listed, toPeers: await routes(listed), toRegistry: await routes(registries) };
 
@@ -137,8 +135,11 @@ async function attempt(
   const isListedByOthers = discovery !== undefined && !canAnnounce(discovery);
   const isComplete = isLate() || (failure === "" && (!isListedByOthers || listed.length > 0));
   const decision =
-    (isListedByOthers ? decideForLoopback(clues, choice) : undefined) ??
-    decide(candidates, clues, isComplete || !isListedByOthers);
+    (isListedByOthers ? decideForLoopback(clues, choice) : undefined) ?? decide(candidates, clues, isComplete);
+  // A private network can come up after the process, together with its DNS.
+  const isEarly = !isComplete && registryHosts.length > 0 && registries.length === 0;
+  if ("host" in decision && decision.rule === "only" && isEarly)
+    return { problem: `the name of the registry does not resolve: ${registryHosts.join(", ")}`, isFinal: false };
   if ("host" in decision) return { ...decision, port, isLocal: true };
   if (decision.length === 0) {
     const wanted = Object.values(choice).some(Boolean) ? `for ${JSON.stringify(choice)}` : "beyond loopback";

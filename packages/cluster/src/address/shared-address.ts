@@ -18,14 +18,15 @@ const ADVICE =
 export class SharedAddress {
   readonly #self: UniqueNode;
   readonly #announcement: SelfAnnouncement;
-  readonly #parts: Pick<ClusterCollaborators, "clock" | "logger">;
+  readonly #parts: ClusterCollaborators;
   #listing: Listing = [];
-  #wasListed = false;
+  /** The first two node ids that were listed at this address since this node was announced. */
+  readonly #listedIds = new Set<string>();
   #rounds = 0;
   #timer: Timer | undefined;
   #found: AddressExplanation["shared"];
 
-  constructor(self: UniqueNode, announcement: SelfAnnouncement, parts: Pick<ClusterCollaborators, "clock" | "logger">) {
+  constructor(self: UniqueNode, announcement: SelfAnnouncement, parts: ClusterCollaborators) {
     this.#self = self;
     this.#announcement = announcement;
     this.#parts = parts;
@@ -33,7 +34,9 @@ export class SharedAddress {
 
   listed(listing: Listing): void {
     this.#listing = listing;
-    this.#wasListed ||= listing.some(({ id }) => id === this.#self.id);
+    const id = this.#listedId;
+    const isAnnounced = id === this.#self.id || this.#announcement.state === "announced";
+    if (id !== undefined && isAnnounced && !this.#isCertain) this.#listedIds.add(id);
     if (this.#other === undefined) this.stop();
     else this.#watch();
   }
@@ -54,22 +57,31 @@ export class SharedAddress {
   }
 
   /** Only announcements have the system in their metadata. Other ids, such as those of pods, are not node ids. */
-  get #other(): string | undefined {
+  get #listedId(): string | undefined {
     const self = this.#self;
     const there = this.#listing.find(({ host, port }) => port === self.port && canonicalHost(host) === self.host);
-    return there?.metadata?.system === undefined || there.id === self.id ? undefined : there.id;
+    return there?.metadata?.system === undefined ? undefined : there.id;
+  }
+
+  get #other(): string | undefined {
+    return this.#listedId === this.#self.id ? undefined : this.#listedId;
+  }
+
+  /** A predecessor is neither listed after this node nor replaced by a third one. */
+  get #isCertain(): boolean {
+    return this.#listedIds.size > 1;
   }
 
   #watch(): void {
-    const delayMs = ANNOUNCE_AFTER_MS[this.#rounds];
-    if (this.#timer !== undefined || delayMs === undefined || this.#announcement.state === "off") return;
-    this.#timer = this.#parts.clock.schedule(delayMs, () => {
+    if (this.#timer !== undefined || this.#found !== undefined || this.#announcement.state === "off") return;
+    const { clock, random } = this.#parts;
+    // With jitter, so that each of several nodes is listed for a while.
+    const delayMs = (ANNOUNCE_AFTER_MS[this.#isCertain ? 0 : this.#rounds] ?? 0) * (1 + random() / 2);
+    this.#timer = clock.schedule(delayMs, () => {
       this.#timer = undefined;
       if (this.#announcement.state === "announced") {
-        const isLast = ++this.#rounds === ANNOUNCE_AFTER_MS.length;
-        const isFirstReport = this.#found === undefined && (this.#wasListed || isLast);
-        if (isFirstReport) this.#report();
-        if (isFirstReport || this.#found === undefined) this.#announcement.repeat();
+        if (++this.#rounds === ANNOUNCE_AFTER_MS.length || this.#isCertain) this.#report();
+        this.#announcement.repeat();
       }
       this.#watch();
     });

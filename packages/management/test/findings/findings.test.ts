@@ -30,6 +30,27 @@ describe("the findings on a cluster", () => {
     expect(findAll(pictureFrom(world, first as ClusterSystem))).toEqual([]);
   });
 
+  it("name a member whose advertised address does not answer, on that member and on the others", async () => {
+    await using world = new SimulatedCluster({ seed: 1 });
+    const wrong = await world.start({ configure: ({ node }) => Object.assign(node, { port: 9999, bindPort: 7337 }) });
+    const other = await world.start();
+    await world.clock.settle(other.cluster.join(addressOf(1)));
+    await world.clock.advance(10_000);
+    const what = "A member does not answer at its advertised address: 10.0.0.1:9999.";
+    for (const system of [wrong, other])
+      expect(findAll(pictureFrom(world, system))).toMatchObject([{ severity: "warning", what }]);
+  });
+
+  it("begin with an address that another node announces too", async () => {
+    await using world = new SimulatedCluster({ seed: 1 });
+    const discovery = inMemoryDiscovery();
+    const system = await world.start({ configure: (settings) => Object.assign(settings, { discovery }) });
+    await world.clock.advance(1_000);
+    await discovery.announce({ host: hostOf(1), port: 7337, id: "00000000000000ab", metadata: { system: "test" } });
+    await world.clock.advance(5_000);
+    expect(findAll(pictureFrom(world, system))[0]?.what).toContain(`announces the address of ${addressOf(1)}`);
+  });
+
   it("name a process that has ended, because its machine still refuses connections", async () => {
     await using world = new SimulatedCluster({ seed: 2 });
     const [first, , third] = (await fiveNodes(world)) as [ClusterSystem, ClusterSystem, ClusterSystem];
