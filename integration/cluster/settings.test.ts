@@ -19,7 +19,7 @@ const UNUSABLE: readonly (readonly [setting: string, value: unknown])[] = [
   ["node.port", 65_536],
   ["node.port", 73.37],
   ["node.port", Number.NaN],
-  ["node.port", "7337"],
+  ["node.port", "http"],
   ["node.bindPort", 100_000],
   ["discovery", { name: "no methods" }],
   ["discovery", null],

@@ -17,6 +17,7 @@ import {
   type ClusterChange,
   ClusterShell,
   type Connection,
+  isLoopback,
   type Listener,
   type Logger,
   loadSecretAuthentication,
@@ -42,6 +43,7 @@ import type { ClusterSettings } from "./settings.js";
 /** Time after which a node that is still joining logs why, in milliseconds. */
 const LONG_JOINING_MS = 5_000;
 const ALONE_ADVICE = "start another node, or set settings.leadership.minimumMembers = 1 to run this one alone";
+const LOOPBACK_ADVICE = 'other machines cannot reach the advertised loopback address: set settings.node.host = "auto"';
 
 /** Why a system ended. */
 export interface Termination {
@@ -244,7 +246,9 @@ export class RunningNode {
       if (this.shell.core.self?.status !== "joining") return;
       const join = this.sharedAddress.explain(true)?.message ?? this.scheduler.explain().situation.message;
       const { code, message: situation } = this.situation;
-      const advice = code === "NOBODY_FOUND" ? ALONE_ADVICE : undefined;
+      const { host, bindHost = host } = this.settings.node;
+      const alone = isLoopback(host) && !isLoopback(bindHost) ? LOOPBACK_ADVICE : ALONE_ADVICE;
+      const advice = code === "NOBODY_FOUND" ? alone : undefined;
       this.#logger.warn({ situation, join, ...(advice && { advice }) }, "this node is not up yet");
     });
   }

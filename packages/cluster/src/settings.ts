@@ -12,7 +12,6 @@ import {
 import { SWIM_PRESETS } from "@rollcall/swim";
 import type { DependencyContainer } from "tsyringe";
 import type { HostChoice } from "./address/host-choice.js";
-import { HOST_TIMEOUT_MS } from "./address/own-address.js";
 import { stderrLogger } from "./stderr-logger.js";
 
 /**
@@ -127,6 +126,9 @@ export interface ClusterSettings extends MembershipSettings {
    */
   register: ((container: DependencyContainer) => void) | undefined;
 }
+
+/** Default of `node.hostTimeoutMs`, also if a program has replaced the whole group. */
+export const HOST_TIMEOUT_MS = 15_000;
 
 /** The default settings, for `configure` to change. */
 export function defaultSettings(): ClusterSettings {

@@ -133,7 +133,9 @@ const WRONG: readonly [path: string, value: unknown][] = [
     [path, Number.NaN],
     [path, "1"],
     // Newer than programs that replace all settings for singletons.
-    ...(path === "singletons.maxStateBytes" ? [] : [[path, undefined] satisfies [string, unknown]]),
+    ...(["singletons.maxStateBytes", "node.hostTimeoutMs"].includes(path)
+      ? []
+      : [[path, undefined] satisfies [string, unknown]]),
   ]),
 ];
 

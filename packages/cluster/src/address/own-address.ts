@@ -1,11 +1,8 @@
 import { canonicalHost, formatEndpoint } from "@rollcall/core";
-import type { ClusterSettings } from "../settings.js";
+import { type ClusterSettings, HOST_TIMEOUT_MS } from "../settings.js";
 import type { ClusterCollaborators } from "../tokens.js";
 import type { AddressExplanation } from "./address-explanation.js";
 import { choiceOf } from "./host-choice.js";
-
-/** Default of `settings.node.hostTimeoutMs`. */
-export const HOST_TIMEOUT_MS = 15_000;
 
 export type AddressOrigin = Pick<AddressExplanation, "rule" | "because">;
 

@@ -213,7 +213,7 @@ describe("a broken connection between two healthy members", () => {
 });
 
 describe("a node whose members are listed under other names", () => {
-  it("a node joins each member once even if the registry lists it under several names", async () => {
+  it("a node has one connection to each member even if the registry lists it under several names", async () => {
     await using world = new Simulation();
     const names = ["one.example", "two.example", "three.example"];
     names.forEach((name, at) => {
@@ -232,7 +232,8 @@ describe("a node whose members are listed under other names", () => {
     for (const system of systems) {
       const { endpoints } = system.cluster.explain().join;
       expect(endpoints.map(({ state }) => state).toSorted()).toEqual(["joined", "joined", "self"]);
-      for (const { attempts } of endpoints) expect(attempts).toBeLessThanOrEqual(1);
+      // One for each name, and the repetitions of the first minute, because a name may be a virtual IP.
+      expect(endpoints.reduce((sum, { attempts }) => sum + attempts, 0)).toBeLessThanOrEqual(3 + 7);
     }
   });
 });

@@ -1,9 +1,9 @@
-import { canonicalHost, describeThrown, detached, type Endpoint, formatEndpoint, type Timer } from "@rollcall/core";
+import { canonicalHost, describeThrown, detached, type Endpoint, formatEndpoint } from "@rollcall/core";
 import { ClusterError } from "../cluster-error.js";
 import { Reminders } from "../logging/logger.js";
 import { placeOf, type UniqueNode } from "../members/node.js";
 import type { Connection } from "../transport/transport.js";
-import type { Association } from "./association.js";
+import type { Association, Doubt } from "./association.js";
 import type { AssociationsContext } from "./associations-context.js";
 import { addressIn } from "./connection-limiter.js";
 import type { DialResult } from "./dialler.js";
@@ -18,16 +18,6 @@ export interface UnansweredAddress {
   readonly reason: string;
   /** The listed address that the dialling member uses instead. Only that member knows it. */
   readonly usedInstead?: string;
-}
-
-/** What this node knows about a peer whose advertised address has not answered yet. */
-export interface Doubt {
-  /** Another address at which the peer has answered. */
-  listed: Endpoint | undefined;
-  failures: number;
-  /** Why the last check failed. Set when that has been reported. */
-  reason: string | undefined;
-  timer: Timer | undefined;
 }
 
 export interface AdvertisedAddressesContext extends AssociationsContext {

@@ -1,7 +1,16 @@
-import type { Timer } from "@rollcall/core";
+import type { Endpoint, Timer } from "@rollcall/core";
 import type { UniqueNode } from "../members/node.js";
 import type { Connection } from "../transport/transport.js";
-import type { Doubt } from "./advertised-addresses.js";
+
+/** What this node knows about a peer whose advertised address has not answered yet. */
+export interface Doubt {
+  /** Another address at which the peer has answered. */
+  listed: Endpoint | undefined;
+  failures: number;
+  /** Why the last check failed. Set when that has been reported. */
+  reason: string | undefined;
+  timer: Timer | undefined;
+}
 
 /** This node's relation to one other incarnation: at most one connection, and the frames that wait for it. */
 export class Association {
