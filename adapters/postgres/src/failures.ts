@@ -5,7 +5,18 @@ type Rule = readonly [pattern: RegExp, code: DiscoveryErrorCode, advice: string]
 
 /** For codes of PostgreSQL and Node.js, and for messages of `pg` without a code. The first one that matches counts. */
 const RULES: readonly Rule[] = [
-  [/no encryption/, "MISCONFIGURED", "The server may require TLS. Set the option tls, or correct its pg_hba.conf"],
+  [
+    /row-level security|ExecWithCheckOptions/,
+    "FORBIDDEN",
+    "Row security is enabled. The user needs a policy: CREATE POLICY rollcall ON $NAME TO <user> USING (true)",
+  ],
+  [
+    /no encryption|SSL off|(SSL|TLS)( connection is)? required|connection is insecure/,
+    "MISCONFIGURED",
+    "The server may require TLS. Set the option tls or sslmode in the option url, or correct its pg_hba.conf",
+  ],
+  [/channel binding/, "MISCONFIGURED", "Set up TLS and SCRAM in the server, or leave out channel_binding"],
+  [/unsupported startup parameter/, "MISCONFIGURED", "The pooler refuses it. Remove it from the option url"],
   [
     /ALERT|client certificate/,
     "UNAUTHENTICATED",
@@ -27,10 +38,34 @@ const RULES: readonly Rule[] = [
   [/^3D000/, "MISCONFIGURED", "Correct the database in the option url"],
   [/^57P03/, "UNAVAILABLE", "The server is starting or stopping, and answers when it is ready"],
   [/^53300/, "UNAVAILABLE", "Raise max_connections, or close connections of other programs"],
-  [/^25006/, "UNAVAILABLE", "This is a replica. Name the primary in the option url"],
+  [
+    /^25006/,
+    "UNAVAILABLE",
+    "This is a replica. Name the primary in the option url, or several hosts with target_session_attrs=read-write",
+  ],
+  [/target_session_attrs/, "UNAVAILABLE", "Wait for the failover, or correct the hosts in the option url"],
   [/not support SSL/, "MISCONFIGURED", "Leave out the option tls and sslmode, or set up TLS in the server"],
-  [/ERR_OSSL/, "MISCONFIGURED", "A certificate or key in the option tls is unusable"],
-  [/CERT|SIGNATURE|ISSUER/, "MISCONFIGURED", "The server's certificate is not trusted. Set tls.ca"],
+  [/ERR_OSSL/, "MISCONFIGURED", "A certificate or key in the option tls or url is unusable"],
+  [
+    /ALTNAME/,
+    "MISCONFIGURED",
+    "Set tls.servername to a name in the certificate, or sslmode=verify-ca together with tls.ca",
+  ],
+  [
+    /CERT|SIGNATURE|ISSUER/,
+    "MISCONFIGURED",
+    "The server's certificate is not trusted. Set tls.ca, or sslrootcert in the option url",
+  ],
+  [
+    /^(57014|55P03|Statement timeout|Query read timeout)/,
+    "TIMED_OUT",
+    "Check that the server runs, and look for locks on the table or a missing synchronous standby",
+  ],
+  [
+    /^Pool timeout/,
+    "TIMED_OUT",
+    "The pool has no free connection. Check that the server runs, or raise max of the pool",
+  ],
   [/time-?out/, "TIMED_OUT", "Check that this is a PostgreSQL server, and that it runs"],
   [/^/, "UNAVAILABLE", "Check that the server runs, its address, and whether it is PostgreSQL"],
 ];
@@ -38,10 +73,17 @@ const RULES: readonly Rule[] = [
 /** Describes an error of `pg`. The cause has only its message and code. */
 export function toPostgresError(thrown: unknown, { name, address, table }: Server): DiscoveryError {
   if (isDiscoveryError(thrown)) return thrown;
-  const { message, code = "" } = Object(thrown) as { readonly message?: string; readonly code?: string };
+  const {
+    message,
+    code = "",
+    routine = "",
+  } = Object(thrown) as Partial<Record<"message" | "code" | "routine", string>>;
   const said = (message || code || String(thrown)).replace(/[.\s]+$/, "");
-  const [, kind, advice] = RULES.find(([pattern]) => pattern.test(`${code} ${said}`.trim())) as Rule;
-  const text = advice.replace("$GRANT", () => table.grantSql).replace("$TABLE", () => table.createSql);
+  const [, kind, advice] = RULES.find(([pattern]) => pattern.test(`${code} ${said} ${routine}`.trim())) as Rule;
+  const text = advice.replace(
+    /\$\w+/,
+    (part) => ({ $GRANT: table.grantSql, $TABLE: table.createSql })[part] ?? table.sql,
+  );
   const cause = Object.assign(new Error(said), code && { code });
   return new DiscoveryError(kind, `${name}: ${address}: ${said}. ${text}.`, { adapter: name, cause });
 }

@@ -3,25 +3,20 @@
  *
  * @packageDocumentation
  */
-import {
-  type Announcer,
-  type DefinedDiscovery,
-  defineDiscovery,
-  type InstanceLike,
-  sleep,
-  systemClock,
-  systemRandom,
-} from "@rollcall/core";
+import { type Announcer, type DefinedDiscovery, defineDiscovery, type InstanceLike, sleep } from "@rollcall/core";
+import { sessionsOf } from "./connections/borrowed.js";
+import { sessionsTo } from "./connections/pool.js";
+import { endSessions } from "./connections/sessions.js";
 import { toPostgresError } from "./failures.js";
 import { notifications } from "./notifications.js";
 import { checkOptions, type PostgresDiscoveryOptions } from "./options.js";
-import { type Session, sessionsOf, sessionsTo } from "./sessions.js";
-import { query, statementsOn } from "./statements.js";
+import { statementsOn } from "./statements.js";
 
 export { POSTGRES_LEASE_DEFAULTS, type PostgresLeaseOptions, postgresLease } from "./lease.js";
 export { POSTGRES_DEFAULTS, type PostgresDiscoveryOptions } from "./options.js";
-export type { PostgresClient, PostgresTls } from "./server.js";
+export type { PostgresClient } from "./server.js";
 export { createLeaseTableSql, createTableSql, type PostgresTable } from "./table.js";
+export type { PostgresTls } from "./url/encryption.js";
 
 /**
  * Finds and announces instances of a service in a table of PostgreSQL.
@@ -31,20 +26,20 @@ export { createLeaseTableSql, createTableSql, type PostgresTable } from "./table
 export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDiscovery & Announcer {
   const checked = checkOptions(options);
   const { name, service, client, channel, ttlMs, timeoutMs } = checked;
-  const { clock = systemClock, random = systemRandom } = checked;
+  const { clock, random, connectTimeoutMs, destination } = checked;
   const { sql: table } = checked.table;
   const renewMs = ttlMs / 3;
-  const sessions = client ? sessionsOf(client) : sessionsTo(checked, 2);
+  const sessions = client ? sessionsOf(client, checked) : sessionsTo(checked, 2);
   const listening = client ? sessions : sessionsTo(checked, Number.POSITIVE_INFINITY);
   const run = statementsOn(sessions, checked);
-  /** Runs a change, and notifies the subscribers. */
+  /** Runs a change, and notifies the subscribers if it has found a row. */
   const change = (signal: AbortSignal, text: string, ...values: unknown[]) =>
-    run(signal, `WITH changed AS (${text}) SELECT pg_notify($2, $1)`, channel, ...values);
+    run(signal, `WITH changed AS (${text} RETURNING 1) SELECT pg_notify($2, $1) FROM changed`, channel, ...values);
 
   return defineDiscovery({
     ...{ name, clock, random, pollMs: ttlMs },
     // Longer than that of the client, whose error names the server.
-    timeoutMs: 1.5 * timeoutMs,
+    timeoutMs: Math.max(timeoutMs, connectTimeoutMs * (destination?.hosts.length ?? 1)) + timeoutMs / 2,
     async lookup({ signal }) {
       const fields = "'host', host, 'port', port, 'id', id, 'metadata', metadata";
       const text = `SELECT json_strip_nulls(json_build_object(${fields})) AS instance
@@ -53,12 +48,11 @@ export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDis
     },
     async *changes({ signal }) {
       try {
-        const ask = (session: Session, text: string) => query(session, timeoutMs, text);
-        yield* notifications(listening, { channel, payload: service }, signal, ask);
+        yield* notifications(listening, checked, { channel, payload: service }, signal);
       } catch (error) {
         throw toPostgresError(error, checked);
       }
-      // Through a pooler.
+      // Through a pooler, or from a standby.
       for (; !signal.aborted; await sleep(clock, renewMs, signal)) yield;
     },
     registration: {
@@ -80,7 +74,7 @@ export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDis
       },
     },
     async dispose() {
-      await Promise.all([sessions.end(), listening.end()]);
+      await Promise.all([...new Set([sessions, listening])].map(endSessions));
     },
   });
 }

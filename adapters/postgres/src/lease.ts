@@ -1,9 +1,11 @@
 import { randomUUID } from "node:crypto";
 import { type OptionRules, readOptions, requireOption, systemClock } from "@rollcall/core";
 import { type DefinedLease, defineLease, LastChanges } from "@rollcall/core/lease";
+import { sessionsOf } from "./connections/borrowed.js";
+import { sessionsTo } from "./connections/pool.js";
+import { endSessions } from "./connections/sessions.js";
 import { type PostgresDiscoveryOptions, RULES } from "./options.js";
 import { serverOf } from "./server.js";
-import { sessionsOf, sessionsTo } from "./sessions.js";
 import { statementsOn } from "./statements.js";
 import { leaseTable } from "./table.js";
 
@@ -42,9 +44,9 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
   const { ttlMs, clock = systemClock, random } = checked;
   const timeoutMs = options.timeoutMs ?? Math.min(checked.timeoutMs, ttlMs / 6);
   requireOption(OWNER, "timeoutMs", timeoutMs <= ttlMs / 6, `at most a sixth of ttlMs (${ttlMs})`);
-  const server = serverOf(OWNER, options, { ...checked, timeoutMs }, leaseTable(checked));
+  const server = serverOf(OWNER, { ...options, timeoutMs }, { ...checked, timeoutMs }, leaseTable(checked));
   const { name, client, table } = server;
-  const sessions = client ? sessionsOf(client) : sessionsTo(server, 2);
+  const sessions = client ? sessionsOf(client, server) : sessionsTo(server, 2);
   const run = statementsOn(sessions, server);
   const changes = new LastChanges(clock);
   const held = "service = $1 AND key = $2 AND acquisition = $3";
@@ -90,6 +92,6 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
         ON CONFLICT (service, key) DO UPDATE SET owner = held.owner`;
       await run(signal, text);
     },
-    dispose: () => sessions.end(),
+    dispose: () => endSessions(sessions),
   });
 }

@@ -1,5 +1,5 @@
 import { conflatingChannel } from "@rollcall/core";
-import { type Session, type Sessions, withSession } from "./sessions.js";
+import { type Ask, type Session, type Sessions, type Timing, withSession } from "./connections/sessions.js";
 import { quoted } from "./table.js";
 
 export interface Subject {
@@ -8,17 +8,18 @@ export interface Subject {
   readonly payload: string;
 }
 
+/** The subscriptions on each client of the application, which goes on listening until the last one has ended. */
+const listeners = new WeakMap<object, Set<Subject>>();
+
 /**
  * Yields when the server has begun to send notifications, and after each one. Ends without an item if there is a pooler
- * such as PgBouncer, because it may run each statement on another connection.
- *
- * @param query runs a statement with a time limit
+ * such as PgBouncer, because it may run each statement on another connection, or if the server is a standby.
  */
 export function notifications(
   sessions: Sessions,
+  timing: Timing,
   { channel, payload }: Subject,
   signal: AbortSignal,
-  query: (session: Session, text: string) => Promise<{ readonly rows: readonly object[] }>,
 ): AsyncIterable<unknown> {
   let end = () => {};
   const over = new Promise<void>((resolve) => {
@@ -27,24 +28,39 @@ export function notifications(
   const hints = conflatingChannel<unknown>(() => false, end);
   signal.addEventListener("abort", hints.close, { once: true });
 
-  const listen = async (session: Session) => {
-    const { rows } = await query(session, "SELECT pg_backend_pid() AS pid");
+  const listen = async (ask: Ask, session: Session) => {
+    const { client } = session;
+    const [rows] = await ask("SELECT pg_backend_pid() AS pid WHERE NOT pg_is_in_recovery()");
     // Poolers give their clients process ids of their own.
-    if (Reflect.get(rows[0] ?? {}, "pid") !== session.processID) return;
+    if (!client.processID || rows?.[0]?.pid !== client.processID) return;
     const onNotification = (sent: { readonly channel: string; readonly payload?: string | undefined }) => {
       if (sent.channel === channel && sent.payload === payload) hints.push(undefined);
     };
-    session.on("notification", onNotification);
-    session.on("error", hints.fail);
+    client.on("notification", onNotification);
+    client.on("error", hints.fail);
+    const leave = session.isShared ? share(session, { channel, payload }) : undefined;
     try {
-      await query(session, `LISTEN ${quoted(channel)}`);
+      await ask(`LISTEN ${quoted(channel)}`);
       hints.push(undefined);
       await over;
     } finally {
-      session.off("notification", onNotification);
-      session.off("error", hints.fail);
+      client.off("notification", onNotification);
+      client.off("error", hints.fail);
+      leave?.();
     }
   };
-  withSession(sessions, signal, listen).then(hints.end, hints.fail);
+  withSession(sessions, timing, signal, listen).then(hints.end, hints.fail);
   return hints;
+}
+
+/** Counts a subscription on the client of the application. Returns the function that ends it. */
+function share(session: Session, subject: Subject): () => void {
+  const subjects = listeners.get(session.client) ?? new Set();
+  listeners.set(session.client, subjects.add(subject));
+  return () => {
+    subjects.delete(subject);
+    if ([...subjects].some(({ channel }) => channel === subject.channel)) return;
+    // It fails if the client is closed, which has the same effect.
+    session.query(`UNLISTEN ${quoted(subject.channel)}`, new AbortController().signal).catch(() => {});
+  };
 }

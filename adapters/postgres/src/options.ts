@@ -1,21 +1,23 @@
 import { type Clock, type OptionRules, optionRule, type Random, readOptions, requireOption } from "@rollcall/core";
-import { type PostgresClient, type PostgresTls, type Server, serverOf, urlRule } from "./server.js";
+import { type PostgresClient, type Server, serverOf } from "./server.js";
 import { instanceTable, type PostgresTable } from "./table.js";
+import type { PostgresTls } from "./url/encryption.js";
+import { urlRule } from "./url/parameters.js";
 
 /** Options of {@link postgresDiscovery}. Durations are milliseconds. */
 export interface PostgresDiscoveryOptions extends PostgresTable {
   /** Name of the service, the same on all nodes of a system, such as `orders`. */
   readonly service: string;
   /**
-   * Server as `postgres://user:password@host:port/database`. The environment variables of PostgreSQL, such as `PGUSER`
-   * and `PGPASSWORD`, add what is missing. Default `postgres://127.0.0.1:5432`.
+   * Server as `postgres://user:password@host:port/database`, with the parameters of libpq. Environment variables such
+   * as `PGUSER` and `PGPASSWORD` add what is missing. Default `postgres://127.0.0.1:5432`, or `PGHOST` and `PGPORT`.
    */
   readonly url?: string;
   /** Password. A function is called for each connection, so that the password can change. Default: the one in `url`. */
   readonly password?: string | (() => string | PromiseLike<string>);
   /**
-   * Connects with TLS, and these certificates. `{}` uses the CAs that Node.js trusts. Default: as `sslmode` in `url`
-   * says, and without it no TLS.
+   * Connects with TLS and these certificates, and verifies the server. `{}` uses the CAs that Node.js trusts. Default:
+   * as `sslmode` in `url` says.
    */
   readonly tls?: PostgresTls;
   /**
@@ -31,7 +33,7 @@ export interface PostgresDiscoveryOptions extends PostgresTable {
    * Default 15,000.
    */
   readonly ttlMs?: number;
-  /** Timeout for connecting and for each response. A lookup may take half as long again. Default 2,000. */
+  /** Timeout for connecting to each host and for each response. A lookup may take half as long again. Default 2,000. */
   readonly timeoutMs?: number;
   /** Source of time, for tests. Default: `systemClock`. */
   readonly clock?: Clock;
@@ -84,7 +86,7 @@ export const RULES: OptionRules<PostgresDiscoveryOptions> = {
   random: optionRule.anything,
 };
 
-export interface CheckedOptions extends Server, Pick<PostgresDiscoveryOptions, "clock" | "random"> {
+export interface CheckedOptions extends Server {
   /** For notifications. */
   readonly channel: string;
   readonly ttlMs: number;
@@ -101,6 +103,6 @@ export function checkOptions(options: PostgresDiscoveryOptions): CheckedOptions 
     max !== 1,
     "a Pool whose max is at least 2, because a subscription occupies a connection",
   );
-  const { clock, random, table: channel, ttlMs } = checked;
-  return { ...server, channel, ttlMs, ...(clock && { clock }), ...(random && { random }) };
+  const { table: channel, ttlMs } = checked;
+  return { ...server, channel, ttlMs };
 }

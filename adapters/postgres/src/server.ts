@@ -1,17 +1,15 @@
-import { checkTlsNames, hasUnencodedPassword, type OptionRule, requireOption, secretTexts } from "@rollcall/core";
+import {
+  type Clock,
+  checkTlsNames,
+  type Random,
+  requireOption,
+  secretTexts,
+  systemClock,
+  systemRandom,
+} from "@rollcall/core";
 import type { Table } from "./table.js";
-
-/** TLS to the server. Certificates and keys are PEM, as strings or bytes. */
-export interface PostgresTls {
-  /** Certificate of the CA that signs the server's certificate. Default: the CAs that Node.js trusts. */
-  readonly ca?: string | Buffer;
-  /** Client certificate. Requires `key`. Default: none. */
-  readonly cert?: string | Buffer;
-  /** Private key of `cert`. Default: none. */
-  readonly key?: string | Buffer;
-  /** Passphrase of `key`, if it is encrypted. Default: none. */
-  readonly passphrase?: string;
-}
+import { type Destination, destinationOf } from "./url/destination.js";
+import type { PostgresTls } from "./url/encryption.js";
 
 /** A `Pool` or a connected `Client` of the package `pg`, from 8 on. */
 export interface PostgresClient {
@@ -29,50 +27,45 @@ interface Access {
   readonly client?: PostgresClient;
   readonly createTable: boolean;
   readonly timeoutMs: number;
+  readonly clock?: Clock;
+  readonly random?: Random;
 }
 
-/** A server and a table there, with the texts for error messages. */
-export interface Server extends Access {
+/** A server and a table there, with the strings for error messages. */
+export interface Server extends Omit<Access, "tls" | "url"> {
   /** Mechanism and service. */
   readonly name: string;
-  /** The address, without the user. */
+  /** The addresses, without the user. */
   readonly address: string;
+  /** Missing if `client` is given. */
+  readonly destination?: Destination;
+  /** For each host. */
+  readonly connectTimeoutMs: number;
   readonly table: Table;
+  readonly clock: Clock;
+  readonly random: Random;
 }
 
-export const urlRule: OptionRule = {
-  what: "postgres://user:password@host:port/database, with special characters of the password encoded",
-  holds: (value) => isUrl(String(value)),
-  isSecret: true,
-};
-
 /**
- * @param given the options of the caller, without defaults
+ * @param given the options of the caller, without defaults. Its `timeoutMs` takes precedence over `connect_timeout`.
  * @throws DiscoveryError `INVALID_OPTION`, naming the option, and never with what may be a secret
  */
 export function serverOf(owner: string, given: Partial<Access>, checked: Access, table: Table): Server {
-  const { service, url, password, tls, client, createTable, timeoutMs } = checked;
+  const { service, password, tls, client, createTable, timeoutMs } = checked;
+  const { clock = systemClock, random = systemRandom } = checked;
   for (const option of ["url", "password", "tls"] as const) {
     const isLeftOut = client === undefined || given[option] === undefined;
     requireOption(owner, option, isLeftOut, "left out when client is given");
   }
   if (tls) checkTlsNames(`${owner}: tls`, tls);
-  const { host } = new URL(withHost(url));
+  const destination = client ? undefined : destinationOf(owner, given.url, tls && secretTexts(tls));
   return {
-    ...{ service, url, createTable, timeoutMs, table },
+    ...{ service, createTable, timeoutMs, table, clock, random },
     ...(password !== undefined && { password }),
-    ...(tls && { tls: secretTexts(tls) }),
     ...(client && { client }),
+    ...(destination && { destination }),
+    connectTimeoutMs: given.timeoutMs ?? destination?.connectTimeoutMs ?? timeoutMs,
     name: `postgres(${service})`,
-    address: client ? "the option client" : host || "PGHOST",
+    address: destination?.hosts.map(({ address }) => address).join() ?? "the option client",
   };
-}
-
-/** A URL may name a Unix socket in its query instead of a host. */
-function withHost(url: string): string {
-  return url.replace(/@(?=\/|$)/, "@socket");
-}
-
-function isUrl(url: string): boolean {
-  return /^postgres(ql)?:/.test(url) && URL.canParse(withHost(url)) && !hasUnencodedPassword(url);
 }

@@ -10,6 +10,10 @@ export interface PostgresTable {
 export interface Table {
   /** The name in SQL. */
   readonly sql: string;
+  /** The name in SQL without the schema. */
+  readonly alias: string;
+  /** Whether its rows are instances, which are only hints. */
+  readonly isListing?: boolean;
   /** The statement that creates it. It can be run again. */
   readonly createSql: string;
   /** The statement that gives a user the necessary rights, without its end. */
@@ -18,10 +22,18 @@ export interface Table {
 
 export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
+/** A value in SQL, whose type the server infers. It is safe with any setting of `standard_conforming_strings`. */
+export function literal(value: unknown): string {
+  if (value === undefined || value === null) return "NULL";
+  // The server refuses an escaped zero byte. A plain one would end the message.
+  return `E'${String(value).replace(/['\\]/g, "$&$&").replaceAll("\0", "\\000")}'`;
+}
+
 function tableOf(schema: string | undefined, table: string, rights: string, columns: string): Table {
   const sql = [schema, table].flatMap((name) => (name === undefined ? [] : quoted(name))).join(".");
   return {
     sql,
+    alias: quoted(table),
     createSql: `CREATE TABLE IF NOT EXISTS ${sql} (\n  ${columns.trim()}\n);`,
     grantSql: `GRANT ${rights} ON ${sql}`,
   };
@@ -29,7 +41,7 @@ function tableOf(schema: string | undefined, table: string, rights: string, colu
 
 /** Instances of services. */
 export function instanceTable({ schema, table = "rollcall" }: PostgresTable = {}): Table {
-  return tableOf(
+  const instances = tableOf(
     schema,
     table,
     "SELECT, INSERT, UPDATE, DELETE",
@@ -42,6 +54,7 @@ export function instanceTable({ schema, table = "rollcall" }: PostgresTable = {}
   expires_at timestamptz NOT NULL,
   PRIMARY KEY (service, host, port)`,
   );
+  return { ...instances, isListing: true };
 }
 
 /** Keys and their owners. */

@@ -1,27 +1,30 @@
 import { EventEmitter } from "node:events";
+import { systemClock } from "@rollcall/core";
 import { expect, it } from "vitest";
+import type { Session, Sessions } from "../src/connections/sessions.js";
 import { notifications } from "../src/notifications.js";
-import type { Session, Sessions } from "../src/sessions.js";
 
 /** A session whose server process has the id 1. */
 function start(processID: number) {
   const statements: string[] = [];
-  const session = Object.assign(new EventEmitter(), { processID, release() {} }) as unknown as Session & EventEmitter;
-  const sessions: Sessions = { connect: async () => session, end: async () => {} };
-  const query = async (_: Session, text: string) => {
+  const session = Object.assign(new EventEmitter(), { processID });
+  const query = async (text: string) => {
     statements.push(text);
     return { rows: [{ pid: 1 }] };
   };
+  const lent = { client: session, query, release() {}, discard() {} } as unknown as Session;
+  const sessions: Sessions = { uses: new Set(), connect: async () => lent, end: async () => {} };
+  const timing = { clock: systemClock, timeoutMs: 10_000 };
   const abort = new AbortController();
   const subject = { channel: 'the "table"', payload: "orders" };
-  const items = notifications(sessions, subject, abort.signal, query)[Symbol.asyncIterator]();
+  const items = notifications(sessions, timing, subject, abort.signal)[Symbol.asyncIterator]();
   return { statements, session, abort, items };
 }
 
 it("notifications end without LISTEN if a pooler is in between", async () => {
   const { items, statements } = start(4711);
   expect(await items.next()).toEqual({ done: true, value: undefined });
-  expect(statements).toEqual(["SELECT pg_backend_pid() AS pid"]);
+  expect(statements).toEqual(["SELECT pg_backend_pid() AS pid WHERE NOT pg_is_in_recovery()"]);
 });
 
 it("notifications of other services are ignored, and all listeners removed at the end", async () => {

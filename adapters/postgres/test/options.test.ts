@@ -7,7 +7,7 @@ import {
   postgresDiscovery,
   postgresLease,
 } from "@rollcall/postgres";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { toPostgresError } from "../src/failures.js";
 import { checkOptions } from "../src/options.js";
 
@@ -17,7 +17,9 @@ describe("the options of postgresDiscovery", () => {
   it.each([
     ["postgres://10.0.0.4", "10.0.0.4"],
     ["postgresql://me:s3cret@db.example:6000/shop?sslmode=verify-full", "db.example:6000"],
-    ["postgres://me:s3cret@/shop?host=/var/run/postgresql", "socket"],
+    ["postgres://me@server:s3cret@a:1,[::1],b:3/shop", "a:1,[::1],b:3"],
+    ["postgres://me:s3cret@%2Ftmp/shop?pgbouncer=true&pool=5&supa=base-pooler.x&currentSchema=a", "/tmp"],
+    ["postgres://me:s3cret@/shop?host=/var/run/postgresql", "/var/run/postgresql"],
   ])("contain the server of %s without the user", (url, server) => {
     expect(checkOptions({ ...SERVICE, url }).address).toBe(server);
   });
@@ -25,6 +27,22 @@ describe("the options of postgresDiscovery", () => {
   it.each([
     ["another scheme", "url must be postgres://", { url: "http://me:s3cret@a" }],
     ["an invalid port", "url must be postgres://", { url: "postgres://me:s3cret@a:port" }],
+    ...[
+      ["sslmode=s3cret", "sslmode in url must be disable or allow"],
+      ["sslmdoe=verify-full", "sslmdoe in url must be left out because it is not supported, or be spelt sslmode"],
+      ["target_session_attr=primary", "be spelt target_session_attrs"],
+      ["target_session_attrs=master", "target_session_attrs in url must be any or"],
+      ["gssencmode=require", "gssencmode in url must be disable or prefer"],
+      ["service=s3cret", "service in url must be left out"],
+      ["require_auth=scram-sha-256", "require_auth in url must be left out"],
+      ["passfile=s3cret", "passfile in url must be left out"],
+      ["sslmode=disable&sslrootcert=system", "verify-full with sslrootcert=system"],
+      ["sslmode=prefer&sslnegotiation=direct", "at least require"],
+      ["port=1,2", "port in url must be one port"],
+      ["connect_timeout=soon", "connect_timeout in url must be a number"],
+    ].map(
+      ([query, message]) => [query, message, { url: `postgres://me:s3cret@a?${query}` }] as [string, string, object],
+    ),
     ["a misspelt option", "Did you mean password?", { pasword: "s3cret" }],
     ["an empty password", "password must be", { password: "" }],
     ["a client and a URL", "left out when client is given", { client: clientLike(), url: "postgres://me:s3cret@a" }],
@@ -38,6 +56,17 @@ describe("the options of postgresDiscovery", () => {
       expect.objectContaining({ code: "INVALID_OPTION", message: expect.stringContaining(message) }),
     );
     expect(create).not.toThrow("s3cret");
+  });
+
+  it.each([
+    ["PGSSLMODE", "on"],
+    ["PGPORT", "tcp://10.0.0.4:5432"],
+    ["PGSERVICE", "shop"],
+  ])("are refused with the name of the variable for %s=%s, unless a client is given", (name, value) => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    vi.stubEnv(name, value);
+    expect(() => postgresDiscovery(SERVICE)).toThrow(`${name} must be`);
+    expect(() => postgresDiscovery({ ...SERVICE, client: clientLike() })).not.toThrow();
   });
 });
 

@@ -1,0 +1,89 @@
+import type { Socket } from "node:net";
+import type { ConnectionOptions } from "node:tls";
+import type { Client, Pool, PoolClient, QueryConfig } from "pg";
+import type { PostgresClient } from "../server.js";
+import { Cancellations } from "./cancellations.js";
+import type { Route } from "./dial.js";
+import { hangUp, limited, type Session, type Sessions, type Timing } from "./sessions.js";
+
+/** Uses the pool or client of the application, which stays open. */
+export function sessionsOf(client: PostgresClient, timing: Timing): Sessions {
+  return "totalCount" in client ? ofPool(client as unknown as Pool, timing) : ofClient(client as Client, timing);
+}
+
+function ofPool(pool: Pool, timing: Timing): Sessions {
+  const { clock, timeoutMs } = timing;
+  const cancellations = new Cancellations(timing);
+  /** The pool cannot forget a request. So the next caller takes over one that was given up, and its queue stays short. */
+  const givenUp = new Set<Promise<PoolClient>>();
+  const checkOut = (signal: AbortSignal) => {
+    const [request = pool.connect()] = givenUp;
+    givenUp.delete(request);
+    signal.addEventListener("abort", () => {
+      givenUp.add(request);
+      request.then(
+        (client) => givenUp.delete(request) && client.release(),
+        () => givenUp.delete(request),
+      );
+    });
+    return request;
+  };
+  const lend = (client: PoolClient): Session => ({
+    client,
+    // A shorter `query_timeout` of the pool would hide that the statement still runs.
+    query: (text) => client.query({ text, query_timeout: 2 * timeoutMs + 1_000 } as QueryConfig),
+    release: () => client.release(),
+    discard(running) {
+      // The pool listens for errors only while it has the connection.
+      client.on("error", () => {});
+      cancellations.start(client, routeOf(client as unknown as Client, pool), running, () => {
+        client.release(true);
+        hangUp(client as unknown as Client);
+      });
+    },
+  });
+  return {
+    uses: new Set(),
+    connect: (signal) => limited(clock, timeoutMs, signal, "Pool timeout", checkOut).then(lend),
+    end: () => cancellations.end(),
+  };
+}
+
+/** Only `statement_timeout` ends its statements, because a request to cancel could hit one of the application. */
+function ofClient(client: Client & Session["client"], { timeoutMs }: Timing): Sessions {
+  let last: Promise<unknown> = Promise.resolve();
+  const query: Session["query"] = (text, signal) => {
+    // The queue of the client itself is deprecated. `query_timeout` removes a statement from there.
+    const response = last.then(() => {
+      signal.throwIfAborted();
+      return client.query({ text, query_timeout: timeoutMs } as QueryConfig);
+    });
+    last = response.catch(() => {});
+    return response;
+  };
+  return {
+    uses: new Set(),
+    async connect() {
+      if (!client.processID) throw new Error("Client is not connected. Call its method connect() first");
+      return { client, isShared: true, query, release() {}, discard() {} };
+    },
+    async end() {},
+  };
+}
+
+/** The way that a connection has taken, unless it is not a socket of Node.js. */
+function routeOf({ connection, host, port, ssl }: Client, pool: Pool): Route | undefined {
+  const socket = connection?.stream as Partial<Socket & { servername: string | false }> | undefined;
+  const given = Object(ssl) as ConnectionOptions;
+  const isDirect = Reflect.get(connection ?? {}, "sslNegotiation") === "direct";
+  const names = { host, ...(socket?.servername && { servername: socket.servername }) };
+  // `pg` hides `key` from spreading.
+  const tls = ssl
+    ? { ...given, key: given.key, ...names, ...(isDirect && { ALPNProtocols: ["postgresql"] }) }
+    : undefined;
+  const create = pool.options?.stream as unknown;
+  // As the connector of Cloud SQL has it.
+  if (typeof create === "function") return { host, port, tls, isDirect, create: () => create(pool.options) };
+  const address = socket?.remoteAddress ?? (socket && host?.startsWith("/") ? host : undefined);
+  return address === undefined || create ? undefined : { host: address, port, tls, isDirect };
+}

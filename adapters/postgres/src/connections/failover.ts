@@ -1,0 +1,72 @@
+import { isDiscoveryError, shuffled } from "@rollcall/core";
+import type { Host, Role } from "../url/destination.js";
+import { type Connection, type Dialer, logIn } from "./login.js";
+import { hangUp, limited } from "./sessions.js";
+
+/** For so long, a host that gave no response is tried last. A lease has no time to wait for it again and again. */
+const AVOIDED_MS = 30_000;
+
+const IS_READ_ONLY = "current_setting('transaction_read_only')::boolean";
+const CONDITIONS: Record<Exclude<Role, "any">, string> = {
+  "read-write": `NOT ${IS_READ_ONLY}`,
+  "read-only": IS_READ_ONLY,
+  primary: "NOT pg_is_in_recovery()",
+  standby: "pg_is_in_recovery()",
+  "prefer-standby": "pg_is_in_recovery()",
+};
+
+/** Returns a function that connects to the first host that responds and has the role in `target_session_attrs`. */
+export function failover(): (dialer: Dialer, signal: AbortSignal) => Promise<Connection> {
+  const avoidedUntil = new Map<Host, number>();
+  return async (dialer, signal) => {
+    const { clock, random, connectTimeoutMs } = dialer.server;
+    const { hosts, isShuffled, role } = dialer.destination;
+    const now = clock.now();
+    const rank = (host: Host) => Math.max(now, avoidedUntil.get(host) ?? now);
+    const order = (isShuffled ? shuffled(hosts, random) : hosts).toSorted((one, other) => rank(one) - rank(other));
+    const failures = new Map<Host, Error & { code?: string }>();
+    for (const wanted of role === "prefer-standby" ? ([role, "any"] as const) : [role]) {
+      for (const host of order) {
+        if (rank(host) > now && failures.has(host)) continue;
+        const attempt = (limit: AbortSignal) => {
+          const startedAt = clock.now();
+          limit.addEventListener("abort", () => {
+            // The caller may give up before the timeout. If it does so early, that says nothing about the host.
+            if (clock.now() - startedAt >= connectTimeoutMs / 4) avoidedUntil.set(host, clock.now() + AVOIDED_MS);
+          });
+          return connectAs(wanted, dialer, host, limit);
+        };
+        try {
+          const connection = await limited(clock, connectTimeoutMs, signal, "Connection timeout", attempt);
+          avoidedUntil.delete(host);
+          return connection;
+        } catch (thrown) {
+          const error = thrown as Error & { code?: string };
+          // Like libpq, it does not try a refused password on further servers.
+          if (signal.aborted || isDiscoveryError(error) || error.code === "28P01") throw error;
+          failures.set(host, error);
+        }
+      }
+    }
+    const errors = [...failures.values()];
+    if (errors.length === 1) throw errors[0];
+    const message = [...failures]
+      .map(([{ address }, { message, code }]) => `${address}: ${message || code}`)
+      .join("; ");
+    // The code of a server that has responded says more than that of the network.
+    throw Object.assign(new Error(message), { code: errors.find(({ code = "E" }) => !/^E[A-Z]*$/.test(code))?.code });
+  };
+}
+
+async function connectAs(role: Role, dialer: Dialer, host: Host, signal: AbortSignal): Promise<Connection> {
+  const connection = await logIn(dialer, host, signal);
+  try {
+    if (role === "any" || (await connection.client.query(`SELECT 1 WHERE ${CONDITIONS[role]}`)).rowCount) {
+      return connection;
+    }
+    throw new Error(`The server does not match target_session_attrs=${role}`);
+  } catch (error) {
+    hangUp(connection.client);
+    throw error;
+  }
+}

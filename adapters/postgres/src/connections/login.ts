@@ -1,0 +1,98 @@
+import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
+import { DiscoveryError, fileError, secretText } from "@rollcall/core";
+import type { Client, ClientConfig } from "pg";
+import type { Server } from "../server.js";
+import type { Destination, Host } from "../url/destination.js";
+import type { Route, Sockets } from "./dial.js";
+
+/** A connection of the adapter. */
+export interface Connection {
+  readonly client: Client;
+  readonly socket: Socket;
+  /** Leads to the same server again, even if its name has several addresses. */
+  readonly route: Route;
+}
+
+/** What all attempts to connect share. */
+export interface Dialer {
+  readonly server: Server;
+  readonly destination: Destination;
+  readonly sockets: Sockets;
+  readonly Client: typeof Client;
+}
+
+/** Connects to one host and authenticates. With `sslmode` `allow` or `prefer`, it tries with and without TLS. */
+export async function logIn(dialer: Dialer, { host, hostaddr, port }: Host, signal: AbortSignal): Promise<Connection> {
+  const { mode, isDirect, optionsFor } = dialer.destination.encryption;
+  const plain = { host: hostaddr ?? host, port };
+  let isEncrypted = false;
+  const attempt = async (route: Route) => {
+    const socket = await dialer.sockets.dial(route, signal);
+    isEncrypted = socket instanceof TLSSocket;
+    const again = { ...route, host: socket.remoteAddress ?? route.host, tls: isEncrypted ? route.tls : undefined };
+    try {
+      return { client: await authenticate(dialer, socket, host, port), socket, route: again };
+    } catch (error) {
+      socket.destroy();
+      throw error;
+    }
+  };
+  if (mode === "disable" || plain.host.startsWith("/")) return attempt(plain);
+  const secure = { ...plain, tls: await optionsFor(host, dialer.server.name), isDirect, isOptional: mode === "prefer" };
+  return attempt(mode === "allow" ? plain : secure).catch((error) => {
+    // Poolers and proxies that require TLS use other codes than the 28000 of pg_hba.conf.
+    const isRefused =
+      mode === "allow" ? error.severity && error.code !== "28P01" : error.code === "28000" && isEncrypted;
+    if (!["allow", "prefer"].includes(mode) || !(isRefused || error.isOfHandshake)) throw error;
+    return attempt(mode === "allow" ? { ...secure, isOptional: true } : plain).catch((second) => {
+      throw mode === "allow" || second.code === "28P01" ? second : error;
+    });
+  });
+}
+
+async function authenticate({ server, destination, Client }: Dialer, socket: Socket, host: string, port: number) {
+  const { login, channelBinding } = destination;
+  // `pg` expects to connect the socket itself.
+  const stream = () => Object.assign(socket, { connect: () => process.nextTick(() => socket.emit("connect")) });
+  const client = new Client({
+    ...{ ...login, host, port, stream, ssl: false, sslnegotiation: "postgres" },
+    ...(server.password !== undefined && { password: () => currentPassword(server) }),
+    enableChannelBinding: channelBinding !== "disable" && socket instanceof TLSSocket,
+  } as ClientConfig);
+  // Requests have the error, too. Without a listener, it would end the process.
+  client.on("error", () => {});
+  await (channelBinding === "require" ? connectBound(client, socket) : client.connect());
+  return client;
+}
+
+/** `pg` can only prefer channel binding. A server without it gets no password, and must not skip the proof. */
+function connectBound(client: Client, socket: Socket): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    let isProven = false;
+    const refuse = () => {
+      reject(new Error("The server does not authenticate with channel binding"));
+      socket.destroy();
+    };
+    client.connection
+      .on("authenticationCleartextPassword", refuse)
+      .on("authenticationMD5Password", refuse)
+      .on("authenticationSASL", ({ mechanisms }) => {
+        if (!(socket instanceof TLSSocket && mechanisms.includes("SCRAM-SHA-256-PLUS"))) refuse();
+      })
+      // `pg` checks the signature in this message.
+      .on("authenticationSASLFinal", () => {
+        isProven = true;
+      });
+    client.connect().then(() => (isProven ? resolve(undefined) : refuse()), reject);
+  });
+}
+
+async function currentPassword({ name, password }: Server): Promise<string> {
+  try {
+    return secretText(typeof password === "function" ? await password() : (password as string));
+  } catch (error) {
+    const message = `${name}: the function in the option password has failed: ${fileError(error).message}`;
+    throw new DiscoveryError("MISCONFIGURED", message, { adapter: name, retryable: true });
+  }
+}

@@ -1,0 +1,94 @@
+import type { Server } from "../server.js";
+import type { Destination } from "../url/destination.js";
+import { Cancellations } from "./cancellations.js";
+import { Sockets } from "./dial.js";
+import { failover } from "./failover.js";
+import type { Connection } from "./login.js";
+import { hangUp, limited, type Session, type Sessions } from "./sessions.js";
+
+/** An unused connection is closed after this time, before a firewall forgets it. */
+const IDLE_MS = 10_000;
+
+/**
+ * Connects to the server of the option `url` when it is needed, with up to `max` connections. The pool of `pg` can
+ * neither try several hosts nor forget a caller that has given up.
+ */
+export function sessionsTo(server: Server, max: number): Sessions {
+  const { clock, connectTimeoutMs } = server;
+  const destination = server.destination as Destination;
+  // The library has many files, so it is loaded before the first request.
+  const library = import("pg");
+  library.catch(() => {});
+  const [sockets, cancellations, open] = [new Sockets(), new Cancellations(server), failover()];
+  const idle = new Set<Connection>();
+  const waiting = new Set<() => void>();
+  let lent = 0;
+
+  const takeTurn = async (signal: AbortSignal) => {
+    if (lent < max) return void lent++;
+    const wait = (limit: AbortSignal) =>
+      new Promise<void>((resolve) => {
+        waiting.add(resolve);
+        limit.addEventListener("abort", () => waiting.delete(resolve));
+      });
+    const timeoutMs = connectTimeoutMs * destination.hosts.length;
+    await limited(clock, timeoutMs, signal, "Connection timeout", wait, passTurn);
+  };
+  const passTurn = () => {
+    const [next] = waiting;
+    if (!next) return void lent--;
+    waiting.delete(next);
+    next();
+  };
+  const close = (connection: Connection) => {
+    idle.delete(connection);
+    hangUp(connection.client);
+  };
+  const connection = async (signal: AbortSignal) => {
+    // The newest one, so that a second connection becomes idle.
+    const kept = [...idle].at(-1);
+    if (kept) {
+      idle.delete(kept);
+      kept.socket.ref().setTimeout(0);
+      return kept;
+    }
+    const opened = await open({ server, destination, sockets, Client: (await library).Client }, signal);
+    opened.client.on("error", () => idle.has(opened) && close(opened));
+    opened.socket.on("timeout", () => close(opened));
+    return opened;
+  };
+  const lend = (connection: Connection): Session => ({
+    client: connection.client,
+    query: (text) => connection.client.query(text),
+    release() {
+      connection.socket.unref().setTimeout(IDLE_MS);
+      idle.add(connection);
+      passTurn();
+    },
+    discard(running) {
+      // The next request need not wait for a connection that is dead, unless callers give up faster than that ends.
+      const keepsTurn = cancellations.size >= max;
+      cancellations.start(connection.client, connection.route, running, () => {
+        close(connection);
+        if (keepsTurn) passTurn();
+      });
+      if (!keepsTurn) passTurn();
+    },
+  });
+
+  return {
+    uses: new Set(),
+    async connect(signal) {
+      await takeTurn(signal);
+      return connection(signal).then(lend, (error) => {
+        passTurn();
+        throw error;
+      });
+    },
+    async end() {
+      for (const each of idle) close(each);
+      await cancellations.end();
+      await sockets.destroy();
+    },
+  };
+}

@@ -1,0 +1,106 @@
+import { unescape as decode } from "node:querystring";
+import { hasUnencodedPassword, nearestNames, type OptionRule, requireOption } from "@rollcall/core";
+
+/** The parameters that have an effect, each with the environment variable that stands in for it in libpq. */
+const VARIABLES = {
+  ...{ host: "PGHOST", hostaddr: "PGHOSTADDR", port: "PGPORT", connect_timeout: "PGCONNECT_TIMEOUT" },
+  ...{ target_session_attrs: "PGTARGETSESSIONATTRS", load_balance_hosts: "PGLOADBALANCEHOSTS" },
+  ...{ sslmode: "PGSSLMODE", sslrootcert: "PGSSLROOTCERT", sslcert: "PGSSLCERT", sslkey: "PGSSLKEY" },
+  ...{ sslcrl: "PGSSLCRL", sslsni: "PGSSLSNI", sslnegotiation: "PGSSLNEGOTIATION", requiressl: "PGREQUIRESSL" },
+  ...{ ssl_min_protocol_version: "PGSSLMINPROTOCOLVERSION", ssl_max_protocol_version: "PGSSLMAXPROTOCOLVERSION" },
+  ...{ channel_binding: "PGCHANNELBINDING", gssencmode: "PGGSSENCMODE", sslcertmode: "PGSSLCERTMODE" },
+  // `pg` reads the variables of these.
+  ...{ user: "", password: "", dbname: "", options: "", application_name: "" },
+  ...{ fallback_application_name: "", sslpassword: "", ssl: "" },
+  // Of `pg`.
+  ...{ statement_timeout: "", lock_timeout: "", idle_in_transaction_session_timeout: "" },
+  // Of Prisma.
+  ...{ schema: "", sslaccept: "", sslidentity: "" },
+};
+
+/** Parameters of libpq that choose the server or restrict access, so ignoring them would be wrong. */
+const UNSUPPORTED = {
+  ...{ require_auth: "PGREQUIREAUTH", requirepeer: "PGREQUIREPEER", sslcrldir: "PGSSLCRLDIR" },
+  ...{ service: "", passfile: "", replication: "" },
+};
+const UNSUPPORTED_PREFIX = /^(ssl|gss|krb|oauth_|scram_)/i;
+/** Without an effect, although they resemble other names. */
+const IGNORED = /^(sslcompression|socket_timeout|pool_timeout|query_timeout|connectTimeout|ApplicationName)$/;
+
+export type Name = keyof typeof VARIABLES;
+
+/** The parameters of a URL, completed from the environment. An empty one counts as missing. */
+export interface Parameters {
+  get(name: Name): string | undefined;
+  isInUrl(name: Name): boolean;
+  /** Where the value comes from, such as `sslmode in url` or `PGSSLMODE`. */
+  source(name: Name): string;
+  /** @throws DiscoveryError `INVALID_OPTION`, naming the parameter or variable, without the value */
+  check(name: Name, holds: boolean, what: string): void;
+  /** @throws DiscoveryError `INVALID_OPTION` for any other value */
+  oneOf<const Value extends string>(name: Name, ...values: Value[]): Value | undefined;
+}
+
+/** `URL` and the parser of `pg` cannot read several hosts. */
+const PARTS = /^postgres(?:ql)?:(?:\/\/(?:([^/?#]*)@)?([^/?#]*))?(?:\/([^?#]*))?(?:\?([^#]*))?(?:#.*)?$/;
+const HOST = /^(?:\[([^\]]+)\]|([^\s:[\]]*))(?::(\d*))?$/;
+
+export const urlRule: OptionRule = {
+  what: "postgres://user:password@host:port/database, with special characters of the password encoded",
+  holds: (value) => parse(String(value)) !== undefined && !hasUnencodedPassword(String(value)),
+  isSecret: true,
+};
+
+/**
+ * Parameters of other programs, such as `pgbouncer` or `connection_limit`, are ignored.
+ *
+ * @param url satisfies {@link urlRule}
+ * @throws DiscoveryError `INVALID_OPTION` for a parameter that is misspelt or not supported
+ */
+export function parametersOf(owner: string, url: string, env: NodeJS.ProcessEnv): Parameters {
+  const given = parse(url) as Map<string, string>;
+  for (const name of given.keys()) {
+    if (Object.hasOwn(VARIABLES, name) || IGNORED.test(name)) continue;
+    // Short names of other programs resemble ours by chance, and long ones contain them.
+    const similar = Object.keys(VARIABLES).filter(({ length }) => length > 5 && Math.abs(length - name.length) <= 2);
+    const [meant] = nearestNames(name, similar);
+    const isRefused = Object.hasOwn(UNSUPPORTED, name) || UNSUPPORTED_PREFIX.test(name) || meant !== undefined;
+    const advice = meant === undefined ? "" : `, or be spelt ${meant}`;
+    requireOption(owner, `${name} in url`, !isRefused, `left out because it is not supported${advice}`);
+  }
+  const variables = [...Object.values(UNSUPPORTED), given.has("host") || env.PGHOST ? "" : "PGSERVICE"];
+  for (const name of variables) requireOption(owner, name, !env[name], "unset because it is not supported");
+
+  const get = (name: Name) => given.get(name) ?? (env[VARIABLES[name]] || undefined);
+  const source = (name: Name) => (given.has(name) || !env[VARIABLES[name]] ? `${name} in url` : VARIABLES[name]);
+  return {
+    get,
+    source,
+    isInUrl: (name) => given.has(name),
+    check: (name, holds, what) => requireOption(owner, source(name), holds, what),
+    oneOf(name, ...values) {
+      const value = values.find((each) => each === get(name));
+      requireOption(owner, source(name), value === get(name), values.join(" or "));
+      return value;
+    },
+  };
+}
+
+/** Like libpq, it joins several hosts and their ports with commas. */
+function parse(url: string): Map<string, string> | undefined {
+  const parts = PARTS.exec(url.trim());
+  if (!parts) return undefined;
+  const [, credentials = "", authority = "", dbname = "", query = ""] = parts;
+  const hosts = authority.split(",").map((host) => HOST.exec(host));
+  if (hosts.includes(null)) return undefined;
+  const [user = "", ...password] = credentials.split(":");
+  const host = hosts.map((each) => each?.[1] ?? each?.[2]).join();
+  const port = hosts.some((each) => each?.[3]) ? hosts.map((each) => each?.[3]).join() : "";
+  const pairs = Object.entries({ user, password: password.join(":"), host, port, dbname });
+  for (const pair of query.split("&")) {
+    const [name = "", ...rest] = pair.split("=");
+    // A plus is a space for `pg`, but not for libpq. Generated passwords contain one more often than a space.
+    pairs.push([decode(name), name.endsWith("password") ? rest.join("=") : rest.join("=").replaceAll("+", " ")]);
+  }
+  return new Map(pairs.filter(([, value]) => value !== "").map(([name, value]) => [name, decode(value)]));
+}
