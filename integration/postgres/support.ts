@@ -1,0 +1,49 @@
+import {
+  type PostgresDiscoveryOptions,
+  type PostgresLeaseOptions,
+  postgresDiscovery,
+  postgresLease,
+} from "@rollcall/postgres";
+import pg from "pg";
+import { afterAll, onTestFinished } from "vitest";
+import { type Postgres, PostgresServer, type PostgresSettings } from "../servers/postgres.ts";
+import { Authority } from "../support/certificates.ts";
+
+export const SELF = { host: "10.0.0.7", port: 7337, id: "node-1" };
+
+/** A discovery that is disposed after the test. */
+export function discoveryWith(options: Partial<PostgresDiscoveryOptions>) {
+  const discovery = postgresDiscovery({ service: "orders", timeoutMs: 10_000, ...options });
+  onTestFinished(() => discovery[Symbol.asyncDispose]());
+  return discovery;
+}
+
+/** A lease that is disposed after the test. */
+export function leaseWith(options: Partial<PostgresLeaseOptions>) {
+  const lease = postgresLease({ service: "orders", ttlMs: 60_000, timeoutMs: 10_000, ...options });
+  onTestFinished(() => lease[Symbol.asyncDispose]());
+  return lease;
+}
+
+/** The code and the message of the error, or "fine". */
+export function outcome(request: Promise<unknown> | undefined): Promise<string> {
+  return Promise.resolve(request).then(
+    () => "fine",
+    ({ code, message }) => `${code}: ${message}`,
+  );
+}
+
+/** A server for all tests of a file, with a connected administrator. Its certificate is for `localhost` and `db.example`. */
+export async function serverWithTls(program: Postgres, settings: PostgresSettings = {}) {
+  const authority = await Authority.create((end) => afterAll(async () => void (await end())));
+  const { certificateFile, keyFile } = await authority.issue("server", "DNS:localhost,DNS:db.example");
+  const all = { ssl_ca_file: authority.certificateFile, ...settings };
+  const server = await PostgresServer.start(program, all, { certificate: certificateFile, key: keyFile });
+  const admin = new pg.Client(server.url());
+  await admin.connect();
+  afterAll(async () => {
+    await admin.end();
+    await server[Symbol.asyncDispose]();
+  });
+  return { authority, server, admin };
+}
