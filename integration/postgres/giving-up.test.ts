@@ -86,6 +86,7 @@ describe.skipIf(!postgres)("a client of PostgreSQL that gives up", async () => {
   it("leaves no statement behind if it can no longer reach the server", async () => {
     await using door = await tcpDoor({ port: server.port });
     const discovery = discoveryWith({ url: server.url(ADMIN, door.port), timeoutMs: 1_500 });
+    await expect.poll(() => outcome(discovery.lookup())).toBe("fine");
     await lockTables();
     void outcome(discovery.lookup());
     await expect.poll(waiting).toBe(1);
@@ -100,7 +101,7 @@ describe.skipIf(!postgres)("a client of PostgreSQL that gives up", async () => {
       const text = "SELECT current_setting('statement_timeout') AS timeout, count(*)::int FROM pg_listening_channels()";
       return (await client.query(text)).rows;
     };
-    for await (const _ of discovery.subscribe()) break;
+    for await (const _ of discoveryWith({ client }).subscribe()) break;
     await expect.poll(state).toEqual([{ timeout: "0", count: 0 }]);
     await lockTables();
     expect(await outcome(discovery.lookup())).toMatch(/^TIMED_OUT: .*locks on the table/);

@@ -1,13 +1,19 @@
 // The expectations are those of libpq: https://www.postgresql.org/docs/current/libpq-connect.html and libpq-ssl.html
+
+import { once } from "node:events";
 import { copyFile, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { type AddressInfo, connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
+import { createServer } from "node:tls";
 import { tcpDoor } from "@rollcall/conformance";
 import { type PostgresDiscoveryOptions, postgresDiscovery } from "@rollcall/postgres";
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { ADMIN, PostgresServer } from "../servers/postgres.ts";
+import { ADMIN, type Postgres, PostgresServer } from "../servers/postgres.ts";
 import { Authority } from "../support/certificates.ts";
 import { freePort } from "../support/ports.ts";
+import { PostgresPeers } from "./postgres-peers.ts";
 import { postgres } from "./programs.ts";
 import { discoveryWith, leaseWith, outcome, SELF, serverWithTls } from "./support.ts";
 
@@ -20,6 +26,20 @@ host all trusted all trust
 host all postgres all scram-sha-256
 `;
 
+/** A standby without a primary. It has the table, and in it {@link SELF}. */
+async function startStandby(program: Postgres): Promise<PostgresServer> {
+  const server = await PostgresServer.start(program);
+  {
+    await using peers = await PostgresPeers.open(server.url());
+    await peers.put("orders", [SELF]);
+    const [{ data_directory: data } = {}] = await peers.run("SHOW data_directory");
+    await writeFile(join(String(data), "standby.signal"), "");
+  }
+  await server.kill();
+  await server.start();
+  return server;
+}
+
 describe.skipIf(!postgres)("a URL of PostgreSQL", async () => {
   if (!postgres) return;
   const folder = await mkdtemp(join(tmpdir(), "rollcall-urls-"));
@@ -28,7 +48,7 @@ describe.skipIf(!postgres)("a URL of PostgreSQL", async () => {
   await writeFile(join(folder, "hba"), RULES);
   const [{ server, admin, authority }, replica] = await Promise.all([
     serverWithTls(postgres, { hba_file: join(folder, "hba"), unix_socket_directories: folder }),
-    PostgresServer.start(postgres, { default_transaction_read_only: "on" }),
+    startStandby(postgres),
   ]);
   afterAll(() => replica[Symbol.asyncDispose]());
   for (const user of ["certified", "encrypted", "unencrypted", "cleartext", "trusted"]) {
@@ -146,9 +166,12 @@ describe.skipIf(!postgres)("a URL of PostgreSQL", async () => {
 
   it("with several hosts leads to the first that has the role, or names each one", async () => {
     const ports = [await freePort(), replica.port, server.port];
-    for (const role of ["read-write", "prefer-standby"]) {
-      const order = role === "read-write" ? ports : ports.toReversed();
-      const discovery = discoveryWith({ url: several(order, `target_session_attrs=${role}`), service: role });
+    for (const [role, hosts] of Object.entries({
+      "read-write": ports,
+      primary: ports,
+      "prefer-standby": [server.port, server.port],
+    })) {
+      const discovery = discoveryWith({ url: several(hosts, `target_session_attrs=${role}`), service: role });
       expect(await outcome(discovery.announce(SELF))).toBe("fine");
     }
     expect(await lookup({ url: several(ports.slice(0, 2), "target_session_attrs=read-write") })).toMatch(
@@ -156,11 +179,42 @@ describe.skipIf(!postgres)("a URL of PostgreSQL", async () => {
     );
   });
 
+  // A standby refuses LISTEN: https://www.postgresql.org/docs/current/hot-standby.html
+  it.each(["standby", "prefer-standby", "read-only"])(
+    "with target_session_attrs=%s can be subscribed to",
+    async (role) => {
+      const url = several([server.port, replica.port], `target_session_attrs=${role}`);
+      const report = vi.fn();
+      for await (const listing of discoveryWith({ url }).subscribe({ report })) {
+        expect(listing).toMatchObject([SELF]);
+        break;
+      }
+      expect(report).not.toHaveBeenCalled();
+    },
+  );
+
+  it("can ask for direct TLS, and sends tls.servername to a front that routes by name", async () => {
+    const { certificate: cert, key } = await authority.issue("front", "DNS:db.example");
+    const seen: unknown[] = [];
+    const front = createServer({ cert, key, ALPNProtocols: ["postgresql"] }, (socket) => {
+      seen.push(socket.servername, socket.alpnProtocol);
+      pipeline(socket, connect(server.port, "127.0.0.1"), socket, () => {});
+    }).listen(0, "127.0.0.1");
+    onTestFinished(() => void front.close());
+    await once(front, "listening");
+    const url = several([(front.address() as AddressInfo).port], "sslnegotiation=direct").replace(
+      "127.0.0.1",
+      "localhost",
+    );
+    expect(await lookup({ url, tls: { ca, servername: "db.example" } })).toBe("fine");
+    expect(seen).toEqual(["db.example", "postgresql"]);
+  });
+
   it("with several hosts gets past silent ones, each after connect_timeout", async () => {
     await using door = await tcpDoor({ port: server.port });
     door.stall();
-    const url = several([door.port, door.port, door.port, server.port], "connect_timeout=1");
-    const [discovery, lease] = [postgresDiscovery({ service: "orders", url }), leaseWith({ url, timeoutMs: 700 })];
+    const url = several([door.port, door.port, server.port], "connect_timeout=2");
+    const [discovery, lease] = [postgresDiscovery({ service: "orders", url }), leaseWith({ url, timeoutMs: 1_500 })];
     onTestFinished(() => discovery[Symbol.asyncDispose]());
     const listing = outcome(discovery.lookup());
     // One attempt of a lease has no time for all of them.

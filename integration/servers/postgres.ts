@@ -99,7 +99,7 @@ export class PostgresServer implements AsyncDisposable {
       return {
         command: [...prefix, ...asOtherUser([programs.postgres, "-D", data, ...flags])] as [string, ...string[]],
         env,
-        ready: (child) => child.line((line) => line.includes("ready to accept connections")),
+        ready: (child) => child.line((line) => /ready to accept (read-only )?connections/.test(line)),
       };
     });
     return new PostgresServer(port, process);
