@@ -84,7 +84,11 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
       return (await run(signal, text, key, acquisition)).length > 0;
     },
     async give(key, acquisition, { signal }) {
-      await run(signal, `UPDATE ${table.sql} SET owner = NULL, acquisition = NULL WHERE ${held}`, key, acquisition);
+      const text = `UPDATE ${table.sql} SET owner = NULL, acquisition = NULL WHERE ${held}`;
+      await run(signal, text, key, acquisition).catch((error) => {
+        // A failed release is only repeated, which would delay dispose in vain. Taking and renewing report the refusal.
+        if (error.code !== "FORBIDDEN") throw error;
+      });
     },
     async check({ signal }) {
       // The server checks the rights even if there is nothing to write.
