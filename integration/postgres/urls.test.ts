@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { createServer } from "node:tls";
 import { tcpDoor } from "@rollcall/conformance";
+import { systemClock } from "@rollcall/core";
 import { type PostgresDiscoveryOptions, postgresDiscovery } from "@rollcall/postgres";
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { ADMIN, type Postgres, PostgresServer } from "../servers/postgres.ts";
@@ -184,11 +185,12 @@ describe.skipIf(!postgres)("a URL of PostgreSQL", async () => {
     "with target_session_attrs=%s can be subscribed to",
     async (role) => {
       const url = several([server.port, replica.port], `target_session_attrs=${role}`);
-      const report = vi.fn();
-      for await (const listing of discoveryWith({ url }).subscribe({ report })) {
-        expect(listing).toMatchObject([SELF]);
-        break;
-      }
+      const [report, schedule] = [vi.fn(), vi.fn(systemClock.schedule)];
+      const discovery = discoveryWith({ url, ttlMs: 63_000, clock: { ...systemClock, schedule } });
+      const listings = discovery.subscribe({ report })[Symbol.asyncIterator]();
+      expect((await listings.next()).value).toMatchObject([SELF]);
+      const isPolling = () => schedule.mock.calls.some(([delayMs]) => delayMs === 21_000);
+      await expect.poll(() => isPolling() || report.mock.calls.length > 0).toBe(true);
       expect(report).not.toHaveBeenCalled();
     },
   );
