@@ -40,6 +40,9 @@ export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDis
     ...{ name, clock, random, pollMs: ttlMs },
     // Longer than that of the client, whose error names the server.
     timeoutMs: Math.max(timeoutMs, connectTimeoutMs * (destination?.hosts.length ?? 1)) + timeoutMs / 2,
+    addressHints: () => ({
+      registryHosts: destination?.hosts.map((each) => each.hostaddr ?? each.host) ?? hostsOf(client),
+    }),
     async lookup({ signal }) {
       const fields = "'host', host, 'port', port, 'id', id, 'metadata', metadata";
       const text = `SELECT json_strip_nulls(json_build_object(${fields})) AS instance
@@ -77,4 +80,10 @@ export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDis
       await Promise.all([...new Set([sessions, listening])].map(endSessions));
     },
   });
+}
+
+/** A `Client` of `pg` has its host, and a `Pool` its options. */
+function hostsOf(client: unknown): (string | undefined)[] {
+  const { host, options } = Object(client);
+  return [host ?? options?.connectionString ?? options?.host];
 }

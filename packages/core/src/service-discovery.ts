@@ -26,8 +26,8 @@ export interface AddressHints {
   readonly host?: string | undefined;
   /** The port that the platform maps to the one on which the node listens. */
   readonly port?: number | undefined;
-  /** Hosts of the registry. The node may advertise the local address of the route to them. */
-  readonly registryHosts?: readonly string[] | undefined;
+  /** Hosts, endpoints or URLs of the registry. The node may advertise the local address of the route to them. */
+  readonly registryHosts?: readonly (string | undefined)[] | undefined;
 }
 
 /**

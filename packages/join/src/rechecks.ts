@@ -3,7 +3,7 @@ import type { EndpointRecord } from "./endpoint-record.js";
 
 /** A node without other members has nothing else to try. */
 const ALONE = exponentialBackoff({ initialMs: 250, maxMs: 3_000, settleAfter: 32, settledMs: 30_000 });
-const JOINED = exponentialBackoff({ initialMs: 1_000, maxMs: 60_000 });
+const JOINED = exponentialBackoff({ initialMs: 1_000, factor: 2, maxMs: 60_000 });
 
 /**
  * Decides when to dial an endpoint again that has led to this node or to a member, although it is not their address.

@@ -126,7 +126,7 @@ async function attempt(
     });
     return (await Promise.all(each)).flat();
   };
-  const registryHosts = hints.flatMap((each) => each.registryHosts ?? []);
+  const registryHosts = hints.flatMap((each) => each.registryHosts ?? []).flatMap(hostIn);
   const [listed, registries] = await Promise.all([resolve(listing.map(({ host }) => host)), resolve(registryHosts)]);
   const environment = VARIABLES.map((from) => ({ address: canonicalHost(machine.env[from] ?? ""), from }));
   const clues = { environment, listed, toPeers: await routes(listed), toRegistry: await routes(registries) };
@@ -166,6 +166,14 @@ async function hintsOf(discovery: ServiceDiscovery, port: number, signal: AbortS
   if (hints.port !== undefined && !isPort(hints.port))
     throw new Error(`its port is ${describeValue(hints.port)}, which is not a number from 1 to 65535`);
   return hints;
+}
+
+/** The host of a URL or an endpoint. A Unix socket has none. */
+function hostIn(given: unknown): string[] {
+  if (typeof given !== "string") return [];
+  const url = given.includes("://") ? given : `tcp://${given}`;
+  const host = isHost(given) ? given : URL.parse(url.trim())?.hostname.replace(/^\[|\]$/g, "");
+  return host && isHost(host) ? [host] : [];
 }
 
 /** The node has to listen on the address that it advertises. */

@@ -87,14 +87,18 @@ describe("an automatic host", () => {
     ],
     [
       "the route to the registry",
-      { has: TWO, discovery: registry(["10.9.0.1"]), routes: { "10.9.0.1": "10.0.0.7" } },
+      {
+        has: TWO,
+        discovery: registry(["/run/socket", "unix:///run/socket", "redis://user:secret@10.9.0.1:6379/2"]),
+        routes: { "10.9.0.1": "10.0.0.7" },
+      },
       "10.0.0.7 route",
     ],
     [
       "the route to a peer before that to the registry",
       {
         has: TWO,
-        discovery: registry(["192.0.2.1"], "10.0.0.8:1"),
+        discovery: registry(["192.0.2.1:4222"], "10.0.0.8:1"),
         routes: { "192.0.2.1": "203.0.113.7", "10.0.0.8": "10.0.0.7" },
       },
       "10.0.0.7 route",

@@ -233,7 +233,7 @@ describe("a node whose members are listed under other names", () => {
       const { endpoints } = system.cluster.explain().join;
       expect(endpoints.map(({ state }) => state).toSorted()).toEqual(["joined", "joined", "self"]);
       // One for each name, and the repetitions of the first minute, because a name may be a virtual IP.
-      expect(endpoints.reduce((sum, { attempts }) => sum + attempts, 0)).toBeLessThanOrEqual(3 + 7);
+      expect(endpoints.reduce((sum, { attempts }) => sum + attempts, 0)).toBeLessThanOrEqual(3 + 6);
     }
   });
 });
