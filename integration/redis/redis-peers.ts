@@ -9,7 +9,9 @@ export class RedisPeers implements Disposable {
   readonly client: Redis;
 
   constructor(port: number, options: RedisOptions = {}) {
-    this.client = new Redis({ port, host: "127.0.0.1", retryStrategy: () => 50, ...options });
+    // By default, every twentieth failed attempt rejects the waiting commands, even one that was just sent.
+    const patient = { retryStrategy: () => 50, maxRetriesPerRequest: null };
+    this.client = new Redis({ port, host: "127.0.0.1", ...patient, ...options });
     this.client.on("error", () => {});
   }
 
