@@ -1,3 +1,4 @@
+import { type EventEmitter, once, setMaxListeners } from "node:events";
 import { sleep, systemClock } from "@rollcall/core";
 
 /**
@@ -25,9 +26,40 @@ export function send(client: RedisClient, command: Command, ...values: Argument[
   return call(client, command in client ? command : command.toLowerCase(), ...values);
 }
 
-/** Creates another client with the same options, which is not connected yet. */
-export function duplicate(client: RedisClient): Promise<RedisClient> {
-  return call(client, "duplicate") as Promise<RedisClient>;
+/** A client that belongs to the adapter. */
+export interface OwnClient {
+  readonly client: RedisClient;
+  /** Destroys sockets that are still connecting, which node-redis does not reach when it is closed. */
+  readonly sockets?: AbortController;
+}
+
+/** Creates another client for the same servers, which is not connected yet. */
+export async function duplicate(original: RedisClient): Promise<OwnClient> {
+  const copy = (...overrides: unknown[]) => call(original, "duplicate", ...overrides) as Promise<RedisClient>;
+  const { options, _options: cluster, isCluster } = Object(original);
+  if ("status" in original) {
+    // The subscription waits in the queue for the connection. By default, closing waits 2 s for the server.
+    const [queue, closing] = [{ enableOfflineQueue: true }, { disconnectTimeout: 0 }];
+    const redisOptions = { ...options?.redisOptions, ...closing };
+    return { client: await (isCluster ? copy([], { ...queue, redisOptions }) : copy({ ...queue, ...closing })) };
+  }
+  const sockets = new AbortController();
+  setMaxListeners(0, sockets.signal);
+  const abortable = (given?: { socket?: object }) => ({ socket: { ...given?.socket, signal: sockets.signal } });
+  if (cluster?.rootNodes) {
+    return { sockets, client: await copy({ defaults: { ...cluster.defaults, ...abortable(cluster.defaults) } }) };
+  }
+  // Clients for Sentinel, and for a Cluster in version 4, do not show their options.
+  return "isPubSubActive" in original ? { sockets, client: await copy(abortable(options)) } : { client: await copy() };
+}
+
+/** Waits for the first connection of an ioredis client that would reject commands until then. */
+export async function firstConnection(client: RedisClient, signal: AbortSignal): Promise<void> {
+  const { status, options } = Object(client);
+  if (options?.enableOfflineQueue !== false || !["wait", "connecting", "connect"].includes(status)) return;
+  // With `lazyConnect`, the first command would connect it, too.
+  if (status === "wait") call(client, "connect").catch(() => {});
+  await once(client as unknown as EventEmitter, "ready", { signal });
 }
 
 /** Calls `listener` for each event with this name. */
@@ -44,16 +76,19 @@ const OPENING_MS = 500;
  * @param onMessage is also called when it has subscribed
  */
 export function subscribe(
-  client: RedisClient,
+  own: OwnClient,
   channel: string,
   onMessage: () => void,
   onError: (error: unknown) => void,
 ): () => Promise<void> {
+  const { client, sockets } = own;
+  let isClosed = false;
   on(client, "error", onError);
   on(client, "message", onMessage);
   const open = async () => {
     // ioredis has a status, and connects by itself.
     if (!("status" in client)) await call(client, "connect");
+    if (isClosed) return disconnect(own);
     // node-redis calls the function with each message. ioredis calls it when it has subscribed, and emits messages.
     await call(client, "subscribe", channel, onMessage);
     onMessage();
@@ -61,13 +96,16 @@ export function subscribe(
   let isOpening = true;
   const opening = open().then(() => (isOpening = false), onError);
   return async () => {
-    if (isOpening) await Promise.race([opening, sleep(systemClock, OPENING_MS)]);
-    await disconnect(client);
+    isClosed = true;
+    if (isOpening && !sockets && !("status" in client)) await Promise.race([opening, sleep(systemClock, OPENING_MS)]);
+    await disconnect(own);
   };
 }
 
 /** Closes the connection at once. Harmless if there is none. */
-export async function disconnect(client: RedisClient): Promise<void> {
+export async function disconnect({ client, sockets }: OwnClient): Promise<void> {
   // Older versions of node-redis, and ioredis, have no `destroy`.
-  await call(client, "destroy" in client ? "destroy" : "disconnect").catch(() => {});
+  const closed = call(client, "destroy" in client ? "destroy" : "disconnect").catch(() => {});
+  sockets?.abort();
+  await closed;
 }

@@ -1,21 +1,40 @@
+import { isIP } from "node:net";
+import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import type { Clock, Endpoint } from "@rollcall/core";
-import { type Argument, type Command, disconnect, duplicate, on, type RedisClient, send } from "./client.js";
-import { currentUser, type ServerOptions } from "./options.js";
+import {
+  type Argument,
+  type Command,
+  disconnect,
+  duplicate,
+  firstConnection,
+  type OwnClient,
+  on,
+  type RedisClient,
+  send,
+} from "./client.js";
+import { AUTH_TIMEOUT_MS, authFailure, currentUser, type ServerOptions } from "./options.js";
+import { Waits } from "./waits.js";
 
 /** How the adapter reaches Redis. Errors are those of the client. */
 export interface Connection {
   send(command: Command, ...values: Argument[]): Promise<unknown>;
   /** Creates a client for a subscription, which is not connected yet. */
-  subscriber(): Promise<RedisClient>;
+  subscriber(): Promise<OwnClient>;
+  /** Ends all requests. Later ones fail. */
   close(): Promise<void>;
 }
 
 /** Uses the client of the application, which connects again by itself and stays open. */
-export function connectionOf(client: RedisClient): Connection {
+export function connectionOf(client: RedisClient, timeoutMs: number, clock: Clock): Connection {
+  const waits = new Waits(clock);
   return {
-    send: (command, ...values) => send(client, command, ...values),
+    send: (command, ...values) =>
+      waits.within(timeoutMs, async (signal) => {
+        await firstConnection(client, signal);
+        return send(client, command, ...values);
+      }),
     subscriber: () => duplicate(client),
-    close: async () => {},
+    close: async () => waits.close(),
   };
 }
 
@@ -25,53 +44,51 @@ export function connectionOf(client: RedisClient): Connection {
  * All keys of a service are in one slot of a Cluster, so the server that owns the slot is the only one that is needed.
  */
 export function connectionTo(options: ServerOptions, clock: Clock): Connection {
-  const { url, tls, timeoutMs } = options;
+  const { name, url, timeoutMs } = options;
   // The library has hundreds of files, so it is loaded before the first request.
   const library = import("@redis/client");
   library.catch(() => {});
+  const waits = new Waits(clock);
   let current: ReturnType<typeof connect> | undefined;
   let owner: Endpoint | undefined;
 
   const create = async () => {
-    const [{ createClient }, user] = await Promise.all([library, currentUser(options)]);
+    const late = () => authFailure(name, `gave no result within ${AUTH_TIMEOUT_MS} ms`);
+    const loading = () => Promise.all([library, currentUser(options)]);
+    const [{ createClient }, user] = await waits.within(AUTH_TIMEOUT_MS, loading, late);
     const { host, port } = owner ?? url;
-    const socket = { host, port, connectTimeout: timeoutMs, reconnectStrategy: false as const };
+    const sockets = new AbortController();
+    const socket = { host, port, connectTimeout: timeoutMs, reconnectStrategy: false as const, signal: sockets.signal };
     const client = createClient({
       ...{ ...user, database: url.database, disableClientInfo: true },
       RESP: 2, // Redis 5 knows no other version.
-      socket: url.isSecure ? { ...tls, ...socket, tls: true } : socket,
+      socket: url.isSecure ? { ...tlsFor(host, options), ...socket, tls: true } : socket,
     });
     // Failed requests have the error, too. Without a listener, it would end the process.
-    return client.on("error", () => {});
+    return { sockets, client: client.on("error", () => {}) };
   };
   const connect = async () => {
-    const client = await create();
-    await inTime(client, client.connect());
-    // Between requests, it does not keep the process alive.
-    client.unref();
-    return client;
-  };
-  /** Closes the connection after the time limit. The client would wait for ever, also for later answers. */
-  const inTime = async <T>(client: RedisClient, answer: Promise<T>): Promise<T> => {
-    let isLate = false;
-    const timer = clock.schedule(timeoutMs, () => {
-      isLate = true;
-      void disconnect(client);
+    const own = await create();
+    await inTime(own, () => own.client.connect()).catch(async (error) => {
+      await disconnect(own);
+      throw error;
     });
-    try {
-      return await answer;
-    } catch (error) {
-      throw isLate ? new Error(`no answer within ${timeoutMs} ms`) : error;
-    } finally {
-      timer.cancel();
-    }
+    // Between requests, it does not keep the process alive.
+    own.client.unref();
+    return own;
   };
+  /** Closes the connection if the wait is given up. The client would wait for ever, also for later answers. */
+  const inTime = <T>(own: OwnClient, ask: () => Promise<T>): Promise<T> =>
+    waits.within(timeoutMs, (signal) => {
+      signal.addEventListener("abort", () => void disconnect(own));
+      return ask();
+    });
   const open = () => {
     const opened = connect();
     const forget = () => {
       if (current === opened) current = owner = undefined;
     };
-    opened.then((client) => ["end", "error"].map((event) => on(client, event, forget)), forget);
+    opened.then(({ client }) => ["end", "error"].map((event) => on(client, event, forget)), forget);
     return opened;
   };
 
@@ -80,9 +97,9 @@ export function connectionTo(options: ServerOptions, clock: Clock): Connection {
       for (let redirections = 0; ; redirections++) {
         current ??= open();
         const used = current;
-        const client = await used;
+        const own = await used;
         try {
-          return await inTime(client, send(client, command, ...values));
+          return await inTime(own, () => send(own.client, command, ...values));
         } catch (error) {
           const { message } = error as Error;
           const [, host, port] = /^MOVED \d+ (.*):(\d+)$/.exec(message) ?? [];
@@ -90,13 +107,34 @@ export function connectionTo(options: ServerOptions, clock: Clock): Connection {
           if (current === used && (port || message.startsWith("READONLY"))) {
             current = undefined;
             owner = port ? { host: host || url.host, port: Number(port) } : undefined;
-            void client.close();
+            void own.client.close();
           }
           if (!port || redirections === 3) throw error;
         }
       }
     },
     subscriber: create,
-    close: async () => current?.then(disconnect, () => {}),
+    async close() {
+      waits.close();
+      await current?.then(disconnect, () => {});
+    },
+  };
+}
+
+/**
+ * Adds the server name, by which a front chooses the server; Node.js sends none by itself. A Cluster redirects to
+ * addresses, while hosted ones have a certificate for the name in the URL, so that name is accepted as well.
+ */
+function tlsFor(host: string, { url, tls }: ServerOptions) {
+  if (tls?.servername !== undefined) return tls;
+  // A server name is no address, and has no final dot (RFC 6066, section 3).
+  const servername = [host, url.host].find((name) => isIP(name) === 0)?.replace(/\.$/, "");
+  return {
+    ...tls,
+    ...(servername && { servername }),
+    checkServerIdentity(_: string, certificate: PeerCertificate) {
+      const problem = checkServerIdentity(host, certificate);
+      return problem && checkServerIdentity(url.host, certificate) && problem;
+    },
   };
 }

@@ -11,12 +11,14 @@ export interface Asked {
 
 type Rule = readonly [pattern: RegExp, code: DiscoveryErrorCode, advice: string];
 
+const LOG_IN = "Check user and password in the option url or auth. A password alone is written redis://:password@host";
+
 /** For answers of the server, and for messages and codes of failed connections. The first one that matches counts. */
 const RULES: readonly Rule[] = [
-  [/^(NOAUTH|WRONGPASS|ERR.* (AUTH|password))/, "UNAUTHENTICATED", "Check user and password in the option url or auth"],
+  [/^(NOAUTH|WRONGPASS|ERR.* (AUTH|password))/, "UNAUTHENTICATED", LOG_IN],
   [/^NOPERM/, "FORBIDDEN", "The user needs"],
   [/^READONLY/, "UNAVAILABLE", "This is a replica. Name the primary, or pass a client that asks Sentinel"],
-  [/^(LOADING|BUSY|TRYAGAIN)/, "UNAVAILABLE", "The server answers when it is ready"],
+  [/^(LOADING|BUSY|TRYAGAIN|ASK )/, "UNAVAILABLE", "The server answers when it is ready"],
   [/^(CLUSTERDOWN|MASTERDOWN|MOVED)/, "UNAVAILABLE", "See the state of the servers with CLUSTER INFO"],
   [/^OOM/, "UNAVAILABLE", "The server's memory is full. Raise maxmemory, or set a maxmemory-policy that evicts"],
   [/^(MISCONF|NOREPLICAS)/, "UNAVAILABLE", "The server accepts no writes. See its log"],
@@ -41,7 +43,7 @@ export function toRedisError(thrown: unknown, { name, server, key }: Asked): Dis
   const { message, code = "" } = Object(thrown) as { readonly message?: string; readonly code?: string };
   const said = (message || code || String(thrown)).replace(/(, with args.*|[.?\s]+)$/s, "");
   const [, kind, advice] = RULES.find(([pattern]) => pattern.test(said) || pattern.test(code)) as Rule;
-  const rights = `~${key}* &${key}* +psetex +pexpire +del +mget +sadd +srem +smembers +publish +subscribe`;
+  const rights = `~${key}* &${key}* +psetex +pexpire +del +mget +sadd +srem +smembers +publish +subscribe +select`;
   const text = `${name}: ${server}: ${said}. ${advice}${kind === "FORBIDDEN" ? ` ${rights}` : ""}.`;
   return new DiscoveryError(kind, text, { adapter: name, cause: Object.assign(new Error(said), code && { code }) });
 }

@@ -19,7 +19,7 @@ import {
 import { type Argument, type Command, subscribe } from "./client.js";
 import { connectionOf, connectionTo } from "./connection.js";
 import { toRedisError } from "./failures.js";
-import { checkOptions, type RedisDiscoveryOptions } from "./options.js";
+import { AUTH_TIMEOUT_MS, checkOptions, type RedisDiscoveryOptions } from "./options.js";
 
 export type { RedisClient } from "./client.js";
 export { REDIS_DEFAULTS, type RedisDiscoveryOptions, type RedisTls, type RedisUser } from "./options.js";
@@ -36,7 +36,7 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
   /** A set with the addresses of the instances, the channel, and the beginning of the other keys. */
   const key = `{${prefix}:${service}}`;
   const recordOf = (address: string) => `${key}:${address}`;
-  const connection = client ? connectionOf(client) : connectionTo(checked, clock);
+  const connection = client ? connectionOf(client, timeoutMs, clock) : connectionTo(checked, clock);
   const asked = { name, key, server: client ? "the option client" : formatEndpoint(url) };
   const fail = (error: unknown): never => {
     throw toRedisError(error, asked);
@@ -55,14 +55,15 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
     if (expired.length > 0) await send("SREM", key, expired);
   };
 
-  return defineDiscovery({
-    ...{ name, clock, random, pollMs: ttlMs },
-    // Longer than that of the connection, whose error names the server.
-    timeoutMs: 1.5 * timeoutMs,
-    async lookup() {
-      const found = await read();
-      return found.flatMap(({ address, record }) => (record === null ? [] : instanceOf(recordOf(address), record)));
-    },
+  const lookup = async () => {
+    const found = await read();
+    return found.flatMap(({ address, record }) => (record === null ? [] : instanceOf(recordOf(address), record)));
+  };
+  // Each step has its own timeout, whose error names the cause. This one leaves room for all, also after a redirection.
+  const allStepsMs = 2 * AUTH_TIMEOUT_MS + 8 * timeoutMs;
+
+  const finder = defineDiscovery({
+    ...{ name, clock, random, lookup, pollMs: ttlMs, timeoutMs: allStepsMs },
     changes() {
       const hints = conflatingChannel<unknown>(
         () => false,
@@ -73,8 +74,13 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
       subscribed.catch(lost);
       return hints;
     },
+  });
+  // A withdrawal delays the end of the program, so it has less time than a lookup.
+  const announcer = defineDiscovery({
+    ...{ name, clock, random, lookup, timeoutMs: 1.5 * timeoutMs },
     registration: {
       renewMs: ttlMs / 3,
+      timeoutMs: allStepsMs,
       async register(self) {
         const address = formatEndpoint(self);
         await Promise.all([send("PSETEX", recordOf(address), ttlMs, JSON.stringify(self)), send("SADD", key, address)]);
@@ -94,6 +100,13 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
     },
     dispose: connection.close,
   });
+  return {
+    ...finder,
+    announce: announcer.announce,
+    async [Symbol.asyncDispose]() {
+      await Promise.all([finder, announcer].map((part) => part[Symbol.asyncDispose]()));
+    },
+  };
 }
 
 function instanceOf(key: string, record: unknown): InstanceLike {

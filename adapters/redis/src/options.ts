@@ -18,9 +18,9 @@ import type { RedisClient } from "./client.js";
 
 /** A user of Redis. */
 export interface RedisUser {
-  /** Name of an ACL user. Default: the user `default`, as with `requirepass`. */
+  /** Name of an ACL user. Default: the user that `url` names without a password, or else `default`. */
   readonly username?: string;
-  /** Password of the user. */
+  /** Password of the user. Empty for a `username` with `nopass`. */
   readonly password: string;
 }
 
@@ -34,7 +34,10 @@ export interface RedisTls {
   readonly key?: string | Buffer;
   /** Passphrase of `key`, if it is encrypted. Default: none. */
   readonly passphrase?: string;
-  /** Name that must be in the server's certificate. Default: the host in the URL. */
+  /**
+   * Name that is sent in the handshake (SNI), and must be in the server's certificate. Default: the host in the URL, or
+   * the server to which a Cluster redirects.
+   */
   readonly servername?: string;
 }
 
@@ -48,8 +51,8 @@ export interface RedisDiscoveryOptions {
    */
   readonly url?: string;
   /**
-   * User to log in as. A function is called for each connection, so that the password can change. Default: the user in
-   * `url`.
+   * User to log in as. A function is called for each connection, so that the password can change, and has 30 s.
+   * Default: the user in `url`.
    */
   readonly auth?: RedisUser | (() => RedisUser | PromiseLike<RedisUser>);
   /** Certificates for a `rediss` URL. Default: the CAs that Node.js trusts, and no client certificate. */
@@ -68,7 +71,7 @@ export interface RedisDiscoveryOptions {
    * Default 15,000.
    */
   readonly ttlMs?: number;
-  /** Timeout for connecting and for each response. A lookup may take half as long again. Default 2,000. */
+  /** Timeout for connecting and for each response. A withdrawal may take half as long again. Default 2,000. */
   readonly timeoutMs?: number;
   /** Source of time, for tests. Default: `systemClock`. */
   readonly clock?: Clock;
@@ -90,6 +93,9 @@ export interface ServerOptions extends Pick<RedisDiscoveryOptions, "auth" | "tls
   readonly url: Endpoint & { readonly database: number; readonly isSecure: boolean; readonly user?: RedisUser };
   readonly timeoutMs: number;
 }
+
+/** Timeout for the function in the option `auth`, which may ask a service for a token. */
+export const AUTH_TIMEOUT_MS = 30_000;
 
 const OWNER = "redisDiscovery";
 const DAY_MS = 86_400_000;
@@ -140,24 +146,29 @@ export function checkOptions(options: RedisDiscoveryOptions) {
 
 /** @throws DiscoveryError `MISCONFIGURED` if the function in the option `auth` fails, or gives something else */
 export async function currentUser({ name, auth, url }: ServerOptions): Promise<RedisUser | undefined> {
-  const fail = (what: string): never => {
-    const message = `${name}: the function in the option auth ${what}.`;
-    throw new DiscoveryError("MISCONFIGURED", message, { adapter: name, retryable: true });
-  };
-  if (typeof auth !== "function") return secretTexts(auth ?? url.user ?? ({} as RedisUser));
-  const user = await (async () => auth())().catch((error) => fail(`has failed: ${fileError(error).message}`));
-  return isUser(user) ? secretTexts(user) : fail("gave no { username, password }");
+  if (auth === undefined) return url.user && secretTexts(url.user);
+  const user = await (async () => (typeof auth === "function" ? auth() : auth))().catch((error) => {
+    throw authFailure(name, `has failed: ${fileError(error).message}`);
+  });
+  if (!isUser(user)) throw authFailure(name, "gave no { username, password }");
+  const username = user.username ?? (url.user?.password ? undefined : url.user?.username);
+  return secretTexts({ ...user, ...(username && { username }) });
+}
+
+export function authFailure(name: string, what: string): DiscoveryError {
+  const message = `${name}: the function in the option auth ${what}.`;
+  return new DiscoveryError("MISCONFIGURED", message, { adapter: name, retryable: true });
 }
 
 function isUser(value: unknown): value is RedisUser {
-  const { username = "default", password } = secretTexts(Object(value));
-  return typeof username === "string" && typeof password === "string" && password !== "";
+  const { username = "", password = "" } = secretTexts(Object(value));
+  return typeof username === "string" && typeof password === "string" && username + password !== "";
 }
 
 function readUrl(text: unknown): ServerOptions["url"] | undefined {
   const { protocol = "", host = "", pathname = "", username = "", password = "" } = URL.parse(String(text)) ?? {};
   const [, database] = /^\/?(\d*)$/.exec(pathname) ?? [];
-  if (!/^rediss?:$/.test(protocol) || database === undefined || (username && !password)) return undefined;
+  if (!/^rediss?:$/.test(protocol) || database === undefined) return undefined;
   if (hasUnencodedPassword(String(text))) return undefined;
   try {
     const user = {
@@ -165,7 +176,7 @@ function readUrl(text: unknown): ServerOptions["url"] | undefined {
       password: decodeURIComponent(password),
     };
     const common = { database: Number(database), isSecure: protocol === "rediss:" };
-    return { ...parseEndpoint(host, 6379), ...common, ...(password && { user }) };
+    return { ...parseEndpoint(host, 6379), ...common, ...((username || password) && { user }) };
   } catch {
     return undefined;
   }

@@ -12,6 +12,7 @@ describe("the options of redisDiscovery", () => {
     ["rediss://redis.example:6380/2", { host: "redis.example", port: 6380, database: 2, isSecure: true }],
     ["redis://[::1]:7000/", { host: "::1", port: 7000, database: 0, isSecure: false }],
     ["redis://:p%40ss@a", { host: "a", port: 6379, database: 0, isSecure: false, user: { password: "p@ss" } }],
+    ["redis://me@a", { host: "a", port: 6379, database: 0, isSecure: false, user: { username: "me", password: "" } }],
     [
       "redis://me:p@a?family=0",
       { host: "a", port: 6379, database: 0, isSecure: false, user: { username: "me", password: "p" } },
@@ -23,7 +24,7 @@ describe("the options of redisDiscovery", () => {
   it.each([
     ["url", "must be redis://", { url: "http://me:s3cret@a" }],
     ["a URL with a malformed password", "url must be redis://", { url: "redis://:s3cret%@a" }],
-    ["a URL with a user without a password", "url must be redis://", { url: "redis://s3cret@a" }],
+    ["a user without a name and a password", "auth must be", { auth: { password: "" } }],
     ["a URL with a path", "url must be redis://", { url: "redis://:s3cret@a/orders" }],
     ["a misspelt option", "Did you mean url?", { urls: "redis://:s3cret@a" }],
     ["a misspelt user", "Did you mean username?", { auth: { usernme: "me", password: "s3cret" } }],
