@@ -3,15 +3,17 @@ import {
   type DefinedDiscovery,
   defineDiscovery,
   type InstanceLike,
+  type SessionRequest,
   systemClock,
   systemRandom,
 } from "@rollcall/core";
 import { browse, type LastSession } from "./browse/browse.js";
 import type { OpenBus } from "./bus/bus.js";
 import { busOpener } from "./bus/open-bus.js";
+import { OpenBuses } from "./bus/open-buses.js";
 import { checkOptions, type NatsDiscoveryOptions } from "./options.js";
 import { natsRegistration } from "./registration.js";
-import type { Setup } from "./setup.js";
+import { allStepsMs, type Setup } from "./setup.js";
 import { subjectsOf } from "./wire/subjects.js";
 
 /** @param open replaced in tests */
@@ -20,18 +22,29 @@ export function createDiscovery(options: NatsDiscoveryOptions, open?: OpenBus): 
   const { clock = systemClock, random = systemRandom } = checked;
   const name = `nats(${checked.service})`;
   const subjects = subjectsOf(checked.prefix, checked.service);
-  const setup: Setup = {
-    ...{ ...checked, name, subjects, clock, random },
-    open: open ?? busOpener(name, subjects.all, random, checked),
-  };
+  const buses = new OpenBuses(name, open ?? busOpener(name, subjects.all, random, checked));
+  const setup: Setup = { ...checked, name, subjects, clock, random, open: buses.open };
   const lastSession: LastSession = { leases: [] };
-  return defineDiscovery({
-    ...{ name, clock, random },
+  // A lookup has no later listing to complete it, so it collects answers for the whole time.
+  const lookup = (request: SessionRequest) =>
+    firstListing(browse({ ...setup, settleMs: setup.gatherMs }, request, { leases: [] }));
+  const finder = defineDiscovery({
+    ...{ name, clock, random, lookup, timeoutMs: allStepsMs(setup) + setup.gatherMs },
     subscribe: (request) => browse(setup, request, lastSession),
-    // A lookup has no later listing to complete it, so it collects answers for the whole time.
-    lookup: (request) => firstListing(browse({ ...setup, settleMs: setup.gatherMs }, request, { leases: [] })),
-    registration: (self) => natsRegistration(self, setup),
   });
+  // A withdrawal delays the end of the program, so it has less time than a lookup.
+  const announcer = defineDiscovery({
+    ...{ name, clock, random, lookup },
+    registration: (self) => natsRegistration(self, setup),
+    dispose: () => buses.close(),
+  });
+  return {
+    ...finder,
+    announce: announcer.announce,
+    async [Symbol.asyncDispose]() {
+      await Promise.all([finder, announcer].map((part) => part[Symbol.asyncDispose]()));
+    },
+  };
 }
 
 async function firstListing(session: AsyncIterable<Iterable<InstanceLike>>): Promise<Iterable<InstanceLike>> {

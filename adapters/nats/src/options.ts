@@ -38,7 +38,7 @@ export interface NatsDiscoveryOptions {
   /**
    * Credentials: `{ user, pass }`, `{ token }`, `{ nkey }` (the seed), `{ creds }` (the content of a credentials file)
    * or `{ credsFile }` (its path). A secret may be a function. Each connection calls the function or reads the file
-   * again. Default: no credentials.
+   * again. A function has 30 s. Default: no credentials.
    */
   readonly auth?: NatsAuth;
   /** Requires TLS. `{}` trusts the CAs that Node.js trusts. Default: TLS if the server offers it. */
@@ -56,7 +56,7 @@ export interface NatsDiscoveryOptions {
   readonly ttlMs?: number;
   /**
    * Time for which a lookup collects responses, and the longest time until the first listing of a subscription. Choose
-   * more than the slowest node takes, and less than 3,000, the timeout of a lookup. Default 1,000.
+   * more than the slowest node takes, and less than 3,000. Default 1,000.
    */
   readonly gatherMs?: number;
   /**
@@ -95,8 +95,7 @@ export type CheckedOptions = Omit<NatsDiscoveryOptions, Timing | "servers" | "pr
   readonly [Name in Timing]: number;
 } & { readonly prefix: string; readonly servers: readonly string[] };
 
-/** As long as a lookup may take (core's default), so that an empty one is a response and not a timeout. */
-const LOOKUP_MS = 3000;
+const MAX_GATHER_MS = 2999;
 
 const OWNER = "natsDiscovery";
 const words: OptionRule = { what: "letters, digits, - and _, in words with dots between", holds: isSubjectPart };
@@ -117,8 +116,8 @@ const RULES: OptionRules<NatsDiscoveryOptions> = {
   tls: { what: `an object with texts for some of ${TLS_TEXTS.join(", ")}`, holds: isTls, isSecret: true },
   client: optionRule.anything,
   ttlMs: optionRule.between(300, MAX_TTL_MS),
-  gatherMs: optionRule.between(1, LOOKUP_MS - 1),
-  settleMs: optionRule.between(1, LOOKUP_MS - 1),
+  gatherMs: optionRule.between(1, MAX_GATHER_MS),
+  settleMs: optionRule.between(1, MAX_GATHER_MS),
   answerTimeoutMs: optionRule.between(1, MAX_TTL_MS),
   maxInstances: optionRule.between(1, 1_000_000),
   clock: optionRule.anything,

@@ -1,7 +1,7 @@
 import { DiscoveryError, type RegistrationDefinition, type ServiceInstance } from "@rollcall/core";
 import { answered } from "./bus/answered.js";
 import type { Bus } from "./bus/bus.js";
-import { type Setup, token } from "./setup.js";
+import { allStepsMs, type Setup, token } from "./setup.js";
 import { encodeAlive, encodeBye, type Lease, MAX_MESSAGE_BYTES } from "./wire/messages.js";
 
 /** Heartbeats per TTL, so that two can be lost. */
@@ -9,7 +9,7 @@ const HEARTBEATS = 3;
 
 /** The registration of one instance: a connection that sends heartbeats and answers queries. */
 export function natsRegistration(self: ServiceInstance, setup: Setup): RegistrationDefinition {
-  const { subjects, ttlMs, answerTimeoutMs, servers } = setup;
+  const { subjects, ttlMs } = setup;
   const lease: Lease = { lease: token(setup.random), ttlMs, instance: self };
   const alive = encodeAlive(lease);
   const bye = encodeBye(lease.lease);
@@ -36,8 +36,7 @@ export function natsRegistration(self: ServiceInstance, setup: Setup): Registrat
 
   return {
     renewMs: ttlMs / HEARTBEATS,
-    // Each server has its own time-out, whose error names it. The cluster can advertise more of them.
-    timeoutMs: answerTimeoutMs * (servers.length + 5),
+    timeoutMs: allStepsMs(setup),
     async register(_, { signal, lost }) {
       await disconnect();
       denied = undefined;

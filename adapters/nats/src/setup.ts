@@ -13,6 +13,18 @@ export interface Setup extends CheckedOptions {
   readonly open: OpenBus;
 }
 
+/** Time for a function in the option `auth`, which may ask a service for a token. */
+const AUTH_MS = 30_000;
+
+/**
+ * Time for connecting and a few round trips, in milliseconds. Each server has its own timeout, whose error names it. The
+ * cluster can advertise more of them.
+ */
+export function allStepsMs({ auth, servers, answerTimeoutMs }: CheckedOptions): number {
+  const isCalled = Object.values(auth ?? {}).some((secret) => typeof secret === "function");
+  return (isCalled ? AUTH_MS : 0) + answerTimeoutMs * (servers.length + 5);
+}
+
 /** A random id of 16 letters and digits. */
 export function token(random: Random): string {
   return Array.from({ length: 16 }, () => Math.floor(random() * 36).toString(36)).join("");

@@ -27,7 +27,7 @@ async function connected() {
   subscribe("net.client.socket", note);
   onTestFinished(() => void unsubscribe("net.client.socket", note));
   const servers = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const client = await openClient({ servers, reconnect: false }, AbortSignal.timeout(60_000));
+  const { client } = await openClient({ servers, reconnect: false }, AbortSignal.timeout(60_000));
   return { client, serverSide: serverSide as Socket | undefined, clientSide: sockets[0] as Socket };
 }
 

@@ -7,6 +7,8 @@ export interface ClientBusOptions {
   readonly client: NatsClient;
   /** Whether the client was opened for this bus, which then closes it. */
   readonly own: boolean;
+  /** Closes an own client. Default: its `close`. */
+  readonly close?: () => Promise<void>;
   readonly context: ErrorContext;
   /** Wildcard subject of the discovery. Errors about other subjects are ignored. */
   readonly all: string;
@@ -73,13 +75,13 @@ export class ClientBus implements Bus {
   }
 
   async close(): Promise<void> {
-    const { client, own } = this.#options;
+    const { client, own, close = () => client.close() } = this.#options;
     this.#finish(lostError(this.#said, this.#options.context));
     if (!own) return;
     // The last message may fail if the server has closed the connection. The client stops handling socket errors as
     // soon as it is closed, and an unhandled one would end the process. So the error must come first.
     await new Promise((resolve) => setImmediate(resolve));
-    await client.close();
+    await close();
   }
 
   async #watch(): Promise<void> {

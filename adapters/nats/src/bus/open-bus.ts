@@ -5,7 +5,7 @@ import { authenticatorOf } from "./authenticator.js";
 import type { OpenBus } from "./bus.js";
 import { ClientBus } from "./client-bus.js";
 import { connectError, isForAnother } from "./nats-errors.js";
-import { isWebSocket, openClient } from "./open-client.js";
+import { isWebSocket, openClient, orAborted } from "./open-client.js";
 import { type NatsTls, readTls, tlsFor } from "./tls.js";
 
 /**
@@ -30,7 +30,7 @@ export function busOpener(name: string, all: string, random: Random, options: Ch
   }
   const credentials = describeAuth(auth);
   return async (signal, events) => {
-    const authenticator = auth && (await authenticatorOf(auth, name));
+    const authenticator = auth && (await orAborted(authenticatorOf(auth, name), signal));
     const secure = tls && (await readTls(tls, name));
     const options = {
       ...{ name: `rollcall ${name}`, reconnect: false, timeout: answerTimeoutMs },
@@ -45,7 +45,7 @@ export function busOpener(name: string, all: string, random: Random, options: Ch
     // One at a time, because a client without reconnection gives up after the first server that rejects it.
     for (const server of [...shuffled(servers, random), ...shuffled(others, random)]) {
       try {
-        const client = await connect(server, secure).catch((error) => {
+        const { client, close } = await connect(server, secure).catch((error) => {
           // Without the option tls the client uses TLS if the server offers it, but does not check it by the right
           // name.
           if (secure === undefined && !isWebSocket(server) && isForAnother(error)) return connect(server, {});
@@ -54,14 +54,17 @@ export function busOpener(name: string, all: string, random: Random, options: Ch
         if (servers.includes(server)) named = server;
         const learn = () => {
           const [scheme = ""] = /^wss?:\/\//.exec(server) ?? [];
-          learned = client.getServers().map(({ listen }) => scheme + listen);
+          // The named server is among them, without the path of its URL.
+          const known = client.getServers().filter(({ gossiped }) => gossiped || !servers.includes(server));
+          learned = known.map(({ listen }) => scheme + listen);
         };
         learn();
         const lost = (error: DiscoveryError) => {
           learn();
           events.lost(error);
         };
-        return new ClientBus({ client, own: true, context: { name, server, credentials }, all }, { ...events, lost });
+        const context = { name, server, credentials };
+        return new ClientBus({ client, own: true, close, context, all }, { ...events, lost });
       } catch (error) {
         signal.throwIfAborted();
         failures.push(connectError(error, { name, server, credentials }));

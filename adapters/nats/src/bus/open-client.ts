@@ -16,6 +16,13 @@ export function isWebSocket(server: string): boolean {
   return /^wss?:/.test(server);
 }
 
+/** A connected client. */
+export interface OpenedClient {
+  readonly client: NatsConnection;
+  /** Closes it without waiting for the server, as a WebSocket would for ever. */
+  close(): Promise<void>;
+}
+
 /**
  * Connects, and closes all sockets if that fails or is aborted. The client's `connect` cannot be aborted, and leaves a
  * socket open if the server accepts it without an answer. So the sockets of an attempt are recorded and destroyed here.
@@ -25,7 +32,7 @@ export function isWebSocket(server: string): boolean {
 export async function openClient(
   options: ConnectionOptions & { readonly servers: string },
   signal: AbortSignal,
-): Promise<NatsConnection> {
+): Promise<OpenedClient> {
   signal.throwIfAborted();
   const attempt: Attempt = { sockets: new Set() };
   const end = new AbortController();
@@ -39,48 +46,78 @@ export async function openClient(
   const explain = (message: unknown) => {
     if (attempts.getStore() === attempt) attempt.reason = (message as { readonly error: unknown }).error;
   };
+  const destroy = () => {
+    for (const socket of attempt.sockets) socket.destroy(isWebSocket(options.servers) ? closed(socket) : undefined);
+  };
   // Before Node.js 24, sockets that start with TLS are not reported. They accept a signal, which the client passes on
-  // with the other options.
+  // with the other options. That of a WebSocket is reported when it has connected.
   const tls = options.tls && { tls: { ...options.tls, signal: end.signal } };
-  subscribe("net.client.socket", note);
-  subscribe("undici:client:connectError", explain);
+  const listeners = Object.entries({
+    "net.client.socket": note,
+    "undici:client:connected": note,
+    "undici:client:connectError": explain,
+  });
+  for (const [channel, listener] of listeners) subscribe(channel, listener);
   const open = isWebSocket(options.servers) ? connectWebSocket : connect;
   const connecting = attempts
     .run(attempt, () => open({ ...options, ...tls }))
     .finally(() => {
-      unsubscribe("net.client.socket", note);
-      unsubscribe("undici:client:connectError", explain);
+      for (const [channel, listener] of listeners) unsubscribe(channel, listener);
     });
   try {
-    return await orAborted(connecting, signal);
+    const client = await orAborted(connecting, signal);
+    const close = async () => {
+      const closing = client.close();
+      // By then the client has written its last frame.
+      setImmediate(destroy);
+      await closing;
+    };
+    return { client, close };
   } catch (error) {
+    const { reason = error } = attempt;
     end.abort();
-    for (const socket of attempt.sockets) socket.destroy();
+    destroy();
     // The connection may have succeeded at the same moment.
     connecting.then(
       (client) => client.close(),
       () => {},
     );
     signal.throwIfAborted();
-    throw attempt.reason ?? error;
+    throw reason;
   }
+}
+
+/** The error with which to destroy a socket. Without one, a WebSocket that is connecting would wait for its timeout. */
+function closed(socket: Socket): Error {
+  socket.on("error", () => {});
+  return new Error("the connection was closed");
 }
 
 /**
  * The client creates all connections of the process like the latest one, also when they reconnect. So if the program
- * uses TCP, that has to be set again. `connect` sets it before it rejects these options.
+ * uses TCP, that has to be set again. `connect` sets it, and then fails to read its options, so it dials nothing.
  */
-function connectWebSocket(options: ConnectionOptions): Promise<NatsConnection> {
+function connectWebSocket(options: ConnectionOptions & { readonly servers: string }): Promise<NatsConnection> {
   const wasTcp = getResolveFn() !== undefined;
-  const connecting = wsconnect(options);
+  const { servers: url } = options;
+  // The client would rewrite the URL, and dial port 443 for `wss://host:80`.
+  const wsFactory = async () => ({ socket: new WebSocket(url), encrypted: url.startsWith("wss:") });
+  const connecting = wsconnect({ ...options, wsFactory });
+  const unreadable = {
+    get name(): string {
+      throw new Error("not a connection");
+    },
+  };
   // By the next turn of the event loop, the client has created this connection.
-  if (wasTcp) setImmediate(() => connect({ servers: "127.0.0.1", port: 1 }).catch(() => {}));
+  if (wasTcp) setImmediate(() => connect(unreadable).catch(() => {}));
   return connecting;
 }
 
-function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+/** Settles like the promise, or rejects with the signal's reason as soon as that aborts. */
+export function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const abort = () => reject(signal.reason);
+    if (signal.aborted) abort();
     signal.addEventListener("abort", abort);
     promise.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
   });
