@@ -25,10 +25,11 @@ async function listener(busy: number[] = []) {
   const authority = await Authority.create(onTestFinished);
   const { certificate: cert, key } = await authority.issue("server");
   const asked: (string | undefined)[] = [];
-  const server = createServer({ cert, key }, ({ url, headers }, response) => {
+  const server = createServer({ cert, key }, ({ url, headers, headersDistinct }, response) => {
     // Some versions of kubectl request the server's version first.
     if (!url?.includes("/endpointslices")) return void response.end("{}");
-    asked.push(headers.authorization);
+    const impersonation = Object.entries(headersDistinct).filter(([name]) => name.startsWith("impersonate-"));
+    asked.push(headers.authorization, ...impersonation.map((header) => JSON.stringify(header)).sort());
     const status = busy.shift();
     if (status !== undefined) return void response.writeHead(status, { "retry-after": "1" }).end();
     response.setHeader("content-type", "application/json");
@@ -49,6 +50,13 @@ const token = { user: { token: "stale", tokenFile: "token" } };
 const apiVersion = "client.authentication.k8s.io/v1";
 const credential = JSON.stringify({ apiVersion, kind: "ExecCredential", status: { token: "made" } });
 const exec = { apiVersion, command: process.execPath, args: ["-p", `'${credential}'`], interactiveMode: "Never" };
+
+const other = {
+  as: "zoë",
+  "as-uid": "7",
+  "as-groups": ["a", "b, c"],
+  "as-user-extra": { "acme.com/team (x)": ["1", "2"] },
+};
 
 it.skipIf(!kubectl).each<[string, readonly string[], (config: (parts: Parts) => string) => Files]>([
   ["a missing file", ["gone", "config"], (config) => ({ config: config({ token: "a" }) })],
@@ -72,6 +80,33 @@ it.skipIf(!kubectl).each<[string, readonly string[], (config: (parts: Parts) => 
     "a command that does not exist",
     ["config"],
     (config) => ({ config: config({ user: { exec: { ...exec, command: "./gone" } } }) }),
+  ],
+  [
+    "a command and a password",
+    ["config"],
+    (config) => ({ config: config({ user: { exec, username: "me", password: "p" } }) }),
+  ],
+  [
+    "a command and an auth-provider",
+    ["config"],
+    (config) => ({ config: config({ user: { exec, "auth-provider": { name: "oidc" } } }) }),
+  ],
+  ["another user", ["config"], (config) => ({ config: config({ token: "a", user: other }) })],
+  ["groups without a user", ["config"], (config) => ({ config: config({ token: "a", user: { "as-groups": ["g"] } }) })],
+  [
+    "groups that are no list",
+    ["config"],
+    (config) => ({ config: config({ token: "a", user: { as: "u", "as-groups": "g" } }) }),
+  ],
+  [
+    "a flag that is a string",
+    ["config"],
+    (config) => ({ config: config({ token: "a", cluster: { "insecure-skip-tls-verify": "false" } }) }),
+  ],
+  [
+    "no compression",
+    ["config"],
+    (config) => ({ config: config({ token: "a", cluster: { "disable-compression": true } }) }),
   ],
   ["a token that is a number", ["config"], (config) => ({ config: config({ user: { token: 12345 } }) })],
   ["a byte order mark", ["config"], (config) => ({ config: `\uFEFF${config({ token: "a" })}` })],

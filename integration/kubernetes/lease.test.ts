@@ -47,6 +47,18 @@ describe.skipIf(!programs)("a lease in Kubernetes", { concurrent: true, timeout:
     expect((await writer.send("GET", `${path}/orders.billing`)).spec).not.toHaveProperty("holderIdentity");
   });
 
+  it("is taken with the rights of the user in the field as", async ({ onTestFinished }) => {
+    const { lease, where: namespace, adminToken: token } = await place(onTestFinished);
+    const { port, ca } = await start();
+    const as = async (user: object) =>
+      kubeconfigFile(await folder(onTestFinished), { server: `https://127.0.0.1:${port}`, ca, token, namespace, user });
+    const nobody = await lease({ kubeconfig: await as({ as: "zoë" }) });
+    const refusal = { code: "FORBIDDEN", message: expect.stringContaining('User "zoë" cannot get') };
+    await expect(nobody.acquire("billing", { owner: "a" })).rejects.toMatchObject(refusal);
+    const master = await lease({ kubeconfig: await as({ as: "zoë", "as-groups": ["system:masters"] }) });
+    expect(await master.acquire("billing", { owner: "a" })).toBeDefined();
+  });
+
   it("has growing tokens even if an administrator deletes the object", async ({ onTestFinished }) => {
     const { lease, writer, path } = await place(onTestFinished);
     const [a, b] = [await lease(), await lease()];

@@ -2,14 +2,15 @@ import { type DefinedDiscovery, type DiscoveryError, defineDiscovery, systemCloc
 import { ApiClient } from "./api/api-client.js";
 import { RetryAfter } from "./api/retry-after.js";
 import { Collection } from "./collection.js";
+import { EXEC_TIMEOUT_MS } from "./credentials/exec-credentials.js";
 import { connectionLoader } from "./credentials/load-connection.js";
-import { checkOptions, type KubernetesDiscoveryOptions } from "./options.js";
+import { checkOptions, type KubernetesDiscoveryOptions, LONGEST_MS } from "./options.js";
 import { endpointSlices } from "./resources/endpoint-slices.js";
 import { podsByLabel } from "./resources/pods.js";
 import type { Resource } from "./resources/resource.js";
 import { relist, watchCollection } from "./session.js";
 
-/** Limit of delays by `Retry-After` in a lookup, which has 3 s, in milliseconds. */
+/** Limit of delays by `Retry-After` in a lookup, in milliseconds. */
 const LOOKUP_DELAY_MS = 2_500;
 /** The same for a subscription, whose first listing has 30 s under supervision. */
 const SESSION_DELAY_MS = 20_000;
@@ -37,6 +38,9 @@ export function createDiscovery(options: KubernetesDiscoveryOptions, { pageSize 
     name,
     clock,
     random,
+    // Each step has its own timeout, whose error names the cause. This one leaves room for a second login, and for pages.
+    timeoutMs: Math.min(2 * EXEC_TIMEOUT_MS + 4 * checked.requestTimeoutMs, LONGEST_MS),
+    dispose: async () => load[Symbol.dispose](),
     async lookup({ signal, report }) {
       const { api, collection } = open(LOOKUP_DELAY_MS, report);
       using _ = api;

@@ -93,7 +93,7 @@ export type AccessOptions = Pick<CheckedOptions, "context" | "kubeconfig" | "nam
 const OWNER = "kubernetesDiscovery";
 const LABEL = /^(?=.{1,63}$)[a-z\d]([-a-z\d]*[a-z\d])?$/;
 /** What a timer takes. */
-const LONGEST_MS = 2_147_483_647;
+export const LONGEST_MS = 2_147_483_647;
 
 const label = (what: string): OptionRule => ({
   what: `${what} name: at most 63 lower-case letters, digits and hyphens`,

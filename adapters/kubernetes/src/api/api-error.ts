@@ -45,6 +45,12 @@ export function refusal(asked: Asked, { code = 0, message = "" }: Status): Error
         `rejects ${credentialOf(connection)} (${connection.source}). It may have expired, or be for another cluster.`,
       );
     case 403:
+      if (message.includes("cannot impersonate")) {
+        return error(
+          "FORBIDDEN",
+          `refuses the field as (${connection.source}). Grant the verb impersonate, or remove it.`,
+        );
+      }
       return error(
         "FORBIDDEN",
         `does not allow this account to ${verb} ${resource.plural} in namespace ${namespace} (${connection.source}). ` +

@@ -92,6 +92,7 @@ export async function exchange(asked: Asked, options: ExchangeOptions): Promise<
     const sent = request(url, {
       ...{ agent, method },
       headers: {
+        ...connection.headers,
         accept: "application/json",
         ...(body && { "content-type": "application/json" }),
         ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
@@ -109,7 +110,8 @@ export async function exchange(asked: Asked, options: ExchangeOptions): Promise<
       sent.on("response", resolve);
       // This listener stays, because a late error without one would end the process.
       sent.on("error", reject);
-      sent.end(body && JSON.stringify(body));
+      // Bytes, because with a string Node.js would encode the headers like it.
+      sent.end(body && Buffer.from(JSON.stringify(body)));
     });
     response.on("error", () => {});
     return {

@@ -10,6 +10,8 @@ export interface Connection {
   readonly cert?: string;
   readonly key?: string;
   readonly token?: string;
+  /** For impersonation. */
+  readonly headers?: Readonly<Record<string, string[]>>;
   /** The name in the server's certificate, if it differs from the URL's. */
   readonly servername?: string;
   /** Accept any server certificate. */

@@ -1,6 +1,7 @@
-import { execFile } from "node:child_process";
+import { type ExecFileException, execFile } from "node:child_process";
 import { resolve } from "node:path";
 import { looksSecret } from "@rollcall/core";
+import { quoteOutput } from "./command-output.js";
 
 /** The field `exec` of a kubeconfig's user: a command that prints credentials. */
 export interface ExecConfig {
@@ -21,9 +22,9 @@ export interface ExecStatus {
 }
 
 const VERSIONS = ["client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1"];
-const TIMEOUT_MS = 30_000;
+/** Time that a command has, in milliseconds. */
+export const EXEC_TIMEOUT_MS = 30_000;
 const MOST_BYTES = 1_000_000;
-const LONGEST_QUOTE = 300;
 
 /**
  * Runs credential commands as kubectl does ("client-go credential plugins" in "Authenticating"). Their credentials are
@@ -32,6 +33,7 @@ const LONGEST_QUOTE = 300;
 export class ExecCredentials {
   /** The latest credentials, and what they were made from. */
   #known: { readonly key: string; readonly status: Promise<ExecStatus>; expiresAt: number } | undefined;
+  readonly #life = new AbortController();
 
   /**
    * @param folder base of a relative command
@@ -41,7 +43,7 @@ export class ExecCredentials {
   async get(exec: ExecConfig, folder: string, cluster: object): Promise<ExecStatus> {
     const key = JSON.stringify([exec, folder, cluster]);
     if (this.#known?.key === key && Date.now() < this.#known.expiresAt) return this.#known.status;
-    const entry = { key, status: run(exec, folder, cluster), expiresAt: Number.POSITIVE_INFINITY };
+    const entry = { key, status: run(exec, folder, cluster, this.#life.signal), expiresAt: Number.POSITIVE_INFINITY };
     this.#known = entry;
     try {
       const status = await entry.status;
@@ -58,9 +60,15 @@ export class ExecCredentials {
   forget(): void {
     this.#known = undefined;
   }
+
+  /** Kills a command that is running. No other one starts. */
+  close(): void {
+    this.#life.abort();
+  }
 }
 
-async function run(exec: ExecConfig, folder: string, cluster: object): Promise<ExecStatus> {
+async function run(exec: ExecConfig, folder: string, cluster: object, signal: AbortSignal): Promise<ExecStatus> {
+  signal.throwIfAborted();
   const { apiVersion = "", command = "", args, env, interactiveMode, provideClusterInfo } = exec;
   const named = looksSecret(command) ? "the command of exec" : `the command ${JSON.stringify(command)}`;
   if (!VERSIONS.includes(apiVersion)) throw new Error(`exec has the apiVersion ${apiVersion}; use ${VERSIONS[0]}`);
@@ -74,10 +82,18 @@ async function run(exec: ExecConfig, folder: string, cluster: object): Promise<E
   // A name without a slash is looked up in PATH.
   const program = /[\\/]/.test(command) ? resolve(folder, command) : command;
   const printed = await new Promise<string>((done, fail) => {
-    const limits = { timeout: TIMEOUT_MS, maxBuffer: MOST_BYTES, windowsHide: true };
+    const limits = {
+      timeout: EXEC_TIMEOUT_MS,
+      killSignal: "SIGKILL",
+      signal,
+      maxBuffer: MOST_BYTES,
+      windowsHide: true,
+    } as const;
     const child = execFile(program, [...(args ?? [])], { ...limits, env: variables }, (error, stdout, stderr) => {
-      if (error === null) done(stdout);
-      else fail(new Error(`${named} ${failure(error, stderr, exec)}`));
+      if (error === null) return done(stdout);
+      // An abort sends SIGTERM, which the command may ignore.
+      if (child.pid) child.kill("SIGKILL");
+      fail(new Error(`${named} ${failure(error, stderr, exec)}`));
     });
     child.stdin?.end();
   });
@@ -89,11 +105,15 @@ async function run(exec: ExecConfig, folder: string, cluster: object): Promise<E
   return status;
 }
 
-function failure(error: Error & { code?: unknown; killed?: boolean }, stderr: string, exec: ExecConfig): string {
+function failure(error: ExecFileException, stderr: string, exec: ExecConfig): string {
   if (error.code === "ENOENT") return `was not found. ${exec.installHint?.trim() || "Install it, or correct PATH"}`;
-  if (error.killed) return `did not end within ${TIMEOUT_MS / 1000} s`;
-  const said = stderr.trim().slice(-LONGEST_QUOTE).replace(/\s+/g, " ");
-  return `failed (${error.code ?? error.message})${said === "" || looksSecret(said) ? "" : `: ${said}`}`;
+  // The error's own message has the arguments, which may be secrets.
+  const what = error.killed
+    ? `did not end within ${EXEC_TIMEOUT_MS / 1000} s`
+    : `failed (${error.code ?? error.signal})`;
+  const given = [...(exec.args ?? []), ...(exec.env ?? []).map(({ name, value }) => `${name}=${value}`)];
+  const said = quoteOutput(stderr, given);
+  return said ? `${what}: ${said}` : what;
 }
 
 function parse(text: string): { readonly apiVersion?: string; readonly status?: ExecStatus } | undefined {

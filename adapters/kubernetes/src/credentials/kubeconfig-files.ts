@@ -9,6 +9,8 @@ export interface Cluster {
   readonly "insecure-skip-tls-verify"?: boolean;
   readonly "tls-server-name"?: string;
   readonly "proxy-url"?: string;
+  /** The adapter never asks for compression. */
+  readonly "disable-compression"?: boolean;
   readonly extensions?: readonly { readonly name?: string; readonly extension?: unknown }[] | null;
 }
 
@@ -23,6 +25,10 @@ export interface User {
   readonly "auth-provider"?: unknown;
   readonly username?: string;
   readonly password?: string;
+  readonly as?: string;
+  readonly "as-uid"?: string;
+  readonly "as-groups"?: readonly string[] | null;
+  readonly "as-user-extra"?: Readonly<Record<string, readonly string[]>> | null;
 }
 
 export interface Context {
@@ -76,7 +82,7 @@ export async function readKubeconfigs(
 async function parsed(text: string, path: string, fail: (what: string, path: string) => never): Promise<Kubeconfig> {
   // Imported on demand, because pods with a service account do not need it.
   const { parseDocument } = await import("yaml");
-  const document = parseDocument(text, { uniqueKeys: false, prettyErrors: true });
+  const document = parseDocument(text, { uniqueKeys: false, merge: true, prettyErrors: true });
   const [error] = document.errors;
   if (error !== undefined) {
     // The parser's message would quote the file, which has secrets.

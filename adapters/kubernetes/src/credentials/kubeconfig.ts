@@ -5,6 +5,7 @@ import type { CheckedOptions } from "../options.js";
 import type { Connection } from "./connection.js";
 import type { CredentialFiles, FileUse } from "./credential-files.js";
 import type { ExecCredentials, ExecStatus } from "./exec-credentials.js";
+import { impersonation } from "./impersonation.js";
 import { type Cluster, type Context, type KubeconfigFile, readKubeconfigs, type User } from "./kubeconfig-files.js";
 
 type Fail = (what: string) => never;
@@ -29,6 +30,10 @@ export async function kubeconfig(
   const configs = await readKubeconfigs(files, paths, fail);
   const { context, cluster, user } = choose(configs, options.context, fail);
   if (cluster["proxy-url"]) return fail("proxy-url is not supported; remove it and connect without a proxy.");
+  const insecure = cluster["insecure-skip-tls-verify"] ?? undefined;
+  // `no` and `"false"` are strings, which would turn the check off.
+  if (typeof (insecure ?? false) !== "boolean")
+    return fail("insecure-skip-tls-verify is neither true nor false; correct it.");
   const named = (field: string, given: string): FileUse => ({
     ...{ what: `the file for ${field} in ${where}`, advice: "correct the kubeconfig or the file", given },
   });
@@ -43,17 +48,15 @@ export async function kubeconfig(
   };
   const ca = await pem("certificate-authority", cluster);
   const token = await tokenOf(user, files, fail, named);
-  if (
-    !token &&
-    !user.exec &&
-    user["auth-provider"] &&
-    !user["client-certificate"] &&
-    !user["client-certificate-data"]
-  ) {
-    return fail(`user ${shown(context.user)} uses an auth-provider, which kubectl has replaced by exec; use that.`);
+  const hasOwn = token || user["client-certificate"] || user["client-certificate-data"];
+  if (!hasOwn && user["auth-provider"]) {
+    return fail(
+      `user ${shown(context.user)} uses an auth-provider, which kubectl has replaced by exec; use only that.`,
+    );
   }
-  // A token takes precedence, as in kubectl.
-  const isPrinted = !token && !!user.exec;
+  const headers = impersonation(user, (what) => fail(`user ${shown(context.user)}: ${what}`));
+  // Other credentials take precedence, as in kubectl (`UpdateTransportConfig` in client-go's exec plugin).
+  const isPrinted = !hasOwn && !user.username && !!user.exec;
   const printed: ExecStatus = !isPrinted
     ? {}
     : await exec.get(user.exec, user.folder, clusterInfo(cluster, ca)).catch((error: Error) => {
@@ -66,14 +69,15 @@ export async function kubeconfig(
     key: printed.clientKeyData ?? (await pem("client-key", user)),
     token: token ?? printed.token,
     servername: cluster["tls-server-name"],
-    insecure: cluster["insecure-skip-tls-verify"],
+    insecure,
+    headers: user.as ? headers : undefined,
     namespace: context.namespace,
   };
   return {
-    ...Object.fromEntries(Object.entries(connection).filter(([, value]) => value !== undefined && value !== "")),
+    ...Object.fromEntries(Object.entries(connection).filter(([, value]) => (value ?? "") !== "")),
     ...(user.username && { auth: `${user.username}:${user.password ?? ""}` }),
     ...serverOf(cluster, (server) => fail(`the server of cluster ${shown(context.cluster)} is not a URL: ${server}.`)),
-    source: `kubeconfig ${where}, user ${shown(context.user ?? "")}`,
+    source: `kubeconfig ${where}, user ${shown(context.user ?? "")}${user.as ? ` as ${shown(user.as)}` : ""}`,
     ...(isPrinted && {
       renew: () => {
         exec.forget();
@@ -91,6 +95,7 @@ function clusterInfo(cluster: Cluster, ca: string | undefined): object {
     server: cluster.server,
     "tls-server-name": cluster["tls-server-name"],
     "insecure-skip-tls-verify": cluster["insecure-skip-tls-verify"],
+    "disable-compression": cluster["disable-compression"],
     "certificate-authority-data": ca && Buffer.from(ca).toString("base64"),
     config: extension,
   };

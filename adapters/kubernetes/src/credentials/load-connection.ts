@@ -6,12 +6,13 @@ import { kubeconfig } from "./kubeconfig.js";
 import { isInCluster, serviceAccount } from "./service-account.js";
 
 /** Chooses the service account or a kubeconfig, by the options and the environment, each time it is called. */
-export function connectionLoader(name: string, options: AccessOptions): LoadConnection {
+export function connectionLoader(name: string, options: AccessOptions): LoadConnection & Disposable {
   const files = new CredentialFiles(name);
   const exec = new ExecCredentials();
-  return async () => {
+  const load = async () => {
     const { kubeconfig: given, context } = options;
     const isFromAccount = given === undefined && context === undefined && isInCluster();
     return isFromAccount ? serviceAccount(files, options) : kubeconfig(name, files, exec, options);
   };
+  return Object.assign(load, { [Symbol.dispose]: () => exec.close() });
 }

@@ -17,6 +17,7 @@ import {
   tokenOf,
   versionOf,
 } from "./lease-record.js";
+import { loggingInFirst } from "./logging-in-first.js";
 
 interface Handle extends Acquisition {
   /** The latest version that this process knows. */
@@ -36,9 +37,10 @@ export function kubernetesLease(options: KubernetesLeaseOptions): DefinedLease {
   const checked = checkLeaseOptions(options);
   const { service, namespace, ttlMs, requestTimeoutMs, clock = systemClock, random } = checked;
   const name = `kubernetes(${namespace === undefined ? "" : `${namespace}/`}${service})`;
+  const load = connectionLoader(name, checked);
   const objects = new LeaseObjects({
     ...{ name, namespace, requestTimeoutMs, clock, maxDelayMs: requestTimeoutMs },
-    load: connectionLoader(name, checked),
+    load,
     retryAfter: new RetryAfter(clock),
   });
   const changes = new LastChanges(clock);
@@ -60,7 +62,7 @@ export function kubernetesLease(options: KubernetesLeaseOptions): DefinedLease {
     }
   };
 
-  return defineLease<Handle>({
+  const lease = defineLease<Handle>({
     // Longer than that of a request, whose error names the server.
     ...{ name, ttlMs, timeoutMs: 1.5 * requestTimeoutMs, clock, random },
     async take(key, { owner, started, signal }) {
@@ -88,6 +90,8 @@ export function kubernetesLease(options: KubernetesLeaseOptions): DefinedLease {
     check: ({ signal }) => objects.check(leaseName(service, "check"), signal),
     async dispose() {
       objects[Symbol.dispose]();
+      load[Symbol.dispose]();
     },
   });
+  return loggingInFirst(lease, load);
 }
