@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { KubernetesDiscoveryOptions } from "@rollcall/kubernetes";
+import { redisDiscovery } from "@rollcall/redis";
 import { afterAll, describe, expect, it } from "vitest";
 import { consul } from "../consul/program.ts";
 import { consulRegistry } from "../consul/registry.ts";
@@ -15,12 +16,15 @@ import { natsRegistry } from "../nats/registry.ts";
 import { natsVersions } from "../nats/versions.ts";
 import { postgres } from "../postgres/programs.ts";
 import { postgresRegistry } from "../postgres/registry.ts";
+import { startServer } from "../redis/deployments.ts";
 import { redisRegistry } from "../redis/registry.ts";
 import { redis } from "../redis/versions.ts";
 import type { Account, Registry } from "../registries/registry.ts";
 import { idOf, RegistryFixture } from "../registries/registry-fixture.ts";
 import { ADMIN } from "../servers/postgres.ts";
+import type { Redis } from "../servers/redis.ts";
 import { findServer } from "../servers/report.ts";
+import { IN_TIME_MS } from "../support/timeouts.ts";
 import { discover, next } from "./support/discover.ts";
 
 const LIMIT_MS = 300_000;
@@ -106,6 +110,27 @@ describe.each(registries)("rollcall discover with a real server: %s", { timeout:
       rmSync(secrets, { recursive: true, force: true });
     },
   );
+});
+
+describe("rollcall discover with the URL of an application", { timeout: LIMIT_MS }, () => {
+  it.skipIf(!redis.program)("reads the database of Redis that it names", async ({ onTestFinished }) => {
+    const { url } = await startServer(redis.program as Redis, onTestFinished);
+    await using nodes = redisDiscovery({ service: "orders", url: `${url}/2`, timeoutMs: IN_TIME_MS });
+    await nodes.announce({ host: "10.0.0.7", port: 7337 });
+    const listing = await next(discover("--json", `${url}/2?service=orders&timeoutMs=${IN_TIME_MS}`), "listing");
+    expect(listing).toMatchObject({ instances: [{ host: "10.0.0.7" }], source: { database: "2" } });
+  });
+
+  it.skipIf(!postgres)("passes the parameters of PostgreSQL on", async ({ onTestFinished }) => {
+    const fixture = await RegistryFixture.begin(
+      postgresRegistry(postgres as NonNullable<typeof postgres>),
+      onTestFinished,
+    );
+    await fixture.put([1]);
+    const url = `postgres://127.0.0.1:${fixture.server.port}/postgres?sslmode=disable&user=${ADMIN.name}`;
+    const where = `${url}&password=${ADMIN.secret}&service=${fixture.service}&timeoutMs=${IN_TIME_MS}`;
+    expect(await next(discover("--json", where), "listing")).toMatchObject({ instances: [{ id: idOf(1) }] });
+  });
 });
 
 describe.skipIf(bind?.start === undefined)("rollcall discover with a real name server", { timeout: LIMIT_MS }, () => {

@@ -28,6 +28,10 @@ Options of the adapter follow as ?name=value&name=value, with @FILE for the cont
 
   rollcall discover 'consul://10.0.0.7:8501/orders?datacenter=dc2&token=@token.txt&tls.ca=@ca.pem'
 
+The URL of an application works with the service added to it:
+
+  rollcall discover 'postgres://app@10.0.0.7/shop?sslmode=require&service=orders'
+
 Exits with code 0 if the listing can be read, even if it is empty, and after Ctrl-C with --watch or --announce. Exits
 with code 1 if it cannot be read or the address cannot be registered, and with code 2 for invalid arguments.`,
   argument: "where",

@@ -1,14 +1,20 @@
 import { type DiscoveryError, formatEndpoint, type Listing, type ServiceInstance } from "@rollcall/core";
 import type { Palette } from "../terminal/palette.js";
 import { columns, count, indent, printable } from "../terminal/text.js";
+import { type Source, sourceAsText } from "./source.js";
 
 /** What `rollcall discover` reports. `listing` is the first one; later ones are `changed`. */
 export type DiscoverEvent =
-  | { readonly event: "listing"; readonly discovery: string; readonly instances: Listing }
+  | { readonly event: "listing"; readonly discovery: string; readonly instances: Listing; readonly source?: Source }
   | { readonly event: "changed"; readonly added: Listing; readonly removed: Listing; readonly instances: Listing }
   | { readonly event: "failed"; readonly code: string; readonly message: string; readonly retryInMs: number }
   | { readonly event: "recovered"; readonly instances: Listing }
-  | { readonly event: "announced" | "withdrawn"; readonly discovery: string; readonly instance: ServiceInstance };
+  | {
+      readonly event: "announced" | "withdrawn";
+      readonly discovery: string;
+      readonly instance: ServiceInstance;
+      readonly source?: Source;
+    };
 
 /** One line per event. */
 export function eventAsJson(event: DiscoverEvent, at: Date): string {
@@ -19,12 +25,13 @@ export function eventAsJson(event: DiscoverEvent, at: Date): string {
 /** Text for a terminal. All that comes from the registry is made {@link printable}. */
 export function eventAsText(event: DiscoverEvent, at: Date, paint: Palette, whenEmpty: string): string {
   const time = paint("dim", at.toTimeString().slice(0, 8));
+  const looked = "source" in event && event.source ? `${paint("dim", printable(sourceAsText(event.source)))}\n` : "";
   switch (event.event) {
     case "listing": {
       const { discovery, instances } = event;
       const nodes = instances.length === 0 ? "no nodes" : count(instances.length, "node");
       const details = instances.length === 0 ? whenEmpty : `\n${indent(table(instances, paint), "  ")}`;
-      return `${printable(discovery)} lists ${nodes}.\n${details}\n`;
+      return `${printable(discovery)} lists ${nodes}.\n${details}\n${looked && `\n${looked}`}`;
     }
     case "changed": {
       const lines = [
@@ -38,7 +45,7 @@ export function eventAsText(event: DiscoverEvent, at: Date, paint: Palette, when
     case "recovered":
       return `${time}  The listing can be read again: ${count(event.instances.length, "node")}.\n`;
     case "announced":
-      return `${printable(event.discovery)} lists ${line(event.instance)} until Ctrl-C.\n`;
+      return `${printable(event.discovery)} lists ${line(event.instance)} until Ctrl-C.\n${looked}`;
     case "withdrawn":
       return `${line(event.instance)} is withdrawn.\n`;
   }

@@ -1,7 +1,15 @@
 import type { Announcer, ServiceDiscovery } from "@rollcall/core";
+import { applicationUrl, type Options, partsOf, serviceMissing, splitPath } from "./application-url.js";
 import { endpointsOf, type Place, urlsOf } from "./place.js";
+import { pathOf, type Source, serversOf, sourceOf } from "./source.js";
 
 export type OpenedDiscovery = ServiceDiscovery & Partial<Announcer>;
+
+/** A discovery, and where it looks, unless its name says that. */
+export interface Located {
+  readonly discovery: OpenedDiscovery;
+  readonly source?: Source;
+}
 
 /** A discovery mechanism of `rollcall discover`. */
 export interface Mechanism {
@@ -16,34 +24,75 @@ export interface Mechanism {
    *
    * @param options from the query and the user; they win over the rest of the place
    */
-  open(place: Place, options: object): Promise<OpenedDiscovery>;
+  open(place: Place, options: Options): Promise<Located>;
 }
+
+/** The user stays in the URL. */
+const inUrl = () => ({});
 
 const postgres: Mechanism = {
   example: "postgres://10.0.0.7:5432/shop/orders",
   whenEmpty: "PostgreSQL answered, and has no row for this service that has not expired.",
-  credentials: ({ password }) => ({ password }),
-  async open(place, options) {
-    const { postgresDiscovery } = await import("@rollcall/postgres");
-    const [service = "", database = ""] = place.path.split("/").reverse();
-    const [server = "127.0.0.1:5432"] = endpointsOf(place, 5432);
-    const user = place.user ? `${encodeURIComponent(place.user.name)}@` : "";
-    const url = `postgres://${user}${server}/${encodeURIComponent(database)}`;
+  credentials: inUrl,
+  async open(place, given) {
+    const { postgresDiscovery, POSTGRES_DEFAULTS: defaults } = await import("@rollcall/postgres");
+    const { PGHOST, PGDATABASE } = process.env;
+    const isNamed = place.servers.length > 0 || given.host !== undefined || PGHOST;
+    const named = isNamed ? place : { ...place, servers: ["127.0.0.1:5432"] };
+    const own = ["password", "schema", "table", "createTable"];
+    const { url, service, database, hasParameters, options } = applicationUrl(named, given, own);
+    if (hasParameters && database === "" && (given.service ?? given.dbname) === undefined) throw serviceMissing(place);
     // Looking changes nothing. If there is no table, the error has the SQL.
-    return postgresDiscovery({ service, url, createTable: false, ...options });
+    const discovery = postgresDiscovery({ url, createTable: false, ...options, service });
+    const parts = partsOf(options.url ?? url);
+    const source = sourceOf({
+      server: parts.server ?? PGHOST,
+      database: parts.database ?? PGDATABASE ?? "of the user's name (write /DATABASE/SERVICE for another)",
+      ...{ schema: options.schema, table: options.table ?? defaults.table, service },
+    });
+    return { discovery, source };
   },
 };
 
 const redis: Mechanism = {
   example: "redis://127.0.0.1:6379/orders",
   whenEmpty: "Redis answered, and has no key for this service that has not expired.",
-  credentials: ({ name, password }) => ({ auth: { ...(name && { username: name }), password } }),
-  async open(place, options) {
-    const { redisDiscovery } = await import("@rollcall/redis");
-    const [service = "", database = ""] = place.path.split("/").reverse();
+  credentials: inUrl,
+  async open(place, given) {
+    const { redisDiscovery, REDIS_DEFAULTS: defaults } = await import("@rollcall/redis");
     const [server = "127.0.0.1:6379"] = endpointsOf(place, 6379);
-    const scheme = place.options.tls === undefined ? place.scheme : "rediss";
-    return redisDiscovery({ service, url: `${scheme}://${server}/${database}`, ...options });
+    const scheme = given.tls === undefined ? place.scheme : "rediss";
+    const isDatabase = /^\d+\/?$/.test(place.path);
+    if (isDatabase && given.service === undefined) throw serviceMissing(place);
+    // The option replaces a service in the path.
+    const path = given.service === undefined || isDatabase ? place.path : place.path.replace(/[^/]*$/, "");
+    const named = { ...place, scheme, path, servers: [server] };
+    const { url, service, options } = applicationUrl(named, given, ["auth", "prefix"]);
+    const discovery = redisDiscovery({ url, ...options, service });
+    // The adapter reads no parameters.
+    const { database = 0, ...parts } = partsOf(String(options.url ?? url).replace(/\?.*/s, ""));
+    const key = `{${options.prefix ?? defaults.prefix}:${service}}`;
+    return { discovery, source: sourceOf({ ...parts, database, key, service }) };
+  },
+};
+
+const nats: Mechanism = {
+  example: "nats://127.0.0.1:4222/orders",
+  whenEmpty: "The server accepted the connection, and no node answered within a second.",
+  credentials: ({ name, password }) => ({
+    auth: password === undefined ? { token: name } : { user: name, pass: password },
+  }),
+  async open(place, options) {
+    const { natsDiscovery, NATS_DEFAULTS: defaults } = await import("@rollcall/nats");
+    const isWebSocket = place.scheme !== "nats";
+    const { service, rest } = isWebSocket ? splitPath(place, options) : { service: place.path, rest: [] };
+    const servers = isWebSocket
+      ? place.servers.map((server) => [`${place.scheme}://${server}`, ...rest].join("/"))
+      : endpointsOf(place, 4222);
+    const all = { service, ...(servers.length > 0 && { servers }), ...options };
+    const discovery = natsDiscovery(all);
+    const server = serversOf(all.servers ?? defaults.servers);
+    return { discovery, source: sourceOf({ server, prefix: options.prefix ?? defaults.prefix, service: all.service }) };
   },
 };
 
@@ -54,9 +103,17 @@ const kubernetes: Mechanism = {
     const { kubernetesDiscovery } = await import("@rollcall/kubernetes");
     const [, namespace, name = ""] = /^(?:(.*)\/)?(.*)$/s.exec([...servers, path].join("/")) ?? [];
     // With a selector there is no service, and what is left is the namespace.
-    if (Reflect.has(options, "labelSelector"))
-      return kubernetesDiscovery({ ...(name && { namespace: name }), ...options });
-    return kubernetesDiscovery({ service: name, ...(namespace && { namespace }), ...options });
+    const all: Options = Reflect.has(options, "labelSelector")
+      ? { ...(name && { namespace: name }), ...options }
+      : { service: name, ...(namespace && { namespace }), ...options };
+    const source = sourceOf({
+      kubeconfig: pathOf(all.kubeconfig ?? process.env.KUBECONFIG),
+      context: all.context ?? "that is current",
+      namespace: all.namespace ?? "of that context",
+      labels: typeof all.labelSelector === "object" ? JSON.stringify(all.labelSelector) : all.labelSelector,
+      service: all.service,
+    });
+    return { discovery: kubernetesDiscovery(all), source };
   },
 };
 
@@ -66,9 +123,13 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
     example: "consul://127.0.0.1:8500/orders",
     whenEmpty: "Consul answered, and has no instance of this service that passes its checks.",
     async open(place, options) {
-      const { consulDiscovery } = await import("@rollcall/consul");
+      const { consulDiscovery, CONSUL_DEFAULTS: defaults } = await import("@rollcall/consul");
       const [url] = urlsOf(place, 8500);
-      return consulDiscovery({ service: place.path, ...(url && { url }), ...options });
+      const all = { service: place.path, ...(url && { url }), ...options };
+      const server = serversOf(all.url ?? (process.env.CONSUL_HTTP_ADDR || defaults.url));
+      const { datacenter, partition, namespace, tag } = options;
+      const source = sourceOf({ server, datacenter, partition, namespace, tag, service: all.service });
+      return { discovery: consulDiscovery(all), source };
     },
   },
   etcd: {
@@ -76,23 +137,17 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
     whenEmpty: "etcd answered, and has no key for this service below the prefix.",
     credentials: ({ name, password }) => ({ auth: { username: name, password } }),
     async open(place, options) {
-      const { etcdDiscovery } = await import("@rollcall/etcd");
+      const { etcdDiscovery, ETCD_DEFAULTS: defaults } = await import("@rollcall/etcd");
       const urls = urlsOf(place, 2379);
-      return etcdDiscovery({ service: place.path, ...(urls.length > 0 && { urls }), ...options });
+      const all = { service: place.path, ...(urls.length > 0 && { urls }), ...options };
+      const { srv, prefix = defaults.prefix } = options;
+      const server = srv === undefined ? serversOf(all.urls ?? defaults.urls) : `in the SRV records of ${srv}`;
+      return { discovery: etcdDiscovery(all), source: sourceOf({ server, prefix, service: all.service }) };
     },
   },
-  nats: {
-    example: "nats://127.0.0.1:4222/orders",
-    whenEmpty: "The server accepted the connection, and no node answered within a second.",
-    credentials: ({ name, password }) => ({
-      auth: password === undefined ? { token: name } : { user: name, pass: password },
-    }),
-    async open(place, options) {
-      const { natsDiscovery } = await import("@rollcall/nats");
-      const servers = endpointsOf(place, 4222);
-      return natsDiscovery({ service: place.path, ...(servers.length > 0 && { servers }), ...options });
-    },
-  },
+  nats,
+  ws: nats,
+  wss: nats,
   postgres,
   postgresql: postgres,
   redis,
@@ -104,7 +159,9 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
       const { dnsDiscovery } = await import("@rollcall/dns");
       const [name = "", port] = path.split(/:(.*)/s);
       const target = { name, ...(port !== undefined && { port: Number(port) }) };
-      return dnsDiscovery({ ...target, ...(servers.length > 0 && { servers }), ...options });
+      const all = { ...target, ...(servers.length > 0 && { servers }), ...options };
+      const source = sourceOf({ server: all.servers ?? "of this machine's resolver", name: all.name });
+      return { discovery: dnsDiscovery(all), source };
     },
   },
   mdns: {
@@ -112,7 +169,7 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
     whenEmpty: "No node on the local network answered. Routers and most container networks do not forward multicast.",
     async open({ path }, options) {
       const { mdnsDiscovery } = await import("@rollcall/mdns");
-      return mdnsDiscovery({ service: path, ...options });
+      return { discovery: mdnsDiscovery({ service: path, ...options }) };
     },
   },
   k8s: kubernetes,
@@ -123,8 +180,8 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
     async open({ path }, options) {
       const { staticDiscovery } = await import("@rollcall/static");
       // The adapter says what is missing or too much.
-      if (path === "") return staticDiscovery(options as { file: string });
-      return staticDiscovery(path.split(","), options);
+      if (path === "") return { discovery: staticDiscovery(options as { file: string }) };
+      return { discovery: staticDiscovery(path.split(","), options) };
     },
   },
 };

@@ -1,18 +1,19 @@
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { describeThrown, isDiscoveryError, nearestNames } from "@rollcall/core";
+import { canAnnounce, defineDiscovery, describeThrown, isDiscoveryError, nearestNames } from "@rollcall/core";
 import { UsageError } from "../command.js";
-import { MECHANISMS, type Mechanism, type OpenedDiscovery } from "./mechanisms.js";
+import { type Located, MECHANISMS, type Mechanism, type OpenedDiscovery } from "./mechanisms.js";
 import { type Place, parsePlace } from "./place.js";
 
 /** What `rollcall discover` was asked to show. */
-export interface Opened {
-  readonly discovery: OpenedDiscovery;
+export interface Opened extends Located {
   readonly whenEmpty: string;
 }
 
 /** `./discovery.js`, `/etc/discovery.mjs`, `C:\discovery.js`. */
 const MODULE = /^(\.{0,2}[\\/]|[a-z]:[\\/])|^[^:?]+\.[cm]?[jt]s$/i;
+/** Timeout for the lookup of a module. */
+const LOOKUP_MS = 30_000;
 const NOT_FOUND = /^Cannot find package '([^']+)'/;
 
 /**
@@ -22,7 +23,9 @@ const NOT_FOUND = /^Cannot find package '([^']+)'/;
  * @throws UsageError if the argument is wrong, and Error if the adapter or the module cannot be used
  */
 export async function openDiscovery(where: string, mechanisms = MECHANISMS): Promise<Opened> {
-  if (MODULE.test(where)) return { discovery: await fromModule(where), whenEmpty: "The module gave an empty list." };
+  if (MODULE.test(where)) {
+    return { discovery: limited(await fromModule(where)), whenEmpty: "The module gave an empty list." };
+  }
   const place = parsePlace(where);
   const mechanism = place && Object.hasOwn(mechanisms, place.scheme) ? mechanisms[place.scheme] : undefined;
   if (place === undefined || mechanism === undefined) throw new UsageError(unknownMechanism(place, mechanisms));
@@ -34,8 +37,8 @@ export async function openDiscovery(where: string, mechanisms = MECHANISMS): Pro
     throw new UsageError(`${scheme}: there can be no user; write the adapter's options as ?option=value`);
   }
   try {
-    const discovery = await mechanism.open(place, { ...(user && mechanism.credentials?.(user)), ...options });
-    return { discovery, whenEmpty: mechanism.whenEmpty };
+    const located = await mechanism.open(place, { ...(user && mechanism.credentials?.(user)), ...options });
+    return { ...located, whenEmpty: mechanism.whenEmpty };
   } catch (error) {
     if (isDiscoveryError(error)) throw new UsageError(error.message);
     const [, missing] = NOT_FOUND.exec((error as Error).message) ?? [];
@@ -47,10 +50,24 @@ function unknownMechanism(place: Place | undefined, mechanisms: Readonly<Record<
   const names = Object.keys(mechanisms);
   if (place === undefined) return `<where> begins with a mechanism (${names.join(", ")}) or is the path of a module`;
   const { scheme, path } = place;
+  if (/^https?$/.test(scheme))
+    return "an HTTP URL does not name its registry; write consul:SERVICE?url=URL or etcd:SERVICE?urls=URL";
   const [nearest] = nearestNames(scheme, names);
   if (nearest !== undefined) return `unknown mechanism ${scheme}; did you mean ${nearest}?`;
   const advice = /^\d+(,|$)/.test(path) ? "; for a list of nodes, write static: before it" : "";
   return `unknown mechanism ${scheme}; there are ${names.join(", ")}${advice}`;
+}
+
+/** Adds the checks and the timeout that the lookup of a hand-written discovery may lack. Adapters have their own. */
+function limited(given: OpenedDiscovery): OpenedDiscovery {
+  const { name } = given;
+  return {
+    name,
+    lookup: defineDiscovery({ name, timeoutMs: LOOKUP_MS, lookup: async (request) => given.lookup(request) }).lookup,
+    subscribe: (request) => given.subscribe(request),
+    ...(canAnnounce(given) && { announce: given.announce.bind(given) }),
+    [Symbol.asyncDispose]: async () => given[Symbol.asyncDispose]?.(),
+  };
 }
 
 /** Loads a discovery of the user: the default export or `discovery`, or what such a function returns. */

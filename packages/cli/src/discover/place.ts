@@ -13,6 +13,8 @@ export interface Place {
   readonly path: string;
   /** Further options of the adapter, by the names that they have there. */
   readonly options: Readonly<Record<string, unknown>>;
+  /** The query as written, if there is one. */
+  readonly query?: string;
 }
 
 const PLACE = /^([a-z][a-z\d+.-]*):(?:\/\/([^/?]*)\/?)?([^?]*)(?:\?(.*))?$/is;
@@ -25,7 +27,9 @@ const LIST = /^(interfaces|searchDomains|servers|urls)$/;
 const OBJECT = /^(client|clock|random)$/;
 
 /** Returns undefined for a text without a scheme. @throws UsageError that contains no secret */
-export function parsePlace(text: string): Place | undefined {
+export function parsePlace(written: string): Place | undefined {
+  // As in `NATS_URL`, each server of a list may have the scheme.
+  const text = written.replace(/^[^?]*/, (servers) => servers.replaceAll(",nats://", ","));
   const [, scheme, authority = "", path = "", query = ""] = PLACE.exec(text) ?? [];
   if (scheme === undefined) return undefined;
   const isCutShort = NO_PORT.test(authority) && `${path}${query}`.includes("@");
@@ -47,6 +51,7 @@ export function parsePlace(text: string): Place | undefined {
       .filter((server) => server !== ""),
     path: decode(path),
     options: parseOptions(query),
+    ...(query && { query }),
   };
 }
 
@@ -94,7 +99,7 @@ function readSecret(name: string, file: string): string {
 }
 
 /** Unlike `URLSearchParams`, it leaves `+` as it is, which tokens contain. */
-function decode(text: string): string {
+export function decode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

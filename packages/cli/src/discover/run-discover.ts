@@ -1,7 +1,6 @@
 import {
   canAnnounce,
   type DiscoveryError,
-  defineDiscovery,
   type Endpoint,
   isDiscoveryError,
   type Listing,
@@ -15,6 +14,7 @@ import { printable } from "../terminal/text.js";
 import { type DiscoverEvent, describe, eventAsJson, eventAsText } from "./listing-output.js";
 import type { OpenedDiscovery } from "./mechanisms.js";
 import { openDiscovery } from "./open-discovery.js";
+import { sourceAsText } from "./source.js";
 
 export interface DiscoverOptions {
   readonly where: string;
@@ -27,9 +27,6 @@ export interface DiscoverOptions {
 type Emit = (event: DiscoverEvent) => void;
 type Report = (problem: DiscoveryError) => void;
 
-/** The limit for modules of users. Adapters have shorter ones. */
-const LOOKUP_MS = 30_000;
-
 /** @returns the exit code */
 export async function runDiscover({ where, self, watch, json }: DiscoverOptions, terminal: Terminal): Promise<number> {
   const { stdout, stderr, env } = terminal;
@@ -40,16 +37,19 @@ export async function runDiscover({ where, self, watch, json }: DiscoverOptions,
   // Neither a static list nor the wait for the next attempt keeps the process alive.
   const alive = setInterval(() => {}, 60_000);
   try {
-    const { discovery, whenEmpty } = await openDiscovery(where);
+    const { discovery, source, whenEmpty } = await openDiscovery(where);
     const paint = paletteFor(stdout, env);
-    const emit: Emit = (event) => {
+    const emit: Emit = (plain) => {
+      const event = source && (plain.event === "listing" || plain.event === "announced") ? { ...plain, source } : plain;
       stdout.write(json ? eventAsJson(event, new Date()) : eventAsText(event, new Date(), paint, whenEmpty));
     };
     try {
       if (self !== undefined) await announce(discovery, self, watch, { emit, report, signal });
       else if (watch) await follow(discovery, { emit, report, signal });
-      else
-        emit({ event: "listing", discovery: discovery.name, instances: await readListing(discovery, report, signal) });
+      else emit({ event: "listing", discovery: discovery.name, instances: await discovery.lookup({ report, signal }) });
+    } catch (error) {
+      if (source && isDiscoveryError(error) && !signal.aborted) complain(printable(sourceAsText(source)));
+      throw error;
     } finally {
       await discovery[Symbol.asyncDispose]?.();
     }
@@ -68,12 +68,6 @@ interface Request {
   readonly emit: Emit;
   readonly report: Report;
   readonly signal: AbortSignal;
-}
-
-/** One lookup, with the checks and the time limit that a hand-written discovery may lack. */
-export function readListing(discovery: OpenedDiscovery, report: Report, signal: AbortSignal): Promise<Listing> {
-  const lookup = async (request: { signal: AbortSignal; report: Report }) => discovery.lookup(request);
-  return defineDiscovery({ name: discovery.name, timeoutMs: LOOKUP_MS, lookup }).lookup({ report, signal });
 }
 
 /** Registers the address until the signal aborts. */

@@ -127,6 +127,47 @@ describe("rollcall discover", () => {
   });
 });
 
+describe("the URL of an application", () => {
+  const sourceOf = async (where: string) => {
+    const { discovery, source } = await openDiscovery(where);
+    await discovery[Symbol.asyncDispose]?.();
+    return Object.values(source ?? {}).join(" ");
+  };
+
+  it.each([
+    ["redis://h/2?service=orders", "h:6379 2 {rollcall:orders} orders"],
+    ["rediss://me:hunter2@h:6380/2/orders?family=0&prefix=shop", "h:6380 2 {shop:orders} orders"],
+    ["redis://me@h/orders", "h:6379 0 {rollcall:orders} orders"],
+    ["redis://h/other?service=orders", "h:6379 0 {rollcall:orders} orders"],
+    ["redis:orders?url=redis://:hunter2@h/3", "h 3 {rollcall:orders} orders"],
+    ["postgresql://me:hun@ter#2@h/shop?sslmode=require&service=orders&table=t", "h shop t orders"],
+    ["postgres://h:6543/shop/orders?pgbouncer=true&options=-c%20a%3Db&password=hunter2", "h:6543 shop rollcall orders"],
+    ["postgres://me@/shop?host=/run/postgresql&service=orders", "/run/postgresql shop rollcall orders"],
+    ["nats://hunter2@a,nats://b:4223?service=orders", "a:4222,b:4223 rollcall orders"],
+    ["wss://me:hunter2@h/nats?service=orders", "wss://h/nats rollcall orders"],
+    ["ws://h:8080/orders", "ws://h:8080 rollcall orders"],
+    ["etcd:orders?urls=https://a:2379,https://b:2379", "https://a:2379,https://b:2379 rollcall orders"],
+    ["consul:orders?url=https://h&token=hunter2&datacenter=dc2", "https://h dc2 orders"],
+  ])("%s leads to %s", async (where, source) => {
+    expect(await sourceOf(where)).toBe(source);
+  });
+
+  it.each([
+    ["redis://h/2", "the name of the service is missing"],
+    ["postgres://h/shop?sslmode=require", "the name of the service is missing"],
+    ["postgres://h/shop/orders?tabel=t", "Did you mean table?"],
+    ["https://h:8501", "consul:SERVICE?url=URL"],
+  ])("%s is refused with advice", async (where, why) => {
+    await expect(sourceOf(where)).rejects.toThrow(why);
+  });
+
+  it("is named below the listing, and in its JSON", async () => {
+    const where = await consulWith([]);
+    expect((await discover(where)).out).toMatch(/\nLooked at server http:\/\/127\.0\.0\.1:\d+, service orders\.\n$/);
+    expect(JSON.parse((await discover("--json", where)).out)).toMatchObject({ source: { service: "orders" } });
+  });
+});
+
 describe("a password that is not encoded", () => {
   const passwords = ["Zk81/9Aq", "Zk81?9Aq", "4711/9Aq", "4711?9Aq", "/Zk81", "Zk81/", "Zk81?x=9Aq", "Zk@81/9Aq"];
   const places = ["redis://app:", "postgres://app:", "etcd://app:", "nats://app:", "consul://app:", "redis:app:"];

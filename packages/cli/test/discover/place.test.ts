@@ -30,11 +30,18 @@ it.each<[string, Place]>([
       scheme: "consul",
       path: "orders",
       options: { token: "12+3=", waitMs: 5000, passingOnly: false, tls: {}, tag: "1" },
+      query: "token=12+3=&waitMs=5000&passingOnly=false&tls=true&tag=1",
     },
   ],
   [
     "mdns:orders?interfaces=lo,eth0&port=5354",
-    { ...plain, scheme: "mdns", path: "orders", options: { interfaces: ["lo", "eth0"], port: 5354 } },
+    {
+      ...plain,
+      scheme: "mdns",
+      path: "orders",
+      options: { interfaces: ["lo", "eth0"], port: 5354 },
+      query: "interfaces=lo,eth0&port=5354",
+    },
   ],
 ])("reads %s", (text, place) => {
   expect(parsePlace(text)).toEqual(place);

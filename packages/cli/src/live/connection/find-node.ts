@@ -1,7 +1,7 @@
 import { type DiscoveryError, formatEndpoint, isDiscoveryError } from "@rollcall/core";
 import type { LiveReport } from "@rollcall/management";
 import { openDiscovery } from "../../discover/open-discovery.js";
-import { readListing } from "../../discover/run-discover.js";
+import { sourceAsText } from "../../discover/source.js";
 import { count } from "../../terminal/text.js";
 import { LiveFailure } from "./live-failure.js";
 import { ManagementClient } from "./management-client.js";
@@ -26,11 +26,12 @@ export interface Search {
  * @throws LiveFailure if none does
  */
 export async function findNode({ where, at, report, signal }: Search): Promise<URL> {
-  const { discovery } = await openDiscovery(where);
+  const { discovery, source } = await openDiscovery(where);
   try {
-    const instances = await readListing(discovery, report, signal);
+    const instances = await discovery.lookup({ report, signal });
     const hosts = [...new Set(instances.map(({ host }) => host))].slice(0, MAX_ASKED);
-    if (hosts.length === 0) throw new LiveFailure("no-answer", `${discovery.name} lists no nodes.`);
+    const looked = source ? ` ${sourceAsText(source)}` : "";
+    if (hosts.length === 0) throw new LiveFailure("no-answer", `${discovery.name} lists no nodes.${looked}`);
     const urls = hosts.map((host) => parseManagementUrl(formatEndpoint({ host, port: 0 }).replace(/0$/, at)));
     return await firstToAnswer(urls, signal).catch(({ errors }: AggregateError) => {
       signal.throwIfAborted();
