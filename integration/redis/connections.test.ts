@@ -8,7 +8,7 @@ import { clientSockets } from "../support/client-sockets.ts";
 import { freePort } from "../support/ports.ts";
 import { IN_TIME_MS } from "../support/timeouts.ts";
 import { tlsFront } from "../support/tls-front.ts";
-import { CLUSTER, SINGLE } from "./clients.ts";
+import { CLUSTER, type CreateClient, SINGLE } from "./clients.ts";
 import { ask, startServer } from "./deployments.ts";
 import { redis } from "./versions.ts";
 
@@ -144,6 +144,22 @@ describe.skipIf(!redis.program)("while Redis hangs", () => {
     await expect.poll(() => sockets.open(server.port)).toBe(2);
     await Promise.all([discovery[Symbol.asyncDispose](), first]);
     await expect.poll(() => sockets.open(server.port)).toBe(0);
+  });
+
+  it("a client that cannot abort its attempt makes no second one, and subscribes again later", async () => {
+    const server = await clusterOfOne();
+    const client = await (CLUSTER["node-redis 4"] as CreateClient)([server.port], onTestFinished);
+    const discovery = opened({ client, timeoutMs: 50 });
+    server.process.pause();
+    const sockets = clientSockets(onTestFinished);
+    const subscribe = () => discovery.subscribe()[Symbol.asyncIterator]().next();
+    for (let attempt = 0; attempt < 3; attempt++)
+      await expect(subscribe()).rejects.toMatchObject({ code: "TIMED_OUT" });
+    expect(sockets.open(server.port)).toBe(1);
+    server.process.resume();
+    await expect.poll(() => sockets.open(server.port)).toBe(0);
+    const subscribers = () => subscribe().then(() => ask(server, "PUBSUB", "CHANNELS"), String);
+    await expect.poll(subscribers).toEqual(["{rollcall:orders}"]);
   });
 
   it("subscriptions with a client of the application close their sockets", async () => {

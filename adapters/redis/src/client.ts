@@ -31,6 +31,8 @@ export interface OwnClient {
   readonly client: RedisClient;
   /** Destroys sockets that are still connecting, which node-redis does not reach when it is closed. */
   readonly sockets?: AbortController;
+  /** Set if it was closed during an attempt that cannot be aborted. Resolves when that has ended. */
+  lingering?: Promise<unknown>;
 }
 
 /** Creates another client for the same servers, which is not connected yet. */
@@ -94,10 +96,17 @@ export function subscribe(
     onMessage();
   };
   let isOpening = true;
-  const opening = open().then(() => (isOpening = false), onError);
+  const opening = open()
+    .catch(onError)
+    .finally(() => {
+      isOpening = false;
+    });
   return async () => {
     isClosed = true;
-    if (isOpening && !sockets && !("status" in client)) await Promise.race([opening, sleep(systemClock, OPENING_MS)]);
+    if (isOpening && !sockets && !("status" in client)) {
+      own.lingering = opening;
+      await Promise.race([opening, sleep(systemClock, OPENING_MS)]);
+    }
     await disconnect(own);
   };
 }

@@ -27,13 +27,20 @@ export interface Connection {
 /** Uses the client of the application, which connects again by itself and stays open. */
 export function connectionOf(client: RedisClient, timeoutMs: number, clock: Clock): Connection {
   const waits = new Waits(clock);
+  let last: OwnClient | undefined;
   return {
     send: (command, ...values) =>
       waits.within(timeoutMs, async (signal) => {
         await firstConnection(client, signal);
         return send(client, command, ...values);
       }),
-    subscriber: () => duplicate(client),
+    async subscriber() {
+      // Otherwise each attempt would leave a connection on a server that hangs.
+      const lingering = last?.lingering;
+      if (lingering) await waits.within(timeoutMs, () => lingering);
+      last = await duplicate(client);
+      return last;
+    },
     close: async () => waits.close(),
   };
 }
