@@ -47,7 +47,7 @@ const postgres: Mechanism = {
     const parts = partsOf(options.url ?? url);
     const source = sourceOf({
       server: parts.server ?? PGHOST,
-      database: parts.database ?? PGDATABASE ?? "of the user's name (write /DATABASE/SERVICE for another)",
+      database: parts.database ?? PGDATABASE ?? "(named like the user; write /DATABASE/SERVICE for another)",
       ...{ schema: options.schema, table: options.table ?? defaults.table, service },
     });
     return { discovery, source };
@@ -108,8 +108,8 @@ const kubernetes: Mechanism = {
       : { service: name, ...(namespace && { namespace }), ...options };
     const source = sourceOf({
       kubeconfig: pathOf(all.kubeconfig ?? process.env.KUBECONFIG),
-      context: all.context ?? "that is current",
-      namespace: all.namespace ?? "of that context",
+      context: all.context ?? "(current)",
+      namespace: all.namespace ?? "(of the context)",
       labels: typeof all.labelSelector === "object" ? JSON.stringify(all.labelSelector) : all.labelSelector,
       service: all.service,
     });
@@ -141,7 +141,7 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
       const urls = urlsOf(place, 2379);
       const all = { service: place.path, ...(urls.length > 0 && { urls }), ...options };
       const { srv, prefix = defaults.prefix } = options;
-      const server = srv === undefined ? serversOf(all.urls ?? defaults.urls) : `in the SRV records of ${srv}`;
+      const server = srv === undefined ? serversOf(all.urls ?? defaults.urls) : `(SRV records of ${srv})`;
       return { discovery: etcdDiscovery(all), source: sourceOf({ server, prefix, service: all.service }) };
     },
   },
@@ -160,7 +160,7 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
       const [name = "", port] = path.split(/:(.*)/s);
       const target = { name, ...(port !== undefined && { port: Number(port) }) };
       const all = { ...target, ...(servers.length > 0 && { servers }), ...options };
-      const source = sourceOf({ server: all.servers ?? "of this machine's resolver", name: all.name });
+      const source = sourceOf({ server: all.servers ?? "(of the system)", name: all.name });
       return { discovery: dnsDiscovery(all), source };
     },
   },

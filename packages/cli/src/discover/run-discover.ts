@@ -48,7 +48,9 @@ export async function runDiscover({ where, self, watch, json }: DiscoverOptions,
       else if (watch) await follow(discovery, { emit, report, signal });
       else emit({ event: "listing", discovery: discovery.name, instances: await discovery.lookup({ report, signal }) });
     } catch (error) {
-      if (source && isDiscoveryError(error) && !signal.aborted) complain(printable(sourceAsText(source)));
+      // Other errors concern the server alone, which they name.
+      const isMisplaced = isDiscoveryError(error) && ["MISCONFIGURED", "FORBIDDEN"].includes(error.code);
+      if (source && isMisplaced) complain(printable(sourceAsText(source)));
       throw error;
     } finally {
       await discovery[Symbol.asyncDispose]?.();
