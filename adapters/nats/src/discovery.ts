@@ -30,6 +30,7 @@ export function createDiscovery(options: NatsDiscoveryOptions, open?: OpenBus): 
     firstListing(browse({ ...setup, settleMs: setup.gatherMs }, request, { leases: [] }));
   const finder = defineDiscovery({
     ...{ name, clock, random, lookup, timeoutMs: allStepsMs(setup) + setup.gatherMs },
+    addressHints: () => ({ registryHosts: checked.client ? [checked.client.getServer()] : checked.servers }),
     subscribe: (request) => browse(setup, request, lastSession),
   });
   // A withdrawal delays the end of the program, so it has less time than a lookup.

@@ -118,3 +118,10 @@ export async function disconnect({ client, sockets }: OwnClient): Promise<void> 
   sockets?.abort();
   await closed;
 }
+
+/** The servers in the options of a client of ioredis or node-redis, also of one for a Cluster or Sentinel. */
+export function hostsOf(client: unknown): (string | undefined)[] {
+  const { options, _options: cluster, startupNodes } = Object(client);
+  const servers = startupNodes ?? cluster?.rootNodes ?? options?.sentinels ?? [options];
+  return [servers].flat().map((each) => each?.url ?? each?.socket?.host ?? each?.host ?? each);
+}

@@ -16,7 +16,7 @@ import {
   systemRandom,
   unreadable,
 } from "@rollcall/core";
-import { type Argument, type Command, subscribe } from "./client.js";
+import { type Argument, type Command, hostsOf, subscribe } from "./client.js";
 import { connectionOf, connectionTo } from "./connection.js";
 import { toRedisError } from "./failures.js";
 import { AUTH_TIMEOUT_MS, checkOptions, type RedisDiscoveryOptions } from "./options.js";
@@ -64,6 +64,7 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
 
   const finder = defineDiscovery({
     ...{ name, clock, random, lookup, pollMs: ttlMs, timeoutMs: allStepsMs },
+    addressHints: () => ({ registryHosts: client ? hostsOf(client) : [url.host] }),
     changes() {
       const hints = conflatingChannel<unknown>(
         () => false,
