@@ -1,5 +1,6 @@
 import { abortable, within } from "../abort.js";
 import { ignore } from "../async-iteration.js";
+import { sleep, systemClock } from "../clock.js";
 import { detached } from "../detached.js";
 import { failure, requireOption, timedOut } from "../discovery-error.js";
 import { openSessions } from "../sessions.js";
@@ -7,6 +8,7 @@ import { type Acquisition, HELD_PART, RenewedLease } from "./held-lease.js";
 import type { AcquireRequest, HeldLease, Lease } from "./lease.js";
 import { leaseCalls } from "./lease-calls.js";
 import { checkLeaseDefinition, type LeaseDefinition } from "./lease-definition.js";
+import { timeToPass } from "./tokens.js";
 
 /** The result of {@link defineLease}. */
 export type DefinedLease = Lease & AsyncDisposable;
@@ -72,7 +74,14 @@ export function defineLease<Handle>(definition: LeaseDefinition<Handle>): Define
       // The process may have stood still meanwhile.
       if (clock.now() - startedAt >= HELD_PART * ttlMs) throw timedOut(name, what, timeoutMs);
       const lease = taken && keep({ ...taken, key, owner, startedAt });
-      if (lease) unused.delete(taken.handle);
+      if (!lease) return undefined;
+      unused.delete(taken.handle);
+      if (taken.timeMs !== undefined) {
+        // The calendar of a registry goes on while the clock of a test stands still.
+        await sleep(systemClock, timeToPass(taken.token, taken.timeMs), signal);
+        if (signal.aborted) void lease.release();
+        signal.throwIfAborted();
+      }
       return lease;
     } catch (error) {
       throw signal.aborted ? signal.reason : error;
@@ -106,6 +115,7 @@ export function defineLease<Handle>(definition: LeaseDefinition<Handle>): Define
     async [Symbol.asyncDispose]() {
       const disposed = sessions.dispose(async () => {
         await Promise.all([...unreleased].map((lease) => lease.release()));
+        calls.close();
         await within((async () => definition.dispose?.())(), timeoutMs, clock, name, "dispose");
       });
       for (const lease of current.values())

@@ -1,9 +1,16 @@
-import { type Clock, systemClock } from "../clock.js";
+import { type Clock, systemClock, wallTime } from "../clock.js";
 import { checkOptionNames } from "../options.js";
 import type { Random } from "../random.js";
 import { type DefinedLease, defineLease } from "./define-lease.js";
+import { nextToken } from "./tokens.js";
 
-/** What a registry with leases keeps. Leases of several nodes share one. */
+/** Shared by the stores in real time, whose owners do not wait for the clock: tests may have replaced the timers. */
+let lastInRealTime = 0;
+
+/**
+ * What a registry with leases keeps. Leases of several nodes share one. Tokens follow the calendar, like those of other
+ * registries. With a given clock they count from 1, so that a simulation can be repeated.
+ */
 export class LeaseStore {
   readonly #clock: Clock;
   readonly #records = new Map<string, LeaseRecord>();
@@ -42,7 +49,7 @@ export class LeaseStore {
   take(key: string, owner: string, ttlMs: number, seen: number | undefined = this.tokenOf(key)): number | undefined {
     const record = this.#record(key);
     if (record && (record.owner !== owner || record.token !== seen)) return undefined;
-    const token = ++this.#lastToken;
+    const token = this.#nextToken();
     this.#records.set(key, { owner, token, ttlMs, expiresAt: this.#now() + ttlMs });
     return token;
   }
@@ -58,6 +65,12 @@ export class LeaseStore {
   /** Frees a key unless another acquisition has it. */
   give(key: string, token: number): void {
     if (this.#records.get(key)?.token === token) this.#records.delete(key);
+  }
+
+  #nextToken(): number {
+    if (this.#clock !== systemClock) return ++this.#lastToken;
+    lastInRealTime = nextToken(wallTime(systemClock), lastInRealTime);
+    return lastInRealTime;
   }
 
   #record(key: string): LeaseRecord | undefined {

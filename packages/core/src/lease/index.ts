@@ -21,3 +21,4 @@ export {
   type Taken,
   type TakeRequest,
 } from "./lease-definition.js";
+export { nextToken } from "./tokens.js";

@@ -10,6 +10,8 @@ export interface LeaseCalls<Handle> {
   call<T>(what: string, parent: AbortSignal | undefined, step: (request: LeaseStepRequest) => Promise<T>): Promise<T>;
   /** Calls `give` until it succeeds or `timeoutMs` have passed. Never rejects. */
   giveBack(key: string, handle: Handle): Promise<void>;
+  /** Ends the releases that are still being tried. A later one is tried once. */
+  close(): void;
 }
 
 export function leaseCalls<Handle>(
@@ -17,6 +19,7 @@ export function leaseCalls<Handle>(
   { clock, random, timeoutMs }: LeaseTiming,
 ): LeaseCalls<Handle> {
   const { name } = definition;
+  const life = openScope();
   const call: LeaseCalls<Handle>["call"] = async (what, parent, step) => {
     const { signal, close } = openScope(parent);
     try {
@@ -30,14 +33,17 @@ export function leaseCalls<Handle>(
   };
   return {
     call,
+    close: () => life.close(),
     async giveBack(key, handle) {
       const until = clock.now() + timeoutMs;
+      const signal = life.signal.aborted ? undefined : life.signal;
       const backoff = exponentialBackoff({ initialMs: timeoutMs / 50, factor: 2, maxMs: timeoutMs / 5 });
       for (let failures = 1; clock.now() < until; failures++) {
         try {
-          return await call(`the release of ${key}`, undefined, (request) => definition.give(key, handle, request));
+          return await call(`the release of ${key}`, signal, (request) => definition.give(key, handle, request));
         } catch {
-          await sleep(clock, backoff.delayMs(failures, random));
+          await sleep(clock, backoff.delayMs(failures, random), life.signal);
+          if (life.signal.aborted) return;
         }
       }
     },

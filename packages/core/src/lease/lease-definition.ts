@@ -16,8 +16,13 @@ export interface TakeRequest<Handle> {
 }
 
 export interface Taken<Handle> {
-  /** A safe integer above that of every earlier owner of the key, also after a restart of the registry. */
+  /** A safe integer above that of every earlier owner of the key. `nextToken` computes it. */
   readonly token: number;
+  /**
+   * The time that `nextToken` was given. `acquire` then waits until the clock has passed the token, for at most 200 ms.
+   * Without that wait, the tokens of a busy key run ahead of the clock, and fall back if the registry loses them.
+   */
+  readonly timeMs?: number | undefined;
   /** Identifies this acquisition, not only its owner, for `renew` and `give`. The same as the one of `started`. */
   readonly handle: Handle;
 }

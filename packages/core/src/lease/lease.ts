@@ -32,8 +32,9 @@ export interface HeldLease extends AsyncDisposable {
   readonly key: string;
   readonly owner: string;
   /**
-   * Fencing token: a safe integer above that of every earlier owner of the key, also after a restart of the registry.
-   * Store it before reading the data that it protects, so that the storage rejects writes of an earlier owner.
+   * Fencing token: a safe integer above that of every earlier owner of the key, also after the registry was restarted,
+   * restored or replaced. Store it before reading the data that it protects, so that the storage rejects writes of an
+   * earlier owner.
    */
   readonly token: number;
   /**
