@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { type OptionRules, readOptions, requireOption, systemClock } from "@rollcall/core";
-import { type DefinedLease, defineLease, LastChanges } from "@rollcall/core/lease";
+import { type DefinedLease, defineLease, LastChanges, nextToken } from "@rollcall/core/lease";
 import { sessionsOf } from "./connections/borrowed.js";
 import { sessionsTo } from "./connections/pool.js";
 import { endSessions } from "./connections/sessions.js";
@@ -51,10 +51,10 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
   const changes = new LastChanges(clock);
   const held = "service = $1 AND key = $2 AND acquisition = $3";
   // `xmin` is the transaction that has written this version of the row.
-  const select = `SELECT owner, ttl_ms, xmin::text AS version FROM ${table.sql} WHERE service = $1 AND key = $2`;
-  // Seconds let tokens grow even after the row was deleted, or restored from a backup.
+  const select = `SELECT owner, ttl_ms, held.xmin::text AS version, 1000 * extract(epoch FROM clock_timestamp()) AS time_ms
+    FROM (SELECT 1) AS one LEFT JOIN ${table.sql} AS held ON service = $1 AND key = $2`;
   const take = `INSERT INTO ${table.sql} AS held (service, key, owner, acquisition, token, ttl_ms, renewed_at)
-    VALUES ($1, $2, $4, $3, extract(epoch FROM clock_timestamp()), $5, clock_timestamp())
+    VALUES ($1, $2, $4, $3, $7, $5, clock_timestamp())
     ON CONFLICT (service, key) DO UPDATE SET owner = excluded.owner, acquisition = excluded.acquisition,
       token = greatest(excluded.token, held.token + 1), ttl_ms = excluded.ttl_ms, renewed_at = excluded.renewed_at
     WHERE held.xmin::text = $6 RETURNING token`;
@@ -68,15 +68,16 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
       const acquisition = randomUUID();
       for (;;) {
         const [row] = await run(signal, select, key);
-        const version = row && String(row.version);
-        if (version && ![owner, null].includes(row.owner as string | null)) {
+        const version = row?.version ? String(row.version) : undefined;
+        if (row && version && ![owner, null].includes(row.owner as string | null)) {
           changes.saw(key, version, Number(row.ttl_ms));
           if (changes.overdue(key) !== version) return undefined;
         }
         started(acquisition);
+        const timeMs = Number(row?.time_ms);
         // A request that was given up may arrive late, so it replaces only what it has read.
-        const [taken] = await run(signal, take, key, acquisition, owner, Math.ceil(ttlMs), version);
-        if (taken) return { token: Number(taken.token), handle: acquisition };
+        const [taken] = await run(signal, take, key, acquisition, owner, Math.ceil(ttlMs), version, nextToken(timeMs));
+        if (taken) return { token: Number(taken.token), timeMs, handle: acquisition };
       }
     },
     async renew(key, acquisition, { signal }) {

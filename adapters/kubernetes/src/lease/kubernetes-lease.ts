@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
-import { systemClock } from "@rollcall/core";
-import { type DefinedLease, defineLease, LastChanges } from "@rollcall/core/lease";
+import { systemClock, wallTime } from "@rollcall/core";
+import { type DefinedLease, defineLease, LastChanges, nextToken } from "@rollcall/core/lease";
 import { RetryAfter } from "../api/retry-after.js";
 import { connectionLoader } from "../credentials/load-connection.js";
 import { leaseName } from "./lease-name.js";
@@ -76,11 +76,12 @@ export function kubernetesLease(options: KubernetesLeaseOptions): DefinedLease {
           changes.saw(key, version, 1_000 * (object.spec?.leaseDurationSeconds ?? 0) || ttlMs);
           if (changes.overdue(key) !== version) return undefined;
         }
-        // Seconds let tokens grow even after the object was deleted, or restored from a backup.
-        const token = Math.max(seconds, tokenOf(object) + 1);
+        // The server tells whole seconds, so this node's clock adds the fraction.
+        const timeMs = Math.min(Math.max(wallTime(clock), 1_000 * seconds), 1_000 * seconds + 999);
+        const token = nextToken(timeMs, tokenOf(object));
         started(handle);
         handle.object = await objects.write(acquired(object, handle, { key, token, ttlMs }), signal);
-        if (handle.object) return { token, handle };
+        if (handle.object) return { token, timeMs, handle };
       }
     },
     renew: (key, handle, { signal }) => update(key, handle, renewed, signal),
