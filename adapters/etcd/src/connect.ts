@@ -6,6 +6,9 @@ import { type Attempt, failureOf, GIVEN_CLIENT } from "./failures.js";
 import { type CheckedOptions, currentAccess } from "./options.js";
 import { serversInDns } from "./srv.js";
 
+/** Assumed if only the client or DNS knows the servers. Clusters are not larger. */
+export const MOST_SERVERS = 7;
+
 export interface Connected<T> {
   /** The caller closes the connection. */
   readonly etcd: EtcdApi;
@@ -67,6 +70,18 @@ export async function connectToEtcd<T>(request: ConnectRequest<T>): Promise<Conn
     }
   }
   throw combined(name, problems);
+}
+
+/** How long {@link connectToEtcd} may take if each server uses up its time-outs, in milliseconds. */
+export function longestRequestMs({ urls, srv, auth, requestTimeoutMs }: CheckedOptions): number {
+  const servers = srv === undefined ? urls.length || 1 : MOST_SERVERS;
+  // The half lets the error of the last server come first.
+  return requestTimeoutMs * ((srv === undefined ? 0 : 2) + servers * (auth === undefined ? 1 : 2) + 0.5);
+}
+
+/** The reason of requests that are under way when a discovery or lease is disposed, and of later ones. */
+export function disposedError(name: string): DiscoveryError {
+  return new DiscoveryError("DISPOSED", `${name}: it has been disposed. Create a new one.`, { adapter: name });
 }
 
 function timing({ requestTimeoutMs, keepAliveMs, clock = systemClock }: CheckedOptions) {

@@ -1,5 +1,7 @@
-import { type Announcer, type DefinedDiscovery, defineDiscovery } from "@rollcall/core";
+import { setMaxListeners } from "node:events";
+import { type Announcer, type DefinedDiscovery, DISCOVERY_DEFAULTS, defineDiscovery } from "@rollcall/core";
 import { browse, lookUp } from "./browse.js";
+import { disposedError, longestRequestMs } from "./connect.js";
 import { checkOptions, type EtcdDiscoveryOptions } from "./options.js";
 import { etcdRegistration } from "./registration.js";
 
@@ -12,12 +14,16 @@ export function etcdDiscovery(options: EtcdDiscoveryOptions): DefinedDiscovery &
   const checked = checkOptions(options);
   const { service, clock, random } = checked;
   const name = `etcd(${service})`;
+  const life = new AbortController();
+  setMaxListeners(0, life.signal);
   return defineDiscovery({
     name,
+    timeoutMs: Math.max(DISCOVERY_DEFAULTS.timeoutMs, longestRequestMs(checked)),
     ...(clock === undefined ? {} : { clock }),
     ...(random === undefined ? {} : { random }),
     lookup: ({ signal }) => lookUp(name, checked, signal),
     subscribe: (request) => browse(name, checked, request),
-    registration: (self) => etcdRegistration(self, name, checked),
+    registration: (self) => etcdRegistration(self, name, checked, life.signal),
+    dispose: async () => life.abort(disposedError(name)),
   });
 }

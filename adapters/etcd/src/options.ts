@@ -111,8 +111,16 @@ export interface EtcdLeaseOptions
    * 5,000. Default 15,000.
    */
   readonly ttlMs?: number;
-  /** Timeout for the response of a server before the next one is tried. Default 2,000. */
+  /**
+   * Timeout for the response of a server before the next one is tried. All servers together get at most a quarter of
+   * `ttlMs`. Default 2,000.
+   */
   readonly requestTimeoutMs?: number;
+  /**
+   * `count` is for an upgrade from a release whose tokens were 1, 2, 3: the node gives such tokens until a node with
+   * `time` has had the key. Counted tokens fall back when etcd is restored or replaced. Default `time`.
+   */
+  readonly tokens?: "count" | "time";
 }
 
 /** What an option is when it is not given; durations in milliseconds. */
@@ -131,6 +139,7 @@ export const ETCD_LEASE_DEFAULTS = Object.freeze({
   prefix: ETCD_DEFAULTS.prefix,
   ttlMs: 15_000,
   requestTimeoutMs: 2_000,
+  tokens: "time",
 });
 
 export interface CheckedOptions extends Omit<EtcdDiscoveryOptions, keyof typeof ETCD_DEFAULTS> {
@@ -188,9 +197,13 @@ export function checkOptions(options: EtcdDiscoveryOptions): CheckedOptions {
 }
 
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option */
-export function checkLeaseOptions(options: EtcdLeaseOptions): CheckedOptions {
+export function checkLeaseOptions(options: EtcdLeaseOptions): CheckedOptions & Pick<EtcdLeaseOptions, "tokens"> {
   const owner = "etcdLease";
-  const { keepAliveMs: _, progressMs: __, ...rules } = { ...RULES, ttlMs: milliseconds(5_000) };
+  const {
+    keepAliveMs: _,
+    progressMs: __,
+    ...rules
+  } = { ...RULES, ttlMs: milliseconds(5_000), tokens: optionRule.oneOf("time", "count") };
   const checked = readOptions<EtcdLeaseOptions, typeof ETCD_LEASE_DEFAULTS>(owner, options, rules, ETCD_LEASE_DEFAULTS);
   return checkTogether(owner, options, { ...ETCD_DEFAULTS, ...checked }, ".leases");
 }

@@ -6,7 +6,7 @@ import {
   type ServiceInstance,
 } from "@rollcall/core";
 import { type EtcdApi, isNotFound } from "./api/etcd-api.js";
-import { type Connected, type ConnectRequest, connectToEtcd } from "./connect.js";
+import { type Connected, type ConnectRequest, connectToEtcd, MOST_SERVERS } from "./connect.js";
 import type { CheckedOptions } from "./options.js";
 import { keyOf, recordOf } from "./records.js";
 
@@ -16,11 +16,18 @@ const RENEWALS_PER_TTL = 3;
 export const LEASE_LIMIT = 2 ** 47;
 /** Most requests that a step sends to one server. */
 const REQUESTS = 5;
-/** Assumed if only the client or DNS knows the servers. Clusters are not larger. */
-const MOST_SERVERS = 7;
 
-/** The registration of one instance: a key on a lease. */
-export function etcdRegistration(self: ServiceInstance, name: string, options: CheckedOptions): RegistrationDefinition {
+/**
+ * The registration of one instance: a key on a lease.
+ *
+ * @param disposed ends what is still under way when the discovery no longer waits for it
+ */
+export function etcdRegistration(
+  self: ServiceInstance,
+  name: string,
+  options: CheckedOptions,
+  disposed: AbortSignal,
+): RegistrationDefinition {
   const { folder, urls, requestTimeoutMs } = options;
   const key = keyOf(folder, self);
   /**
@@ -32,7 +39,7 @@ export function etcdRegistration(self: ServiceInstance, name: string, options: C
   let connected: Connected<number> | undefined;
 
   const connect = <T>(signal: AbortSignal, ask: ConnectRequest<T>["ask"]) =>
-    connectToEtcd({ name, options, permission: "readwrite", signal, ask });
+    connectToEtcd({ name, options, permission: "readwrite", signal: AbortSignal.any([signal, disposed]), ask });
 
   const disconnect = () => {
     const etcd = connected?.etcd;
@@ -58,7 +65,10 @@ export function etcdRegistration(self: ServiceInstance, name: string, options: C
   const end = async (_: ServiceInstance, { signal }: RegistrationRequest) => {
     const etcd = connected?.etcd;
     const revoked = lease;
+    const close = () => etcd?.close();
     connected = undefined;
+    disposed.removeEventListener("abort", disconnect);
+    disposed.addEventListener("abort", close);
     lease = 0;
     const revoke = async (etcd: EtcdApi) => revoked !== 0 && etcd.revoke(revoked);
     try {
@@ -66,7 +76,8 @@ export function etcdRegistration(self: ServiceInstance, name: string, options: C
     } catch {
       // The connection has failed, so another one is used.
     } finally {
-      etcd?.close();
+      disposed.removeEventListener("abort", close);
+      close();
     }
     if (revoked !== 0) (await connect(signal, revoke)).etcd.close();
   };
@@ -82,6 +93,7 @@ export function etcdRegistration(self: ServiceInstance, name: string, options: C
       const current = await connect(signal, put);
       const { etcd, first, failure } = current;
       connected = current;
+      disposed.addEventListener("abort", disconnect);
       const failed = (error: unknown) => {
         if (connected !== current) return;
         disconnect();

@@ -1,5 +1,5 @@
 import type { EtcdApi } from "./api/etcd-api.js";
-import { type Connected, connectToEtcd } from "./connect.js";
+import { type Connected, connectToEtcd, disposedError } from "./connect.js";
 import type { CheckedOptions } from "./options.js";
 
 type Open = Pick<Connected<unknown>, "etcd" | "failure">;
@@ -12,6 +12,9 @@ export class SharedConnection {
   readonly #name: string;
   readonly #options: CheckedOptions;
   readonly #users = new Set<unknown>();
+  /** One for each request, which may have to open a connection. */
+  readonly #opening = new Set<AbortController>();
+  #isClosed = false;
   #connected: Open | undefined;
 
   constructor(name: string, options: CheckedOptions) {
@@ -30,7 +33,10 @@ export class SharedConnection {
     if (this.#users.size === 0) this.#connected?.etcd.rest(true);
   }
 
+  /** Ends all requests. Later ones fail with `DISPOSED`. */
   close(): void {
+    this.#isClosed = true;
+    for (const opening of this.#opening) opening.abort(disposedError(this.#name));
     this.#close(this.#connected);
   }
 
@@ -40,6 +46,8 @@ export class SharedConnection {
    * @throws DiscoveryError with the error of each server; the signal's reason when it aborts before a connection is open
    */
   async ask<T>(signal: AbortSignal, request: (etcd: EtcdApi) => Promise<T>): Promise<T> {
+    const opening = new AbortController();
+    this.#opening.add(opening);
     this.enter(request);
     try {
       const current = this.#connected;
@@ -52,19 +60,20 @@ export class SharedConnection {
           this.#close(current);
         }
       }
-      const opening = {
+      if (this.#isClosed) throw disposedError(this.#name);
+      const opened = await connectToEtcd({
         name: this.#name,
         options: this.#options,
         permission: "readwrite",
-        signal,
+        signal: AbortSignal.any([signal, opening.signal]),
         ask: request,
-      } as const;
-      const opened = await connectToEtcd(opening);
+      });
       // Another request may have been faster.
-      if (this.#connected) opened.etcd.close();
+      if (this.#connected || this.#isClosed) opened.etcd.close();
       else this.#connected = opened;
       return opened.first;
     } finally {
+      this.#opening.delete(opening);
       this.leave(request);
     }
   }

@@ -60,11 +60,15 @@ export class Etcd3Requests implements EtcdApi {
     return Number((await this.#call((options) => this.#client.kv.put(request, options))).header.revision);
   }
 
-  async claim({ key: name, value, lease, since, counter }: Claim): Promise<ClaimAnswer> {
-    const [key, counted] = [Buffer.from(name), Buffer.from(counter)];
+  async claim({ key: name, value, lease, since, counter, record }: Claim): Promise<ClaimAnswer> {
+    const [key, counted, recorded] = [Buffer.from(name), Buffer.from(counter), Buffer.from(record.key)];
     const request: Etcd3Transaction = {
-      compare: [{ result: "Equal", target: "Mod", key, mod_revision: String(since) }],
+      compare: [
+        { result: "Equal", target: "Mod", key, mod_revision: String(since) },
+        { result: "Equal", target: "Mod", key: recorded, mod_revision: String(record.since) },
+      ],
       success: [
+        ...(record.value === undefined ? [] : [{ request_put: { key: recorded, value: Buffer.from(record.value) } }]),
         { request_put: { key, value: Buffer.from(value), lease: String(lease) } },
         { request_put: { key: counted, value: Buffer.alloc(0) } },
         { request_range: { key: counted } },
@@ -149,7 +153,10 @@ export class Etcd3Requests implements EtcdApi {
   #call<T>(ask: (options: Etcd3CallOptions) => Promise<T>): Promise<T> {
     const { clock, timeoutMs } = this.#timing;
     return new Promise<T>((resolve, reject) => {
-      const end = () => reject(new GrpcError(STATUS.UNAVAILABLE, "the request was given up"));
+      const end = () => {
+        limit.cancel();
+        reject(new GrpcError(STATUS.UNAVAILABLE, "the request was given up"));
+      };
       this.#open.add(end);
       const limit = clock.schedule(timeoutMs, () => afterReading(() => reject(silent(timeoutMs))));
       const over = () => {

@@ -24,6 +24,8 @@ export interface Claim {
   readonly since: number;
   /** A key that is written, too. Its version counts the claims that succeeded. */
   readonly counter: string;
+  /** A second key whose latest put has to have the revision `since`. With a value, it is written, too. */
+  readonly record: { readonly key: string; readonly since: number; readonly value?: string | undefined };
 }
 
 export interface ClaimAnswer {
@@ -91,12 +93,14 @@ export function encodeWatch(key: string, end: Buffer | undefined, startRevision:
   return encodeMessage([1, encodeMessage([1, key], [2, end], [3, startRevision])]);
 }
 
-export function encodeClaim({ key, value, lease, since, counter }: Claim): Buffer {
+export function encodeClaim({ key, value, lease, since, counter, record }: Claim): Buffer {
   const put = (bytes: Buffer) => encodeMessage([2, bytes]);
   const get = (name: string) => encodeMessage([1, encodeGet(name)]);
-  const comparison = encodeMessage([2, MOD_REVISION], [3, key], [6, since]);
+  const unchanged = (name: string, revision: number) => encodeMessage([2, MOD_REVISION], [3, name], [6, revision]);
+  const comparisons = [[1, unchanged(key, since)] as const, [1, unchanged(record.key, record.since)] as const];
   const writes = [put(encodePut(key, value, lease)), put(encodePut(counter, "", 0)), get(counter)];
-  return encodeMessage([1, comparison], ...writes.map((write) => [2, write] as const), [3, get(key)]);
+  if (record.value !== undefined) writes.unshift(put(encodePut(record.key, record.value, 0)));
+  return encodeMessage(...comparisons, ...writes.map((write) => [2, write] as const), [3, get(key)]);
 }
 
 export function decodeClaim(bytes: Uint8Array): ClaimAnswer {

@@ -1,13 +1,13 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
-import { isIP } from "node:net";
-import type { SecureContextOptions } from "node:tls";
+import type { Socket } from "node:net";
 import type { Clock, Timer } from "@rollcall/core";
 import { afterReading } from "../after-reading.js";
 import { Deframer, frame } from "./framing.js";
 import { GrpcError, STATUS, silent, statusError } from "./grpc-error.js";
+import { openSocket, type TlsOptions } from "./socket.js";
 
 export interface ConnectionOptions {
-  readonly tls?: (SecureContextOptions & { readonly servername?: string }) | undefined;
+  readonly tls?: TlsOptions | undefined;
   /** Time-out of an answer and of a ping, in milliseconds. */
   readonly timeoutMs: number;
   /** Interval between pings, in milliseconds. */
@@ -38,6 +38,7 @@ export interface Call {
  */
 export class GrpcConnection {
   readonly #options: ConnectionOptions;
+  readonly #socket: Socket;
   readonly #session: ClientHttp2Session;
   readonly #calls = new Set<(error: Error) => void>();
   #trouble: Error | undefined;
@@ -47,9 +48,8 @@ export class GrpcConnection {
   /** @param url `http://host:port` or `https://host:port` */
   constructor(url: string, options: ConnectionOptions) {
     this.#options = options;
-    // TLS allows no IP address as a server name. The certificate is still checked against the address.
-    const servername = isIP(new URL(url).hostname.replace(/^\[|\]$/g, "")) ? { servername: "" } : {};
-    this.#session = connect(url, { ...servername, ...options.tls });
+    this.#socket = openSocket(url, options.tls);
+    this.#session = connect(url, { createConnection: () => this.#socket });
     const fail = (error: Error) => this.#fail(error);
     this.#session.on("error", fail);
     this.#session.on("goaway", (_code: number, _last: number, why?: Uint8Array) => {
@@ -191,6 +191,7 @@ export class GrpcConnection {
     this.#trouble = error;
     this.#ping?.cancel();
     this.#session.destroy();
+    this.#socket.destroy();
     for (const end of [...this.#calls]) end(error);
   }
 
