@@ -65,13 +65,27 @@ describe.skipIf(!consul)("a lease in Consul", { concurrent: true }, () => {
     }
   });
 
+  it("has its session on a node without an agent, or on the agent's if the token may not register one", async ({
+    onTestFinished,
+  }) => {
+    const { client, open } = await start(onTestFinished, { managementToken: randomUUID() });
+    const nodes: unknown[] = [];
+    for (const more of ["", 'node "orders:rollcall-leases" { policy = "write" }']) {
+      const token = randomUUID();
+      await client.createToken(token, `${KEY_RULE} ${SESSION_RULE} ${more}`);
+      await using _ = await open({ token }).acquire("billing", { owner: "a" });
+      nodes.push(await client.ask("GET", "session/list"));
+    }
+    expect(nodes).toMatchObject([[{ Node: "agent-1" }], [{ Node: "orders:rollcall-leases" }]]);
+  });
+
   it("works with a client of the program", async ({ onTestFinished }) => {
     const { server, client } = await start(onTestFinished);
     const given = new Consul({ host: "127.0.0.1", port: server.port }) as unknown as Client;
     await using lease = consulLease({ service: "orders", client: given });
     await lease.check?.();
     const held = await lease.acquire("billing", { owner: "a" });
-    expect(held?.token).toBe(1);
+    expect(held?.token).toBeGreaterThan(0);
     const [entry] = (await client.ask("GET", `kv/${FOLDER}billing`)) as readonly [{ readonly Value: string }];
     expect(Buffer.from(entry.Value, "base64").toString()).toBe("a");
   });

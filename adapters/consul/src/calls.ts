@@ -47,7 +47,7 @@ export interface Answer {
 
 /**
  * Calls to one agent, with token, time-out and abort. Every method rejects with the signal's reason once that aborts,
- * with `TIMED_OUT` if there is no answer in time, or with an error of `toConsulError`.
+ * with `TIMED_OUT` if there is no answer in time, with `DISPOSED` once the client is closed, or with an error of `toConsulError`.
  */
 export class ConsulCalls {
   /** The token of the latest request. */
@@ -152,13 +152,15 @@ export class ConsulCalls {
 
   async #call(call: Call, send: (common: Common) => Promise<unknown>): Promise<Answer> {
     const { limitMs, signal } = call;
+    const { closed } = this.#open;
     signal.throwIfAborted();
+    if (closed.aborted) throw this.#disposed();
     // The client cancels the request on this emitter's `cancel`, and returns the headers because of `includeResponse`.
     const context = Object.assign(new EventEmitter(), { includeResponse: true });
     const over = new AbortController();
     const timer = this.#clock.schedule(limitMs, () => over.abort(this.#late(call)));
-    const stop = () => over.abort(signal.reason);
-    signal.addEventListener("abort", stop);
+    const stop = () => over.abort(signal.aborted ? signal.reason : this.#disposed());
+    for (const each of [signal, closed]) each.addEventListener("abort", stop);
     const ended = new Promise<never>((_, reject) => {
       over.signal.addEventListener("abort", () => {
         reject(over.signal.reason);
@@ -183,12 +185,19 @@ export class ConsulCalls {
     try {
       return await Promise.race([run(), ended]);
     } catch (error) {
+      // Idle connections may lead to the same silent server, while a new one can reach another server.
+      if (over.signal.reason?.code === "TIMED_OUT") this.#open.closeIdle();
       if (over.signal.aborted) throw over.signal.reason;
       throw isDiscoveryError(error) ? error : toConsulError(error, this.#asked(call));
     } finally {
       timer.cancel();
-      signal.removeEventListener("abort", stop);
+      for (const each of [signal, closed]) each.removeEventListener("abort", stop);
     }
+  }
+
+  #disposed(): DiscoveryError {
+    const adapter = this.#name;
+    return new DiscoveryError("DISPOSED", `${adapter}: it has been disposed. Create a new one.`, { adapter });
   }
 
   #late({ what, limitMs }: Call): DiscoveryError {

@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { Agent as HttpAgent } from "node:http";
 import Consul from "consul";
 import type { CheckedOptions, ConsulClient } from "./options.js";
@@ -8,6 +9,10 @@ export interface OpenClient {
   readonly client: ConsulClient;
   /** Address of the agent for messages, without user name and password. */
   readonly server: string;
+  /** Aborts with `close`. */
+  readonly closed: AbortSignal;
+  /** Closes the sockets that wait for the next request. */
+  closeIdle(): void;
   close(): void;
 }
 
@@ -16,9 +21,12 @@ const TCP_KEEPALIVE_MS = 10_000;
 
 /** Opens a client of its own for one session, so that its end can close every socket; or returns the given client. */
 export function openClient({ client, url: given, tls, namespace, auth }: CheckedOptions): OpenClient {
+  const life = new AbortController();
+  const closed = life.signal;
+  setMaxListeners(0, closed);
   if (client !== undefined) {
     correctRequests(client);
-    return { client, server: "the agent of the given client", close() {} };
+    return { client, server: "the agent of the given client", closed, closeIdle() {}, close: () => life.abort() };
   }
   const [, socketPath] = /^\s*unix:\/\/(.*\S)/is.exec(given) ?? [];
   const url = new URL(socketPath === undefined ? given : `${tls === undefined ? "http" : "https"}://localhost`);
@@ -39,7 +47,16 @@ export function openClient({ client, url: given, tls, namespace, auth }: Checked
   correctRequests(own);
   url.username = url.password = "";
   const server = socketPath === undefined ? url.href.replace(/\/$/, "") : given;
-  return { client: own, server, close: () => agent.destroy() };
+  return {
+    ...{ client: own, server, closed },
+    closeIdle() {
+      for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
+    },
+    close() {
+      life.abort();
+      agent.destroy();
+    },
+  };
 }
 
 interface Sent {

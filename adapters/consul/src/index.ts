@@ -14,7 +14,7 @@ import {
 import { agentRegistration } from "./announce/agent-registration.js";
 import { catalogRegistration } from "./announce/catalog-registration.js";
 import { ConsulCalls } from "./calls.js";
-import { openClient } from "./client.js";
+import { type OpenClient, openClient } from "./client.js";
 import { askListing, type HealthWatch, watchListing } from "./health-watch.js";
 import { type ConsulDiscoveryOptions, checkOptions } from "./options.js";
 import { ReadPermission } from "./read-permission.js";
@@ -63,6 +63,14 @@ export function consulDiscovery(options: ConsulDiscoveryOptions): DefinedDiscove
     const permission = new ReadPermission(calls, { name, service, datacenter, peer, clock });
     return { name, calls, permission, query, waitMs, clock };
   };
+  /** The clients of registrations. A withdrawal may outlast the time that dispose waits for it. */
+  const registering = new Set<OpenClient>();
+  const connect = () => {
+    const open = openClient(checked);
+    registering.add(open);
+    open.closed.addEventListener("abort", () => registering.delete(open));
+    return open;
+  };
   return defineDiscovery({
     name,
     clock,
@@ -70,7 +78,11 @@ export function consulDiscovery(options: ConsulDiscoveryOptions): DefinedDiscove
     timeoutMs,
     lookup: (request) => askListing(session(request), request),
     subscribe: (request) => watchListing(session(request), request),
-    registration: (self) => (register === "agent" ? agentRegistration : catalogRegistration)(self, name, checked),
+    registration: (self) =>
+      (register === "agent" ? agentRegistration : catalogRegistration)(self, name, checked, connect),
+    async dispose() {
+      for (const open of registering) open.close();
+    },
   });
 }
 

@@ -1,22 +1,24 @@
-import { type DefinedLease, defineLease } from "@rollcall/core/lease";
-import { ConsulCalls, type Endpoint, unlessUnknown } from "./calls.js";
+import { createHash } from "node:crypto";
+import { systemClock, wallTime } from "@rollcall/core";
+import { type DefinedLease, defineLease, nextToken, type TakeRequest } from "@rollcall/core/lease";
+import { ConsulCalls } from "./calls.js";
 import { openClient } from "./client.js";
+import { LeaseSessions } from "./lease-sessions.js";
 import { type ConsulLeaseOptions, checkLeaseOptions } from "./options.js";
 
-/** The shortest TTL of a session. Consul ends a session after twice its TTL. */
-const SHORTEST_SESSION_MS = 10_000;
-/** Limit for the requests of one step. */
-const LONGEST_STEP_MS = 5_000;
+/** Limit for the requests of one step, unless `timeoutMs` needs a longer one. */
+const STEP_MS = 5_000;
 /** What Consul says, with the name of the key, when a transaction does not fit the state of that key. */
 const CONDITION = /\((failed to (lock|unlock|set) key|key) "/;
 
 /** An operation on a key, as in `/v1/txn`. */
 interface Operation {
-  readonly Verb: "cas" | "get" | "lock" | "unlock";
+  readonly Verb: "cas" | "check-not-exists" | "get" | "lock" | "unlock";
   readonly Key: string;
   readonly Session?: string;
   readonly Value?: string;
   readonly Index?: number;
+  readonly Flags?: number;
 }
 
 interface Entry {
@@ -25,21 +27,27 @@ interface Entry {
   readonly Value?: string;
   /** How often the key has been locked. */
   readonly LockIndex?: number;
+  readonly ModifyIndex?: number;
+  /** A number for the client. */
+  readonly Flags?: number;
 }
 
 /**
- * Leases in Consul: each is a key that a session has locked. Tokens count the acquisitions of all keys of the service.
+ * Leases in Consul: each is a key that a session has locked.
  *
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
 export function consulLease(options: ConsulLeaseOptions): DefinedLease {
   const checked = checkLeaseOptions(options);
-  const { service, prefix, ttlMs, clock, random } = checked;
+  const { service, prefix, ttlMs, timeoutMs, tokens, clock = systemClock, random } = checked;
   const name = `consul(${service})`;
   const open = openClient(checked);
   const calls = new ConsulCalls(name, open, checked);
   const folder = `${prefix}/${service}.leases/`;
   const keyOf = (key: string) => folder + encodeURIComponent(key);
+  // Keys share 256 records of the last token, because a record outlives its key.
+  const recordOf = (key: string) => `${folder}tokens/${createHash("sha256").update(key).digest("hex").slice(0, 2)}`;
+  const sessions = new LeaseSessions(calls, service, ttlMs, clock);
 
   /** Resolves with undefined, without an effect, if the keys are not in the state that an operation needs. */
   const transact = async (what: string, operations: readonly Operation[], signal: AbortSignal) => {
@@ -52,60 +60,53 @@ export function consulLease(options: ConsulLeaseOptions): DefinedLease {
     const results: unknown = answer && Object(answer.body).Results;
     return answer && (Array.isArray(results) ? results : []).map((result): Entry => Object(Object(result).KV));
   };
-  const entryOf = async (key: string, signal: AbortSignal) =>
-    (await transact("the query of a key", [{ Verb: "get", Key: keyOf(key) }], signal))?.[0];
+  const entryOf = async (Key: string, signal: AbortSignal) =>
+    (await transact("the query of a key", [{ Verb: "get", Key }], signal))?.[0];
 
-  const onSession = (action: string, more: Partial<Endpoint>, signal: AbortSignal) => {
-    const asked = { what: "the request for a session", needs: 'session_prefix "" { policy = "write" }', put: {} };
-    return calls.ask(`/session/${action}`, { ...asked, ...more }, signal);
+  const take = async (key: string, { owner, signal, started }: TakeRequest<string>) => {
+    const Value = Buffer.from(owner).toString("base64");
+    const held = await entryOf(keyOf(key), signal);
+    if (held?.Session && held.Value !== Value) return undefined;
+    const Session = await sessions.open(signal);
+    started(Session);
+    const locks: Operation[] = [
+      // The folder itself is a key that counts, because Consul forgets the count of a deleted key.
+      { Verb: "lock", Key: folder, Session },
+      { Verb: "unlock", Key: folder, Session },
+      ...(held?.Session ? [{ Verb: "unlock", Key: keyOf(key), Session: held.Session } as const] : []),
+      { Verb: "lock", Key: keyOf(key), Value, Session },
+    ];
+    const Key = recordOf(key);
+    for (let stored = await entryOf(Key, signal); ; ) {
+      const timeMs = wallTime(clock);
+      const token = stored || tokens === "time" ? nextToken(timeMs, stored?.Flags) : 0;
+      const Index = stored?.ModifyIndex ?? 0;
+      const record: Operation = token ? { Verb: "cas", Key, Index, Flags: token } : { Verb: "check-not-exists", Key };
+      const written = await transact("the lock", [...locks, record], signal);
+      if (written) return { token: Math.max(token, Number(written[0]?.LockIndex)), timeMs, handle: Session };
+      // Tries again only if the record was in the way, which may have changed for another key.
+      stored = await entryOf(Key, signal);
+      if ((stored?.ModifyIndex ?? 0) === Index) return undefined;
+    }
   };
-  const openSession = async (signal: AbortSignal): Promise<string> => {
-    const put = {
-      Name: `${service}.leases`,
-      TTL: `${Math.max(SHORTEST_SESSION_MS, ttlMs / 2)}ms`,
-      // Consul ends a session early if its node leaves the catalog, and the holder learns that only when it renews.
-      LockDelay: `${ttlMs}ms`,
-      // By default, a failed check of the node ends it early, too.
-      NodeChecks: [],
-    };
-    return String(Object((await onSession("create", { put }, signal)).body).ID);
-  };
-  const endSession = (session: string, signal: AbortSignal) =>
-    onSession("destroy/{session}", { params: { session } }, signal);
 
   return defineLease<string>({
-    ...{ name, ttlMs, clock, random, timeoutMs: Math.min(LONGEST_STEP_MS, ttlMs / 4) },
-    async take(key, { owner, signal, started }) {
-      const Value = Buffer.from(owner).toString("base64");
-      const held = await entryOf(key, signal);
-      if (held?.Session && held.Value !== Value) return undefined;
-      const Session = await openSession(signal);
-      started(Session);
-      const operations: Operation[] = [
-        // The folder itself is a key that counts, because Consul forgets the count of a deleted key.
-        { Verb: "lock", Key: folder, Session },
-        { Verb: "unlock", Key: folder, Session },
-        ...(held?.Session ? [{ Verb: "unlock", Key: keyOf(key), Session: held.Session } as const] : []),
-        { Verb: "lock", Key: keyOf(key), Value, Session },
-      ];
-      const written = await transact("the lock", operations, signal);
-      return written && { token: Number(written[0]?.LockIndex), handle: Session };
-    },
+    ...{ name, ttlMs, clock, random, take },
+    timeoutMs: Math.min(Math.max(STEP_MS, 1.5 * timeoutMs), ttlMs / 4),
     async renew(key, session, { signal }) {
-      const renewing = onSession("renew/{session}", { params: { session } }, signal);
-      if ((await renewing.catch(unlessUnknown)) === undefined) return false;
+      if (!(await sessions.renew(session, signal))) return false;
       // The key may have been deleted or taken by the same owner, while the session still exists.
-      return (await entryOf(key, signal))?.Session === session;
+      return (await entryOf(keyOf(key), signal))?.Session === session;
     },
     async give(key, session, { signal }) {
       // If the session ended first, the lock delay would apply.
       await transact("the release", [{ Verb: "unlock", Key: keyOf(key), Session: session }], signal);
-      await endSession(session, signal);
+      await sessions.end(session, signal);
     },
     async check({ signal }) {
       // No key has this index, so nothing is written.
       await transact("the permission check", [{ Verb: "cas", Key: keyOf("check"), Index: 1 }], signal);
-      await endSession(await openSession(signal), signal);
+      await sessions.end(await sessions.open(signal), new AbortController().signal);
     },
     dispose: async () => open.close(),
   });

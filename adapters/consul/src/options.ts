@@ -176,8 +176,13 @@ export interface ConsulLeaseOptions
    * the session, which lasts 20,000, or `ttlMs` if that is longer. 10,000 to 60,000. Default 15,000.
    */
   readonly ttlMs?: number;
-  /** Timeout for a request. Default 3,000. */
+  /** Timeout for a request. An acquisition or renewal gets at most a quarter of `ttlMs`. Default 3,000. */
   readonly timeoutMs?: number;
+  /**
+   * `count` is for an upgrade from a release whose tokens were 1, 2, 3: the node gives such tokens until a node with
+   * `time` has had the key. Counted tokens fall back when Consul is restored or replaced. Default `time`.
+   */
+  readonly tokens?: "count" | "time";
 }
 
 /** What discoveries and leases need to connect. */
@@ -206,6 +211,7 @@ export const CONSUL_LEASE_DEFAULTS = Object.freeze({
   prefix: "rollcall",
   ttlMs: 15_000,
   timeoutMs: CONSUL_DEFAULTS.timeoutMs,
+  tokens: "time",
 });
 
 type Defaulted = keyof typeof CONSUL_DEFAULTS;
@@ -284,7 +290,9 @@ export function checkOptions(options: ConsulDiscoveryOptions): CheckedOptions {
 }
 
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option or variable, and never what a secret one was */
-export function checkLeaseOptions(options: ConsulLeaseOptions): CheckedOptions & { readonly prefix: string } {
+export function checkLeaseOptions(
+  options: ConsulLeaseOptions,
+): CheckedOptions & Required<Pick<ConsulLeaseOptions, "prefix" | "tokens">> {
   const owner = "consulLease";
   const { service, url, token, tls, client, namespace, partition, timeoutMs, clock, random } = RULES;
   const rules: OptionRules<ConsulLeaseOptions> = {
@@ -292,6 +300,7 @@ export function checkLeaseOptions(options: ConsulLeaseOptions): CheckedOptions &
     prefix: { what: "a text that does not end with a slash", holds: (value) => isText(value) && !value.endsWith("/") },
     // Consul allows no longer lock delay.
     ttlMs: milliseconds(10_000, 60_000),
+    tokens: optionRule.oneOf("time", "count"),
   };
   const checked = checkConnection(owner, options, rules, CONSUL_LEASE_DEFAULTS);
   const isWhole = checked.client === undefined || (checked.client._put && checked.client._get);

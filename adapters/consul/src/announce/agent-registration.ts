@@ -6,7 +6,7 @@ import {
   systemClock,
 } from "@rollcall/core";
 import { ConsulCalls } from "../calls.js";
-import { openClient } from "../client.js";
+import type { OpenClient } from "../client.js";
 import { watchHealth } from "../health-watch.js";
 import type { CheckedOptions } from "../options.js";
 import { ReadPermission } from "../read-permission.js";
@@ -17,10 +17,11 @@ export function agentRegistration(
   self: ServiceInstance,
   name: string,
   options: CheckedOptions,
+  connect: () => OpenClient,
 ): RegistrationDefinition {
   const { service, check, checkIntervalMs, timeoutMs, waitMs, clock = systemClock } = options;
   const { id, checkId, body } = serviceRecord(self, name, options);
-  const open = openClient(options);
+  const open = connect();
   const calls = new ConsulCalls(name, open, options);
   /** The agent syncs the service to the servers with the token of its registration, which may have been revoked. */
   let token: string | undefined;

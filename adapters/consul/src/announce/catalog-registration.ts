@@ -6,7 +6,7 @@ import {
   systemRandom,
 } from "@rollcall/core";
 import { ConsulCalls, type Endpoint, unlessUnknown } from "../calls.js";
-import { openClient } from "../client.js";
+import type { OpenClient } from "../client.js";
 import type { CheckedOptions } from "../options.js";
 import { removeCrashed, SESSION_KEY } from "./crashed-instances.js";
 import { serviceRecord } from "./service-record.js";
@@ -23,6 +23,7 @@ export function catalogRegistration(
   self: ServiceInstance,
   name: string,
   options: CheckedOptions,
+  connect: () => OpenClient,
 ): RegistrationDefinition {
   const { service, checkIntervalMs, timeoutMs, ttlMs, random = systemRandom } = options;
   const { id, checkId, body } = serviceRecord(self, name, options);
@@ -33,7 +34,7 @@ export function catalogRegistration(
       "the address that other nodes can reach, such as that of the pod.";
     throw new DiscoveryError("INVALID_OPTION", message, { adapter: name });
   }
-  const open = openClient(options);
+  const open = connect();
   const calls = new ConsulCalls(name, open, options);
   const record = {
     Service: { ID: id, Service: service, Address: address, Port: port, Tags: tags, Meta: meta },
