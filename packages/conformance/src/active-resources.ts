@@ -15,8 +15,8 @@ function activeResources(): ReadonlyMap<string, number> {
   return counts;
 }
 
-/** How often {@link leftovers} repeats the measured function. */
-const ROUNDS = 5;
+/** How often {@link leftovers} repeats the measured function after its first run. */
+export const ROUNDS = 5;
 
 /**
  * Finds resources that `use` leaves open, such as `5 × Timeout`. Returns an empty text if there are none.

@@ -1,4 +1,4 @@
-import { type Announcement, type ServiceInstance, sleep, systemClock } from "@rollcall/core";
+import { type Announcement, type Listing, type ServiceInstance, sleep, systemClock } from "@rollcall/core";
 import type { CaseContext } from "./case-context.js";
 import { find, show } from "./listings.js";
 import { check, fail, within } from "./verdict.js";
@@ -35,6 +35,7 @@ export async function withdraw(context: CaseContext, announcement: Announcement)
  * Waits with lookups until an instance is listed, or no longer listed. A subscription may miss a short absence.
  *
  * @param advice follows "… was still (not) listed after … ms: "
+ * @param see is called with each listing
  */
 export async function waitUntil(
   context: CaseContext,
@@ -42,10 +43,14 @@ export async function waitUntil(
   is: "listed" | "gone",
   withinMs: number,
   advice: string,
+  see: (listing: Listing) => void = () => {},
 ): Promise<void> {
   const other = await context.create();
   const deadline = performance.now() + withinMs;
-  while ((find(await other.lookup(), instance) === undefined) !== (is === "gone")) {
+  for (;;) {
+    const listing = await other.lookup();
+    see(listing);
+    if ((find(listing, instance) === undefined) === (is === "gone")) return;
     const state = is === "gone" ? "still listed" : "still missing";
     if (performance.now() > deadline) fail(`${show([instance])} was ${state} after ${withinMs} ms: ${advice}.`);
     await sleep(systemClock, 20);

@@ -51,7 +51,8 @@ describe("the suite rejects an adapter of a real server", async () => {
   const server = await startServer();
   afterAll(() => void server.process.kill());
   for (const { that, make, rejectedBy, says } of mutants) {
-    it.concurrent(`if the adapter ${that}`, async () => {
+    // Handles are counted for the whole process.
+    it(`if the adapter ${that}`, { concurrent: !rejectedBy.includes("handles") }, async () => {
       const harness = { ...smallHarness(server.port, make), settleMs: 5_000, silenceMs: 8_000, expiryMs: 8_000 };
       const { failed } = await runSuite(harness, (name) => name === rejectedBy);
       expect(failed[0]?.error?.message ?? "passed").toMatch(says);

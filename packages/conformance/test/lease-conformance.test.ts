@@ -1,13 +1,15 @@
+import { connect, type Socket } from "node:net";
 import { systemClock } from "@rollcall/core";
 import { inMemoryLease } from "@rollcall/core/lease";
 import { afterAll, describe, expect, it } from "vitest";
-import { LEASE_CONFORMANCE_GROUPS, type LeaseHarness, leaseConformance } from "../src/index.js";
+import { LEASE_CONFORMANCE_GROUPS, type LeaseHarness, leaseConformance, tcpDoor } from "../src/index.js";
 import { leases } from "./broken/leases.js";
 import { runLeaseSuite } from "./support/collecting-runner.js";
 import { storeHarness } from "./support/store-lease.js";
 import { inVirtualTime } from "./support/virtual-time.js";
 
 const HANDLES = "a disposed lease leaves no handles open";
+const CONNECTING = "a lease that is disposed while it connects leaves no handles open";
 const without = { handles: "real timers cannot be counted in virtual time" };
 const names = LEASE_CONFORMANCE_GROUPS.flatMap(({ cases }) => cases.map(({ name }) => name));
 
@@ -15,7 +17,7 @@ describe("the suite for leases", () => {
   it("accepts a correct lease", async () => {
     const { failed, results } = await inVirtualTime(() => runLeaseSuite(storeHarness({}, { without })));
     expect(failed.map(({ name, error }) => `${name}: ${error?.message}`)).toEqual([]);
-    expect(results.map(({ name }) => name)).toEqual(names.filter((name) => name !== HANDLES));
+    expect(results.map(({ name }) => name)).toEqual(names.filter((name) => ![HANDLES, CONNECTING].includes(name)));
   });
 
   for (const { that, rejectedBy, says, ...defect } of leases) {
@@ -49,8 +51,28 @@ describe("the suite for leases", () => {
     expect(failed[0]?.error?.message).toMatch(/still open after dispose: \d+ × Timeout/);
   });
 
+  it.for([
+    ["accepts", "destroy", /passed/],
+    ["rejects", "end", /Destroy sockets that are still connecting/],
+  ] as const)("%s a lease whose dispose calls %s() of a connecting socket", async ([, close, says], test) => {
+    const create = async () => {
+      const door = await tcpDoor({ port: 0 });
+      const lease = inMemoryLease();
+      let socket: Socket | undefined;
+      lease.faults.before = () => {
+        socket ??= connect(door.port, door.host).on("error", () => {});
+      };
+      test.onTestFinished(() => void socket?.destroy());
+      const dispose = () => lease[Symbol.asyncDispose]().then(() => void socket?.[close]());
+      return { lease: { ...lease, [Symbol.asyncDispose]: dispose }, door };
+    };
+    const harness = { name: "connecting", settleMs: 400, open: () => ({ create }) };
+    const { failed } = await runLeaseSuite(harness, (name) => name === CONNECTING);
+    expect(failed[0]?.error?.message ?? "passed").toMatch(says);
+  });
+
   it("has a broken lease for each case", () => {
-    const rejecting = new Set([HANDLES, ...leases.map(({ rejectedBy }) => rejectedBy)]);
+    const rejecting = new Set([HANDLES, CONNECTING, ...leases.map(({ rejectedBy }) => rejectedBy)]);
     expect(names.filter((name) => !rejecting.has(name))).toEqual([]);
   });
 

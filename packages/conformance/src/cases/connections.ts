@@ -1,7 +1,10 @@
 import { sleep, systemClock } from "@rollcall/core";
+import { leftovers } from "../active-resources.js";
 import type { CaseContext } from "../case-context.js";
 import { group } from "../conformance-case.js";
-import { check } from "../verdict.js";
+import { inBlackHole } from "../door/black-hole.js";
+import { check, outcome } from "../verdict.js";
+import { DEPARTURE_MS } from "../watcher.js";
 
 /** How often a case repeats something. */
 const ROUNDS = 5;
@@ -49,6 +52,26 @@ export const connections = group("connections", (it) => {
     const advice = "unref() does not close a connection: end it, and the pool of the client, in dispose";
     await closes(context, before, context.timing.settleMs, "dispose", advice);
   });
+
+  it(
+    "a discovery that is disposed while it connects leaves no handles open",
+    ["handles", "dispose", "door"],
+    async (context) => {
+      const { releaseMs } = context.timing;
+      const use = async () => {
+        const discovery = await context.create();
+        context.watch(discovery).ask();
+        await outcome(discovery.lookup(), DEPARTURE_MS);
+        await context.dispose(discovery);
+      };
+      const left = await inBlackHole([context.door], () => leftovers(use, releaseMs));
+      check(
+        left === "",
+        `a discovery that was disposed while its packets were dropped leaves ${left} open: destroy sockets that are ` +
+          "still connecting, because end() waits for the connection.",
+      );
+    },
+  );
 });
 
 /** Waits until at most so many connections are open. */

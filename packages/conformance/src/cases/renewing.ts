@@ -1,7 +1,12 @@
-import { sleep, systemClock } from "@rollcall/core";
-import { announce, announced, staysGone, waitUntil } from "../announcing-steps.js";
+import { type Listing, type ServiceInstance, sleep, systemClock } from "@rollcall/core";
+import { APPEARS, announce, staysGone, waitUntil } from "../announcing-steps.js";
+import type { CaseContext } from "../case-context.js";
 import { group } from "../conformance-case.js";
-import { outcome } from "../verdict.js";
+import { find, show } from "../listings.js";
+import { check, outcome } from "../verdict.js";
+
+/** Longer than the time between two lookups of `waitUntil`, in milliseconds. */
+const YOUNGER_MS = 100;
 
 /** The registration of a node over time: while the registry is away, and after the node was killed or has left. */
 export const renewing = group("renewing", (it) => {
@@ -19,21 +24,31 @@ export const renewing = group("renewing", (it) => {
   });
 
   it(
-    "the instance of a killed node is removed by the registry",
+    "the instance of a killed node is removed by the registry, and that of a running node is not",
     ["announce", "unavailability", "expiry"],
     async (context) => {
       const expiryMs = context.limitOf("expiry");
-      const { self, discovery, announcement } = await announced(context);
-      const { settleMs } = context.timing;
+      const observer = await context.settled();
+      const discovery = await context.createAnnouncer();
+      const self = context.instance(1);
+      const startedAt = performance.now();
+      const announcement = await discovery.announce(self);
+      await observer.until([context.baselineInstance, self], APPEARS);
+      const { settleMs, quietMs } = context.timing;
       // Withdrawals and renewals do not reach the registry, as if the process had been killed.
       await context.makeUnavailable();
       await outcome(announcement[Symbol.asyncDispose](), settleMs);
       await outcome(discovery[Symbol.asyncDispose]?.() ?? Promise.resolve(), settleMs);
       await context.restore();
+      // The second record would expire as much later as it is younger, which tells the time whatever quietMs is.
+      await sleep(systemClock, YOUNGER_MS);
+      const running = (await announce(context, context.instance(2))).instance;
+      const youngerMs = performance.now() - startedAt;
       const advice =
         "a killed node cannot withdraw: register with a time-to-live, a lease or a session, and renew it; " +
         "if that takes longer, set expiryMs of the harness, and without.expiry if the mechanism has nothing like it";
-      await waitUntil(context, self, "gone", expiryMs, advice);
+      await waitUntil(context, self, "gone", expiryMs, advice, (listing) => isListed(listing, running));
+      await staysListed(context, running, youngerMs + quietMs);
     },
   );
 
@@ -61,3 +76,25 @@ export const renewing = group("renewing", (it) => {
     },
   );
 });
+
+function isListed(listing: Listing, instance: ServiceInstance): void {
+  check(
+    find(listing, instance),
+    `${show([instance])} expired while its node was running: renew the registration well before it expires, such as ` +
+      "three times in its time-to-live.",
+  );
+}
+
+/** Looks almost without a pause, and listens, because a late renewal leaves only a short gap. */
+async function staysListed(context: CaseContext, instance: ServiceInstance, forMs: number): Promise<void> {
+  const other = await context.create();
+  const watcher = context.watch(other);
+  for (const end = performance.now() + forMs; performance.now() < end; await sleep(systemClock, 1)) {
+    watcher.ask();
+    isListed(await other.lookup(), instance);
+    if (!watcher.hasAnswer) continue;
+    const wasListed = find(watcher.last ?? [], instance) !== undefined;
+    const listing = await watcher.next("a subscription goes on while the backend responds");
+    if (wasListed) isListed(listing, instance);
+  }
+}

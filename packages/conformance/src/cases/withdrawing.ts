@@ -1,4 +1,5 @@
 import { isDiscoveryError } from "@rollcall/core";
+import { abortAtEachStep } from "../aborted-registration.js";
 import { announced, staysGone, withdraw } from "../announcing-steps.js";
 import { group } from "../conformance-case.js";
 import { find, show, showError } from "../listings.js";
@@ -128,6 +129,12 @@ export const withdrawing = group("withdrawing", (it) => {
         "its answer and then remove the instance";
       await staysGone(context, self, advice);
     },
+  );
+
+  it(
+    "announce leaves nothing registered if its signal aborts at any step of the first registration",
+    ["announce", "dispose", "door"],
+    abortAtEachStep,
   );
 
   it("dispose withdraws all announced instances", ["announce", "dispose"], async (context) => {

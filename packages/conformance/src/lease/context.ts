@@ -2,7 +2,7 @@ import type { HeldLease, Lease } from "@rollcall/core/lease";
 import type { PassOptions } from "../harness.js";
 import { showError } from "../listings.js";
 import { check, fail, outcome, within } from "../verdict.js";
-import type { LeaseBackend, LeaseDoor, LeaseTiming, TestedLease } from "./harness.js";
+import type { LeaseBackend, LeaseDoor, LeaseHarness, LeaseTiming, TestedLease } from "./harness.js";
 
 /** The key of most cases. */
 export const KEY = "billing";
@@ -12,12 +12,25 @@ const AGAIN_MS = 100;
 /** The backend of one case, with the leases to clean up after it. */
 export class LeaseContext {
   readonly timing: LeaseTiming;
-  readonly backend: LeaseBackend;
+  #backend: LeaseBackend;
+  readonly #open: LeaseHarness["open"];
   readonly #created = new Set<TestedLease>();
 
-  constructor(backend: LeaseBackend, timing: LeaseTiming) {
-    this.backend = backend;
+  constructor(backend: LeaseBackend, timing: LeaseTiming, open: LeaseHarness["open"] = () => backend) {
+    this.#backend = backend;
+    this.#open = open;
     this.timing = timing;
+  }
+
+  get backend(): LeaseBackend {
+    return this.#backend;
+  }
+
+  /** Disposes all leases, and goes on with an empty part of the registry. */
+  async loseAllData(): Promise<void> {
+    await this.close();
+    this.#created.clear();
+    this.#backend = await this.#open();
   }
 
   /** Creates a lease under test, as another node would have it. */

@@ -10,6 +10,7 @@ export const LEASE_CAPABILITIES = Object.freeze({
   restart: "the backend has restart()",
   rights: "the backend has createWithoutRights()",
   check: "the lease has check()",
+  calendar: "tokens follow the calendar, as those of nextToken() do",
   handles: "the suite can count the open handles of the process",
 } as const);
 

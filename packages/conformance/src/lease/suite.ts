@@ -4,12 +4,13 @@ import { failures } from "./cases/failures.js";
 import { owners } from "./cases/owners.js";
 import { release } from "./cases/release.js";
 import { time } from "./cases/time.js";
+import { tokens } from "./cases/tokens.js";
 import { LeaseContext } from "./context.js";
 import { checkLeaseHarness, type LeaseCapability, type LeaseHarness, type LeaseTiming } from "./harness.js";
 import type { LeaseCase, LeaseGroup } from "./lease-case.js";
 
 /** All cases, in the order in which an author should fix failures. */
-export const LEASE_CONFORMANCE_GROUPS: readonly LeaseGroup[] = Object.freeze([owners, release, time, failures]);
+export const LEASE_CONFORMANCE_GROUPS: readonly LeaseGroup[] = Object.freeze([owners, release, tokens, time, failures]);
 
 /** A skipped case with the missing capability. */
 export interface SkippedLeaseCase {
@@ -60,7 +61,7 @@ export function leaseConformance(
 }
 
 async function runCase(one: LeaseCase, harness: LeaseHarness, timing: LeaseTiming, limitMs: number): Promise<void> {
-  const context = new LeaseContext(await harness.open(), timing);
+  const context = new LeaseContext(await harness.open(), timing, () => harness.open());
   try {
     await within(one.run(context), limitMs, "the case did not finish: a promise of the lease or harness never settles");
   } finally {

@@ -1,4 +1,4 @@
-import type { HeldLease } from "@rollcall/core/lease";
+import type { HeldLease, Taken } from "@rollcall/core/lease";
 import type { Defect } from "../support/store-lease.js";
 
 export interface BrokenLease extends Defect {
@@ -19,7 +19,31 @@ const holding = (change: (held: HeldLease, registry: Parameters<NonNullable<Defe
     }),
   }) satisfies Defect;
 
+/** Changes what `take` returns. */
+const taking = (change: (taken: Taken<number>) => Taken<number>) =>
+  ({
+    definition: ({ take }) => ({ take: (...request) => take(...request).then((taken) => taken && change(taken)) }),
+  }) satisfies Defect;
+
 export const leases: readonly BrokenLease[] = [
+  {
+    that: "counts its tokens in the registry",
+    ...taking(({ handle }) => ({ token: handle, handle })),
+    rejectedBy: "tokens grow after the registry has lost all its data",
+    says: /the token 1 follows 8: compute the token with nextToken/,
+  },
+  {
+    that: "lets the tokens of a busy key run ahead of the clock",
+    ...taking(({ token, handle }) => ({ token, handle })),
+    rejectedBy: "tokens grow after the registry has lost all its data",
+    says: /return its time as timeMs/,
+  },
+  {
+    that: "takes the milliseconds since 1970 as its token",
+    ...taking(({ timeMs = 0, handle }) => ({ token: Math.floor(timeMs), handle })),
+    rejectedBy: "tokens grow when a cluster moves from or to another registry",
+    says: /of another registry would follow/,
+  },
   {
     that: "never gets a key",
     definition: () => ({ take: async () => undefined }),

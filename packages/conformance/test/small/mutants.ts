@@ -22,6 +22,22 @@ export interface Mutant {
 const mutant = (that: string, kind: new (options: SmallOptions) => SmallAdapter, rejectedBy: string, says: RegExp) =>
   ({ that, make: (options) => new kind(options), rejectedBy, says }) satisfies Mutant;
 
+const EXPIRY = "the instance of a killed node is removed by the registry, and that of a running node is not";
+const ANY_STEP = "announce leaves nothing registered if its signal aborts at any step of the first registration";
+
+/** Greets the server on each connection before it sends the request, as a client with TLS or a login does. */
+class GreetingAdapter extends SmallAdapter {
+  override async send(request: object, signal?: AbortSignal) {
+    const connection = this.connect(signal);
+    try {
+      await connection.ask({ op: "ping" });
+      return await connection.ask(request);
+    } finally {
+      this.close(connection);
+    }
+  }
+}
+
 export const mutants: readonly Mutant[] = [
   mutant(
     "does nothing to withdraw",
@@ -92,7 +108,7 @@ export const mutants: readonly Mutant[] = [
         await this.send({ op: "put", key: formatEndpoint(self), value: self }, AbortSignal.timeout(this.timeoutMs));
       }
     },
-    "the instance of a killed node is removed by the registry",
+    EXPIRY,
     /register with a time-to-live, a lease or a session/,
   ),
   mutant(
@@ -105,6 +121,43 @@ export const mutants: readonly Mutant[] = [
     },
     "announce leaves nothing registered if its signal aborts while the backend writes",
     /do not pass the caller's signal on to the registration/,
+  ),
+  mutant(
+    "passes the caller's signal on to the first registration, over a connection for each request",
+    class extends GreetingAdapter {
+      override async announce(self: ServiceInstance, request: SessionRequest) {
+        const { ttlMs } = this.options;
+        await this.send({ op: "put", key: formatEndpoint(self), value: self, ttlMs }, request.signal);
+        const renewing = this.renew(self, request);
+        return { withdraw: () => renewing.then(() => this.unregister(self)) };
+      }
+    },
+    ANY_STEP,
+    /do not pass the caller's signal on to the registration/,
+  ),
+  mutant(
+    "passes the caller's signal on to the registration, and removes the instance without waiting for the response",
+    class extends SmallAdapter {
+      override async register(self: ServiceInstance, signal: AbortSignal) {
+        const { ttlMs } = this.options;
+        await this.send({ op: "put", key: formatEndpoint(self), value: self, ttlMs }, signal).catch(async (error) => {
+          await this.unregister(self);
+          throw error;
+        });
+      }
+    },
+    ANY_STEP,
+    /do not pass the caller's signal on to the registration/,
+  ),
+  mutant(
+    "renews just after the expiry, which is much later than quietMs",
+    class extends SmallAdapter {
+      constructor(options: SmallOptions) {
+        super({ ...options, ttlMs: 3_000, renewMs: 3_100 });
+      }
+    },
+    EXPIRY,
+    /expired while its node was running: renew the registration well before it expires/,
   ),
   mutant(
     "ignores the signal while it connects",
@@ -229,5 +282,17 @@ export const mutants: readonly Mutant[] = [
     },
     "wrong credentials fail with UNAUTHENTICATED or FORBIDDEN",
     /lookup failed with UNAVAILABLE .*: throw a DiscoveryError of code UNAUTHENTICATED/,
+  ),
+  mutant(
+    "ends a socket that is still connecting instead of destroying it",
+    class extends SmallAdapter {
+      override connect(signal?: AbortSignal) {
+        const connection = super.connect(signal);
+        connection.close = () => void connection.socket.end();
+        return connection;
+      }
+    },
+    "a discovery that is disposed while it connects leaves no handles open",
+    /destroy sockets that are still connecting/,
   ),
 ];

@@ -1,5 +1,5 @@
 import { type Clock, DiscoveryError } from "@rollcall/core";
-import { defineLease, type Lease, type LeaseDefinition, LeaseStore } from "@rollcall/core/lease";
+import { defineLease, type Lease, type LeaseDefinition, LeaseStore, nextToken } from "@rollcall/core/lease";
 import type { LeaseDoor, LeaseHarness } from "../../src/index.js";
 
 const TTL_MS = 15_000;
@@ -13,8 +13,17 @@ const clock: Clock = {
   },
 };
 
+/** The calendar, which goes on with that clock. */
+const calendar = () => {
+  const origin = Date.now() - performance.now();
+  return () => origin + performance.now();
+};
+
 export interface Registry {
   readonly store: LeaseStore;
+  /** Milliseconds since 1970. */
+  readonly time: () => number;
+  lastToken: number;
   /** Number of restarts. */
   restarts: number;
 }
@@ -28,14 +37,16 @@ export interface Defect {
 
 /** A harness for leases in the memory of this process, whose doors delay or refuse requests. */
 export function storeHarness(defect: Defect = {}, overrides: Partial<LeaseHarness> = {}): LeaseHarness {
+  let time: (() => number) | undefined;
   return {
     name: "store",
     expiryMs: TTL_MS + 1_000,
     open() {
-      const registry = { store: new LeaseStore(clock), restarts: 0 };
+      time ??= calendar();
+      const registry = { store: new LeaseStore(clock), time, lastToken: 0, restarts: 0 };
       const create = (mayWrite: boolean) => {
         const door = new StoreDoor();
-        const correct = definitionOf(registry.store, door, mayWrite);
+        const correct = definitionOf(registry, door, mayWrite);
         const lease = defineLease({ ...correct, ...defect.definition?.(correct, registry) });
         return { lease: { ...lease, ...defect.lease?.(lease, registry) }, door };
       };
@@ -79,8 +90,9 @@ class StoreDoor implements LeaseDoor {
   }
 }
 
-function definitionOf(store: LeaseStore, door: StoreDoor, mayWrite: boolean): LeaseDefinition<number> {
+function definitionOf(registry: Registry, door: StoreDoor, mayWrite: boolean): LeaseDefinition<number> {
   const name = "store(tests)";
+  const { store } = registry;
   const write = async () => {
     await door.pass();
     if (!mayWrite) throw new DiscoveryError("FORBIDDEN", `${name}: the user may not write.`, { adapter: name });
@@ -90,8 +102,11 @@ function definitionOf(store: LeaseStore, door: StoreDoor, mayWrite: boolean): Le
     async take(key, { owner, ttlMs }) {
       const seen = store.tokenOf(key) ?? 0;
       await write();
-      const token = store.take(key, owner, ttlMs, seen);
-      return token === undefined ? undefined : { token, handle: token };
+      const handle = store.take(key, owner, ttlMs, seen);
+      if (handle === undefined) return undefined;
+      const timeMs = registry.time();
+      registry.lastToken = nextToken(timeMs, registry.lastToken);
+      return { token: registry.lastToken, timeMs, handle };
     },
     async renew(key, handle) {
       await write();

@@ -1,6 +1,9 @@
 import { isDiscoveryError } from "@rollcall/core";
-import { leftovers } from "../../active-resources.js";
+import { leftovers, ROUNDS } from "../../active-resources.js";
+import { inBlackHole } from "../../door/black-hole.js";
+import { TcpDoor } from "../../door/tcp-door.js";
 import { check, outcome } from "../../verdict.js";
+import { DEPARTURE_MS } from "../../watcher.js";
 import { KEY, pause } from "../context.js";
 import { group } from "../lease-case.js";
 
@@ -127,5 +130,20 @@ export const release = group("release", (it) => {
       await lease[Symbol.asyncDispose]?.();
     }, context.timing.settleMs);
     check(left === "", `still open after dispose: ${left}. Close connections and timers in dispose.`);
+  });
+
+  it("a lease that is disposed while it connects leaves no handles open", ["handles", "door"], async (context) => {
+    const nodes = await Promise.all(Array.from({ length: 1 + ROUNDS }, () => context.createWithDoor()));
+    const doors = nodes.map(({ door }) => door);
+    const use = async () => {
+      const lease = nodes.pop()?.lease;
+      await outcome(Promise.resolve(lease?.acquire(KEY, { owner: "a" })), DEPARTURE_MS);
+      await lease?.[Symbol.asyncDispose]?.();
+    };
+    // Other doors can only stall.
+    for (const door of doors) await door.stall();
+    const tcpDoors = doors.filter((door) => door instanceof TcpDoor);
+    const left = await inBlackHole(tcpDoors, () => leftovers(use, context.timing.settleMs));
+    check(left === "", `still open after dispose: ${left}. Destroy sockets that are still connecting.`);
   });
 });
