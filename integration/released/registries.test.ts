@@ -16,7 +16,7 @@ import type { Cleanup } from "../support/cleanup.ts";
 import { freePort } from "../support/ports.ts";
 import { FIRST_RELEASE, RELEASES } from "./releases.ts";
 import { eachSeesAll, type NodeProcess, startNode } from "./support/node-process.ts";
-import { findRelease, TODAY } from "./support/released-packages.ts";
+import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
 /** A registry with a function that opens one for a test; undefined if its server is not available. */
 type Place = readonly [name: string, open: ((onEnd: Cleanup) => Promise<AdapterSetup>) | undefined];
@@ -39,6 +39,12 @@ const LEASES: Readonly<Record<string, string>> = {
   etcd: "etcdLease",
   PostgreSQL: "postgresLease",
 };
+/**
+ * Where released nodes count their tokens: the version of a key in etcd, and its `LockIndex` in Consul. No request sets
+ * these numbers (`storeTxnWrite.put` in etcd's `mvcc/kvstore_txn.go`, `kvsLockTxn` in Consul's `state/kvs.go`).
+ */
+const COUNTED = ["Consul", "etcd"];
+type Trio = [NodeProcess, NodeProcess, NodeProcess];
 /** The options that a lease shares with the discovery of its registry. */
 const ACCESS = ["service", "url", "urls", "password"];
 
@@ -64,24 +70,40 @@ for (const commit of RELEASES) {
 
       const factory = LEASES[name];
       if (factory === undefined || commit === FIRST_RELEASE) continue;
+      /** Starts a released node, and a current one for each set of further options. */
+      const startNodes = async (onEnd: Cleanup, ...added: readonly object[]) => {
+        const { module, options } = await (open as NonNullable<typeof open>)(onEnd);
+        const access = Object.fromEntries(Object.entries(options).filter(([option]) => ACCESS.includes(option)));
+        const start = (packages: Packages, more: object) =>
+          startNode(packages, { registryLease: { module, factory, options: { ...access, ...more } } }, onEnd);
+        return Promise.all([start(release, {}), ...added.map((more) => start(TODAY, more))]) as Promise<Trio>;
+      };
+      const isCounted = COUNTED.includes(name);
+
       it.skipIf(!open)(
         `take turns with a lease in ${name}, with growing tokens`,
         async ({ expect, onTestFinished }) => {
-          const { module, options } = await (open as NonNullable<typeof open>)(onTestFinished);
-          const access = Object.fromEntries(Object.entries(options).filter(([option]) => ACCESS.includes(option)));
-          const setup = { registryLease: { module, factory, options: access } };
-          const [old, current] = await Promise.all([
-            startNode(release, setup, onTestFinished),
-            startNode(TODAY, setup, onTestFinished),
-          ]);
-          let last = 0;
-          for (const holder of [old, current, old]) {
+          const nodes = await startNodes(onTestFinished, isCounted ? { tokens: "count" } : {}, {});
+          const [old, first, second] = nodes;
+          const turn = async (holder: NodeProcess) => {
             const token = await holder.ask("acquire", "billing");
-            expect(token).toBeGreaterThan(last);
-            expect(await (holder === old ? current : old).ask("acquire", "billing")).toBeUndefined();
+            for (const other of nodes)
+              if (other !== holder) expect(await other.ask("acquire", "billing")).toBeUndefined();
             await holder.ask("release");
-            last = token as number;
+            return token as number;
+          };
+          let last = 0;
+          // The two steps of the upgrade: first beside released nodes, then beside nodes without the option.
+          for (const holder of [first, old, first, old, second, first, second]) {
+            const token = await turn(holder);
+            expect(token).toBeGreaterThan(last);
+            last = token;
           }
+          // A released node cannot follow the calendar where it counts. It still excludes the others, and a storage
+          // that has seen the higher token refuses it.
+          const late = await turn(old);
+          expect(Math.sign(late - last)).toBe(isCounted ? -1 : 1);
+          expect(await turn(second)).toBeGreaterThan(Math.max(late, last));
         },
       );
     }

@@ -38,7 +38,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "integration/guide/downing.test.ts": [],
   "integration/guide/testing-your-cluster.test.ts": [],
   "integration/kubernetes/": ["etcd-new", "kubernetes", "kubectl"],
-  "integration/leases/": ["postgres"],
+  "integration/leases/": ["consul", "etcd-old", "postgres"],
   "integration/management/page.test.ts": [],
   "integration/mdns/": ["avahi"],
   "integration/nats/": ["nats-old", "nats-new"],
