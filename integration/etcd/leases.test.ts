@@ -37,6 +37,7 @@ for (const { name: version, program, withClient } of variants) {
 
   leaseConformance(vitest, {
     name,
+    without: withClient ? { connecting: "the sockets belong to the client, whose close() leaves them" } : {},
     // etcd checks twice a second for expired leases.
     expiryMs: TTL_MS + 3_000,
     open() {

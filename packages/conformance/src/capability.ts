@@ -19,6 +19,7 @@ export const CAPABILITIES = Object.freeze({
   ipv6: "an instance can have an IPv6 address",
   ports: "two instances can share a host and differ in the port",
   handles: "the suite can count the open handles of the process",
+  connecting: "dispose can close sockets that are still connecting, which some client libraries cannot",
   silence: "a subscription notices that the backend has stopped answering",
   expiry: "the registry removes the instance of a killed node by itself",
   door: "the discoveries reach the backend through a TCP door, see tcpDoor()",

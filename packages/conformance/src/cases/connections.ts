@@ -55,7 +55,7 @@ export const connections = group("connections", (it) => {
 
   it(
     "a discovery that is disposed while it connects leaves no handles open",
-    ["handles", "dispose", "door"],
+    ["handles", "dispose", "door", "connecting"],
     async (context) => {
       const { releaseMs } = context.timing;
       const use = async () => {

@@ -12,6 +12,7 @@ export const LEASE_CAPABILITIES = Object.freeze({
   check: "the lease has check()",
   calendar: "tokens follow the calendar, as those of nextToken() do",
   handles: "the suite can count the open handles of the process",
+  connecting: "dispose can close sockets that are still connecting, which some client libraries cannot",
 } as const);
 
 export type LeaseCapability = keyof typeof LEASE_CAPABILITIES;

@@ -132,18 +132,22 @@ export const release = group("release", (it) => {
     check(left === "", `still open after dispose: ${left}. Close connections and timers in dispose.`);
   });
 
-  it("a lease that is disposed while it connects leaves no handles open", ["handles", "door"], async (context) => {
-    const nodes = await Promise.all(Array.from({ length: 1 + ROUNDS }, () => context.createWithDoor()));
-    const doors = nodes.map(({ door }) => door);
-    const use = async () => {
-      const lease = nodes.pop()?.lease;
-      await outcome(Promise.resolve(lease?.acquire(KEY, { owner: "a" })), DEPARTURE_MS);
-      await lease?.[Symbol.asyncDispose]?.();
-    };
-    // Other doors can only stall.
-    for (const door of doors) await door.stall();
-    const tcpDoors = doors.filter((door) => door instanceof TcpDoor);
-    const left = await inBlackHole(tcpDoors, () => leftovers(use, context.timing.settleMs));
-    check(left === "", `still open after dispose: ${left}. Destroy sockets that are still connecting.`);
-  });
+  it(
+    "a lease that is disposed while it connects leaves no handles open",
+    ["handles", "door", "connecting"],
+    async (context) => {
+      const nodes = await Promise.all(Array.from({ length: 1 + ROUNDS }, () => context.createWithDoor()));
+      const doors = nodes.map(({ door }) => door);
+      const use = async () => {
+        const lease = nodes.pop()?.lease;
+        await outcome(Promise.resolve(lease?.acquire(KEY, { owner: "a" })), DEPARTURE_MS);
+        await lease?.[Symbol.asyncDispose]?.();
+      };
+      // Other doors can only stall.
+      for (const door of doors) await door.stall();
+      const tcpDoors = doors.filter((door) => door instanceof TcpDoor);
+      const left = await inBlackHole(tcpDoors, () => leftovers(use, context.timing.settleMs));
+      check(left === "", `still open after dispose: ${left}. Destroy sockets that are still connecting.`);
+    },
+  );
 });
