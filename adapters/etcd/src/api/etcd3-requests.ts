@@ -37,7 +37,8 @@ export class Etcd3Requests implements EtcdApi {
   rest(): void {}
 
   async get(key: string): Promise<KeyValue | undefined> {
-    const request = { key: Buffer.from(key), range_end: Buffer.alloc(0) };
+    // The client would send an empty end, which etcd takes for all keys from this one on.
+    const request = { key: Buffer.from(key), range_end: Buffer.from(`${key}\0`) };
     const { kvs } = await this.#call((options) => this.#client.kv.range(request, options));
     return kvs[0] && pairOf(kvs[0]);
   }
