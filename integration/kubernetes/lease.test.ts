@@ -64,12 +64,6 @@ describe.skipIf(!programs)("a lease in Kubernetes", { concurrent: true, timeout:
     const [a, b] = [await lease(), await lease()];
     const held = await a.acquire("billing", { owner: "a" });
     await writer.send("DELETE", `${path}/orders.billing`);
-    // Without the object, tokens have the precision of the server's clock.
-    await until(
-      () => Date.now() / 1_000 > (held?.token as number) + 1,
-      () => "the second is over",
-      IN_TIME_MS,
-    );
     const next = await b.acquire("billing", { owner: "b" });
     expect(next?.token).toBeGreaterThan(held?.token as number);
   });
