@@ -2,7 +2,7 @@ import { sleep, systemClock } from "@rollcall/core";
 import { leftovers } from "../active-resources.js";
 import type { CaseContext } from "../case-context.js";
 import { group } from "../conformance-case.js";
-import { inBlackHole } from "../door/black-hole.js";
+import { CONNECTING_MS, inBlackHole } from "../door/black-hole.js";
 import { check, outcome } from "../verdict.js";
 import { DEPARTURE_MS } from "../watcher.js";
 
@@ -57,14 +57,13 @@ export const connections = group("connections", (it) => {
     "a discovery that is disposed while it connects leaves no handles open",
     ["handles", "dispose", "door", "connecting"],
     async (context) => {
-      const { releaseMs } = context.timing;
       const use = async () => {
         const discovery = await context.create();
         context.watch(discovery).ask();
         await outcome(discovery.lookup(), DEPARTURE_MS);
         await context.dispose(discovery);
       };
-      const left = await inBlackHole([context.door], () => leftovers(use, releaseMs));
+      const left = await inBlackHole([context.door], () => leftovers(use, CONNECTING_MS));
       check(
         left === "",
         `a discovery that was disposed while its packets were dropped leaves ${left} open: destroy sockets that are ` +

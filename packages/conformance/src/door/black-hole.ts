@@ -14,6 +14,11 @@ const LISTENER = `
   });`;
 /** More connections than the queue of a listener takes. */
 const FILLERS = 4;
+/**
+ * How long a connecting socket may outlive dispose, in milliseconds. `fetch` gives it up after 10 s, and its caller
+ * cannot close it. The system alone takes two minutes.
+ */
+export const CONNECTING_MS = 12_000;
 
 /**
  * Runs `act` while connections to these doors stay in the state of connecting, as if a firewall dropped their packets.

@@ -1,6 +1,6 @@
 import { isDiscoveryError } from "@rollcall/core";
 import { leftovers, ROUNDS } from "../../active-resources.js";
-import { inBlackHole } from "../../door/black-hole.js";
+import { CONNECTING_MS, inBlackHole } from "../../door/black-hole.js";
 import { TcpDoor } from "../../door/tcp-door.js";
 import { check, outcome } from "../../verdict.js";
 import { DEPARTURE_MS } from "../../watcher.js";
@@ -146,7 +146,7 @@ export const release = group("release", (it) => {
       // Other doors can only stall.
       for (const door of doors) await door.stall();
       const tcpDoors = doors.filter((door) => door instanceof TcpDoor);
-      const left = await inBlackHole(tcpDoors, () => leftovers(use, context.timing.settleMs));
+      const left = await inBlackHole(tcpDoors, () => leftovers(use, CONNECTING_MS));
       check(left === "", `still open after dispose: ${left}. Destroy sockets that are still connecting.`);
     },
   );
