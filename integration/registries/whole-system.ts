@@ -20,6 +20,10 @@ function nodesOf(registry: Registry, server: RegistryServer, onTestFinished: OnT
   return () => Member.start({ port: 0, contacts: [], discovery }, { onTestFinished });
 }
 
+async function discoveryOf({ module, factory }: Registry, server: RegistryServer): Promise<DefinedDiscovery> {
+  return (await import(module))[factory](server.options(SERVICE, { port: server.port }));
+}
+
 /** The tests of a cluster of real processes that use a real server of this registry. */
 export function wholeSystem(registry: Registry): void {
   describe(`a cluster that knows only ${registry.name}`, { concurrent: true, timeout: LIMIT_MS }, () => {
@@ -66,15 +70,22 @@ export function wholeSystem(registry: Registry): void {
       for (const other of others) await other.hasSeen(`${victim.id} down`, `${victim.id} removed`);
     });
 
+    it("names its registry for an automatic address", async ({ expect, onTestFinished }) => {
+      const server = await registry.start({});
+      onTestFinished(() => server[Symbol.asyncDispose]());
+      await using discovery = await discoveryOf(registry, server);
+      const hints = await discovery.addressHints?.({ port: 7337, signal: new AbortController().signal });
+      expect(hints).toEqual({ registryHosts: [expect.stringContaining("127.0.0.1")] });
+    });
+
     it("tells all replicas that announce one address", async ({ expect, onTestFinished }) => {
       const server = await registry.start({});
       onTestFinished(() => server[Symbol.asyncDispose]());
-      const create: (options: object) => DefinedDiscovery = (await import(registry.module))[registry.factory];
       const port = await freePort();
       const systems: ClusterSystem[] = [];
       // As containers that have only set bindHost.
       for (const bindHost of ["127.0.0.2", "127.0.0.3", "127.0.0.4"]) {
-        const discovery = create(server.options(SERVICE, { port: server.port }));
+        const discovery = await discoveryOf(registry, server);
         onTestFinished(() => discovery[Symbol.asyncDispose]());
         const system = await ClusterSystem.start(SERVICE, (settings) => {
           Object.assign(settings, { discovery, logger: quietLogger });

@@ -83,7 +83,7 @@ for (const commit of RELEASES) {
       it.skipIf(!open)(
         `take turns with a lease in ${name}, with growing tokens`,
         async ({ expect, onTestFinished }) => {
-          const nodes = await startNodes(onTestFinished, isCounted ? { tokens: "count" } : {}, {});
+          const nodes = await startNodes(onTestFinished, {}, isCounted ? { tokens: "time" } : {});
           const [old, first, second] = nodes;
           const turn = async (holder: NodeProcess) => {
             const token = await holder.ask("acquire", "billing");
@@ -93,8 +93,8 @@ for (const commit of RELEASES) {
             return token as number;
           };
           let last = 0;
-          // The two steps of the upgrade: first beside released nodes, then beside nodes without the option.
-          for (const holder of [first, old, first, old, second, first, second]) {
+          // The two steps of the upgrade: the defaults beside released nodes, then the option.
+          for (const holder of [old, first, old, first, old, second, first, second]) {
             const token = await turn(holder);
             expect(token).toBeGreaterThan(last);
             last = token;

@@ -29,6 +29,8 @@ export {
   type ConsulTlsOptions,
 } from "./options.js";
 
+const LOCAL_AGENT = /^\s*(unix:|(https?:\/\/)?(localhost|127\.|\[::1\]))/i;
+
 /**
  * Lists the instances of a service in Consul, and registers nodes with an agent or the servers. Each subscription has
  * its own connection.
@@ -76,6 +78,21 @@ export function consulDiscovery(options: ConsulDiscoveryOptions): DefinedDiscove
     clock,
     random,
     timeoutMs,
+    async addressHints({ signal }) {
+      if (!checked.client && !LOCAL_AGENT.test(checked.url)) return { registryHosts: [checked.url] };
+      // The route to a local agent says nothing, but that to its servers does. The request needs no permission.
+      const open = openClient(checked);
+      try {
+        const asked = { what: "the query of the leader", needs: "nothing" };
+        const { body } = await new ConsulCalls(name, open, checked).ask("/status/leader", asked, signal);
+        return { registryHosts: [String(body)] };
+      } catch {
+        // The node can do without the hint, and its lookup reports the same failure.
+        return {};
+      } finally {
+        open.close();
+      }
+    },
     lookup: (request) => askListing(session(request), request),
     subscribe: (request) => watchListing(session(request), request),
     registration: (self) =>

@@ -62,6 +62,15 @@ export function consulLease(options: ConsulLeaseOptions): DefinedLease {
   };
   const entryOf = async (Key: string, signal: AbortSignal) =>
     (await transact("the query of a key", [{ Verb: "get", Key }], signal))?.[0];
+  let lastCount = 0;
+
+  /** Older nodes count, and leave the counter without flags. A count that has fallen shows that Consul was restored. */
+  const isCounting = async (signal: AbortSignal) => {
+    if (tokens !== "auto") return tokens === "count";
+    const seen = lastCount;
+    const counter = await entryOf(folder, signal);
+    return counter !== undefined && !counter.Flags && Number(counter.LockIndex) >= seen;
+  };
 
   const take = async (key: string, { owner, signal, started }: TakeRequest<string>) => {
     const Value = Buffer.from(owner).toString("base64");
@@ -69,21 +78,24 @@ export function consulLease(options: ConsulLeaseOptions): DefinedLease {
     if (held?.Session && held.Value !== Value) return undefined;
     const Session = await sessions.open(signal);
     started(Session);
-    const locks: Operation[] = [
+    const locks = (Flags: number): Operation[] => [
       // The folder itself is a key that counts, because Consul forgets the count of a deleted key.
-      { Verb: "lock", Key: folder, Session },
-      { Verb: "unlock", Key: folder, Session },
+      { Verb: "lock", Key: folder, Session, Flags },
+      { Verb: "unlock", Key: folder, Session, Flags },
       ...(held?.Session ? [{ Verb: "unlock", Key: keyOf(key), Session: held.Session } as const] : []),
       { Verb: "lock", Key: keyOf(key), Value, Session },
     ];
     const Key = recordOf(key);
     for (let stored = await entryOf(Key, signal); ; ) {
+      const counts = !stored && (await isCounting(signal));
       const timeMs = wallTime(clock);
-      const token = stored || tokens === "time" ? nextToken(timeMs, stored?.Flags) : 0;
+      const token = counts ? 0 : nextToken(timeMs, stored?.Flags);
       const Index = stored?.ModifyIndex ?? 0;
       const record: Operation = token ? { Verb: "cas", Key, Index, Flags: token } : { Verb: "check-not-exists", Key };
-      const written = await transact("the lock", [...locks, record], signal);
-      if (written) return { token: Math.max(token, Number(written[0]?.LockIndex)), timeMs, handle: Session };
+      const written = await transact("the lock", [...locks(token), record], signal);
+      const count = Number(written?.[0]?.LockIndex ?? 0);
+      lastCount = Math.max(lastCount, count);
+      if (written) return { token: Math.max(token, count), timeMs, handle: Session };
       // Tries again only if the record was in the way, which may have changed for another key.
       stored = await entryOf(Key, signal);
       if ((stored?.ModifyIndex ?? 0) === Index) return undefined;

@@ -179,10 +179,11 @@ export interface ConsulLeaseOptions
   /** Timeout for a request. An acquisition or renewal gets at most a quarter of `ttlMs`. Default 3,000. */
   readonly timeoutMs?: number;
   /**
-   * `count` is for an upgrade from a release whose tokens were 1, 2, 3: the node gives such tokens until a node with
-   * `time` has had the key. Counted tokens fall back when Consul is restored or replaced. Default `time`.
+   * `time`: tokens follow the calendar, and grow after Consul was restored. `count`: 1, 2, 3, as older nodes need them, until
+   * a node with `time` has had the key. `auto` goes on counting if the service has counted so far, and otherwise
+   * follows the calendar. Default `auto`.
    */
-  readonly tokens?: "count" | "time";
+  readonly tokens?: "auto" | "count" | "time";
 }
 
 /** What discoveries and leases need to connect. */
@@ -211,7 +212,7 @@ export const CONSUL_LEASE_DEFAULTS = Object.freeze({
   prefix: "rollcall",
   ttlMs: 15_000,
   timeoutMs: CONSUL_DEFAULTS.timeoutMs,
-  tokens: "time",
+  tokens: "auto",
 });
 
 type Defaulted = keyof typeof CONSUL_DEFAULTS;
@@ -300,7 +301,7 @@ export function checkLeaseOptions(
     prefix: { what: "a text that does not end with a slash", holds: (value) => isText(value) && !value.endsWith("/") },
     // Consul allows no longer lock delay.
     ttlMs: milliseconds(10_000, 60_000),
-    tokens: optionRule.oneOf("time", "count"),
+    tokens: optionRule.oneOf("auto", "time", "count"),
   };
   const checked = checkConnection(owner, options, rules, CONSUL_LEASE_DEFAULTS);
   const isWhole = checked.client === undefined || (checked.client._put && checked.client._get);

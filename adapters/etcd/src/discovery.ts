@@ -21,6 +21,7 @@ export function etcdDiscovery(options: EtcdDiscoveryOptions): DefinedDiscovery &
     timeoutMs: Math.max(DISCOVERY_DEFAULTS.timeoutMs, longestRequestMs(checked)),
     ...(clock === undefined ? {} : { clock }),
     ...(random === undefined ? {} : { random }),
+    addressHints: () => ({ registryHosts: checked.urls }),
     lookup: ({ signal }) => lookUp(name, checked, signal),
     subscribe: (request) => browse(name, checked, request),
     registration: (self) => etcdRegistration(self, name, checked, life.signal),

@@ -117,10 +117,11 @@ export interface EtcdLeaseOptions
    */
   readonly requestTimeoutMs?: number;
   /**
-   * `count` is for an upgrade from a release whose tokens were 1, 2, 3: the node gives such tokens until a node with
-   * `time` has had the key. Counted tokens fall back when etcd is restored or replaced. Default `time`.
+   * `time`: tokens follow the calendar, and grow after etcd was restored. `count`: 1, 2, 3, as older nodes need them, until
+   * a node with `time` has had the key. `auto` goes on counting if the service has counted so far, and otherwise
+   * follows the calendar. Default `auto`.
    */
-  readonly tokens?: "count" | "time";
+  readonly tokens?: "auto" | "count" | "time";
 }
 
 /** What an option is when it is not given; durations in milliseconds. */
@@ -139,7 +140,7 @@ export const ETCD_LEASE_DEFAULTS = Object.freeze({
   prefix: ETCD_DEFAULTS.prefix,
   ttlMs: 15_000,
   requestTimeoutMs: 2_000,
-  tokens: "time",
+  tokens: "auto",
 });
 
 export interface CheckedOptions extends Omit<EtcdDiscoveryOptions, keyof typeof ETCD_DEFAULTS> {
@@ -203,7 +204,7 @@ export function checkLeaseOptions(options: EtcdLeaseOptions): CheckedOptions & P
     keepAliveMs: _,
     progressMs: __,
     ...rules
-  } = { ...RULES, ttlMs: milliseconds(5_000), tokens: optionRule.oneOf("time", "count") };
+  } = { ...RULES, ttlMs: milliseconds(5_000), tokens: optionRule.oneOf("auto", "time", "count") };
   const checked = readOptions<EtcdLeaseOptions, typeof ETCD_LEASE_DEFAULTS>(owner, options, rules, ETCD_LEASE_DEFAULTS);
   return checkTogether(owner, options, { ...ETCD_DEFAULTS, ...checked }, ".leases");
 }

@@ -22,7 +22,7 @@ export interface Claim {
   readonly lease: number;
   /** Write only if the latest put of the key has this revision. 0: if the key does not exist. */
   readonly since: number;
-  /** A key that is written, too. Its version counts the claims that succeeded. */
+  /** A key that is written, too. Its version counts the claims that succeeded. Its value is that of the record. */
   readonly counter: string;
   /** A second key whose latest put has to have the revision `since`. With a value, it is written, too. */
   readonly record: { readonly key: string; readonly since: number; readonly value?: string | undefined };
@@ -98,7 +98,7 @@ export function encodeClaim({ key, value, lease, since, counter, record }: Claim
   const get = (name: string) => encodeMessage([1, encodeGet(name)]);
   const unchanged = (name: string, revision: number) => encodeMessage([2, MOD_REVISION], [3, name], [6, revision]);
   const comparisons = [[1, unchanged(key, since)] as const, [1, unchanged(record.key, record.since)] as const];
-  const writes = [put(encodePut(key, value, lease)), put(encodePut(counter, "", 0)), get(counter)];
+  const writes = [put(encodePut(key, value, lease)), put(encodePut(counter, record.value ?? "", 0)), get(counter)];
   if (record.value !== undefined) writes.unshift(put(encodePut(record.key, record.value, 0)));
   return encodeMessage(...comparisons, ...writes.map((write) => [2, write] as const), [3, get(key)]);
 }

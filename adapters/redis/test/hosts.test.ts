@@ -1,0 +1,15 @@
+import { createClient, createCluster } from "@redis/client";
+import { Cluster, Redis } from "ioredis";
+import { expect, it } from "vitest";
+import { hostsOf } from "../src/client.js";
+
+// None of these clients connects.
+it.each([
+  ["ioredis", () => new Redis("redis://cache.internal:6379", { lazyConnect: true })],
+  ["an ioredis Cluster", () => new Cluster([{ host: "cache.internal", port: 6379 }], { lazyConnect: true })],
+  ["ioredis with Sentinel", () => new Redis({ sentinels: [{ host: "cache.internal" }], name: "a", lazyConnect: true })],
+  ["node-redis", () => createClient({ url: "redis://cache.internal:6379" })],
+  ["a node-redis Cluster", () => createCluster({ rootNodes: [{ socket: { host: "cache.internal" } }] })],
+])("the host of a client of %s is found for an automatic address", (_, create) => {
+  expect(hostsOf(create())).toEqual([expect.stringContaining("cache.internal")]);
+});
