@@ -58,6 +58,18 @@ describe("tokens grow", { concurrent: true }, () => {
     expectGrowing([...tokens, ...(await tokensOf(lease, 1))]);
   });
 
+  it.skipIf(!consul)("after a restore, also for a node that counts them as older nodes do", async () => {
+    await using server = await ConsulServer.start(consul as Program, { remembers: true });
+    await using older = consulLease({ service, url: server.url, tokens: "count" });
+    await using lease = consulLease({ service, url: server.url });
+    const tokens = await tokensOf(older, 1);
+    const body = await (await fetch(`${server.url}/v1/snapshot`)).arrayBuffer();
+    tokens.push(...(await tokensOf(lease, 2)));
+    expect(tokens).toEqual([1, 2, 3]);
+    expect((await fetch(`${server.url}/v1/snapshot`, { method: "PUT", body })).status).toBe(200);
+    expectGrowing([...tokens, ...(await tokensOf(lease, 1)), ...(await tokensOf(older, 1))]);
+  });
+
   it.skipIf(!etcd || !consul || !postgres)("from each registry to each other one", async () => {
     await using etcdServer = await EtcdServer.start(etcd as Program);
     await using consulServer = await ConsulServer.start(consul as Program);

@@ -1,7 +1,7 @@
 import { createClient, createCluster } from "@redis/client";
+import { redisDiscovery } from "@rollcall/redis";
 import { Cluster, Redis } from "ioredis";
 import { expect, it } from "vitest";
-import { hostsOf } from "../src/client.js";
 
 // None of these clients connects.
 it.each([
@@ -10,6 +10,8 @@ it.each([
   ["ioredis with Sentinel", () => new Redis({ sentinels: [{ host: "cache.internal" }], name: "a", lazyConnect: true })],
   ["node-redis", () => createClient({ url: "redis://cache.internal:6379" })],
   ["a node-redis Cluster", () => createCluster({ rootNodes: [{ socket: { host: "cache.internal" } }] })],
-])("the host of a client of %s is found for an automatic address", (_, create) => {
-  expect(hostsOf(create())).toEqual([expect.stringContaining("cache.internal")]);
+])("the host of a client of %s is found for an automatic address", async (_, create) => {
+  await using discovery = redisDiscovery({ service: "orders", client: create() });
+  const hints = await discovery.addressHints?.({ port: 7337, signal: new AbortController().signal });
+  expect(hints).toEqual({ registryHosts: [expect.stringContaining("cache.internal")] });
 });
