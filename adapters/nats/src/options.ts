@@ -30,7 +30,7 @@ export interface NatsDiscoveryOptions {
    */
   readonly prefix?: string;
   /**
-   * NATS servers as `host:port`; the port is 4222 if none is given. The adapter tries them in random order, and then
+   * NATS servers as `host:port` or `nats://host:port`, without credentials; the port is 4222 if none is given. The adapter tries them in random order, and then
    * the servers that the NATS cluster advertises. Name several, so that one may be down. For WebSocket, all are URLs
    * such as `wss://nats.example.com/path`, without the option `tls`. Default `127.0.0.1:4222`.
    */
@@ -104,7 +104,7 @@ const RULES: OptionRules<NatsDiscoveryOptions> = {
   service: { ...words, isRequired: true },
   prefix: words,
   servers: {
-    what: 'host:port, such as "10.0.0.5:4222", or several of them; a user goes into auth, TLS into tls',
+    what: 'host:port, such as "10.0.0.5:4222", or an array of them; a user goes into auth, TLS into tls',
     holds: (value) => readServers(value).length > 0 && !readServers(value).includes(undefined),
     isSecret: true,
   },

@@ -1,10 +1,12 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { vi } from "vitest";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 import { Ethernet, Host } from "../../mdns/support/namespaces.ts";
 import { Child } from "../../servers/child.ts";
 import type { Redis } from "../../servers/redis.ts";
 import type { Cleanup } from "../../support/cleanup.ts";
+import { IN_TIME_MS } from "../../support/timeouts.ts";
 
 /** The networks, machines and files of one test. All are removed after it. */
 export class Place {
@@ -24,12 +26,15 @@ export class Place {
   async host(addresses: Readonly<Record<string, string>>, gateway?: string): Promise<Host> {
     const host = await Host.create();
     this.#onEnd(() => host[Symbol.asyncDispose]());
-    for (const [name, address] of Object.entries(addresses)) await this.attach(host, name, address);
+    for (const [name, address] of Object.entries(addresses)) await this.#attach(host, name, address);
+    // The kernel can take a second to mark a link as running, and Node.js does not list it before.
+    const running = async () => (await host.ip("-brief", "link")).match(/ UP /g)?.length;
+    await vi.waitUntil(async () => (await running()) === Object.keys(addresses).length, IN_TIME_MS);
     if (gateway !== undefined) await host.ip("route", "add", "default", "via", gateway);
     return host;
   }
 
-  async attach(host: Host, name: string, address: string): Promise<void> {
+  async #attach(host: Host, name: string, address: string): Promise<void> {
     const network = this.#networks.get(name) ?? (await Ethernet.create());
     if (!this.#networks.has(name)) this.#onEnd(() => network[Symbol.asyncDispose]());
     this.#networks.set(name, network);

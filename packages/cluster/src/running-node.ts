@@ -30,7 +30,8 @@ import {
   TurnScheduler,
   UniqueNode,
 } from "@rollcall/membership";
-import type { AddressOrigin } from "./address/own-address.js";
+import type { AddressWatch } from "./address/address-watch.js";
+import { type AddressOrigin, watchAddress } from "./address/own-address.js";
 import { SharedAddress } from "./address/shared-address.js";
 import { type Composition, compose } from "./composition.js";
 import { ClusterEvents } from "./control/cluster-events.js";
@@ -67,6 +68,7 @@ export class RunningNode {
   readonly announcement: SelfAnnouncement;
   readonly sharedAddress: SharedAddress;
   readonly addressOrigin: AddressOrigin & { readonly listensOn: string };
+  readonly addressWatch: AddressWatch | undefined;
   /** Undefined if the settings name no registry for leases. */
   readonly leases: NodeLeases | undefined;
   /** Resolves when the node has ended and released its resources. Never rejects. */
@@ -98,7 +100,8 @@ export class RunningNode {
     try {
       const self = new UniqueNode(name, host, port === 0 ? listener.port : port, parts.nodeId());
       const leases = await createLeases(self, settings, parts);
-      const node = new RunningNode(self, settings, parts, authentication, listener, leases);
+      const watch = await watchAddress(settings, parts);
+      const node = new RunningNode(self, settings, parts, authentication, listener, leases, watch);
       accept = (connection) => node.shell.associations.acceptor.accept(connection);
       for (const connection of early) accept(connection);
       node.#begin();
@@ -119,11 +122,13 @@ export class RunningNode {
     authentication: Authentication,
     listener: Listener,
     leases: NodeLeases | undefined,
+    addressWatch: AddressWatch | undefined,
   ) {
     const { clock, random, logger, transport } = parts;
     this.self = self;
     this.settings = settings;
     this.leases = leases;
+    this.addressWatch = addressWatch;
     this.transport = transport;
     this.#clock = clock;
     this.#logger = logger;
@@ -238,6 +243,7 @@ export class RunningNode {
     this.#logger.info({ node: this.self.toString() }, "listening");
     this.announcement.start();
     this.leases?.start();
+    this.addressWatch?.start();
     this.scheduler.start((listing) => {
       this.sharedAddress.listed(listing);
       if (this.settings.formation.stableMs > 0) this.shell.core.listingChanged();
@@ -256,6 +262,7 @@ export class RunningNode {
   async #end(reason: Termination["reason"]): Promise<void> {
     this.#onDown?.cancel();
     this.#reminder?.cancel();
+    this.addressWatch?.stop();
     this.leases?.leave();
     const withdrawn = this.#bounded("the announcement of settings.discovery", () => this.announcement.withdraw());
     await Promise.all([withdrawn, this.scheduler.stop()]);

@@ -14,13 +14,13 @@ export function optionalFacts(
 ): Fact[] {
   const facts: Fact[] = [];
   if (address !== undefined) {
-    const { advertised, listensOn, because, unanswered, shared } = address;
+    const { advertised, listensOn, because, unanswered, lost, shared } = address;
     const rows = unanswered.map(({ node, dialledBy, reason, usedInstead }) => [
       `${addressOf(node)} does not answer ${called(addressOf(dialledBy))}`,
       usedInstead === undefined ? reason : `${reason} Using ${usedInstead} instead.`,
     ]);
     const listens = listensOn === advertised ? "" : `; listens on ${listensOn}`;
-    const problems = [...(shared === undefined ? [] : [`${shared.code}: ${shared.message}`]), ...columns(rows)];
+    const problems = [lost ?? [], shared ? `${shared.code}: ${shared.message}` : [], columns(rows)].flat();
     facts.push(["address", `${advertised}, because ${because}${listens}`, problems]);
   }
   if (actors !== undefined) {

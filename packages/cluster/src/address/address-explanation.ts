@@ -21,6 +21,8 @@ export interface AddressExplanation {
   readonly because: string;
   /** Members that this node does not reach at their advertised address, and members that do not reach this node. */
   readonly unanswered: readonly UnansweredAddress[];
+  /** Present while the machine no longer has the advertised address. */
+  readonly lost?: string;
   /** Present if the registry has listed another node at the address of this one. */
   readonly shared?: { readonly code: "SAME_ADDRESS"; readonly nodeId: string; readonly message: string };
 }

@@ -46,12 +46,27 @@ export function fits(address: string, { subnet, family }: HostChoice): boolean {
   return networks.check(address, familyOf(address));
 }
 
+const PRIVATE = ["10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16"];
+
+/** Whether the internet has no route to an address. */
+export function isPrivate(address: string): boolean {
+  return fits(address.replace(/%.*/, ""), { subnet: [...PRIVATE, "::1/128", "fc00::/7", "fe80::/10"] });
+}
+
+/** Routes start at a temporary IPv6 address. This finds the lasting one of the same network. */
+export function stableFor(local: string, addresses: readonly LocalAddress[]): string {
+  if (!addresses.some(({ address, isPassing }) => isPassing && address === local)) return local;
+  const stable = addresses.find(({ address, isPassing }) => !isPassing && fits(address, { subnet: `${local}/64` }));
+  return stable?.address ?? local;
+}
+
 /** The addresses that a choice allows. Loopback and link-local ones count only if a subnet or interface has no other. */
 export function candidatesOf(addresses: readonly LocalAddress[], choice: HostChoice): readonly LocalAddress[] {
   const allowed = addresses.filter(
     (each) =>
       fits(each.address, choice) &&
       each.interface === (choice.interface ?? each.interface) &&
+      !each.isPassing &&
       !LINK_LOCAL_V6.test(each.address),
   );
   const usual = allowed.filter(({ address, isInternal }) => !isInternal && !LINK_LOCAL_V4.test(address));

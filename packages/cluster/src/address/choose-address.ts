@@ -3,29 +3,21 @@ import {
   canAnnounce,
   canonicalHost,
   describeThrown,
-  describeValue,
-  isHost,
-  isPort,
   type ServiceDiscovery,
   sleep,
 } from "@rollcall/core";
 import { withoutSecrets } from "@rollcall/join/scheduler";
-import { ClusterError } from "@rollcall/membership";
+import { ClusterError, NameResolver } from "@rollcall/membership";
 import type { ClusterSettings } from "../settings.js";
 import type { ClusterCollaborators } from "../tokens.js";
-import { type Clue, candidatesOf, type Decision, decide, decideForLoopback, fits } from "./address-rules.js";
+import { candidatesOf, type Decision, decide, decideForLoopback, fits } from "./address-rules.js";
+import { gatherClues, gatherHints, hostIn } from "./gather-clues.js";
 import type { HostChoice } from "./host-choice.js";
 import { type LocalAddress, type Machine, thisMachine } from "./machine.js";
 
-/** Variables in which platforms name the private address of an instance. */
-const VARIABLES = ["FLY_PRIVATE_IP", "POD_IP"];
 const AGAIN_MS = 500;
 /** A start that takes longer is logged. */
 const SLOW_MS = 5_000;
-/** Names that take longer to resolve are left out of an attempt. */
-const RESOLVE_MS = 2_000;
-/** Routes to more listed hosts say nothing new. */
-const MAX_ROUTES = 16;
 
 export interface AddressContext extends Pick<ClusterCollaborators, "clock" | "logger"> {
   readonly discovery: ServiceDiscovery | undefined;
@@ -60,11 +52,12 @@ export async function chooseAddress(choice: HostChoice, context: AddressContext)
   const deadline = clock.now() + timeoutMs;
   const timeUp = new AbortController();
   const limit = clock.schedule(timeoutMs, () => timeUp.abort(new Error(`no response within ${timeoutMs} ms`)));
+  const names = new NameResolver(clock, context.machine?.lookup);
   let problem = "the discovery has not responded";
   const slow = clock.schedule(SLOW_MS, () => logger.warn({ problem }, "this node has not found its own address yet"));
   try {
     for (;;) {
-      const found = await attempt(choice, context, timeUp.signal, () => clock.now() + 2 * AGAIN_MS >= deadline);
+      const found = await attempt(choice, context, names, timeUp.signal, () => clock.now() + 2 * AGAIN_MS >= deadline);
       if ("host" in found) return found;
       problem = found.problem;
       if (found.isFinal) throw new ClusterError("NO_ADDRESS", `Cannot choose settings.node.host: ${problem}.`);
@@ -80,16 +73,14 @@ export async function chooseAddress(choice: HostChoice, context: AddressContext)
 async function attempt(
   choice: HostChoice,
   context: AddressContext,
+  names: NameResolver,
   signal: AbortSignal,
   isLate: () => boolean,
 ): Promise<ChosenAddress | Undecided> {
-  const { clock, discovery, node, machine = thisMachine } = context;
+  const { discovery, node, machine = thisMachine } = context;
   let hints: readonly AddressHints[];
   try {
-    hints = await unlessAborted(
-      Promise.all(sourcesOf(discovery).map((each) => hintsOf(each, node.port, signal))),
-      signal,
-    );
+    hints = await unlessAborted(gatherHints(discovery, node.port, signal), signal);
   } catch (error) {
     const problem = `addressHints() of ${discovery?.name} failed: ${withoutSecrets(describeThrown(error))}`;
     return { problem, isFinal: isLate() };
@@ -112,32 +103,17 @@ async function attempt(
       return [];
     },
   );
-  const resolve = async (hosts: readonly string[]): Promise<Clue[]> => {
-    const slow = sleep(clock, RESOLVE_MS, signal).then(() => []);
-    const each = [...new Set(hosts)].map(async (from) =>
-      (await Promise.race([machine.resolve(from), slow])).map((address) => ({ address, from })),
-    );
-    return (await Promise.all(each)).flat();
-  };
-  const routes = async (targets: readonly Clue[]): Promise<Clue[]> => {
-    const each = targets.slice(0, MAX_ROUTES).map(async ({ address, from }) => {
-      const local = await machine.routeTo(address);
-      return local === undefined ? [] : [{ address: local, from }];
-    });
-    return (await Promise.all(each)).flat();
-  };
   const registryHosts = hints.flatMap((each) => each.registryHosts ?? []).flatMap(hostIn);
-  const [listed, registries] = await Promise.all([resolve(listing.map(({ host }) => host)), resolve(registryHosts)]);
-  const environment = VARIABLES.map((from) => ({ address: canonicalHost(machine.env[from] ?? ""), from }));
-  const clues = { environment, listed, toPeers: await routes(listed), toRegistry: await routes(registries) };
+  const listedHosts = listing.map(({ host }) => host);
+  const clues = await gatherClues(listedHosts, registryHosts, { machine, addresses: all, names, signal });
 
   // A registry lists this node only after its announcement. A platform lists it by itself, sooner or later.
   const isListedByOthers = discovery !== undefined && !canAnnounce(discovery);
-  const isComplete = isLate() || (failure === "" && (!isListedByOthers || listed.length > 0));
+  const isComplete = isLate() || (failure === "" && (!isListedByOthers || clues.toPeers.length > 0));
   const decision =
     (isListedByOthers ? decideForLoopback(clues, choice) : undefined) ?? decide(candidates, clues, isComplete);
   // A private network can come up after the process, together with its DNS.
-  const isEarly = !isComplete && registryHosts.length > 0 && registries.length === 0;
+  const isEarly = !isComplete && registryHosts.length > 0 && clues.registries.length === 0;
   if ("host" in decision && decision.rule === "only" && isEarly)
     return { problem: `the name of the registry does not resolve: ${registryHosts.join(", ")}`, isFinal: false };
   if ("host" in decision) return { ...decision, port, isLocal: true };
@@ -149,31 +125,6 @@ async function attempt(
   }
   const advice = `Set it to { interface: ${JSON.stringify(decision[0]?.interface)} }, { subnet: "…" }, { family: 4 } or one address`;
   return { problem: `several addresses are possible: ${show(decision)}.${failure} ${advice}`, isFinal: isComplete };
-}
-
-/** A discovery, and all that it combines. */
-function sourcesOf(discovery: ServiceDiscovery | undefined): ServiceDiscovery[] {
-  if (discovery === undefined) return [];
-  const { sources } = discovery as { readonly sources?: unknown };
-  return [discovery, ...(Array.isArray(sources) ? sources.flatMap(sourcesOf) : [])];
-}
-
-async function hintsOf(discovery: ServiceDiscovery, port: number, signal: AbortSignal): Promise<AddressHints> {
-  const hints = (await discovery.addressHints?.({ port, signal })) ?? {};
-  const { host } = hints;
-  if (host !== undefined && !(typeof host === "string" && isHost(host) && !/^[0.:]+$/.test(host)))
-    throw new Error(`its host is ${describeValue(host)}, which is not a name or address that others can reach`);
-  if (hints.port !== undefined && !isPort(hints.port))
-    throw new Error(`its port is ${describeValue(hints.port)}, which is not a number from 1 to 65535`);
-  return hints;
-}
-
-/** The host of a URL or an endpoint. A Unix socket has none. */
-function hostIn(given: unknown): string[] {
-  if (typeof given !== "string") return [];
-  const url = given.includes("://") ? given : `tcp://${given}`;
-  const host = isHost(given) ? given : URL.parse(url.trim())?.hostname.replace(/^\[|\]$/g, "");
-  return host && isHost(host) ? [host] : [];
 }
 
 /** The node has to listen on the address that it advertises. */

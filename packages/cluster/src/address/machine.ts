@@ -1,6 +1,5 @@
 import { createSocket } from "node:dgram";
-import { lookup } from "node:dns/promises";
-import { isIP } from "node:net";
+import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { canonicalHost } from "@rollcall/core";
 
@@ -10,31 +9,33 @@ export interface LocalAddress {
   readonly interface: string;
   /** Whether the interface is the loopback. It can have further addresses, such as the virtual IP of a balancer. */
   readonly isInternal: boolean;
+  /** An IPv6 address that will expire, such as a temporary one (RFC 8981), or that cannot be used yet. */
+  readonly isPassing?: boolean;
 }
 
 /** What the choice of an address reads from the operating system. */
 export interface Machine {
   readonly env: Readonly<Record<string, string | undefined>>;
   addresses(): readonly LocalAddress[];
-  /** The addresses of a name or an address; none if it does not resolve. */
-  resolve(host: string): Promise<readonly string[]>;
+  /** @throws if the name does not resolve */
+  lookup?(host: string): Promise<string[]>;
   /** The local address of the route to an address; undefined if there is no route. */
   routeTo(address: string): Promise<string | undefined>;
 }
 
+/** `IFA_F_TEMPORARY`, `IFA_F_DADFAILED`, `IFA_F_DEPRECATED` and `IFA_F_TENTATIVE` of `linux/if_addr.h`. */
+const PASSING_FLAGS = 0x01 | 0x08 | 0x20 | 0x40;
+
 export const thisMachine: Machine = {
   env: process.env,
-  addresses: () =>
-    Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
-      addresses.map(({ address, internal }) => ({
-        address: canonicalHost(address),
-        interface: name,
-        isInternal: internal,
-      })),
-    ),
-  async resolve(host) {
-    const found = isIP(host) === 0 ? await lookup(host, { all: true }).catch(() => []) : [{ address: host }];
-    return found.map(({ address }) => canonicalHost(address));
+  addresses() {
+    const passing = passingAddresses();
+    return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
+      addresses.map((each) => {
+        const address = canonicalHost(each.address);
+        return { address, interface: name, isInternal: each.internal, isPassing: passing.includes(address) };
+      }),
+    );
   },
   routeTo: (address) =>
     new Promise((resolve) => {
@@ -49,3 +50,18 @@ export const thisMachine: Machine = {
       socket.bind({ port: 0, exclusive: true }, () => socket.connect(9, address, end));
     }),
 };
+
+/** Node.js does not show the flags of an address. */
+function passingAddresses(): string[] {
+  let table: string;
+  try {
+    table = readFileSync("/proc/self/net/if_inet6", "utf8");
+  } catch {
+    // Only Linux with IPv6 has the file.
+    return [];
+  }
+  return table.split("\n").flatMap((line) => {
+    const [digits = "", , , , flags = "0"] = line.split(/\s+/);
+    return Number.parseInt(flags, 16) & PASSING_FLAGS ? canonicalHost(digits.replace(/.{4}(?!$)/g, "$&:")) : [];
+  });
+}

@@ -1,7 +1,9 @@
 import { canonicalHost, formatEndpoint } from "@rollcall/core";
+import { isLoopback } from "@rollcall/membership";
 import { type ClusterSettings, HOST_TIMEOUT_MS } from "../settings.js";
 import type { ClusterCollaborators } from "../tokens.js";
 import type { AddressExplanation } from "./address-explanation.js";
+import type { AddressWatch } from "./address-watch.js";
 import { choiceOf } from "./host-choice.js";
 
 export type AddressOrigin = Pick<AddressExplanation, "rule" | "because">;
@@ -37,4 +39,15 @@ export async function settleAddress(
   if (port !== undefined) Object.assign(node, { port, bindPort });
   logger.info({ address: formatEndpoint(node), rule, because }, "chose the address of this node");
   return { rule, because };
+}
+
+/** Loaded only for an IP address beyond loopback. A transport that the program registers has addresses of its own. */
+export async function watchAddress(
+  { node: { host }, register }: ClusterSettings,
+  parts: Pick<ClusterCollaborators, "clock" | "logger"> & { readonly addressOrigin: AddressOrigin },
+): Promise<AddressWatch | undefined> {
+  const isReal = register === undefined || parts.addressOrigin.rule !== "setting";
+  if (!isReal || isLoopback(host) || !/^[\d.]+$|:/.test(host)) return undefined;
+  const { AddressWatch } = await import("./address-watch.js");
+  return new AddressWatch(host, parts);
 }

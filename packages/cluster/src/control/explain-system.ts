@@ -23,6 +23,7 @@ export function explainSystem(node: RunningNode): ClusterExplanation {
       advertised: formatEndpoint(self),
       ...node.addressOrigin,
       unanswered: associations.unanswered,
+      ...(node.addressWatch?.lost !== undefined && { lost: node.addressWatch.lost }),
       ...(shared && { shared }),
     },
     status: isStopped ? "stopped" : (core.self?.status ?? "removed"),

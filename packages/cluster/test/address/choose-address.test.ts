@@ -7,7 +7,7 @@ import type { HostChoice } from "../../src/address/host-choice.js";
 import type { Machine } from "../../src/address/machine.js";
 
 interface Situation {
-  /** `interface address`. Tests may add some later. */
+  /** `interface address`, and `temporary` if it is. Tests may add some later. */
   readonly has: string[];
   readonly choice?: HostChoice;
   readonly discovery?: ServiceDiscovery;
@@ -25,9 +25,9 @@ async function choose({ has, choice = {}, discovery, names = {}, routes = {}, en
     env,
     addresses: () =>
       ["lo 127.0.0.1", "lo ::1", "eth0 fe80::1", ...has]
-        .map((each) => each.split(" ") as [string, string])
-        .map(([name, address]) => ({ address, interface: name, isInternal: name === "lo" })),
-    resolve: async (host) => names[host] ?? (/^\d|:/.test(host) ? [host] : []),
+        .map((each) => each.split(" ") as [string, string, string?])
+        .map(([name, address, flag]) => ({ address, interface: name, isInternal: name === "lo", isPassing: !!flag })),
+    lookup: async (host) => names[host] ?? Promise.reject(new Error("ENOTFOUND")),
     routeTo: async (address) => routes[address],
   };
   const clock = new VirtualClock();
@@ -112,6 +112,16 @@ describe("an automatic host", () => {
       },
       "10.0.0.7 only",
     ],
+    ["no temporary IPv6 address", { has: ["eth0 2001:db8::9 temporary", "eth0 2001:db8::7"] }, "2001:db8::7 only"],
+    [
+      "the stable IPv6 address, although the route starts at a temporary one",
+      {
+        has: ["eth1 10.0.0.7", "eth0 2001:db8::9 temporary", "eth0 2001:db8::7"],
+        discovery: registry(["2001:db8::1"]),
+        routes: { "2001:db8::1": "2001:db8::9" },
+      },
+      "2001:db8::7 route",
+    ],
     ["loopback for a list of loopback hosts", { has: TWO, discovery: listing("127.0.0.1") }, "127.0.0.1 listed"],
     [
       "the one in a variable",
@@ -166,6 +176,14 @@ describe("an automatic host", () => {
       warnings: ["this node has not found its own address yet"],
       seconds: 7,
     });
+  });
+
+  it("does not follow the route through NAT to a public address that is listed by mistake", async () => {
+    const hosts = ["203.0.113.9"];
+    const has = ["eth1 10.0.1.3", "eth2 172.18.0.3"];
+    const situation = { has, discovery: platform(() => hosts), routes: { "203.0.113.9": "172.18.0.3" } };
+    expect((await choose(situation)).chosen).toMatch(/^NO_ADDRESS/);
+    expect((await choose({ ...situation, later: () => hosts.push("10.0.1.3") })).chosen).toBe("10.0.1.3 listed");
   });
 
   it("waits for an interface that comes up late", async () => {

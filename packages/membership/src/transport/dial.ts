@@ -1,10 +1,12 @@
 import type { Socket } from "node:net";
 import { type Clock, type Endpoint, formatEndpoint, type Timer } from "@rollcall/core";
 import { ClusterError } from "../cluster-error.js";
-import { hostAddresses, net } from "./addresses.js";
+import { net } from "./addresses.js";
+import type { NameResolver } from "./name-resolver.js";
 
 export interface DialContext {
   readonly clock: Clock;
+  readonly names: NameResolver;
   /** Called with each socket when it is created. */
   readonly onSocket: (socket: Socket) => void;
 }
@@ -30,7 +32,7 @@ export async function dial(
   to: Endpoint,
   timeoutMs: number,
   signal: AbortSignal,
-  { clock, onSocket }: DialContext,
+  { clock, names, onSocket }: DialContext,
 ): Promise<Socket> {
   signal.throwIfAborted();
   /** Connecting sockets with their time limits. */
@@ -38,7 +40,7 @@ export async function dial(
   const failures: Failure[] = [];
   /** The addresses that have not been tried yet. */
   let addresses: string[] = [];
-  /** The time limit for resolving the name, then the delay until the next address. */
+  /** The delay until the next address. */
   let timer: Timer | undefined;
   let isOver = false;
   let abort = () => {};
@@ -81,7 +83,7 @@ export async function dial(
       });
       if (addresses.length > 0) timer = clock.schedule(Math.min(HEAD_START_MS, timeoutMs), tryNext);
     };
-    const tryAll = (found: string[]) => {
+    const tryAll = (found: readonly string[]) => {
       addresses = found.slice(0, MAX_ADDRESSES);
       tryNext();
     };
@@ -92,9 +94,11 @@ export async function dial(
       tryAll([to.host]);
       return;
     }
-    const fail = (error: NodeJS.ErrnoException) => failed(to.host, error);
-    timer = clock.schedule(timeoutMs, () => fail(failure(TIMED_OUT, "the name did not resolve")));
-    hostAddresses(to.host).then(tryAll, fail);
+    names.resolve(to.host, timeoutMs, signal).then(tryAll, (cause: NodeJS.ErrnoException) => {
+      if (cause?.code !== TIMED_OUT) return failed(to.host, Object(cause));
+      const what = `The name ${to.host} did not resolve within ${timeoutMs} ms. Check the name servers of this machine.`;
+      reject(new ClusterError("CONNECT_TIMED_OUT", what, { cause }));
+    });
   });
   try {
     return await opened;

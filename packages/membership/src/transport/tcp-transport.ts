@@ -4,6 +4,7 @@ import { type Logger, quietLogger } from "../logging/logger.js";
 import { net } from "./addresses.js";
 import { dial } from "./dial.js";
 import { listen } from "./listen.js";
+import { NameResolver } from "./name-resolver.js";
 import { TcpConnection, type TcpConnectionOptions } from "./tcp-connection.js";
 import type { Connection, Listener, Transport } from "./transport.js";
 
@@ -18,6 +19,7 @@ export class TcpTransport implements Transport {
   readonly #options: TcpConnectionOptions;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #names: NameResolver;
   /** All open sockets, so that closing can wait for them. */
   readonly #sockets = new Set<Socket>();
 
@@ -25,6 +27,7 @@ export class TcpTransport implements Transport {
     this.#options = options;
     this.#clock = clock;
     this.#logger = logger;
+    this.#names = new NameResolver(clock);
   }
 
   listen(at: Endpoint, onConnection: (connection: Connection) => void): Promise<Listener> {
@@ -44,7 +47,11 @@ export class TcpTransport implements Transport {
 
   /** Like {@link connect}, but returns the raw socket. */
   open(to: Endpoint, timeoutMs: number, signal: AbortSignal): Promise<Socket> {
-    return dial(to, timeoutMs, signal, { clock: this.#clock, onSocket: (socket) => this.#track(socket) });
+    return dial(to, timeoutMs, signal, {
+      clock: this.#clock,
+      names: this.#names,
+      onSocket: (socket) => this.#track(socket),
+    });
   }
 
   /** A connection over a socket of {@link accept} or {@link open}, which has to be opened. */
