@@ -5,6 +5,7 @@ import { Ethernet, findNamespaces, Host } from "../mdns/support/namespaces.ts";
 import { ClientProcess } from "../registries/client-process.ts";
 import { Child } from "../servers/child.ts";
 import { findServer } from "../servers/report.ts";
+import { run } from "../servers/run.ts";
 import type { Cleanup } from "../support/cleanup.ts";
 
 const namespaces = await findServer("network-namespaces", findNamespaces);
@@ -55,6 +56,20 @@ describe.skipIf(!namespaces).each([false, true])(
       await connect();
       await client.lists([INSTANCE]);
       expect(hasListedNobody(client)).toBe(false);
+    });
+
+    it.skipIf(preferTcp)("lists the addresses in the hosts file if DNS has none", async ({ onTestFinished }) => {
+      const { here, start, connect } = await begin(onTestFinished, preferTcp);
+      await Promise.all([start(), connect()]);
+      // The server has no AAAA records. `ip netns exec` gives the shell its own mounts.
+      const script = `set -e; folder=$(mktemp -d); trap 'rm -r $folder' EXIT
+        printf 'fd00::1 a Orders.Example # first\\r\\nfd00::2 orders.example\\n10.0.0.3 orders.example\\n' > $folder/hosts
+        echo 'nameserver ${SERVER}' > $folder/resolv.conf
+        mount --bind $folder/hosts /etc/hosts; "$0" --input-type=module -e "$1" $folder/resolv.conf`;
+      const program = `import { dnsDiscovery } from "@rollcall/dns";
+        const options = { name: "orders.example", port: 7337, type: "AAAA", resolvConf: process.argv[1] };
+        console.log((await dnsDiscovery(options).lookup()).map(({ host }) => host).join());`;
+      expect(await run([...here.prefix, "sh", "-c", script, process.execPath, program])).toBe("fd00::1,fd00::2\n");
     });
 
     it("skips a server whose address family the machine does not have", async ({ onTestFinished }) => {

@@ -119,6 +119,7 @@ export function isAddress(url: unknown): boolean {
 /** Adds the scheme. TLS that was asked for is never left out. */
 function urlOf(address: string, isSecure: boolean): string {
   if (/^unix:/i.test(address)) return address;
+  if (/^\/[^/]/.test(address)) return `unix://${address}`;
   const scheme = isSecure ? "https" : "http";
   return address.includes("://") ? address.replace(/^http:/i, `${scheme}:`) : `${scheme}://${address}`;
 }

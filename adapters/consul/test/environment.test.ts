@@ -2,6 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { readEnvironment } from "../src/environment.js";
 import { type ConsulDiscoveryOptions, consulDiscovery } from "../src/index.js";
 import { ConsulStandIn } from "./support/consul-stand-in.js";
 
@@ -25,6 +26,10 @@ async function tokenSent(consul: ConsulStandIn, options: Partial<ConsulDiscovery
   await discovery.lookup();
   return consul.asked.at(-1)?.headers["x-consul-token"];
 }
+
+it("a path in CONSUL_HTTP_ADDR is that of a socket", () => {
+  expect(readEnvironment("test", { CONSUL_HTTP_ADDR: "/run/consul.sock" }).url).toBe("unix:///run/consul.sock");
+});
 
 it("without the option url, the address and the token are those of Consul's own tools", async () => {
   const consul = await start();

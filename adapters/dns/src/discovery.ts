@@ -1,4 +1,5 @@
 import { type DefinedDiscovery, DiscoveryError, defineDiscovery, type Endpoint, systemClock } from "@rollcall/core";
+import { hostsFileAddresses } from "./net/hosts-file.js";
 import { type ResolverConfig, readResolvConf } from "./net/resolv-conf.js";
 import { tcpExchange } from "./net/tcp-exchange.js";
 import type { Transport } from "./net/transport.js";
@@ -40,6 +41,11 @@ export function createDiscovery(options: DnsDiscoveryOptions, transport: Transpo
     const what = { name: checked.name, families, where, asking };
     return port === undefined ? listServices(what, book) : listAddresses(what, port, book);
   };
+  // After DNS, because a container's hosts file can have the name of its service with only its own address.
+  const fromHostsFile = () =>
+    port === undefined || checked.servers
+      ? []
+      : hostsFileAddresses(checked.name, families).map((host) => ({ host, port }));
   return defineDiscovery({
     ...{ name, clock, minPollMs, maxPollMs, pollMs, timeoutMs: timeoutMs + CORE_GRACE_MS },
     ...(random === undefined ? {} : { random }),
@@ -48,7 +54,8 @@ export function createDiscovery(options: DnsDiscoveryOptions, transport: Transpo
       try {
         const found = await withDeadline(timeoutMs, clock, signal, (deadline) => find(config, deadline));
         problems.tell(report, found.problems);
-        return { instances: found.instances, ...(found.ttl === undefined ? {} : { ttlMs: found.ttl * 1000 }) };
+        const instances = found.instances.length > 0 ? found.instances : fromHostsFile();
+        return { instances, ...(found.ttl === undefined ? {} : { ttlMs: found.ttl * 1000 }) };
       } catch (error) {
         if (!(error instanceof QueryError)) throw error;
         const { code, message, cause = error } = error;

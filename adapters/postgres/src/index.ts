@@ -45,9 +45,10 @@ export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDis
     }),
     async lookup({ signal }) {
       const fields = "'host', host, 'port', port, 'id', id, 'metadata', metadata";
-      const text = `SELECT json_strip_nulls(json_build_object(${fields})) AS instance
+      const text = `SELECT json_strip_nulls(json_build_object(${fields}))::text AS instance
         FROM ${table} WHERE service = $1 AND expires_at > now()`;
-      return (await run(signal, text)).map(({ instance }) => instance as InstanceLike);
+      // As text, because the application may have replaced the parser of `pg` for JSON.
+      return (await run(signal, text)).map(({ instance }) => JSON.parse(String(instance)) as InstanceLike);
     },
     async *changes({ signal }) {
       try {

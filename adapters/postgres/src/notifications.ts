@@ -32,7 +32,7 @@ export function notifications(
     const { client } = session;
     const [rows] = await ask("SELECT pg_backend_pid() AS pid WHERE NOT pg_is_in_recovery()");
     // Poolers give their clients process ids of their own.
-    if (!client.processID || rows?.[0]?.pid !== client.processID) return;
+    if (!client.processID || Number(rows?.[0]?.pid) !== client.processID) return;
     const onNotification = (sent: { readonly channel: string; readonly payload?: string | undefined }) => {
       if (sent.channel === channel && sent.payload === payload) hints.push(undefined);
     };

@@ -7,6 +7,10 @@ import { literal, quoted } from "./table.js";
 /** `CREATE TABLE IF NOT EXISTS` fails if two sessions run it at the same time. */
 const LOCK = "SELECT pg_advisory_xact_lock(hashtext('@rollcall/postgres'));";
 
+/** `serialization_failure` under a stricter default isolation level, and `deadlock_detected`. Both are rolled back. */
+const CONFLICTS = ["40001", "40P01"];
+const MAX_RETRIES = 8;
+
 /** Runs a statement whose first parameter is the service. Returns the rows. */
 export type Run = (signal: AbortSignal, text: string, ...values: unknown[]) => Promise<Row[]>;
 
@@ -14,7 +18,11 @@ export type Run = (signal: AbortSignal, text: string, ...values: unknown[]) => P
 export function statementsOn(sessions: Sessions, server: Server): Run {
   const { service, table, createTable } = server;
   const settings = settingsOf(server);
-  const attempt = <T>(signal: AbortSignal, act: (ask: Ask) => Promise<T>) => withSession(sessions, server, signal, act);
+  const attempt = <T>(signal: AbortSignal, act: (ask: Ask) => Promise<T>, retries = MAX_RETRIES): Promise<T> =>
+    withSession(sessions, server, signal, act).catch((error) => {
+      if (retries === 0 || !CONFLICTS.includes(error?.code)) throw error;
+      return attempt(signal, act, retries - 1);
+    });
   return (signal, text, ...values) => {
     const run = async (ask: Ask) => {
       const probe = `SELECT 1 WHERE row_security_active(${literal(table.sql)}::text);`;
@@ -38,13 +46,15 @@ export function statementsOn(sessions: Sessions, server: Server): Run {
 }
 
 /** They last for the transaction of one message, so they work through poolers and do not affect the application. */
-function settingsOf({ timeoutMs, table, destination }: Server): string {
+function settingsOf({ timeoutMs, table, destination, client }: Server): string {
+  // A single client may be inside a transaction of the application, whose commit has to stay as safe as it is.
+  const isShared = client !== undefined && !("totalCount" in client);
   const first = destination?.schema && literal(`${quoted(destination.schema)},`);
   return [
     // Ends the statement even if the process has crashed, or a proxy drops the request to cancel.
     `SET LOCAL statement_timeout = ${Math.ceil(timeoutMs)};`,
     // A row that a failover loses is written again, so discovery need not wait for a standby.
-    table.isListing ? "SET LOCAL synchronous_commit = local;" : "",
+    table.isListing && !isShared ? "SET LOCAL synchronous_commit = local;" : "",
     // The rest of the path stays, so that all nodes use a table that exists there.
     first ? `SELECT set_config('search_path', ${first} || current_setting('search_path'), true);` : "",
   ].join(" ");

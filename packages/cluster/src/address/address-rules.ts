@@ -53,10 +53,17 @@ export function isPrivate(address: string): boolean {
   return fits(address.replace(/%.*/, ""), { subnet: [...PRIVATE, "::1/128", "fc00::/7", "fe80::/10"] });
 }
 
-/** Routes start at a temporary IPv6 address. This finds the lasting one of the same network. */
+/**
+ * The lasting address for one at which a route starts. That can be a temporary IPv6 address, or a floating IP that was
+ * added to the subnet of the interface's first address.
+ */
 export function stableFor(local: string, addresses: readonly LocalAddress[]): string {
-  if (!addresses.some(({ address, isPassing }) => isPassing && address === local)) return local;
-  const stable = addresses.find(({ address, isPassing }) => !isPassing && fits(address, { subnet: `${local}/64` }));
+  const own = addresses.find(({ address }) => address === local);
+  if (familyOf(local) === "ipv6" && !own?.isPassing) return local;
+  const stable = addresses.find(
+    ({ address, interface: name, isPassing, prefix = address.includes(":") ? 64 : 32 }) =>
+      !isPassing && name === own?.interface && fits(local, { subnet: `${address}/${prefix}` }),
+  );
   return stable?.address ?? local;
 }
 
@@ -112,12 +119,13 @@ export function decide(
   const outward = left.filter((each) => !LOCAL_BRIDGE.test(each.interface));
   const only = left.length === 1 ? left[0] : mayGuess ? oneOf(outward) : undefined;
   if (only === undefined) return left;
-  const apart = left.length === 1 ? "" : ", apart from local bridges and its own IPv6 addresses";
+  const apart = left.length === 1 ? "" : ", apart from local bridges and further addresses of its interface";
   return { host: only.address, rule: "only", because: `it is the only candidate${apart} (${only.interface})` };
 }
 
-/** The only address, or the IPv4 address of the only interface. */
-function oneOf(addresses: readonly LocalAddress[]): LocalAddress | undefined {
+/** The only address apart from floating ones, or the IPv4 address of the only interface. */
+function oneOf(all: readonly LocalAddress[]): LocalAddress | undefined {
+  const addresses = all.filter(({ address }) => stableFor(address, all) === address);
   if (addresses.length === 1) return addresses[0];
   const [first, second] = addresses.filter(({ address }) => familyOf(address) === "ipv4");
   return second === undefined && addresses.every((each) => each.interface === first?.interface) ? first : undefined;

@@ -85,8 +85,9 @@ async function attempt(
     const problem = `addressHints() of ${discovery?.name} failed: ${withoutSecrets(describeThrown(error))}`;
     return { problem, isFinal: isLate() };
   }
-  const all = machine.addresses();
-  const candidates = onBindHost(candidatesOf(all, choice), node.bindHost);
+  const all = addressesOf(machine);
+  const allowed = candidatesOf(all, choice);
+  const candidates = onBindHost(allowed, node.bindHost);
   const { port } = hints.find((each) => each.port !== undefined) ?? {};
   for (const host of hints.flatMap((each) => (each.host === undefined ? [] : canonicalHost(each.host)))) {
     const isAllowed =
@@ -112,6 +113,11 @@ async function attempt(
   const isComplete = isLate() || (failure === "" && (!isListedByOthers || clues.toPeers.length > 0));
   const decision =
     (isListedByOthers ? decideForLoopback(clues, choice) : undefined) ?? decide(candidates, clues, isComplete);
+  const unbound = decide(allowed, clues, false);
+  if (node.bindHost === "0.0.0.0" && "host" in unbound && unbound.host.includes(":") && unbound.rule !== "only") {
+    const problem = `it would be ${unbound.host}, because ${unbound.because}, but settings.node.bindHost has only IPv4. Leave that out, or set it to "::"`;
+    return { problem, isFinal: true };
+  }
   // A private network can come up after the process, together with its DNS.
   const isEarly = !isComplete && registryHosts.length > 0 && clues.registries.length === 0;
   if ("host" in decision && decision.rule === "only" && isEarly)
@@ -120,11 +126,22 @@ async function attempt(
   if (decision.length === 0) {
     const wanted = Object.values(choice).some(Boolean) ? `for ${JSON.stringify(choice)}` : "beyond loopback";
     const bound = node.bindHost === undefined ? "" : ` that settings.node.bindHost (${node.bindHost}) listens on`;
-    const problem = `this machine has no address ${wanted}${bound}; it has ${show(all)}. Change the setting, or start the node when the network is up`;
+    const problem = `this machine has no address ${wanted}${bound}; it has ${show(all)}, and loopback, link-local and temporary ones do not count. Change the setting, or start the node when the network is up`;
     return { problem, isFinal: isLate() };
   }
   const advice = `Set it to { interface: ${JSON.stringify(decision[0]?.interface)} }, { subnet: "…" }, { family: 4 } or one address`;
   return { problem: `several addresses are possible: ${show(decision)}.${failure} ${advice}`, isFinal: isComplete };
+}
+
+function addressesOf(machine: Machine): readonly LocalAddress[] {
+  try {
+    return machine.addresses();
+  } catch (cause) {
+    const advice =
+      "A sandbox may forbid that: with systemd, add AF_NETLINK to RestrictAddressFamilies. Or set an address";
+    const message = `Cannot choose settings.node.host: the network interfaces cannot be read (${describeThrown(cause)}). ${advice}.`;
+    throw new ClusterError("NO_ADDRESS", message, { cause });
+  }
 }
 
 /** The node has to listen on the address that it advertises. */

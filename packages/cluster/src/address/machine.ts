@@ -11,6 +11,8 @@ export interface LocalAddress {
   readonly isInternal: boolean;
   /** An IPv6 address that will expire, such as a temporary one (RFC 8981), or that cannot be used yet. */
   readonly isPassing?: boolean;
+  /** The bits of its subnet. */
+  readonly prefix?: number;
 }
 
 /** What the choice of an address reads from the operating system. */
@@ -33,7 +35,8 @@ export const thisMachine: Machine = {
     return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
       addresses.map((each) => {
         const address = canonicalHost(each.address);
-        return { address, interface: name, isInternal: each.internal, isPassing: passing.includes(address) };
+        const prefix = Number(each.cidr?.split("/")[1] ?? (address.includes(":") ? 128 : 32));
+        return { address, interface: name, isInternal: each.internal, isPassing: passing.includes(address), prefix };
       }),
     );
   },

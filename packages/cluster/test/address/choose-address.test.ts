@@ -168,6 +168,17 @@ describe("an automatic host", () => {
     expect(seconds).toBe(0);
   });
 
+  it("is refused at once if bindHost leaves out the IPv6 address that the platform names", async () => {
+    const has = ["eth0 172.19.1.2", "eth0 fdaa::7"];
+    const { chosen } = await choose({ has, env: { FLY_PRIVATE_IP: "fdaa::7" }, bindHost: "0.0.0.0" });
+    expect(chosen).toMatch(/^NO_ADDRESS: .*fdaa::7.*bindHost/);
+  });
+
+  it("is refused with advice if a sandbox hides the interfaces", async () => {
+    const has = Object.assign([], { [Symbol.iterator]: () => expect.unreachable("Unknown system error 97") });
+    expect((await choose({ has })).chosen).toMatch(/^NO_ADDRESS: .*error 97.*AF_NETLINK/);
+  });
+
   it("waits until the platform lists the node, and says so", async () => {
     const hosts: string[] = [];
     const has = ["eth0 172.19.0.2", "eth0 fdaa::7"];
