@@ -72,6 +72,18 @@ describe.skipIf(!redis.program)("a connection to Redis", () => {
     },
   );
 
+  it("names the address to which a Cluster redirects if nothing responds there", async () => {
+    const [firstBus, ownerBus, announced] = [await freePort(), await freePort(), await freePort()];
+    const first = await start("cluster-enabled yes", `cluster-port ${firstBus}`);
+    const owner = await start("cluster-enabled yes", `cluster-port ${ownerBus}`, `cluster-announce-port ${announced}`);
+    await ask(owner, "CLUSTER", "ADDSLOTSRANGE", 0, 16383);
+    await ask(first, "CLUSTER", "MEET", host, announced, ownerBus);
+    await expect.poll(() => ask(first, "CLUSTER", "INFO")).toContain("cluster_state:ok");
+    await expect(opened({ url: `redis://${host}:${first.port}` }).lookup()).rejects.toThrow(
+      `${host}:${announced}, to which the Cluster at ${host}:${first.port} redirects`,
+    );
+  });
+
   it("works for a user without a password, and with the user in the URL and the password in auth", async () => {
     const { port } = await start("user default off", "user free on nopass ~* &* +@all", "user me on >p ~* &* +@all");
     const url = (user: string) => `redis://${user}${host}:${port}`;

@@ -83,7 +83,7 @@ function ofConnection(error: Error & { code?: string }, { url }: Attempt): Descr
   if (/^ERR_SSL|EPROTO|ERR_HTTP2/.test(code)) {
     return [
       "UNAVAILABLE",
-      `${url} does not answer like an etcd server (${code}: ${message}). Check the option urls, and http or https.`,
+      `${url} does not answer like an etcd server (${code}: ${message}). Check the option urls: http or https, and the port for clients (2379), not that for peers (2380).`,
     ];
   }
   return ["UNAVAILABLE", `${url} cannot be reached: ${message || code}. Check that it runs, and the option urls.`];

@@ -37,6 +37,7 @@ const RULES: readonly Rule[] = [
   ],
   [/^3D000/, "MISCONFIGURED", "Correct the database in the option url"],
   [/^57P03/, "UNAVAILABLE", "The server is starting or stopping, and answers when it is ready"],
+  [/^57P05/, "UNAVAILABLE", "The adapter connects again. To avoid this, turn idle_session_timeout off for its user"],
   [/^53300/, "UNAVAILABLE", "Raise max_connections, or close connections of other programs"],
   [
     /^25006/,

@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
-import type { Clock, Endpoint } from "@rollcall/core";
+import { type Clock, type Endpoint, formatEndpoint } from "@rollcall/core";
 import {
   type Argument,
   type Command,
@@ -104,9 +104,11 @@ export function connectionTo(options: ServerOptions, clock: Clock): Connection {
       for (let redirections = 0; ; redirections++) {
         current ??= open();
         const used = current;
-        const own = await used;
+        const redirectedTo = owner && formatEndpoint(owner);
+        const fail = (error: unknown) => Promise.reject(Object.assign(Object(error), { redirectedTo }));
+        const own = await used.catch(fail);
         try {
-          return await inTime(own, () => send(own.client, command, ...values));
+          return await inTime(own, () => send(own.client, command, ...values)).catch(fail);
         } catch (error) {
           const { message } = error as Error;
           const [, host, port] = /^MOVED \d+ (.*):(\d+)$/.exec(message) ?? [];

@@ -56,7 +56,7 @@ export async function compose(settings: ClusterSettings): Promise<Composition> {
     nonce: choose("nonce", () => () => randomBytes(32)),
     // Inside the factory, because the check applies only to the default transport.
     transport: choose("transport", () => {
-      refuseExposure(settings);
+      refuseExposure(settings, logger);
       const tcp = new TcpTransport(association, clock, logger);
       if (tls === undefined || settings.tls === undefined) return tcp;
       const { handshakeTimeoutMs } = association;

@@ -67,7 +67,7 @@ export function stableFor(local: string, addresses: readonly LocalAddress[]): st
   return stable?.address ?? local;
 }
 
-/** The addresses that a choice allows. Loopback and link-local ones count only if a subnet or interface has no other. */
+/** The addresses that a choice allows. Local bridges, loopback and link-local ones count only if a subnet or interface has no other. */
 export function candidatesOf(addresses: readonly LocalAddress[], choice: HostChoice): readonly LocalAddress[] {
   const allowed = addresses.filter(
     (each) =>
@@ -77,7 +77,9 @@ export function candidatesOf(addresses: readonly LocalAddress[], choice: HostCho
       !LINK_LOCAL_V6.test(each.address),
   );
   const usual = allowed.filter(({ address, isInternal }) => !isInternal && !LINK_LOCAL_V4.test(address));
-  const chosen = usual.length > 0 || (choice.subnet ?? choice.interface) === undefined ? usual : allowed;
+  const outward = usual.filter((each) => !LOCAL_BRIDGE.test(each.interface));
+  const isNamed = (choice.subnet ?? choice.interface) !== undefined;
+  const chosen = [outward, usual].find(({ length }) => length > 0 && isNamed) ?? (isNamed ? allowed : outward);
   // Several interfaces can have one address.
   return [...new Map(chosen.map((each) => [each.address, each])).values()];
 }
@@ -93,7 +95,7 @@ export function decideForLoopback({ listed }: Clues, choice: HostChoice): Decisi
 /**
  * Narrows the candidates with each kind of clue, until one is left.
  *
- * @param mayGuess whether names and families of interfaces may decide although no clue has pointed to a candidate
+ * @param mayGuess whether the order and the family of addresses may decide although no clue has pointed to a candidate
  * @returns the decision, or the candidates that are equal
  */
 export function decide(
@@ -116,10 +118,9 @@ export function decide(
     const clue = found.find(({ address }) => address === only?.address);
     if (clue !== undefined) return { host: clue.address, rule, because: describe(clue.from) };
   }
-  const outward = left.filter((each) => !LOCAL_BRIDGE.test(each.interface));
-  const only = left.length === 1 ? left[0] : mayGuess ? oneOf(outward) : undefined;
+  const only = left.length === 1 ? left[0] : mayGuess ? oneOf(left) : undefined;
   if (only === undefined) return left;
-  const apart = left.length === 1 ? "" : ", apart from local bridges and further addresses of its interface";
+  const apart = left.length === 1 ? "" : ", apart from further addresses of its interface";
   return { host: only.address, rule: "only", because: `it is the only candidate${apart} (${only.interface})` };
 }
 

@@ -8,7 +8,7 @@ import type { AddressExplanation } from "./address-explanation.js";
 const ANNOUNCE_AFTER_MS = [2_000, 8_000, 50_000];
 
 const ADVICE =
-  'set settings.node.host of each node to "auto" or to its own address, and give nodes on one machine different ports';
+  'set settings.node.host of each node to its own address, with "auto" or { subnet }, and give nodes on one machine different ports';
 
 /**
  * Notices in the listing that another node announces the address of this one. Registries list the later announcement,

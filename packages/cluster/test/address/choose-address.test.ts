@@ -73,6 +73,20 @@ describe("an automatic host", () => {
       { has: ["docker0 172.17.0.1", "br-0123456789ab 172.18.0.1", "eth0 10.0.0.7"] },
       "10.0.0.7 only",
     ],
+    [
+      "no bridge of Docker, even if it is listed and leads to the registry",
+      {
+        has: ["docker0 172.17.0.1", "eth0 10.0.0.7"],
+        discovery: registry(["172.17.0.2"], "172.17.0.1:7337"),
+        routes: { "172.17.0.2": "172.17.0.1", "172.17.0.1": "172.17.0.1" },
+      },
+      "10.0.0.7 only",
+    ],
+    [
+      "a bridge that is named",
+      { has: [...TWO, "docker0 172.17.0.1"], choice: { interface: "docker0" } },
+      "172.17.0.1 only",
+    ],
     ["the listed one", { has: TWO, discovery: listing("10.0.0.8", "10.0.0.7") }, "10.0.0.7 listed"],
     ["a listed name's", { has: TWO, discovery: listing("a"), names: { a: ["10.0.0.7"] } }, "10.0.0.7 listed"],
     [

@@ -41,6 +41,18 @@ describe("a node with neither a secret nor TLS", () => {
   });
 });
 
+it.each([
+  ["10.0.0.7", {}, 1],
+  ["10.0.0.7", { insecure: true }, 0],
+  ["10.0.0.7", { secret: "a secret of the cluster" }, 0],
+  ["localhost", {}, 0],
+])("a node on loopback that advertises %s, with %j, gives %i warnings about its proxy", (host, more, count) => {
+  const warnings: string[] = [];
+  const settings = { ...defaultSettings(), ...more, node: { host, bindHost: "127.0.0.1" } };
+  refuseExposure(settings, { warn: (_, message) => void warnings.push(message) });
+  expect(warnings).toHaveLength(count);
+});
+
 describe("a node that listens beyond its machine", () => {
   it.each<[string, Partial<ClusterSettings>, boolean]>([
     ["a node with a secret can listen beyond its machine", { secret: "a secret of the cluster" }, true],

@@ -40,7 +40,8 @@ const AGAIN_MS = 30_000;
 /** Rejections that come from another process than the peer. */
 const OTHER_PROCESS: ReadonlySet<RejectionCode> = new Set(["SELF", "UNAUTHENTICATED", "WRONG_SYSTEM", "WRONG_TARGET"]);
 
-const ADVICE = 'set its settings.node.host to "auto" or to an address that all nodes can reach, and check its port';
+const ADVICE =
+  'set its settings.node.host to an address that all nodes can reach, with "auto" or { subnet }, and check its port';
 
 /**
  * Checks the advertised address of a peer that was met at another address. A wrong one would go unnoticed until the

@@ -1,5 +1,6 @@
 import { canonicalHost } from "@rollcall/core";
 import { ClusterError } from "../cluster-error.js";
+import type { Logger } from "../logging/logger.js";
 import type { TlsSettings } from "./tls/tls-settings.js";
 
 /** An import would read every export of the module, and so load the parts that Node.js leaves until they are used. */
@@ -20,11 +21,22 @@ interface Exposure {
   readonly tls: TlsSettings | undefined;
 }
 
-/** @throws ClusterError `INSECURE` if other machines could reach the node without a secret or TLS */
-export function refuseExposure({ insecure, node, secret, tls }: Exposure): void {
+/**
+ * @param logger is warned if only a proxy could lead other machines to the node
+ * @throws ClusterError `INSECURE` if other machines could reach the node without a secret or TLS
+ */
+export function refuseExposure({ insecure, node, secret, tls }: Exposure, logger?: Pick<Logger, "warn">): void {
   const { bindHost = node.host } = node;
   const isGuarded = secret !== undefined || (tls !== undefined && tls.mutual !== false);
-  if (insecure || isGuarded || isLoopback(bindHost)) return;
+  if (insecure || isGuarded) return;
+  if (isLoopback(bindHost)) {
+    const details = {
+      host: node.host,
+      advice: "set settings.secret, or settings.insecure if the proxy restricts access",
+    };
+    if (!isLoopback(node.host)) logger?.warn(details, "any process that reaches this node through a proxy can join");
+    return;
+  }
   const outsider = `any process that reaches the port${tls === undefined ? "" : ", with tls.mutual false,"}`;
   throw new ClusterError(
     "INSECURE",
