@@ -31,7 +31,7 @@ describe("errors", () => {
     [node("ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE"), "UNAUTHENTICATED", /tls\.cert and tls\.key/],
     [node("ERR_OSSL_PEM_NO_START_LINE", "no start line"), "MISCONFIGURED", /no start line.*option tls/],
     [node("ERR_SSL_WRONG_VERSION_NUMBER"), "UNAVAILABLE", /http or https/],
-    [node("ERR_HTTP2_ERROR", "Protocol error"), "UNAVAILABLE", /http or https/],
+    [node("ERR_HTTP2_ERROR", "Protocol error"), "UNAVAILABLE", /http or https.*peers \(2380\)/],
     [new RangeError("the message ends within a number"), "INVALID_RESPONSE", /not that of an etcd server/],
     [call(STATUS.DEADLINE_EXCEEDED, "no answer within 2000 ms"), "TIMED_OUT", /within 2000 ms/],
     [call(STATUS.UNAVAILABLE, "etcdserver: no leader"), "UNAVAILABLE", /no leader\.$/],
