@@ -1,9 +1,11 @@
-import { ActorError } from "@rollcall/cluster/extension";
+import { ActorError, hashText } from "@rollcall/cluster/extension";
 import { describeValue } from "@rollcall/core";
 import { Cron } from "croner";
 
 /** The times that a cron expression names, in milliseconds since 1970. */
 export class CronTimes {
+  /** Differs between expressions and between time zones. */
+  readonly fingerprint: number;
   readonly #cron: Cron;
 
   /** @throws ActorError `INVALID_OPTION` with the wrong field, or if the expression names no time from `now` on */
@@ -15,6 +17,14 @@ export class CronTimes {
     if (typeof expression !== "string" || expression.includes(":")) {
       throw invalid(`${describeValue(expression)} is no cron expression, such as "0 8 * * *"`);
     }
+    const fields = expression.trim().split(/\s+/);
+    // AWS has six fields from minute to year, and a question mark as one of the days. Here that is the hour or the month.
+    if (fields.length === 6 && (fields[2] === "?" || fields[4] === "?")) {
+      throw invalid(
+        `"${expression}" looks like an expression of AWS, but six fields begin with the second. Leave out the year`,
+      );
+    }
+    this.fingerprint = hashText(`${fields.join(" ").toUpperCase()} ${timezone}`).low >>> 0;
     // A list of times, as in "30 2,14 * * *", counts as fixed times, which a change to summer time does not skip.
     const options = { timezone, paused: true, fixedTimeRule: "no-wildcard" } as const;
     const checked = Cron.validate(expression, options);

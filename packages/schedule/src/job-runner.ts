@@ -10,6 +10,8 @@ export interface Progress {
   readonly last?: number;
   /** Times whose runs ended early because their node left. They run again. */
   readonly again?: readonly number[];
+  /** The `fingerprint` of the times that `after` refers to. Older nodes leave it out. */
+  readonly of?: number;
 }
 
 /** What a run of a job gets. */
@@ -65,6 +67,8 @@ export class JobRunner {
   #last: number | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
+  /** Whether late times have been waiting for a run since the job was last on time. */
+  #isBehind = false;
 
   constructor(context: JobRunnerContext) {
     this.#context = context;
@@ -74,8 +78,11 @@ export class JobRunner {
     return this.#running.size;
   }
 
-  start({ after, last, again = [] }: Progress): void {
-    this.#after = after;
+  start({ after, last, again = [], of }: Progress): void {
+    const { clock, times } = this.#context;
+    // Earlier times of a changed expression were never due.
+    const isChanged = of !== undefined && of !== times.fingerprint;
+    this.#after = isChanged ? Math.max(after, wallTime(clock)) : after;
     this.#last = last;
     this.#again.push(...again);
     this.#publish();
@@ -119,7 +126,8 @@ export class JobRunner {
 
   get #progress(): Progress {
     const again = this.#again.length > 0 && { again: [...this.#again] };
-    return { after: this.#after, ...(this.#last !== undefined && { last: this.#last }), ...again };
+    const of = this.#context.times.fingerprint;
+    return { after: this.#after, of, ...(this.#last !== undefined && { last: this.#last }), ...again };
   }
 
   /** Handles one time, so that many late ones do not block the process. */
@@ -132,13 +140,17 @@ export class JobRunner {
     const next = this.#again[0] ?? times.after(this.#after);
     if (next === undefined) return;
     if (next > now) {
+      this.#isBehind = false;
       this.#timer = clock.schedule(Math.min(next - now, LOOK_AGAIN_MS), this.#tick);
       return;
     }
     const [current] = this.#running;
     if (current !== undefined && this.#isBusy) {
       // A time before the run began is late because no node ran the job. Its turn comes after the run.
-      if (next < current.startedAt) return;
+      if (next < current.startedAt) {
+        this.#isBehind = true;
+        return;
+      }
       this.#skip(next, current);
     } else if (this.#again.length > 0) this.#run(this.#again.shift() as number, now);
     else if (now - next <= options.lateMs) this.#run(next, now);
@@ -156,9 +168,12 @@ export class JobRunner {
 
   #miss(first: number, now: number): void {
     const { logger, name, options, times } = this.#context;
-    const latest = options.missed === "run-once" ? times.before(now) : undefined;
+    // A job that is slower than its times would otherwise stay late for good.
+    const until = this.#isBehind ? now : now - options.lateMs - 1;
+    const isLateRunDue = (times.after(until) ?? Number.POSITIVE_INFINITY) <= now;
+    const latest = options.missed === "run-once" && !isLateRunDue ? times.before(until) : undefined;
     logger.warn({ schedule: name, since: new Date(first), runs: latest !== undefined }, "a scheduled job was missed");
-    this.#after = now;
+    this.#after = Math.max(first, until);
     if (latest !== undefined) this.#run(latest, now);
     else this.#publish();
   }

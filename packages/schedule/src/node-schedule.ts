@@ -98,15 +98,15 @@ export class NodeSchedule {
   #publish(progress: Progress): void {
     this.#known = progress;
     this.#withdraw();
-    this.#withdraw = this.#services.advertise(this.#key, `${progress.after}:${progress.last ?? ""}`);
+    this.#withdraw = this.#services.advertise(this.#key, `${progress.after}:${progress.last ?? ""}:${progress.of}`);
   }
 
   /** Remembers what the other nodes tell, because that goes with a node that crashes. */
   #read(): void {
     if (this.#runner !== undefined) return;
     for (const text of this.#services.advertised(this.#key).values()) {
-      const [after = NaN, last] = text.split(":").map(Number);
-      if (after >= (this.#known?.after ?? 0)) this.#known = { after, ...(last && { last }) };
+      const [after = NaN, last, of] = text.split(":").map(Number);
+      if (after >= (this.#known?.after ?? 0)) this.#known = { after, ...(last && { last }), ...(of && { of }) };
     }
   }
 }

@@ -7,7 +7,7 @@ export interface ScheduleOptions {
   readonly timezone?: string | undefined;
   /**
    * What happens to times that passed more than `lateMs` ago while no node could run the job. `skip`: nothing.
-   * `run-once`: the job runs once, for the last of them. Default `skip`.
+   * `run-once`: the job runs once, for the last of them, unless a late run is due anyway. Default `skip`.
    */
   readonly missed?: "skip" | "run-once" | undefined;
   /** A time that passed at most this long ago is not missed: its run is late. At least 1,000. Default 60,000. */
@@ -34,7 +34,10 @@ export interface ResolvedOptions {
 }
 
 const RULES: OptionRules<ScheduleOptions> = {
-  timezone: { what: 'the name of a time zone, such as "Europe/Berlin"', holds: isTimeZone },
+  timezone: {
+    what: 'the name of a time zone, such as "Europe/Berlin", and no ambiguous abbreviation',
+    holds: isTimeZone,
+  },
   missed: optionRule.oneOf("skip", "run-once"),
   // Timers are late, too.
   lateMs: optionRule.atLeast(1_000, "a number of milliseconds"),
@@ -46,7 +49,11 @@ const RULES: OptionRules<ScheduleOptions> = {
   },
 };
 
+/** `Intl` accepts these, but takes BST for Dhaka and AST for Anchorage, and EST and MST never have summer time. */
+const AMBIGUOUS = /^(ACT|ART|AST|BST|CST|ECT|EST|IST|MST|NST|PST|SST)$/i;
+
 function isTimeZone(value: unknown): boolean {
+  if (AMBIGUOUS.test(String(value))) return false;
   try {
     return typeof value === "string" && new Intl.DateTimeFormat("en", { timeZone: value }) !== undefined;
   } catch {
