@@ -1,6 +1,7 @@
 import { availableParallelism } from "node:os";
 import { transform } from "esbuild";
 import { defineConfig } from "vitest/config";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { WITHOUT_VARIABLE } from "./integration/servers/report.ts";
 import { results } from "./scripts/lib/results.ts";
 import { PACKED_TESTS, patternOf, SERVER_TESTS } from "./scripts/lib/test-groups.ts";
@@ -11,6 +12,17 @@ const UNITS = ["packages/!(conformance)/test/**/*.test.ts", "adapters/*/test/**/
 const SERVERS = Object.keys(SERVER_TESTS).map(patternOf);
 /** More than there are processors, as many tests wait for time to pass, or for processes that they have started. */
 const WORKERS = availableParallelism() + 3;
+
+/** The longest file begins first in its project. Otherwise it would run alone at the end. */
+class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const sorted = await super.sort(files);
+    const longest = sorted.find(({ moduleId }) => moduleId.endsWith("simulate/mutants.test.ts"));
+    if (longest === undefined) return sorted;
+    const first = sorted.findIndex(({ project }) => project === longest.project);
+    return sorted.filter((file) => file !== longest).toSpliced(first, 0, longest);
+  }
+}
 
 // Tests start hundreds of processes, which would each strip the types of the same files and compile them.
 process.env.NODE_COMPILE_CACHE ??= `${REPOSITORY}/node_modules/.cache/compiled`;
@@ -35,6 +47,7 @@ export default defineConfig({
     ),
   },
   test: {
+    sequence: { sequencer: LongestFirst },
     // Against what never comes: on a crowded machine everything takes ten times as long as it does otherwise.
     testTimeout: 120_000,
     hookTimeout: 120_000,
