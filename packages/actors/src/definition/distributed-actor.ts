@@ -86,8 +86,8 @@ type Outcome<Result> = [0 extends 1 & Result ? never : Result] extends [never]
 export interface ActorContext {
   readonly id: ActorId;
   /**
-   * Aborts when the caller of the current method gives up, because its own signal has aborted or its node is gone. Read
-   * it before the first `await`.
+   * Aborts when the caller of the current method gives up, because its own signal has aborted or its node is gone. In a
+   * generator, it also aborts when the reader leaves its loop or the actor stops. Read it before the first `await`.
    */
   readonly signal: AbortSignal;
   /**

@@ -52,6 +52,8 @@ export interface MethodTable {
   readonly className: string;
   /** The schemas of each method's parameters. */
   readonly methods: ReadonlyMap<string, Schemas>;
+  /** The methods that are generators. Undefined if there is none. */
+  readonly streams?: ReadonlySet<string> | undefined;
   /** The shape of references to its actors. */
   readonly shape: RefShape;
   readonly reentrant: boolean;
@@ -116,9 +118,11 @@ function makeTable(actor: ActorStatics): MethodTable {
   for (const name of Object.keys(actor.parameters ?? {})) {
     if (!methods.has(name)) fail(`gives parameters for ${name}, which is not distributed`);
   }
+  const streams = [...methods.keys()].filter((name) => shapeName(actor.prototype, name) !== name);
   return {
     className: actor.name || "actor",
     methods,
+    streams: streams.length === 0 ? undefined : new Set(streams),
     shape: refShape(
       [...methods.keys()]
         .map((name) => shapeName(actor.prototype, name))

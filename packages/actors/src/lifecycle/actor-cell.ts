@@ -4,6 +4,7 @@ import { isGenerator } from "../calls/streams/stream-part.js";
 import type { AnyActor } from "../definition/distributed-actor.js";
 import type { Behaviour, MethodTable } from "../definition/distributed-methods.js";
 import type { ActorGroup, CallEnd, CallObserver } from "./actor-group.js";
+import type { OpenStreams } from "./open-streams.js";
 import type { TerminationListener } from "./watches.js";
 
 /** A call or a notification for an actor on this node. */
@@ -29,6 +30,7 @@ export interface CellOwner {
   readonly turns: TurnScheduler;
   readonly observer: CallObserver | undefined;
   readonly hooks: { began(cell: ActorCell): void; ended(cell: ActorCell): void };
+  readonly streams: OpenStreams;
   readonly onStopped: (cell: ActorCell, error: unknown) => void;
   /** Runs a generator for the caller. @returns what the caller reads it with */
   readonly stream: (cell: ActorCell, generator: AsyncGenerator, call: Delivery) => unknown;
@@ -94,9 +96,19 @@ export class ActorCell implements Work {
     return this.#watchers;
   }
 
-  /** Whether no call is in progress or waits. */
+  /** Whether no call is in progress or waits, and no stream is open. */
   get isIdle(): boolean {
-    return this.#active === 0 && !this.#isHookRunning && this.#mailbox === undefined;
+    return this.#active === 0 && !this.#isHookRunning && this.#mailbox === undefined && this.streams === 0;
+  }
+
+  /** Number of open streams. */
+  get streams(): number {
+    return this.#owner.streams.count(this);
+  }
+
+  /** The signal of the generator that is executing, or else of the call that started last. */
+  get signal(): AbortSignal | undefined {
+    return this.#owner.streams.signalOf(this) ?? this.call?.signal;
   }
 
   get isStopping(): boolean {
@@ -161,7 +173,7 @@ export class ActorCell implements Work {
     return Math.max(1, left);
   }
 
-  /** Refuses new calls, handles those that wait, and stops. Resolves like {@link stop}. */
+  /** Refuses new calls, handles those that wait, ends the streams, and stops. Resolves like {@link stop}. */
   drain(): Promise<void> {
     this.#stopping ??= new Promise((resolve) => {
       this.#stop = resolve;
@@ -171,7 +183,8 @@ export class ActorCell implements Work {
   }
 
   /**
-   * Stops after the current call. Waiting calls fail, unless another instance takes them. Resolves after `onStop`.
+   * Stops after the current call. Waiting calls fail, unless another instance takes them. Streams end before `onStop`.
+   * Resolves after `onStop`.
    *
    * @param cause why the actor stops
    * @param refusal the error for a waiting call
@@ -197,7 +210,12 @@ export class ActorCell implements Work {
     void this.stop();
     const inProgress = this.#calls ?? (this.#active > 0 ? [this.call] : []);
     for (const call of inProgress) if (call?.from !== undefined) call.fail(failure(call));
+    this.#owner.streams.interrupt(this);
     this.#finish();
+  }
+
+  streamsEnded(): void {
+    this.#finishIfIdle();
   }
 
   get #isBusy(): boolean {
@@ -286,8 +304,6 @@ export class ActorCell implements Work {
       end.succeed(result);
       return;
     }
-    // Its body runs later, and may read the signal of the call.
-    this.call = delivery;
     try {
       end.succeed(this.#owner.stream(this, result, delivery));
     } catch (error) {
@@ -338,6 +354,11 @@ export class ActorCell implements Work {
   #finishIfIdle(): void {
     if (this.#stopping === undefined || this.#stopped) return;
     if (this.#mailbox !== undefined || this.#active > 0 || this.#isHookRunning) return;
+    if (this.streams > 0) {
+      // Only now, so that their readers get what the last calls have caused.
+      this.#owner.streams.interrupt(this);
+      return;
+    }
     this.#stopped = true;
     if (this.#actor.onStop === undefined) this.#finish();
     else {

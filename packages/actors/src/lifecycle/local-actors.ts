@@ -1,9 +1,10 @@
 import { detached } from "@rollcall/core";
 import type { TurnScheduler, UniqueNode } from "@rollcall/membership";
 import { ActorError } from "../actor-error.js";
-import { unknownActor } from "../calls/call-errors.js";
-import { adopt } from "../calls/interception/handle-call.js";
-import { type StreamOwner, StreamSource } from "../calls/streams/stream-source.js";
+import { shutDown, unknownActor } from "../calls/call-errors.js";
+import { adopt, scopeOf } from "../calls/interception/handle-call.js";
+import { GeneratorRun } from "../calls/streams/generator-run.js";
+import { StreamSource } from "../calls/streams/stream-source.js";
 import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
 import {
   type ActorContext,
@@ -13,10 +14,11 @@ import {
   type Watch,
 } from "../definition/distributed-actor.js";
 import { type MethodTable, methodTable } from "../definition/distributed-methods.js";
-import { ActorId, type AnyActorRef, isActorName, STREAM_SUFFIX } from "../definition/reference.js";
+import { ActorId, type AnyActorRef, isActorName } from "../definition/reference.js";
 import type { ActorServices } from "../extensions/actor-services.js";
 import { ActorCell, type CellOwner, type Delivery } from "./actor-cell.js";
 import { ActorGroup, type CallObserver } from "./actor-group.js";
+import { OpenStreams } from "./open-streams.js";
 import { SlowHooks } from "./slow-hooks.js";
 import type { TerminationListener } from "./watches.js";
 
@@ -30,6 +32,7 @@ const MOVING_HOOKS: ReadonlyMap<string, string> = new Map([
 export class LocalActors implements CellOwner {
   readonly turns: TurnScheduler;
   readonly hooks: SlowHooks;
+  readonly streams = new OpenStreams();
   observer: CallObserver | undefined;
   readonly #runtime: ActorServices;
   readonly #cells = new Map<string, ActorCell>();
@@ -140,19 +143,27 @@ export class LocalActors implements CellOwner {
     this.hooks.stop();
     for (const cell of this.all) {
       void cell.stop();
+      this.streams.interrupt(cell);
       cell.watchers.clear();
     }
   }
 
-  stream({ group, watchers }: ActorCell, generator: AsyncGenerator, { from, method }: Delivery): unknown {
-    const { className, shape } = group.table;
-    if (!shape.key.split(",").includes(method + STREAM_SUFFIX)) {
+  stream(cell: ActorCell, generator: AsyncGenerator, { from, method }: Delivery): unknown {
+    const runtime = this.#runtime;
+    const scope = scopeOf(generator);
+    if (scope === undefined) {
       void generator.return(undefined);
       const why = `returned a generator, but is none itself: write async *${method}()`;
-      throw new ActorError("INVALID_ACTOR", `${method} of ${className} ${why}.`);
+      throw new ActorError("INVALID_ACTOR", `${method} of ${cell.group.table.className} ${why}.`);
     }
-    const owner: StreamOwner = { services: this.#runtime, watchers, reader: from };
-    return this.#runtime.spawn(StreamSource, {}, [generator, owner]);
+    if (this.#isStopped) throw shutDown();
+    const isNodeStopped = () => this.#isStopped;
+    const context = { node: runtime.node, streams: this.streams, actor: cell, method, scope, isNodeStopped };
+    // Not `runtime.spawn`, which throws while a leaving node handles its last calls.
+    const { group, name } = detached(() =>
+      this.spawn(StreamSource, {}, [new GeneratorRun(generator, context), runtime, from]),
+    );
+    return runtime.refTo(new ActorId(runtime.node.self, name), group.table.shape, group.table.className);
   }
 
   onStopped({ group, name }: ActorCell, error: unknown): void {
@@ -208,7 +219,7 @@ class SpawnedContext implements ActorContext {
   }
 
   get signal(): AbortSignal {
-    return this.#cell.call?.signal ?? NEVER;
+    return this.#cell.signal ?? NEVER;
   }
 
   get fence(): number {

@@ -1,5 +1,7 @@
+import { AsyncResource } from "node:async_hooks";
 import type { UniqueNode } from "@rollcall/membership";
 import { type Behaviour, invokeMethod, type MethodTable } from "../../definition/distributed-methods.js";
+import { isGenerator } from "../streams/stream-part.js";
 import type { CallContext } from "./call-context.js";
 import type { Interception } from "./interception.js";
 
@@ -27,10 +29,29 @@ export function handleCall(
   name: string,
 ): unknown {
   const { args, method } = call;
-  if (!handling.isActive) return adopt(invokeMethod(actor, table, method, args));
+  const invoke = table.streams?.has(method) === true ? invokeGenerator : invokeMethod;
+  if (!handling.isActive) return adopt(invoke(actor, table, method, args));
   const { context = {} } = call;
   const start = { peer, actor: name, actorClass: table.className, method, context };
-  return handling.run(start, {}, () => invokeMethod(actor, table, method, args));
+  return handling.run(start, {}, () => invoke(actor, table, method, args));
+}
+
+const SCOPES = new WeakMap<object, AsyncResource>();
+
+/** The `AsyncLocalStorage` context in which a generator was called. Undefined if it is no distributed method itself. */
+export function scopeOf(generator: AsyncGenerator): AsyncResource | undefined {
+  return SCOPES.get(generator);
+}
+
+/** The body of a generator runs later, in the context of the caller of `next`. So the present one has to be kept. */
+function invokeGenerator(actor: Behaviour, table: MethodTable, method: string, args: readonly unknown[]): unknown {
+  const scope = new AsyncResource("ROLLCALL_STREAM", { requireManualDestroy: true });
+  const keep = (result: unknown) => {
+    if (isGenerator(result)) SCOPES.set(result, scope);
+    return result;
+  };
+  const result = invokeMethod(actor, table, method, args);
+  return result instanceof Promise ? result.then(keep) : keep(result);
 }
 
 /**

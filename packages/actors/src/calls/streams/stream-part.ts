@@ -7,6 +7,18 @@ export interface StreamPart {
   readonly isDone: boolean;
 }
 
+/**
+ * The response to the request that a reader keeps open for the whole stream. It arrives when the generator has ended,
+ * so a leaving node does not have to wait for a slow reader. Nodes before protocol 1.7 respond at once, with an empty
+ * {@link StreamPart}.
+ */
+export interface LastPart extends StreamPart {
+  /** Number of values in all other parts. */
+  readonly after?: number;
+  /** The message of the reader's error, if the actor has stopped. */
+  readonly stopped?: string | undefined;
+}
+
 /** Whether a method has returned a generator. */
 export function isGenerator(value: unknown): value is AsyncGenerator {
   if (typeof value !== "object" || value === null || !(Symbol.asyncIterator in value)) return false;

@@ -1,15 +1,20 @@
+import { AsyncResource } from "node:async_hooks";
 import type { Clock } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/membership";
-import { isActorError } from "../../actor-error.js";
-import { READ_MS, type StreamPart } from "./stream-part.js";
+import { ActorError, isActorError } from "../../actor-error.js";
+import { type LastPart, READ_MS, type StreamPart } from "./stream-part.js";
 
 /** Size of the values that are requested at once, in bytes. As many again can wait for the reader. */
 const CREDIT_BYTES = 128 * 1024;
 /** Time limit for the answer to one request, in milliseconds. */
 const REQUEST_MS = 2 * READ_MS;
+/** How long `break` waits for the `finally` of the generator, in milliseconds. */
+const BREAK_MS = 100;
 
 /** Codes that mean that the source did not handle a request. */
 const NOT_HANDLED: ReadonlySet<string> = new Set(["UNKNOWN_ACTOR", "SHUT_DOWN"]);
+/** Codes that mean that the source responds to no further request. */
+const ENDED: ReadonlySet<string> = new Set([...NOT_HANDLED, "ACTOR_STOPPED", "NODE_DOWN"]);
 /** How often a stream is opened again whose generator has not begun. */
 const MAX_REOPENINGS = 3;
 
@@ -38,7 +43,19 @@ export interface ReadOptions {
 export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
   readonly #open: () => Promise<CallSource>;
   readonly #options: ReadOptions | undefined;
+  /** The `AsyncLocalStorage` context in which the method was called. All requests are made in it. */
+  readonly #scope = new AsyncResource("ROLLCALL_STREAM", { requireManualDestroy: true });
   #source: Promise<CallSource> | undefined;
+  /** Undefined as the result if the request has failed: the reads then fail too, with their own error. */
+  #last: Promise<LastPart | undefined> | undefined;
+  /** Number of values that have arrived. */
+  #count = 0;
+  /** The error that follows the values that have arrived. */
+  #failure: ActorError | undefined;
+  /** Whether the stream was opened, and the last part has not arrived. */
+  #isRunning = false;
+  /** Whether the reader has ended the stream. */
+  #isClosed = false;
   /** Values that have arrived, in order, and the position of the next one. */
   #values: readonly unknown[] = [];
   #at = 0;
@@ -63,10 +80,17 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
   }
 
   async return(): Promise<IteratorResult<unknown, undefined>> {
+    const ended = this.#close();
+    const clock = this.#opened?.time?.clock;
     this.#values = [];
-    const source = this.#source;
-    if (!this.#isDone && source !== undefined) await this.#end(source);
+    this.#failure = undefined;
     this.#isDone = true;
+    if (clock !== undefined) {
+      await new Promise<void>((resolve) => {
+        const timer = clock.schedule(BREAK_MS, resolve);
+        void ended.then(() => resolve(timer.cancel()));
+      });
+    }
     return { done: true, value: undefined };
   }
 
@@ -81,26 +105,53 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
       const { clock, turns } = source.time;
       if (!turns.tryStep()) await turns.step();
       // The values that have arrived can last a slow reader for longer than the source waits for a request.
-      if (!this.#isDone && clock.now() - this.#calledAt > READ_MS) void this.#request(source, 0);
+      if (!this.#isDone && !this.#isClosed && clock.now() - this.#calledAt > READ_MS) void this.#request(source, 0);
     }
-    while (this.#at >= this.#values.length) {
-      if (this.#isDone) return { done: true, value: undefined };
-      try {
-        signal?.throwIfAborted();
-        this.#requested ??= this.#source === undefined ? this.#begin() : this.#request(await this.#source);
-        const { isDone, values } = await this.#requested;
-        this.#requested = undefined;
-        this.#values = values;
-        this.#at = 0;
-        this.#isDone = isDone;
-        if (!isDone && values.length > 0) this.#requested = this.#request(this.#opened as CallSource);
-      } catch (error) {
-        this.#isDone = true;
-        if (signal?.aborted && this.#source !== undefined) void this.#end(this.#source);
-        throw error;
+    try {
+      if (!this.#isDone || this.#at < this.#values.length) signal?.throwIfAborted();
+      while (this.#at >= this.#values.length) {
+        if (this.#failure !== undefined) throw this.#failure;
+        if (this.#isDone) return { done: true, value: undefined };
+        await this.#receive();
       }
+    } catch (error) {
+      if (this.#isClosed && !signal?.aborted) return { done: true, value: undefined };
+      // After other errors, such as a value that cannot be sent, the generator still runs.
+      if (!hasEnded(error) && this.#isRunning) void this.#close();
+      this.#values = [];
+      this.#failure = undefined;
+      this.#isDone = true;
+      throw error;
     }
     return { done: false, value: this.#values[this.#at++] };
+  }
+
+  async #receive(): Promise<void> {
+    this.#requested ??= this.#opened === undefined ? this.#begin() : this.#request(this.#opened);
+    const { isDone, values } = await this.#requested.catch((error: unknown) => this.#rest(error));
+    this.#requested = undefined;
+    if (this.#isClosed) {
+      this.#options?.signal?.throwIfAborted();
+      return;
+    }
+    this.#values = values;
+    this.#count += values.length;
+    this.#at = 0;
+    this.#isDone = isDone;
+    if (!isDone && values.length > 0) this.#requested = this.#request(this.#opened as CallSource);
+  }
+
+  /** The end of a stream whose read has failed. @throws the error of the read, unless the last part replaces it */
+  async #rest(error: unknown): Promise<StreamPart> {
+    const last = hasEnded(error) ? await this.#last : undefined;
+    if (last?.after !== this.#count || (last.stopped === undefined && !last.isDone)) throw error;
+    if (last.stopped !== undefined && !this.#isClosed) {
+      this.#failure = new ActorError("ACTOR_STOPPED", last.stopped, {
+        actor: String(this.#opened?.id),
+        method: "read",
+      });
+    }
+    return { values: last.values, isDone: true };
   }
 
   /**
@@ -109,8 +160,11 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
    */
   async #begin(): Promise<StreamPart> {
     for (let reopenings = 0; ; reopenings++) {
-      this.#source = this.#open();
+      this.#last = undefined;
+      this.#source = this.#scope.runInAsyncScope(this.#open);
       const source = await this.#source;
+      if (this.#isClosed) return { values: [], isDone: true };
+      this.#last = this.#requestLast(source);
       try {
         return await this.#request(source);
       } catch (error) {
@@ -124,8 +178,7 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
   #request(source: CallSource, credit = CREDIT_BYTES): Promise<StreamPart> {
     this.#opened = source;
     this.#calledAt = source.time?.clock.now() ?? 0;
-    const signal = this.#options?.signal;
-    const requested = source.call("read", [credit], { timeoutMs: REQUEST_MS, signal }) as Promise<StreamPart>;
+    const requested = this.#read(source, [credit], REQUEST_MS);
     // The reader gets the error when it asks for the values.
     void requested
       .catch(() => ({ isDone: true }))
@@ -135,11 +188,37 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
     return requested;
   }
 
-  async #end(source: Promise<CallSource>): Promise<void> {
+  async #requestLast(source: CallSource): Promise<LastPart | undefined> {
+    this.#isRunning = true;
     try {
-      await (await source).call("end", [], undefined);
+      const last: LastPart = await this.#read(source, [0, true], Number.POSITIVE_INFINITY);
+      if (last.after !== undefined && source === this.#opened) this.#isRunning = false;
+      return last;
+    } catch {
+      // The program may not be waiting for a value when its signal aborts.
+      if (this.#options?.signal?.aborted) void this.#close();
+      return undefined;
+    }
+  }
+
+  #read(source: CallSource, args: readonly unknown[], timeoutMs: number): Promise<StreamPart> {
+    const options = { timeoutMs, signal: this.#options?.signal };
+    return this.#scope.runInAsyncScope(() => source.call("read", args, options)) as Promise<StreamPart>;
+  }
+
+  /** Ends the generator. Resolves when its `finally` has run. */
+  async #close(): Promise<void> {
+    const isOpen = !this.#isClosed && !this.#isDone;
+    this.#isClosed = true;
+    try {
+      const source = isOpen ? await this.#source : undefined;
+      await this.#scope.runInAsyncScope(() => source?.call("end", [], undefined));
     } catch {
       // The generator has ended, or its node is gone.
     }
   }
+}
+
+function hasEnded(error: unknown): boolean {
+  return isActorError(error) && ENDED.has(error.code);
 }

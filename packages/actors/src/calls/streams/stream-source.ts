@@ -3,138 +3,143 @@ import { isLiving, type UniqueNode } from "@rollcall/membership";
 import { Refusal } from "../../actor-error.js";
 import { DistributedActor } from "../../definition/distributed-actor.js";
 import type { ActorServices } from "../../extensions/actor-services.js";
-import type { TerminationListener } from "../../lifecycle/watches.js";
+import { unknownActor } from "../call-errors.js";
+import type { GeneratorRun, Step } from "./generator-run.js";
 import { sizeOf } from "./size-of.js";
-import { READ_MS, type StreamPart } from "./stream-part.js";
+import { type LastPart, READ_MS, type StreamPart } from "./stream-part.js";
 
 /** After this time without a reader, the generator ends, in milliseconds. */
 const FORSAKEN_MS = 3 * READ_MS;
+/** The same before the first read, which follows at once unless the caller has given up. A late reader opens again. */
+const FIRST_READ_MS = 5_000;
 
 /** Number of promises after which a generator that does not wait for anything has yielded its next value. */
 const READY_AFTER = 6;
 /** Number of turns of the event loop for which a value waits for further ones, at most. */
 const TURNS_OF_PART = 2;
 
-/** A value that a generator is producing, or has produced. */
-class Step {
-  readonly settled: Promise<void>;
-  isSettled = false;
-  /** Undefined after an error. */
-  result: IteratorResult<unknown> | undefined;
-  error: unknown;
-
-  constructor(next: Promise<IteratorResult<unknown>>) {
-    this.settled = next.then(
-      (result) => {
-        this.isSettled = true;
-        this.result = result;
-      },
-      (error: unknown) => {
-        this.isSettled = true;
-        this.error = error;
-      },
-    );
-  }
-}
-
-/** What a stream depends on. */
-export interface StreamOwner {
-  readonly services: ActorServices;
-  /** Those of the actor that produces the values. */
-  readonly watchers: Set<TerminationListener>;
-  /** The node that reads. Undefined if it is this one. */
-  readonly reader: UniqueNode | undefined;
-}
-
-/** An actor that runs a generator as far as its reader asks for. One for each call of a method that is a generator. */
+/**
+ * An actor that runs a generator as far as its reader asks for. One for each call of a method that is a generator. It
+ * outlives the actor of the generator until the reader has learned how the stream ended.
+ */
 export class StreamSource extends DistributedActor.with("read", "end") {
   static readonly reentrant = true;
-  readonly #generator: AsyncGenerator;
-  readonly #owner: StreamOwner;
+  readonly #run: GeneratorRun;
+  readonly #services: ActorServices;
   readonly #forsaken: Alarm;
+  readonly #unwatchReader: () => void;
   /** The value that the generator is producing. */
   #next: Step | undefined;
-  readonly #ending = new AbortController();
+  /** Number of values that reads have taken. */
+  #taken = 0;
 
-  readonly #ownerStopped = () => this.abort(new Refusal("ACTOR_STOPPED", "The actor of the stream has stopped."));
-  readonly #unwatchReader: () => void;
-
-  constructor(generator: AsyncGenerator, owner: StreamOwner) {
+  /** @param reader the node that reads; undefined if it is this one */
+  constructor(run: GeneratorRun, services: ActorServices, reader: UniqueNode | undefined) {
     super();
-    const { reader, services, watchers } = owner;
-    this.#generator = generator;
-    this.#owner = owner;
-    this.#forsaken = new Alarm(services.node.clock, () => void this.end());
-    this.#expectReader();
-    watchers.add(this.#ownerStopped);
+    const { clock } = services.node;
+    this.#run = run;
+    this.#services = services;
+    this.#forsaken = new Alarm(clock, () => void this.end());
+    this.#forsaken.ringAt(clock.now() + FIRST_READ_MS);
     this.#unwatchReader = services.onChange((change) => {
       if (change.kind !== "membership" || change.member.node.id !== reader?.id || isLiving(change.member)) return;
-      this.abort(new Refusal("NODE_DOWN", "The node that read the stream is gone."));
+      this.#close(new Refusal("NODE_DOWN", "The node that read the stream is gone."));
     });
+    void run.ended.then(() => (run.hasBegun ? undefined : this.context.stop()));
   }
 
   override onStop(): void {
     this.#forsaken.stop();
-    this.#owner.watchers.delete(this.#ownerStopped);
     this.#unwatchReader();
+    if (!this.#run.signal.aborted) this.#run.interrupt();
   }
 
-  /** Returns the next values, as soon as there is one. @param credit their size, in bytes, after which to stop */
-  async read(credit: number): Promise<StreamPart> {
-    this.#expectReader();
+  /**
+   * Returns the next values, as soon as there is one.
+   *
+   * @param credit their size, in bytes, after which to stop
+   * @param isLast asks for the {@link LastPart} instead
+   */
+  async read(credit: number, isLast?: boolean): Promise<StreamPart> {
+    if (isLast === true) return await this.#last();
+    const { clock, turns } = this.#services.node;
+    const run = this.#run;
+    this.#forsaken.ringAt(clock.now() + FORSAKEN_MS);
     const values: unknown[] = [];
-    const { turns } = this.#owner.services.node;
     let firstTurn = 0;
     for (let left = credit; left > 0; ) {
       if (!turns.tryStep()) await turns.step();
       // A generator that computes for long must not keep its first values from the reader.
-      if (values.length > 0 && turns.turn - firstTurn > TURNS_OF_PART) break;
-      this.#next ??= new Step(this.#generator.next());
+      if (values.length > 0 && (turns.turn - firstTurn > TURNS_OF_PART || run.signal.aborted)) break;
+      if (run.signal.aborted) return await this.#afterAbort();
+      this.#next ??= run.next();
       const step = this.#next;
       // What is ready now goes along.
       for (let ticks = 0; ticks < READY_AFTER && !step.isSettled; ticks++) await undefined;
       if (!step.isSettled && values.length === 0) await this.#wait(step);
-      if (this.#ending.signal.aborted) throw this.#ending.signal.reason;
+      if (run.signal.aborted) continue;
       if (!step.isSettled || (step.result === undefined && values.length > 0)) break;
-      if (step.result === undefined) {
-        void this.end();
-        throw step.error;
-      }
-      this.#next = undefined;
-      if (step.result.done) {
+      if (step.result?.done !== false) {
         void this.context.stop();
+        if (step.result === undefined) throw step.error;
         return { values, isDone: true };
       }
+      this.#next = undefined;
+      this.#taken++;
       if (values.push(step.result.value) === 1) firstTurn = turns.turn;
       left -= sizeOf(step.result.value);
     }
     return { values, isDone: false };
   }
 
+  /** Runs the `finally` of the generator. */
+  async end(): Promise<void> {
+    this.#close(new Refusal("ACTOR_STOPPED", "The stream has ended, because its reader has gone."));
+    await this.#run.ended;
+  }
+
   /** Waits for the next value, but only so long that the reader does not take this node for dead. */
   async #wait({ settled }: Step): Promise<void> {
     const over = new AbortController();
-    const signal = AbortSignal.any([over.signal, this.#ending.signal]);
-    await Promise.race([settled, sleep(this.#owner.services.node.clock, READ_MS, signal)]);
+    const signal = AbortSignal.any([over.signal, this.#run.signal]);
+    await Promise.race([settled, sleep(this.#services.node.clock, READ_MS, signal)]);
     over.abort();
   }
 
-  /** Runs the `finally` of the generator. */
-  async end(): Promise<void> {
-    this.abort(new Refusal("ACTOR_STOPPED", "The stream has ended."));
-    await this.#generator.return(undefined).catch(() => {});
+  async #last(): Promise<LastPart> {
+    const run = this.#run;
+    await run.ended;
+    const stopped = run.interruption?.message;
+    return {
+      values: stopped === undefined ? [] : this.#takeRest(),
+      isDone: run.isComplete,
+      after: this.#taken,
+      stopped,
+    };
   }
 
-  /** Ends the stream with an error: the actor that produces it has stopped, or the node of its reader is gone. */
-  abort(reason: Refusal): void {
-    if (this.#ending.signal.aborted) return;
-    this.#ending.abort(reason);
-    this.#forsaken.stop();
+  async #afterAbort(): Promise<StreamPart> {
+    const run = this.#run;
+    // This code makes the reader open the stream again.
+    if (!run.hasBegun) throw unknownActor({ to: this.context.id, method: "read" });
+    if (run.interruption !== undefined) await run.ended;
+    const values = this.#takeRest();
+    this.#taken += values.length;
+    if (values.length > 0) return { values, isDone: false };
     void this.context.stop();
-    void this.#generator.return(undefined).catch(() => {});
+    throw run.signal.reason;
   }
 
-  #expectReader(): void {
-    this.#forsaken.ringAt(this.#owner.services.node.clock.now() + FORSAKEN_MS);
+  /** The value of the step that was under way when the signal aborted. The state of the actor includes that step. */
+  #takeRest(): unknown[] {
+    const result = this.#next?.result;
+    this.#next = undefined;
+    return result?.done === false ? [result.value] : [];
+  }
+
+  #close(reason: Refusal): void {
+    this.#forsaken.stop();
+    this.#run.abort(reason);
+    void this.context.stop();
   }
 }

@@ -1,0 +1,54 @@
+/** A generator of an actor that has not ended. */
+export interface OpenStream {
+  /** The actor stops: aborts the signal of the generator, and ends it. */
+  interrupt(): void;
+}
+
+/** An actor with streams. */
+export interface Streaming {
+  /** The last stream of the actor has ended. */
+  streamsEnded(): void;
+}
+
+/** The open streams of the actors of one node. They are not kept in the actors, because most actors have none. */
+export class OpenStreams {
+  readonly #byActor = new Map<Streaming, Set<OpenStream>>();
+  /** The actor whose generator is executing, until its next `await` or `yield`. */
+  #running: { readonly actor: Streaming; readonly signal: AbortSignal } | undefined;
+
+  count(actor: Streaming): number {
+    return this.#byActor.get(actor)?.size ?? 0;
+  }
+
+  add(actor: Streaming, stream: OpenStream): void {
+    this.#byActor.set(actor, (this.#byActor.get(actor) ?? new Set<OpenStream>()).add(stream));
+  }
+
+  delete(actor: Streaming, stream: OpenStream): void {
+    const streams = this.#byActor.get(actor);
+    if (streams?.delete(stream) !== true || streams.size > 0) return;
+    this.#byActor.delete(actor);
+    actor.streamsEnded();
+  }
+
+  /** Ends the streams of an actor. They are deleted later, when their generators have ended. */
+  interrupt(actor: Streaming): void {
+    for (const stream of this.#byActor.get(actor) ?? []) stream.interrupt();
+  }
+
+  /** Calls a function that resumes a generator. `context.signal` of the actor is the stream's signal meanwhile. */
+  resume<T>(actor: Streaming, signal: AbortSignal, resume: () => T): T {
+    const outer = this.#running;
+    this.#running = { actor, signal };
+    try {
+      return resume();
+    } finally {
+      this.#running = outer;
+    }
+  }
+
+  /** Undefined unless a generator of the actor is executing. */
+  signalOf(actor: Streaming): AbortSignal | undefined {
+    return this.#running?.actor === actor ? this.#running.signal : undefined;
+  }
+}
