@@ -76,7 +76,7 @@ class Reading implements RecordHandler {
       this.#add("failure", number, error instanceof Error ? error.message : typeof error);
     } else this.#add("result", number, value);
   }
-  onAbort(number: number): void {
+  onGivenUp(number: number): void {
     this.#add("abort", number);
   }
 

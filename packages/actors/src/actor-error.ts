@@ -75,6 +75,17 @@ export function isActorError(value: unknown): value is ActorError {
   }
 }
 
+const UNWRITTEN = Symbol.for("@rollcall/cluster.unwrittenCall");
+
+/** Marks the error of a call that was never written to a connection, so that it can be repeated. */
+export function unwritten(error: ActorError): ActorError {
+  return Object.defineProperty(error, UNWRITTEN, { value: true });
+}
+
+export function isUnwritten(error: ActorError): boolean {
+  return UNWRITTEN in error;
+}
+
 /**
  * An error of the runtime itself, which keeps its code when it crosses nodes. An ActorError that a method throws does
  * not: if a call inside the method timed out, the outer call has failed, not timed out.

@@ -36,7 +36,7 @@ function line(options: { room?: number; maxMessageBytes?: number } = {}) {
     onTerminated: note("terminated"),
     onMessage: note("message"),
     onRead: note("read"),
-    onAbort: () => {},
+    onGivenUp: () => {},
     onLost: note("lost"),
   };
   const outgoing = new Outgoing({

@@ -1,7 +1,8 @@
 import { seededRandom } from "@rollcall/testkit";
 import { expect, test } from "vitest";
 import { UniqueNode } from "../../membership/src/members/node.js";
-import { NumberedCalls, type PendingCall } from "../src/calls/pending-calls.js";
+import { NumberedCalls } from "../src/calls/numbered-calls.js";
+import type { PendingCall } from "../src/calls/pending-calls.js";
 import { ActorId } from "../src/definition/reference.js";
 
 const TO = new ActorId(new UniqueNode("orders", "10.0.0.1", 7337, "00000000000000aa"), "desk");
@@ -72,4 +73,11 @@ test("a number that was never used has no call, however large it is", () => {
   calls.add(call(1));
   for (const number of [0, 2, 65, 2 ** 32 + 1, Number.MAX_SAFE_INTEGER]) expect(calls.take(number)).toBeUndefined();
   expect(calls.size).toBe(1);
+});
+
+test("NumberedCalls keeps calls whose numbers have gaps of any size", () => {
+  const calls = new NumberedCalls<{ readonly number: number }>();
+  const all = [...Array.from({ length: 40 }, (_, at) => at + 1), 1_025, 4_097, 4_098];
+  for (const number of all) calls.add({ number });
+  expect(all.map((number) => calls.take(number)?.number)).toEqual(all);
 });

@@ -1,5 +1,12 @@
 import { describeThrown } from "@rollcall/core";
-import { ACTOR_ERROR_CODES, ActorError, type ActorErrorCode, isActorError, Refusal } from "../actor-error.js";
+import {
+  ACTOR_ERROR_CODES,
+  ActorError,
+  type ActorErrorCode,
+  isActorError,
+  Refusal,
+  unwritten,
+} from "../actor-error.js";
 import type { ActorId } from "../definition/reference.js";
 import type { WireTypes } from "../wire/wire-types.js";
 
@@ -18,8 +25,14 @@ export function shutDown(call?: CallDetails): ActorError {
 }
 
 export function nodeDown({ method, to }: CallDetails): ActorError {
-  const message = `${to.node} has left the cluster. If ${method} had been sent, the actor may have handled it.`;
+  const message = `${to.node} has left the cluster. ${method} had been sent, so the actor may have handled it.`;
   return new ActorError("NODE_DOWN", message, { actor: to.toString(), method });
+}
+
+/** Like {@link nodeDown}, for a call that was never written to a connection. */
+export function nodeDownBefore({ method, to }: CallDetails): ActorError {
+  const message = `${to.node} has left the cluster. ${method} had not been sent, so it was not handled.`;
+  return unwritten(new ActorError("NODE_DOWN", message, { actor: to.toString(), method }));
 }
 
 /** For a call that a leaving node did not handle, and will not. */

@@ -1,6 +1,6 @@
 import { ActorError } from "../actor-error.js";
 
-/** Maximum number of aborted calls that are remembered until their actors have time for them. */
+/** Maximum number of aborted calls that are remembered until their methods read the signal. */
 const MAX_ABORTED = 1_000;
 
 /**

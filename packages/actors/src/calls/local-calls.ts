@@ -20,6 +20,8 @@ export interface LocalCallsContext {
   readonly totals: OutgoingTotals;
   /** @returns false if there is no room for the call yet */
   readonly deliver: (actor: string, call: Delivery) => boolean;
+  /** The caller of a call to an actor has given up. */
+  readonly onGivenUp: (actor: string) => void;
   /** What keeps an actor from answering, as a sentence. Undefined if that is unknown. */
   readonly delay: (actor: ActorId) => string | undefined;
   /** Why calls are refused. Undefined while the system runs. */
@@ -51,8 +53,15 @@ export class LocalCalls implements Calls, Work {
     this.copy = copy;
     const { clock, settings, turns } = context.node;
     this.pending = new PendingCalls({
-      ...{ clock, turns, totals, timeoutMs: settings.callTimeoutMs, delay },
-      onAbort: (number) => this.signals.abort(number),
+      clock,
+      turns,
+      totals,
+      timeoutMs: settings.callTimeoutMs,
+      delay,
+      onGivenUp: ({ number, to }, isAborted) => {
+        if (isAborted) this.signals.abort(number);
+        context.onGivenUp(to.name);
+      },
       send: (number, to, method, args, context) => {
         const given = copy === undefined ? args : (copy(args) as readonly unknown[]);
         if (context !== undefined) checkContext(context, settings.maxMessageBytes);
@@ -149,6 +158,10 @@ class LocalCall extends CallerContext implements Delivery {
 
   get signal(): AbortSignal {
     return this.#calls.signals.of(this.#number);
+  }
+
+  get isGivenUp(): boolean {
+    return !this.#calls.pending.has(this.#number);
   }
 
   succeed(value: unknown): void {

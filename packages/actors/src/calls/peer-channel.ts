@@ -11,12 +11,13 @@ import { acknowledgement, FRAME_HEADER_BYTES, type Position, positionOf } from "
 import type { WireContext } from "../wire/wire-types.js";
 import { Backpressure } from "./backpressure.js";
 import { type CallDetails, fromFailure, undecodable } from "./call-errors.js";
+import { CallTransmission } from "./call-transmission.js";
 import { Inbox } from "./inbox.js";
 import { type CallContext, checkContext } from "./interception/call-context.js";
 import type { Interception } from "./interception/interception.js";
 import { Outbox } from "./outbox.js";
 import type { OutgoingTotals } from "./outgoing-totals.js";
-import { PendingCalls } from "./pending-calls.js";
+import { type PendingCall, PendingCalls } from "./pending-calls.js";
 import { Answers, RemoteCall } from "./remote-call.js";
 
 /** If nothing is received for so long after a message was sent, the connection is probed. In milliseconds. */
@@ -32,6 +33,10 @@ export interface PeerChannelContext extends ActorRuntimeContext {
   readonly totals: OutgoingTotals;
   /** @returns false if there is no room for the call yet, so that it must be delivered again in a later turn */
   readonly onCall: (actor: string, call: Delivery, from: UniqueNode) => boolean;
+  /** The caller of a call to an actor of this node has given up. */
+  readonly onGivenUp: (actor: string) => void;
+  /** A node is down, which gives up all its calls. */
+  readonly onCallerDown: () => void;
   readonly onMessage: (from: UniqueNode, topic: string, message: unknown) => void;
   readonly onLateAnswer: (from: UniqueNode, number: number) => void;
   readonly onUndecodable: (from: UniqueNode, why: string) => void;
@@ -49,9 +54,7 @@ export class PeerChannel implements RecordHandler {
   readonly #context: PeerChannelContext;
   readonly #outbox: Outbox;
   readonly #answers: Answers;
-  /** Number of the last call that was written, and of the last whose frame was sent. */
-  #written = 0;
-  #sent = 0;
+  readonly #transmission = new CallTransmission((number) => !this.pending.has(number));
   /** Runs while an answer of the peer is expected. */
   #silence: Timer | undefined;
 
@@ -64,18 +67,26 @@ export class PeerChannel implements RecordHandler {
     this.pending = new PendingCalls({
       ...{ clock, turns, totals: context.totals, timeoutMs: callTimeoutMs, limit: maxCallsInFlight },
       isToldOfTurns: true,
-      onAbort: (number) => this.outgoing.abort(number),
+      isUnsent: (number) => this.isUnwritten(number),
+      onGivenUp: ({ number }, isAborted) => {
+        this.#transmission.onGivenUp(this.outgoing.position);
+        if (!this.isUnwritten(number)) this.outgoing.giveUp(number, isAborted);
+      },
       send: (number, to, method, args, context) => {
         if (context !== undefined) checkContext(context, maxMessageBytes);
         this.outgoing.call(number, to.name, method, args, context);
-        this.#written = number;
+        this.#transmission.encoded = number;
         this.#silence ??= this.#listen();
       },
     });
     this.#outbox = new Outbox({
       minorVersion: () => context.minorVersion(peer.id),
       maxBytes: context.maxUnsentBytes,
-      send: (frame) => context.isConnected(peer.id) && context.send(peer, frame),
+      send: (frame) => {
+        const isWritten = context.isConnected(peer.id) && context.send(peer, this.#transmission.current(frame));
+        if (isWritten) this.#transmission.onWritten(frame);
+        return isWritten;
+      },
     });
     const incoming = new Incoming({ wire, maxMessageBytes, maxDepth, handler: this });
     this.inbox = new Inbox({
@@ -103,7 +114,7 @@ export class PeerChannel implements RecordHandler {
       takeRead: () => this.inbox.takeRead(),
       send: (frame) => {
         const isSent = this.#outbox.push(frame);
-        if (isSent) this.#sent = this.#written;
+        if (isSent) this.#transmission.onFramed(frame);
         this.#answers.backpressure.review();
         return isSent;
       },
@@ -135,6 +146,11 @@ export class PeerChannel implements RecordHandler {
     else this.inbox.receive(frame);
   }
 
+  /** Whether a call was never written to a connection, so that the peer has not handled it. */
+  isUnwritten(number: number): boolean {
+    return number > this.#transmission.written;
+  }
+
   /** Whether the present connection has been given everything written. */
   isSent(): boolean {
     this.outgoing.flush(true);
@@ -161,7 +177,7 @@ export class PeerChannel implements RecordHandler {
   }
 
   /** @param termination why the watched actors of the peer have terminated; undefined if this node stops */
-  close(reason: (call: CallDetails) => ActorError, termination: TerminationReason | undefined): void {
+  close(reason: (call: PendingCall) => ActorError, termination: TerminationReason | undefined): void {
     this.inbox.clear();
     this.#outbox.clear();
     this.outgoing.close();
@@ -169,6 +185,7 @@ export class PeerChannel implements RecordHandler {
     this.confirmation?.cancel();
     this.pending.fail(reason);
     const message = `${this.peer} has left the cluster, and waits for no answer.`;
+    this.#answers.isPeerDown = termination === "node-down";
     this.#answers.signals.abortAll(new ActorError("NODE_DOWN", message));
     this.#answers.backpressure.close();
     this.watches.close(termination);
@@ -177,8 +194,9 @@ export class PeerChannel implements RecordHandler {
   onCall(number: number, actor: string, method: string, args: unknown, bytes: number, context?: CallContext): void {
     const { onCall, onUndecodable } = this.#context;
     if (Array.isArray(args)) {
-      const call = new RemoteCall(this.#answers, number, method, args, bytes, context);
+      const call = new RemoteCall(this.#answers, number, actor, method, args, bytes, context);
       if (!onCall(actor, call, this.peer)) this.#hold(actor, call);
+      if (call.state === "new") this.#answers.keep(call);
       return;
     }
     const why = args instanceof Unreadable ? args.why : "the arguments are not an array";
@@ -197,8 +215,9 @@ export class PeerChannel implements RecordHandler {
     else call.resolve(value);
   }
 
-  onAbort(number: number): void {
-    this.#answers.signals.abort(number);
+  onGivenUp(number: number, isAborted: boolean): void {
+    const call = this.#answers.giveUp(number, isAborted);
+    if (call !== undefined) this.#context.onGivenUp(call.actor);
   }
 
   onWatch(actor: string, on: boolean): void {
@@ -250,6 +269,7 @@ export class PeerChannel implements RecordHandler {
   /** Frames that the peer has not read are lost. */
   #restart(): void {
     this.#outbox.clear();
+    this.#transmission.onCleared();
     this.watches.lost();
     this.outgoing.renew();
     // If the connection was replaced, no further event reports the new one.
@@ -287,6 +307,6 @@ export class PeerChannel implements RecordHandler {
     ].join(" ");
     const congested = ({ method, to }: CallDetails) =>
       new ActorError("CONGESTED", why, { actor: to.toString(), method });
-    this.pending.fail(congested, this.#sent + 1);
+    this.pending.fail(congested, this.#transmission.framed + 1);
   }
 }

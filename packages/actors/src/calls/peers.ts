@@ -3,10 +3,11 @@ import type { ActorError } from "../actor-error.js";
 import type { TerminationReason } from "../definition/distributed-actor.js";
 import type { ActorId, CallOptions, Calls } from "../definition/reference.js";
 import type { TerminationListener } from "../lifecycle/watches.js";
-import { type CallDetails, nodeDown, nodeLeft } from "./call-errors.js";
+import { type CallDetails, nodeDown, nodeDownBefore, nodeLeft } from "./call-errors.js";
 import type { CallContext } from "./interception/call-context.js";
 import type { Interception } from "./interception/interception.js";
 import { PeerChannel, type PeerChannelContext } from "./peer-channel.js";
+import type { PendingCall } from "./pending-calls.js";
 
 /** Distance between the first epochs of two channels, so that a second channel to the same node starts later. */
 const EPOCHS_OF_CHANNEL = 4_096;
@@ -65,7 +66,7 @@ export class Peers implements Calls {
   ): Promise<unknown> {
     const channel = this.to(to.node);
     if (channel !== undefined) return channel.pending.start(to, method, args, options, context);
-    const refusal = this.#stopped ?? (this.#context.hasLeft(to.node.id) ? nodeLeft : nodeDown);
+    const refusal = this.#stopped ?? (this.#context.hasLeft(to.node.id) ? nodeLeft : nodeDownBefore);
     return Promise.reject(this.#context.totals.refused(refusal({ to, method })));
   }
 
@@ -73,7 +74,9 @@ export class Peers implements Calls {
   watch({ name, node }: ActorId, listener: TerminationListener): () => void {
     const channel = this.to(node);
     if (channel !== undefined) return channel.watches.watch(name, listener);
-    queueMicrotask(() => listener(this.#context.hasLeft(node.id) ? "stopped" : "node-down"));
+    queueMicrotask(() => {
+      if (this.#stopped === undefined) listener(this.#context.hasLeft(node.id) ? "stopped" : "node-down");
+    });
     return () => {};
   }
 
@@ -86,7 +89,10 @@ export class Peers implements Calls {
 
   /** The node is down: calls in flight fail, and watches on its actors fire. */
   lose(nodeId: string): void {
-    this.#close(nodeId, nodeDown, "node-down");
+    const channel = this.#channels.get(nodeId);
+    const reason = (call: PendingCall) => (channel?.isUnwritten(call.number) ? nodeDownBefore(call) : nodeDown(call));
+    this.#close(nodeId, reason, "node-down");
+    if (channel !== undefined) this.#context.onCallerDown();
   }
 
   /** The node has answered all calls that it handled, and handles no more. The remaining calls were not handled. */
@@ -102,7 +108,7 @@ export class Peers implements Calls {
     for (const id of [...this.#channels.keys()]) this.#close(id, reason, undefined);
   }
 
-  #close(nodeId: string, reason: (call: CallDetails) => ActorError, termination: TerminationReason | undefined): void {
+  #close(nodeId: string, reason: (call: PendingCall) => ActorError, termination: TerminationReason | undefined): void {
     this.#channels.get(nodeId)?.close(reason, termination);
     this.#channels.delete(nodeId);
   }

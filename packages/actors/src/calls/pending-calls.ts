@@ -4,6 +4,7 @@ import { ActorError } from "../actor-error.js";
 import type { ActorId, CallOptions } from "../definition/reference.js";
 import { type CallDetails, unsent } from "./call-errors.js";
 import type { CallContext } from "./interception/call-context.js";
+import { NumberedCalls } from "./numbered-calls.js";
 import type { OutgoingTotals } from "./outgoing-totals.js";
 
 /** A call that waits for its answer. */
@@ -32,8 +33,10 @@ export interface PendingCallsOptions {
   ) => void;
   /** Whether the owner calls {@link PendingCalls.turned} after each turn with calls. */
   readonly isToldOfTurns?: boolean;
-  /** Called when the signal of a call has aborted after the call was sent. */
-  readonly onAbort: (number: number) => void;
+  /** Called when the signal of a call has aborted, or its time limit has passed, after `send`. */
+  readonly onGivenUp: (call: PendingCall, isAborted: boolean) => void;
+  /** Whether a call has not left this node. */
+  readonly isUnsent?: (number: number) => boolean;
   readonly limit?: number;
   /** What keeps an actor from answering, as a sentence. Undefined if that is unknown. */
   readonly delay?: (actor: ActorId) => string | undefined;
@@ -89,6 +92,11 @@ export class PendingCalls {
     this.#turn = undefined;
   };
 
+  /** Whether the caller waits for a call. */
+  has(number: number): boolean {
+    return this.#calls.get(number) !== undefined;
+  }
+
   /** Removes a call that has ended. Undefined if it ended before. */
   take(number: number): PendingCall | undefined {
     const call = this.#calls.take(number);
@@ -115,14 +123,15 @@ export class PendingCalls {
   }
 
   #arm(call: PendingCall, timeoutMs: number, signal: AbortSignal | undefined): () => void {
-    const { clock, onAbort, turns } = this.#options;
-    const fail = (reject: () => void) => {
-      if (this.take(call.number) !== undefined) turns.each([call], reject);
+    const { clock, onGivenUp, turns } = this.#options;
+    const expire = () => {
+      if (this.take(call.number) !== undefined) turns.each([call], () => this.#timeOut(call, timeoutMs));
     };
-    const timeOut = () => void clock.schedule(0, () => fail(() => this.#timeOut(call, timeoutMs)));
+    const timeOut = () => void clock.schedule(0, expire);
     return limitWait(clock, timeoutMs, timeOut, signal, () => {
-      onAbort(call.number);
-      fail(() => this.reject(call, signal?.reason, "ABORTED"));
+      if (this.take(call.number) === undefined) return;
+      onGivenUp(call, true);
+      turns.each([call], () => this.reject(call, signal?.reason, "ABORTED"));
     });
   }
 
@@ -151,12 +160,20 @@ export class PendingCalls {
 
   #timeOut(call: PendingCall, timeoutMs: number): void {
     const { method, to } = call;
-    const message = [
-      `${to} did not answer ${method} within ${timeoutMs} ms. It may still have handled the call.`,
-      this.#options.delay?.(to),
-      "If the actor waits for itself, or for an actor that waits for it, make one of them reentrant.",
-    ];
+    const { delay, isUnsent, onGivenUp } = this.#options;
+    const message =
+      isUnsent?.(call.number) === true
+        ? [
+            `${method} could not be sent to ${to} within ${timeoutMs} ms, so it was not handled.`,
+            "Its node is unreachable or busy.",
+          ]
+        : [
+            `${to} did not answer ${method} within ${timeoutMs} ms. It may still have handled the call.`,
+            delay?.(to),
+            "If the actor waits for itself, or for an actor that waits for it, make one of them reentrant.",
+          ];
     const text = message.filter((sentence) => sentence !== undefined).join(" ");
+    onGivenUp(call, false);
     this.reject(call, new ActorError("TIMED_OUT", text, { actor: to.toString(), method }));
   }
 }
@@ -164,71 +181,4 @@ export class PendingCalls {
 function tooMany(inFlight: number, to: ActorId, method: string): ActorError {
   const why = `${inFlight} calls to ${to.node} are in flight, and settings.actors.maxCallsInFlight allows no more.`;
   return new ActorError("TOO_MANY_CALLS", why, { actor: to.toString(), method });
-}
-
-/**
- * Pending calls by number, in the order in which they were made. Numbers have no gaps.
- *
- * Answers arrive roughly in order, so a ring buffer is enough: the number of a call gives its slot. A `Map` with this
- * much traffic is rebuilt all the time, and its garbage took a fifth of the caller's time per call. A call that is
- * still pending when the ring wraps around moves to a separate map.
- */
-export class NumberedCalls<Call extends { readonly number: number }> {
-  size = 0;
-  /** Number of the latest call. */
-  last = 0;
-  /** Its size is a power of two. */
-  #slots = new Array<Call | undefined>(64).fill(undefined);
-  readonly #overtaken = new Map<number, Call>();
-  /** All calls in the ring have at least this number. */
-  #oldest = 1;
-
-  /** @param call has the next number */
-  add(call: Call): void {
-    const { number } = call;
-    const slot = number & (this.#slots.length - 1);
-    const old = this.#slots[slot];
-    if (old !== undefined) this.#makeRoom(old);
-    this.#slots[number & (this.#slots.length - 1)] = call;
-    this.last = number;
-    this.size++;
-  }
-
-  take(number: number): Call | undefined {
-    const slot = number & (this.#slots.length - 1);
-    let call = this.#slots[slot];
-    if (call?.number === number) this.#slots[slot] = undefined;
-    else {
-      call = this.#overtaken.get(number);
-      if (call === undefined) return undefined;
-      this.#overtaken.delete(number);
-    }
-    this.size--;
-    return call;
-  }
-
-  /** Oldest first. Calls may be removed during the iteration. */
-  *[Symbol.iterator](): IterableIterator<Call> {
-    yield* this.#overtaken.values();
-    const last = this.last;
-    let isFirst = true;
-    for (let number = Math.max(this.#oldest, last - this.#slots.length + 1); number <= last; number++) {
-      const call = this.#slots[number & (this.#slots.length - 1)];
-      if (call === undefined) continue;
-      if (isFirst) this.#oldest = number;
-      isFirst = false;
-      yield call;
-    }
-  }
-
-  /** Doubles the ring if more than half of it is in use. Otherwise moves the old call to the map. */
-  #makeRoom(old: Call): void {
-    if (this.size * 2 <= this.#slots.length) {
-      this.#overtaken.set(old.number, old);
-      return;
-    }
-    const slots = new Array<Call | undefined>(this.#slots.length * 2).fill(undefined);
-    for (const call of this.#slots) if (call !== undefined) slots[call.number & (slots.length - 1)] = call;
-    this.#slots = slots;
-  }
 }

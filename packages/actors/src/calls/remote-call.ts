@@ -10,23 +10,28 @@ import { CallSignals } from "./call-signals.js";
 import type { CallContext } from "./interception/call-context.js";
 import { handleCall } from "./interception/handle-call.js";
 import type { Interception } from "./interception/interception.js";
+import { NumberedCalls } from "./numbered-calls.js";
 
 /** Approximate memory use of a call without its arguments. */
 const CALL_BYTES = 256;
 
 /** A call from another node to an actor of this node. */
 export class RemoteCall implements Delivery {
+  readonly number: number;
+  readonly actor: string;
   readonly method: string;
   readonly args: readonly unknown[];
   readonly context: CallContext | undefined;
   readonly bytes: number;
   readonly #answers: Answers;
-  readonly #number: number;
+  /** `open`: the answers keep the call, so that its caller can give it up. */
+  state: "new" | "open" | "answered" | "given up" = "new";
 
   /** @param bytes size of the arguments and the context */
   constructor(
     answers: Answers,
     number: number,
+    actor: string,
     method: string,
     args: readonly unknown[],
     bytes: number,
@@ -35,7 +40,8 @@ export class RemoteCall implements Delivery {
     this.method = method;
     this.bytes = CALL_BYTES + bytes;
     this.#answers = answers;
-    this.#number = number;
+    this.number = number;
+    this.actor = actor;
     this.args = args;
     this.context = context;
   }
@@ -46,11 +52,15 @@ export class RemoteCall implements Delivery {
   }
 
   get signal(): AbortSignal {
-    return this.#answers.signals.of(this.#number);
+    return this.#answers.signals.of(this.number);
   }
 
   get from(): UniqueNode {
     return this.#answers.peer;
+  }
+
+  get isGivenUp(): boolean {
+    return this.state === "given up" || this.#answers.isPeerDown;
   }
 
   get mustWait(): boolean {
@@ -62,13 +72,13 @@ export class RemoteCall implements Delivery {
   }
 
   succeed(value: unknown): void {
-    this.#answers.signals.end(this.#number);
-    this.#answers.succeed(this.#number, this.method, value);
+    this.#answers.end(this);
+    this.#answers.succeed(this.number, this.method, value);
   }
 
   fail(thrown: unknown): void {
-    this.#answers.signals.end(this.#number);
-    this.#answers.fail(this.#number, thrown);
+    this.#answers.end(this);
+    this.#answers.fail(this.number, thrown);
   }
 }
 
@@ -88,6 +98,10 @@ export class Answers {
   readonly handling: Interception;
   readonly backpressure: Backpressure;
   readonly signals = new CallSignals();
+  /** Whether the node that calls is down. The calls of a node that has left are still handled. */
+  isPeerDown = false;
+  /** Calls that were not answered at once. */
+  readonly #open = new NumberedCalls<RemoteCall>();
   readonly #outgoing: Outgoing;
   readonly #types: WireTypes;
   readonly #exposeStacks: boolean;
@@ -101,6 +115,27 @@ export class Answers {
     this.#outgoing = outgoing;
     this.#types = types;
     this.#exposeStacks = exposeStacks;
+  }
+
+  /** Keeps a call until it is answered or given up. */
+  keep(call: RemoteCall): void {
+    call.state = "open";
+    this.#open.add(call);
+  }
+
+  end(call: RemoteCall): void {
+    if (call.state === "open") this.#open.take(call.number);
+    call.state = "answered";
+    this.signals.end(call.number);
+  }
+
+  /** @returns the call, unless it has been answered */
+  giveUp(number: number, isAborted: boolean): RemoteCall | undefined {
+    const call = this.#open.take(number);
+    if (call === undefined) return undefined;
+    call.state = "given up";
+    if (isAborted) this.signals.abort(number);
+    return call;
   }
 
   succeed(number: number, method: string, value: unknown): void {

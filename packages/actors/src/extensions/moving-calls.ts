@@ -1,5 +1,5 @@
 import { limitWait } from "@rollcall/membership";
-import { ActorError, type ActorErrorCode, isActorError } from "../actor-error.js";
+import { ActorError, type ActorErrorCode, isActorError, isUnwritten } from "../actor-error.js";
 import type { ActorCall } from "../calls/interception/call-channels.js";
 import { CallerContext } from "../calls/local-calls.js";
 import { type ActorId, type CallOptions, intercept, type Target } from "../definition/reference.js";
@@ -46,7 +46,8 @@ export interface MovingPlace {
 
 /**
  * Calls to actors that move together from node to node, such as a singleton. Calls wait while there is no instance, and
- * calls that the last instance did not handle are repeated. A call that it may have handled fails, as with any actor.
+ * calls that the last instance did not handle are repeated, also those that were never sent to a node that is down. A
+ * call that it may have handled fails, as with any actor.
  *
  * Instances receive the calls of a node in the order in which they were made. When an instance refuses a call, the
  * rest waits until all calls in flight have ended. Then the refused calls are sent first.
@@ -109,7 +110,9 @@ export class MovingCalls {
     while (this.#waiting.length > 0 && this.#canSend()) {
       const call = this.#waiting.shift() as MovingCall;
       call.release?.();
-      call.context?.runInAsyncScope(() => this.#send(call));
+      // Its timer may be due in the same turn.
+      if (call.until <= this.runtime.node.clock.now()) this.#timeOut(call);
+      else call.context?.runInAsyncScope(() => this.#send(call));
     }
   }
 
@@ -174,15 +177,13 @@ export class MovingCalls {
   }
 
   #wait(call: MovingCall): void {
-    const { describe, limit, whyNone } = this.place;
-    const { method, number, options, to, until } = call;
-    const fail = (code: ActorErrorCode, message: string) =>
-      call.reject(new ActorError(code, message, { actor: to.name, method }));
+    const { describe, limit } = this.place;
+    const { number, options, to, until } = call;
     const [calls, setting] = limit;
     if (this.#waiting.length === 0) this.#underWay = this.#inFlight;
     if (this.#waiting.length >= calls + this.#underWay) {
       const waiting = `${this.#waiting.length} calls wait for an instance of ${describe(to.name)}`;
-      fail("MAILBOX_FULL", `${waiting}, and ${setting} allows no more.`);
+      fail(call, "MAILBOX_FULL", `${waiting}, and ${setting} allows no more.`);
       return;
     }
     // Refused calls return roughly in the order in which they were made, and go before later ones.
@@ -195,11 +196,15 @@ export class MovingCalls {
       call.release?.();
       this.runtime.node.turns.each([call], reject);
     };
-    const why = () => `No instance of ${describe(to.name)} handled ${method} in time: ${whyNone()}.`;
-    const timeOut = giveUp(() => fail("TIMED_OUT", why()));
+    const timeOut = giveUp(() => this.#timeOut(call));
     const abort = giveUp(() => call.reject(options?.signal?.reason));
     const leftMs = Math.max(0, until - this.runtime.node.clock.now());
     call.release = limitWait(this.runtime.node.clock, leftMs, timeOut, options?.signal, abort);
+  }
+
+  #timeOut(call: MovingCall): void {
+    const { describe, whyNone } = this.place;
+    fail(call, "TIMED_OUT", `No instance of ${describe(call.to.name)} handled ${call.method} in time: ${whyNone()}.`);
   }
 
   #shutDown({ name }: MovingTarget, method: string): ActorError {
@@ -251,8 +256,12 @@ export class MovingTarget implements Target {
   }
 }
 
+function fail({ method, reject, to }: MovingCall, code: ActorErrorCode, message: string): void {
+  reject(new ActorError(code, message, { actor: to.name, method }));
+}
+
 /** Whether the instance itself did not handle the call, and not another actor that it called. */
 function isNotHandled(error: unknown, id: ActorId): boolean {
-  if (!isActorError(error) || !NOT_HANDLED.has(error.code)) return false;
+  if (!isActorError(error) || !(NOT_HANDLED.has(error.code) || isUnwritten(error))) return false;
   return error.actor === id.name || error.actor === id.toString();
 }

@@ -1,9 +1,10 @@
-import { Queue, type TurnScheduler, type UniqueNode, type Work } from "@rollcall/membership";
+import type { TurnScheduler, UniqueNode, Work } from "@rollcall/membership";
 import { Refusal } from "../actor-error.js";
 import { isGenerator } from "../calls/streams/stream-part.js";
 import type { AnyActor } from "../definition/distributed-actor.js";
 import type { Behaviour, MethodTable } from "../definition/distributed-methods.js";
 import type { ActorGroup, CallEnd, CallObserver } from "./actor-group.js";
+import { Mailbox } from "./mailbox.js";
 import type { OpenStreams } from "./open-streams.js";
 import type { TerminationListener } from "./watches.js";
 
@@ -16,6 +17,11 @@ export interface Delivery extends CallEnd {
   readonly bytes: number;
   /** Aborts when the caller does not wait for the answer any more. Undefined for notifications. */
   readonly signal?: AbortSignal;
+  /**
+   * Whether the caller has aborted the call, its time limit has passed, or its node is down. Such a call must not begin.
+   * It can be dropped without `succeed` or `fail`.
+   */
+  readonly isGivenUp?: boolean;
   /** The node that called. Undefined for calls of this node. */
   readonly from?: UniqueNode;
   /** Whether there is no room for the answer yet. `wait` then calls `start` when there is. */
@@ -50,8 +56,9 @@ export class ActorCell implements Work {
   readonly #mailboxSize: number;
   readonly #owner: CellOwner;
   /** Created when a call has to wait. Most actors never need it. */
-  #mailbox: Queue<Delivery> | undefined;
-  #waitingBytes = 0;
+  #mailbox: Mailbox<Delivery> | undefined;
+  /** Number of calls that wait for room for their answers. They count as in progress. */
+  #delayed = 0;
   /** Number of calls in progress: at most one, unless the actor is reentrant. */
   #active = 0;
   /** Number of calls that the actor has begun to handle. */
@@ -147,8 +154,9 @@ export class ActorCell implements Work {
       this.#run(delivery);
       this.#proceed();
     } else {
+      if (this.waiting >= this.#mailboxSize && this.#mailbox?.hasGivenUp === true) this.#mailbox.sweep();
       const isFull = this.waiting >= this.#mailboxSize && this.#isBusy;
-      if (isFull || this.#waitingBytes > MAX_WAITING_BYTES) {
+      if (isFull || (this.#mailbox?.bytes ?? 0) > MAX_WAITING_BYTES) {
         // A call that started in this turn may end before the next one.
         if (!this.#isBusy || this.#startedInTurn === this.#owner.turns.turn) return false;
       }
@@ -163,10 +171,22 @@ export class ActorCell implements Work {
     if (this.#stopping === undefined) this.#wait(delivery);
   }
 
+  /** The caller of a call to this actor has given up. The call leaves the mailbox, at the latest when that is full. */
+  noteGivenUp(): void {
+    this.#mailbox?.noteGivenUp();
+    this.#dropEmptyMailbox();
+  }
+
+  /** Removes all calls that were given up from the mailbox. */
+  dropGivenUp(): void {
+    this.#mailbox?.sweep();
+    this.#dropEmptyMailbox();
+  }
+
   /** Handles waiting calls until the actor is busy or `steps` are used up. */
   work(steps: number): number {
     let left = steps;
-    for (; left > 0 && this.#isReady; left--) this.#run(this.#next());
+    for (; left > 0 && this.#isReady; left--) this.#runNext();
     if (this.#isReady) return 0;
     this.#isScheduled = false;
     this.#finishIfIdle();
@@ -192,9 +212,7 @@ export class ActorCell implements Work {
   stop(cause?: unknown, refusal = () => this.#hasStopped()): Promise<void> {
     this.#cause ??= cause;
     const waiting = this.#mailbox?.drain() ?? [];
-    this.group.waiting -= waiting.length;
     this.#mailbox = undefined;
-    this.#waitingBytes = 0;
     const stopped = this.drain();
     const refused = this.#owner.passOn(this, waiting);
     this.#owner.turns.each(refused, (delivery) => this.#observed(delivery).fail(refusal()));
@@ -233,19 +251,22 @@ export class ActorCell implements Work {
   }
 
   #run(delivery: Delivery): void {
-    if (delivery.mustWait === true) this.#delay(delivery);
-    else this.#start(delivery);
+    if (delivery.mustWait !== true) this.#start(delivery);
+    else if (this.#delayed < this.#mailboxSize) this.#delay(delivery);
+    else this.#observed(delivery).fail(this.#isFull());
   }
 
   /** The call counts as in progress, so that no later one overtakes it. */
   #delay(delivery: Delivery): void {
+    this.#delayed++;
     this.#active++;
     this.current = delivery.method;
     if (this.#reentrant) this.#track(delivery);
     else this.call = delivery;
     delivery.wait?.(() => {
+      this.#delayed--;
       this.#ended(delivery);
-      this.#start(delivery);
+      if (delivery.isGivenUp !== true) this.#start(delivery);
       this.#proceed();
     });
   }
@@ -317,20 +338,19 @@ export class ActorCell implements Work {
   }
 
   #wait(delivery: Delivery): void {
-    this.#mailbox ??= new Queue();
+    this.#mailbox ??= new Mailbox(this.group);
     this.#mailbox.push(delivery);
-    this.group.waiting++;
-    this.#waitingBytes += delivery.bytes;
     if (!this.#isBusy) this.#proceed();
   }
 
-  #next(): Delivery {
-    const mailbox = this.#mailbox as Queue<Delivery>;
-    const delivery = mailbox.shift() as Delivery;
-    if (mailbox.length === 0) this.#mailbox = undefined;
-    this.group.waiting--;
-    this.#waitingBytes -= delivery.bytes;
-    return delivery;
+  #runNext(): void {
+    const delivery = (this.#mailbox as Mailbox<Delivery>).shift();
+    this.#dropEmptyMailbox();
+    if (delivery.isGivenUp !== true) this.#run(delivery);
+  }
+
+  #dropEmptyMailbox(): void {
+    if (this.#mailbox?.length === 0) this.#mailbox = undefined;
   }
 
   /** Starts the next call, or stops the actor if that was requested. */
@@ -341,7 +361,7 @@ export class ActorCell implements Work {
       return;
     }
     if (this.#isBusy) return;
-    if (this.#owner.turns.isFree && this.#owner.turns.hasTime()) this.#run(this.#next());
+    if (this.#owner.turns.isFree && this.#owner.turns.hasTime()) this.#runNext();
     if (this.#isReady) {
       this.#isScheduled = true;
       this.#owner.turns.act(this);
@@ -395,7 +415,7 @@ export class ActorCell implements Work {
 
   #isFull(): Refusal {
     const advice = "Call it less often, or raise settings.actors.mailboxSize.";
-    const message = `${this.waiting} calls wait for ${this.name}. ${advice}`;
+    const message = `${this.waiting + this.#delayed} calls wait for ${this.name}. ${advice}`;
     return new Refusal("MAILBOX_FULL", message, { actor: this.name });
   }
 }

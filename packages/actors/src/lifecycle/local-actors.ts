@@ -100,6 +100,7 @@ export class LocalActors implements CellOwner {
 
   /** Passes a call to its actor. @returns false if there is no room for it yet: try again in the next turn */
   deliver(name: string, call: Delivery, from: UniqueNode): boolean {
+    if (call.isGivenUp === true) return true;
     const cell = this.#cells.get(name);
     if (cell?.isStopping === false) return cell.deliver(call);
     const take = this.#runtime.virtual(name)?.deliver;
@@ -117,8 +118,15 @@ export class LocalActors implements CellOwner {
     return true;
   }
 
+  /** Removes the calls that were given up from all mailboxes. */
+  dropGivenUp(): void {
+    if (![...this.#groups.values()].some(({ waiting }) => waiting > 0)) return;
+    for (const cell of this.#cells.values()) cell.dropGivenUp();
+  }
+
   /** Calls `listener` when the actor stops, or soon if it does not exist. @returns a function that ends the watch */
   watch(name: string, listener: TerminationListener): () => void {
+    if (this.#isStopped) return () => {};
     const watchers = this.#cells.get(name)?.watchers;
     if (watchers === undefined) queueMicrotask(() => listener("unknown"));
     watchers?.add(listener);

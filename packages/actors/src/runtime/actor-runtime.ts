@@ -99,6 +99,7 @@ export class ActorRuntime extends ActorServices {
     this.#local = new LocalCalls(this.interception, {
       ...{ node, handling, totals },
       deliver: (actor, call) => this.#actors.deliver(actor, call, self),
+      onGivenUp: (actor) => this.#actors.find(actor)?.noteGivenUp(),
       delay: ({ name }) => this.#actors.find(name)?.delay,
       refusal: () => (this.#state === "stopped" ? shutDown() : undefined),
       copy: settings.copyLocalCalls ? (value) => copyValue(this.#wire, value, settings) : undefined,
@@ -108,6 +109,8 @@ export class ActorRuntime extends ActorServices {
       wire: this.#wire,
       ...{ handling, totals },
       watchHere: (actor, listener) => this.#actors.watch(actor, listener),
+      onGivenUp: (actor) => this.#actors.find(actor)?.noteGivenUp(),
+      onCallerDown: () => this.#actors.dropGivenUp(),
       onCall: (actor, call, from) => {
         if (this.#state === "running") return this.#actors.deliver(actor, call, from);
         call.fail(new Refusal("SHUT_DOWN", `${self} is leaving the cluster and accepts no more calls.`));

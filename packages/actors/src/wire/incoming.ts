@@ -26,8 +26,8 @@ export interface RecordHandler {
   /** @param bytes size of the arguments and the context in the frame */
   onCall(number: number, actor: string, method: string, args: unknown, bytes: number, context?: CallContext): void;
   onAnswer(number: number, value: unknown, isFailure: boolean): void;
-  /** The caller does not wait for the answer to a call any more. */
-  onAbort(number: number): void;
+  /** The caller does not wait for the answer to a call any more. @param isAborted false after its time limit */
+  onGivenUp(number: number, isAborted: boolean): void;
   onWatch(actor: string, on: boolean): void;
   onTerminated(actor: string, reason: number): void;
   onMessage(topic: string, message: unknown): void;
@@ -146,9 +146,10 @@ export class Incoming {
         handler.onMessage(topic, this.#value(reader));
         break;
       }
-      case RECORD.abort: {
+      case RECORD.abort:
+      case RECORD.expired: {
         const end = reader.block();
-        handler.onAbort(reader.bytes.readUInt32BE(reader.at));
+        handler.onGivenUp(reader.bytes.readUInt32BE(reader.at), kind === RECORD.abort);
         reader.at = end;
         break;
       }

@@ -100,10 +100,16 @@ export class Outgoing {
     this.#value(RECORD.failure, number, failure);
   }
 
-  abort(number: number): void {
+  /** The position of the next frame. */
+  get position(): Position {
+    return { epoch: this.epoch, sequence: this.#sequence };
+  }
+
+  /** The caller does not wait for a call any more. @param isAborted false if its time limit has passed */
+  giveUp(number: number, isAborted: boolean): void {
     this.attempt(() => {
-      this.#prepare();
-      this.#begin(RECORD.abort, 4);
+      this.#prepare(true);
+      this.#begin(isAborted ? RECORD.abort : RECORD.expired, 4);
       this.#writer.length = this.#writer.bytes.writeUInt32BE(number, this.#writer.length);
     });
   }

@@ -23,6 +23,8 @@ export const RECORD = Object.freeze({
   context: 35,
   /** The caller does not wait for the answer to a call any more. Its number, in four bytes. Older nodes skip it. */
   abort: 36,
+  /** The time limit of a call has passed. Like `abort`, but the signal of a call in progress does not abort. */
+  expired: 37,
 });
 
 /** Position of a frame: epochs are numbered, and so are the frames of each epoch. Both numbers wrap around. */

@@ -1,5 +1,6 @@
 import { AsyncResource } from "node:async_hooks";
 import type { UniqueNode } from "@rollcall/membership";
+import { Refusal } from "../../actor-error.js";
 import { type Behaviour, invokeMethod, type MethodTable } from "../../definition/distributed-methods.js";
 import { isGenerator } from "../streams/stream-part.js";
 import type { CallContext } from "./call-context.js";
@@ -11,6 +12,7 @@ export interface ReceivedCall {
   readonly args: readonly unknown[];
   /** Undefined if it is empty. */
   readonly context: CallContext | undefined;
+  readonly isGivenUp?: boolean;
 }
 
 /**
@@ -33,7 +35,11 @@ export function handleCall(
   if (!handling.isActive) return adopt(invoke(actor, table, method, args));
   const { context = {} } = call;
   const start = { peer, actor: name, actorClass: table.className, method, context };
-  return handling.run(start, {}, () => invoke(actor, table, method, args));
+  return handling.run(start, {}, () => {
+    // An interceptor may have delayed the call.
+    if (call.isGivenUp === true) throw new Refusal("TIMED_OUT", `The caller gave ${method} up before it began.`);
+    return invoke(actor, table, method, args);
+  });
 }
 
 const SCOPES = new WeakMap<object, AsyncResource>();

@@ -1,7 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import type { Clock } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/membership";
-import { ActorError, isActorError } from "../../actor-error.js";
+import { ActorError, isActorError, isUnwritten } from "../../actor-error.js";
 import { type LastPart, READ_MS, type StreamPart } from "./stream-part.js";
 
 /** Size of the values that are requested at once, in bytes. As many again can wait for the reader. */
@@ -169,7 +169,10 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
         return await this.#request(source);
       } catch (error) {
         // A generator on this node can throw the same codes, for other actors that it calls.
-        const isUnhandled = isActorError(error) && NOT_HANDLED.has(error.code) && error.actor === String(source.id);
+        const isUnhandled =
+          isActorError(error) &&
+          (NOT_HANDLED.has(error.code) || isUnwritten(error)) &&
+          error.actor === String(source.id);
         if (!isUnhandled || this.#isDone || reopenings === MAX_REOPENINGS) throw error;
       }
     }
