@@ -23,8 +23,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     invariant: FENCE_RULES.neverBack,
     fault: "the next owner gets the fence of the one before",
-    file: "packages/actors/src/extensions/singleton/singleton-machine.ts",
-    edits: [["hasFloor ? this.generation : undefined", "hasFloor ? 1 : undefined"]],
+    file: "packages/actors/src/ownership/ownership-machine.ts",
+    edits: [["hasFloor ? generation : undefined", "hasFloor ? 1 : undefined"]],
   },
   {
     invariant: FENCE_RULES.canWrite,

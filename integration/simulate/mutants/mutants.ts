@@ -123,13 +123,13 @@ export const MUTANTS: readonly Mutant[] = [
   {
     invariant: "there is one singleton among members",
     fault: "the new host of a singleton does not wait for the claims of others",
-    file: "packages/actors/src/extensions/singleton/singleton-machine.ts",
+    file: "packages/actors/src/ownership/ownership-machine.ts",
     edits: [['this.phase === "claiming" && this.#missing.length === 0', 'this.phase === "claiming"']],
   },
   {
     invariant: "there is a singleton where there is a leader",
     fault: "a node without an instance does not report that",
-    file: "packages/actors/src/extensions/singleton/singleton-machine.ts",
+    file: "packages/actors/src/ownership/ownership-machine.ts",
     edits: [
       ["for (const [nodeId, { claim, view }] of this.#pending) {", "for (const [nodeId, { claim, view }] of []) {"],
     ],
@@ -137,15 +137,15 @@ export const MUTANTS: readonly Mutant[] = [
   {
     invariant: "state that is handed over reaches the next instance",
     fault: "a leaving node does not hand over the state of a singleton",
-    file: "packages/actors/src/extensions/singleton/singletons.ts",
-    edits: [["await this.#states.handOver(", "void Array.of("]],
+    file: "packages/actors/src/ownership/ownership.ts",
+    edits: [["await this.states.handOver(", "void Array.of("]],
     plannedMoves: true,
   },
   {
     invariant: "no number is given twice",
     fault: "a new instance handles calls before onActivate has ended",
-    file: "packages/actors/src/extensions/singleton/singleton-hooks.ts",
-    edits: [["await this.onActivate?.(state);", "void this.onActivate?.(state);"]],
+    file: "packages/actors/src/ownership/resident.ts",
+    edits: [["await instance.onActivate?.(", "void instance.onActivate?.("]],
     plannedMoves: true,
   },
   {
@@ -168,7 +168,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     invariant: "a call is handled once",
     fault: "a call to a singleton is repeated after its node is down",
-    file: "packages/actors/src/extensions/moving-calls.ts",
+    file: "packages/actors/src/ownership/moving-calls.ts",
     edits: [['new Set(["UNKNOWN_ACTOR",', 'new Set(["NODE_DOWN", "UNKNOWN_ACTOR",']],
   },
   {
@@ -186,14 +186,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     invariant: "calls of one caller to one actor keep their order",
     fault: "calls that an instance has refused are queued behind later ones",
-    file: "packages/actors/src/extensions/moving-calls.ts",
+    file: "packages/actors/src/ownership/moving-calls.ts",
     edits: [["(this.#waiting[at - 1] as MovingCall).number > number", "number < 0"]],
     plannedMoves: true,
   },
   {
     invariant: "in planned moves, no call to a singleton fails",
     fault: "a call that an instance has refused is not repeated",
-    file: "packages/actors/src/extensions/moving-calls.ts",
+    file: "packages/actors/src/ownership/moving-calls.ts",
     edits: [['new Set(["UNKNOWN_ACTOR", "ACTOR_STOPPED", "SHUT_DOWN"])', "new Set()"]],
     plannedMoves: true,
   },

@@ -13,25 +13,28 @@ export type { StandardSchema } from "./definition/distributed-methods.js";
 export { type MethodTable, methodTable } from "./definition/distributed-methods.js";
 export { ActorId, type AnyActorRef, type RefShape, type Target } from "./definition/reference.js";
 export type { ActorServices, ExtensionPort, VirtualActors } from "./extensions/actor-services.js";
+export type { Delivery } from "./lifecycle/actor-cell.js";
+export { type ClaimMessage, type GrantMessage, type OwnershipMessage, viewOf } from "./ownership/claim.js";
 export {
   type HandoverState,
   HandoverStates,
   type HandoverStatesContext,
   type Recipients,
-} from "./extensions/handover/handover-states.js";
-export { MovingCalls, type MovingPlace, MovingTarget } from "./extensions/moving-calls.js";
-export { viewOf } from "./extensions/singleton/singleton-claim.js";
+} from "./ownership/handover-states.js";
+export { MovingCalls, type MovingPlace, MovingTarget } from "./ownership/moving-calls.js";
+export { Ownership } from "./ownership/ownership.js";
+export { OwnershipMachine, type OwnershipMachineContext, type OwnershipPhase } from "./ownership/ownership-machine.js";
+export type { Resident } from "./ownership/resident.js";
+export type { Slot } from "./ownership/slot.js";
+export type { SlotGroup } from "./ownership/slot-group.js";
+export { countStates } from "./ownership/slot-states.js";
 export {
-  SingletonMachine as OwnershipMachine,
-  type SingletonMachineContext as OwnershipMachineContext,
-  type SingletonPhase as OwnershipPhase,
-} from "./extensions/singleton/singleton-machine.js";
-export type {
-  ClaimMessage,
-  GrantMessage,
-  SingletonMessage as OwnershipMessage,
-} from "./extensions/singleton/singleton-message.js";
-export type { Delivery } from "./lifecycle/actor-cell.js";
+  LIMIT_RULES,
+  OWNERSHIP_LIMITS,
+  type OwnershipLimits,
+  type OwnershipProtocol,
+  type SlotType,
+} from "./ownership/slot-type.js";
 export { type ActorSystem, actorsOf } from "./runtime/actors-of.js";
 export { Unreadable } from "./wire/incoming.js";
 export type { BatchReader, BatchWriter } from "./wire/value-batch.js";

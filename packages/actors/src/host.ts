@@ -39,6 +39,8 @@ interface RunningActors extends NonNullable<FramePort["running"]> {
   leave(onProgress: () => void): Promise<void>;
   /** Missing in the runtime of an earlier release. */
   stalled?(): boolean;
+  readonly lostStates?: number;
+  readonly singletons: ActorRuntime["singletons"];
   explain(): ActorsExplanation;
 }
 

@@ -55,11 +55,16 @@ export {
   onOldest,
   type SingletonAllocation,
 } from "./extensions/singleton/allocation.js";
-export type { SingletonHooks } from "./extensions/singleton/singleton-hooks.js";
-export type { SingletonHostExplanation } from "./extensions/singleton/singleton-host.js";
-export type { SingletonPhase } from "./extensions/singleton/singleton-machine.js";
-export type { SingletonExplanation, SingletonSpec, Singletons } from "./extensions/singleton/singletons.js";
+export type {
+  SingletonExplanation,
+  SingletonHooks,
+  SingletonHostExplanation,
+  SingletonSpec,
+  Singletons,
+} from "./extensions/singleton/singleton-api.js";
 export type { CallObserver, ObservedMethod } from "./lifecycle/actor-group.js";
+export type { OwnershipPhase as SingletonPhase } from "./ownership/ownership-machine.js";
+export type { OwnershipLimits } from "./ownership/slot-type.js";
 export type { ActorsExplanation } from "./runtime/actor-runtime.js";
 export { ActorRuntime } from "./runtime/actor-runtime.js";
 export { type ActorSystem, actorsOf, deadLetters, stopActor, watchTermination } from "./runtime/actors-of.js";

@@ -123,6 +123,11 @@ export class ClusterSystem implements AsyncDisposable {
   get singleton(): Singletons & {
     /** The singletons that this node hosts or calls: where each one runs, or why it does not. */
     explain(): readonly SingletonExplanation[];
+    /**
+     * This node no longer hosts the singleton, and may host it again later. An instance on it is passivated, and its
+     * state goes to the next one. Resolves then. References keep working.
+     */
+    stop(name: string): Promise<void>;
   } {
     return {
       host: <Class extends ActorClass>(name: string, actor: Class | SingletonSpec<Class>, ...args: unknown[]) => {
@@ -133,6 +138,7 @@ export class ClusterSystem implements AsyncDisposable {
       proxy: <Class extends ActorClass>(name: string, actor: Class) =>
         this.#actorsFor(actor).singletons.proxy(name, actor) as ActorRef<InstanceType<Class>>,
       explain: () => this.#node.actors.running?.explain().singletons ?? [],
+      stop: async (name) => await detached(() => this.#node.actors.running?.singletons.unhost(name)),
     };
   }
 

@@ -43,6 +43,8 @@ import type { ClusterSettings } from "./settings.js";
 
 /** Time after which a node that is still joining logs why, in milliseconds. */
 const LONG_JOINING_MS = 5_000;
+/** A step of leaving that makes progress ends after so many times `settings.leave.stepTimeoutMs`. */
+const LONGEST_STEP = 60;
 const ALONE_ADVICE = "start another node, or set settings.leadership.minimumMembers = 1 to run this one alone";
 const LOOPBACK_ADVICE = 'other machines cannot reach the advertised loopback address: set settings.node.host = "auto"';
 
@@ -53,6 +55,8 @@ export interface Termination {
    * was called.
    */
   readonly reason: "left" | "downed";
+  /** Number of singletons and entities whose states the node could not hand over. Missing if there are none. */
+  readonly lostStates?: number;
 }
 
 /** The parts of one node. Connects them, starts them, and ends them in order. */
@@ -278,7 +282,8 @@ export class RunningNode {
     this.events.end();
     await this.#bounded("connections, or the release of leases", () => Promise.all([closed, this.leases?.stop()]));
     this.#logger.info({ node: this.self.toString(), reason }, "shut down");
-    this.#terminate({ reason });
+    const lostStates = this.actors.running?.lostStates ?? 0;
+    this.#terminate(lostStates > 0 ? { reason, lostStates } : { reason });
   }
 
   #changed(change: ClusterChange): void {
@@ -324,9 +329,10 @@ export class RunningNode {
     onStall = () => false,
   ): Promise<boolean> {
     const withinMs = this.settings.leave.stepTimeoutMs;
+    const latest = this.#clock.now() + LONGEST_STEP * withinMs;
     return new Promise((resolve) => {
-      const alarm = new Alarm(this.#clock, () => {
-        if (onStall()) return onProgress();
+      const alarm = new Alarm(this.#clock, (now) => {
+        if (now < latest && onStall()) return onProgress();
         this.#logger.warn({ waitedFor, withinMs }, "a step of leaving took too long; the node goes on with the next");
         end(false);
       });
@@ -335,7 +341,7 @@ export class RunningNode {
         resolve(isDone);
       };
       const done = () => end(true);
-      const onProgress = () => alarm.ringAt(this.#clock.now() + withinMs);
+      const onProgress = () => alarm.ringAt(Math.min(this.#clock.now() + withinMs, latest));
       onProgress();
       work(onProgress).then(done, done);
     });

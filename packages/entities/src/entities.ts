@@ -29,6 +29,11 @@ export interface Entities {
     actor: Class & Sound<Class>,
     options?: EntityTypeOptions,
   ): EntityRefs<InstanceType<Class>>;
+  /**
+   * This node no longer hosts the type, and may host it again later. Its entities are passivated, and their states go to
+   * the next owners. Resolves then. References keep working.
+   */
+  stop(type: string): Promise<void>;
 }
 
 const known = new WeakMap<object, NodeEntities>();

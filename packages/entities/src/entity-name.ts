@@ -1,12 +1,13 @@
 import { ActorError, hashText } from "@rollcall/cluster/extension";
+import { describeValue } from "@rollcall/core";
 
 /** Number of shards of each type. Keys are assigned to shards, and shards to nodes. */
 export const SHARDS = 1_024;
 /** Nodes can only share a type if they assign keys to shards, and shards to nodes, in the same way. */
 export const HASH_VERSION = 1;
 
-/** Maximum length of an actor's name, in characters. */
-const MAX_NAME = 256;
+/** Maximum size of a key in UTF-8, in bytes. */
+const MAX_KEY_BYTES = 1_024;
 
 /** The actors of a type have names that begin with this. */
 export function prefixOf(type: string): string {
@@ -17,22 +18,21 @@ export function prefixOf(type: string): string {
  * The name of the actor for a key. Names have letters, digits and `_ - : .`; other characters become `$` and the
  * hexadecimal digits of their bytes.
  *
- * @throws ActorError `INVALID_OPTION` if the key is no text, empty, too long, or not valid Unicode
+ * @throws ActorError `INVALID_OPTION` if the key is no string, empty, too long, or not valid Unicode
  */
 export function nameOf(type: string, key: string): string {
   const fail = (why: string) => {
     throw new ActorError("INVALID_OPTION", `A key of ${type} ${why}.`);
   };
-  if (typeof key !== "string") fail(`is a ${typeof key}; it has to be a text, such as String(id)`);
+  if (typeof key !== "string") fail(`is ${describeValue(key)}; it has to be a string, such as String(id)`);
   if (key === "") fail("is empty");
-  // Both would be encoded alike.
-  if (/\p{Surrogate}/u.test(key)) fail("has half a character, perhaps because a text was cut");
-  const name = prefixOf(type) + (/^[\w.:-]+$/.test(key) ? key : escaped(key));
-  if (name.length > MAX_NAME) {
-    const most = MAX_NAME - prefixOf(type).length;
-    fail(`is too long: it can have ${most} letters and digits, and fewer if it has others: ${key.slice(0, 60)}…`);
-  }
-  return name;
+  const isPlain = /^[\w.:-]+$/.test(key);
+  const bytes = isPlain ? key.length : Buffer.byteLength(key);
+  if (bytes > MAX_KEY_BYTES)
+    fail(`has ${bytes} bytes in UTF-8, and ${MAX_KEY_BYTES} are allowed: ${key.slice(0, 60)}…`);
+  // Two of them would be encoded alike.
+  if (!isPlain && /\p{Surrogate}/u.test(key)) fail("contains a lone surrogate; the string may be truncated");
+  return prefixOf(type) + (isPlain ? key : escaped(key));
 }
 
 export function keyOf(type: string, name: string): string {

@@ -1,5 +1,30 @@
-import type { ActorClass, ActorRef, AnyActor, SpawnOptions } from "@rollcall/cluster/extension";
+import {
+  type ActorClass,
+  ActorError,
+  type ActorRef,
+  type AnyActor,
+  LIMIT_RULES,
+  type OwnershipLimits,
+  type SpawnOptions,
+} from "@rollcall/cluster/extension";
+import { checkValues, listNames, optionRule } from "@rollcall/core";
 import type { Placement } from "./placement.js";
+
+/** Optional hooks of entities, besides those of all actors. */
+export interface EntityHooks<State = unknown> {
+  /**
+   * Called when the entity becomes active, after `onStart` and before any call.
+   *
+   * @param state what `onPassivate` of the entity returned last; undefined the first time, and after a crash
+   */
+  onActivate?(state: State | undefined): void | Promise<void>;
+  /**
+   * Called after the last call and before `onStop`: the entity was idle, moves to another node, or its node leaves. The
+   * returned state goes to `onActivate` when the entity is called again, on whichever node. If it throws, the
+   * entity goes on, and it is called again.
+   */
+  onPassivate?(): State | Promise<State>;
+}
 
 /** Options of a type, the same on all nodes. */
 export interface EntityTypeOptions {
@@ -8,10 +33,15 @@ export interface EntityTypeOptions {
 }
 
 /** An actor class for entities, with options. */
-export interface EntitySpec<Class extends ActorClass> extends Omit<SpawnOptions, "name">, EntityTypeOptions {
+export interface EntitySpec<Class extends ActorClass>
+  extends Omit<SpawnOptions, "name">,
+    EntityTypeOptions,
+    OwnershipLimits {
   readonly actor: Class;
   /** Time without a call after which an entity is passivated, in milliseconds. Default 120,000. */
   readonly idleMs?: number | undefined;
+  /** Time after which the state of a passivated entity is deleted, in milliseconds. Default: it is kept. */
+  readonly expireMs?: number | undefined;
   /**
    * Maximum number of entities that run on this node at the same time. Beyond it, one that has been idle for long is
    * passivated for each new one. Default 100,000.
@@ -29,10 +59,60 @@ export interface EntityRefs<Actor extends AnyActor> {
    * Returns a reference to the entity for a key. The entity starts with its first call, on the node that owns the key,
    * and the reference follows it when it moves.
    *
-   * @param key any text: at most about 200 letters and digits, or 60 other characters
+   * @param key any string of 1 to 1,024 bytes in UTF-8
    * @throws ActorError `INVALID_OPTION`
    */
   get(key: string): ActorRef<Actor>;
   /** The node that owns a key, as this node sees it. Undefined if no node hosts the type. */
   ownerOf(key: string): string | undefined;
+  /** Whether the entity runs, or has left a state. Asks its owner like a call, and does not start it. */
+  has(key: string): Promise<boolean>;
+  /**
+   * The keys for which {@link has} is true, in no particular order. Starts no entity. A key that exists throughout
+   * appears once, even if it moves meanwhile. Fails like a call if an owner does not respond.
+   */
+  keys(): AsyncIterableIterator<string, undefined>;
+}
+
+const NAME = /^[\w-]{1,64}$/;
+const RULES = Object.freeze({
+  ...LIMIT_RULES,
+  expireMs: optionRule.atLeast(1, "a number of milliseconds"),
+  idleMs: optionRule.atLeast(1, "a number of milliseconds"),
+  maxLive: optionRule.atLeast(1),
+  capacity: optionRule.between(0.001, 1_000),
+  mailboxSize: optionRule.atLeast(1),
+  reentrant: optionRule.flag,
+  zone: {
+    what: "a string of 1 to 64 letters, digits and . _ -",
+    holds: (value: unknown) => typeof value === "string" && /^[\w.-]{1,64}$/.test(value),
+  },
+  placement: {
+    what: "a Placement, such as rendezvous(), with a name of letters, digits, _ and -",
+    holds: (value: unknown) => {
+      const { choose, name } = Object(value) as Record<string, unknown>;
+      return typeof choose === "function" && typeof name === "string" && NAME.test(name);
+    },
+  },
+});
+
+/** @throws ActorError `INVALID_OPTION` */
+export function checkSpec(spec: EntitySpec<ActorClass>): void {
+  const names = [...Object.keys(RULES), "actor"];
+  const unknown = Object.keys(spec).find((name) => !names.includes(name));
+  if (unknown !== undefined) throw invalid(`there is no option ${unknown}: ${listNames(unknown, names)}`);
+  const { actor: _, ...options } = spec;
+  checkValues(options, RULES, (name, what, shown) => invalid(`${name} is ${shown}; it has to be ${what}.`));
+}
+
+/** @throws ActorError `INVALID_OPTION` */
+export function checkType(type: string, placement: Placement | undefined): void {
+  if (typeof type !== "string" || !NAME.test(type)) {
+    throw invalid(`${JSON.stringify(type)} is not a valid type: use 1 to 64 letters, digits, _ and -.`);
+  }
+  checkValues({ placement }, RULES, (name, what, shown) => invalid(`${name} is ${shown}; it has to be ${what}.`));
+}
+
+function invalid(message: string): ActorError {
+  return new ActorError("INVALID_OPTION", message);
 }

@@ -1,74 +1,82 @@
-import type { ActorServices } from "@rollcall/cluster/extension";
-import { Alarm } from "@rollcall/core";
-import { SHARDS } from "./entity-name.js";
-import type { HostedShard } from "./hosted-shard.js";
+import type { Resident, SlotGroup } from "@rollcall/cluster/extension";
 
-/** How often idle entities are looked for in the time after which they are passivated. */
-const LOOKS = 4;
+/** How often entities are checked in the time after which they are passivated. */
+const CHECKS = 4;
 /** Entities among which the one that has been idle longest is passivated when there are too many. */
 const SAMPLE = 8;
+/** Pause between attempts to get back to the limit after a burst, in milliseconds. */
+const TRIM_MS = 250;
 
-/** Finds the entities of a node that have had no call for a while, and passivates them. */
+/** Passivates the entities of a node that have had no call for a while, or are too many, and deletes expired states. */
 export class IdleEntities {
-  /** Number of the last look for idle entities. */
-  look = 0;
-  readonly #services: ActorServices;
-  readonly #shards: readonly HostedShard[];
-  readonly #alarm: Alarm;
-  /** Those with entities that run, and perhaps others. */
-  readonly #populated = new Set<HostedShard>();
+  readonly #group: SlotGroup;
+  readonly #idleMs: number;
+  readonly #maxLive: number;
+  /** Number of the last check. */
+  #check = 0;
+  #isTrimDue = false;
 
-  /** @param onLook called at intervals, as long as the node hosts the type */
-  constructor(services: ActorServices, shards: readonly HostedShard[], idleMs: number, onLook: () => void) {
-    this.#services = services;
-    this.#shards = shards;
-    const { clock } = services.node;
-    this.#alarm = new Alarm(clock, (now) => {
-      onLook();
-      this.#passivate();
-      this.#alarm.ringBy(now + idleMs / LOOKS);
-    });
-    this.#alarm.ringBy(clock.now() + idleMs / LOOKS);
+  constructor(group: SlotGroup, idleMs: number, maxLive: number) {
+    this.#group = group;
+    this.#idleMs = idleMs;
+    this.#maxLive = maxLive;
+    this.#checkLater();
   }
 
-  /** An entity of this shard has started. */
-  started(shard: HostedShard): void {
-    this.#populated.add(shard);
+  /** An entity is about to start. */
+  starts(resident: Resident): void {
+    resident.seenAt = this.#check;
+    if (this.#group.running >= this.#maxLive && !this.#passivateOldest()) this.#trimLater();
   }
 
-  stop(): void {
-    this.#alarm.stop();
-  }
-
-  /** Passivates an entity that has been idle for long, of a few. */
-  makeRoom(): void {
-    let oldest: { readonly shard: HostedShard; readonly name: string; readonly seenAt: number } | undefined;
-    const begin = Math.floor(this.#services.node.random() * SHARDS);
-    let left = SAMPLE;
-    for (let at = 0; at < SHARDS && left > 0; at++) {
-      const shard = this.#shards[(begin + at) % SHARDS] as HostedShard;
-      if (shard.live.size === 0) continue;
-      for (const [name, { next, seenAt }] of shard.live) {
-        if (next !== undefined || this.#services.handledBy(name) === undefined) continue;
-        if (oldest === undefined || seenAt < oldest.seenAt) oldest = { shard, name, seenAt };
+  /** Passivates an entity that has been idle for long, of a few. @returns false if all are busy */
+  #passivateOldest(): boolean {
+    const { services, slots } = this.#group;
+    let oldest: Resident | undefined;
+    const begin = Math.floor(services.node.random() * slots.length);
+    for (let at = 0, left = SAMPLE; at < slots.length && left > 0; at++) {
+      for (const resident of slots[(begin + at) % slots.length]?.residents.values() ?? []) {
+        if (!resident.isIdle) continue;
+        if (oldest === undefined || resident.seenAt < oldest.seenAt) oldest = resident;
         left--;
         break;
       }
     }
-    oldest?.shard.passivate(oldest.name);
+    oldest?.passivate();
+    return oldest !== undefined;
   }
 
-  #passivate(): void {
-    this.look++;
-    for (const shard of this.#populated) {
-      if (shard.live.size === 0) this.#populated.delete(shard);
-      for (const [name, entity] of shard.live) {
-        const handled = this.#services.handledBy(name);
-        if (handled === undefined || handled !== entity.handled) {
-          entity.handled = handled ?? -1;
-          entity.seenAt = this.look;
-        } else if (this.look - entity.seenAt >= LOOKS) shard.passivate(name);
+  /** All entities were busy when further ones started. */
+  #trimLater(): void {
+    if (this.#isTrimDue) return;
+    this.#isTrimDue = true;
+    this.#group.later(TRIM_MS, () => {
+      this.#isTrimDue = false;
+      const running = this.#group.slots.flatMap(({ residents }) => [...residents.values()]);
+      const excess = running.filter(({ cell }) => !cell.isStopping).length - this.#maxLive;
+      if (excess <= 0) return;
+      const idle = running.filter(({ isIdle }) => isIdle).sort((a, b) => a.seenAt - b.seenAt);
+      for (const resident of idle.slice(0, excess)) resident.passivate();
+      if (idle.length < excess) this.#trimLater();
+    });
+  }
+
+  #checkLater(): void {
+    this.#group.later(this.#idleMs / CHECKS, () => {
+      this.#check++;
+      for (const { residents, states } of this.#group.slots) {
+        states.expire(residents);
+        for (const resident of residents.values()) this.#passivateIfIdle(resident);
       }
-    }
+      this.#checkLater();
+    });
+  }
+
+  #passivateIfIdle(resident: Resident): void {
+    const handled = resident.isIdle ? resident.cell.handled : -1;
+    if (handled < 0 || handled !== resident.handled) {
+      resident.handled = handled;
+      resident.seenAt = this.#check;
+    } else if (this.#check - resident.seenAt >= CHECKS) resident.passivate();
   }
 }

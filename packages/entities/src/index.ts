@@ -4,6 +4,5 @@
  * @packageDocumentation
  */
 export { type Entities, type EntityClass, entities, type FurtherArguments } from "./entities.js";
-export type { EntityHooks } from "./entity-class.js";
-export type { EntityRefs, EntitySpec, EntityTypeOptions } from "./entity-options.js";
+export type { EntityHooks, EntityRefs, EntitySpec, EntityTypeOptions } from "./entity-options.js";
 export { type EntityNode, type Placement, rendezvous } from "./placement.js";

@@ -1,7 +1,7 @@
 import type { UniqueNode } from "@rollcall/cluster";
 import { ActorId, type ActorServices, MovingCalls, type MovingPlace, type Target } from "@rollcall/cluster/extension";
 import type { Timer } from "@rollcall/core";
-import { keyOf } from "./entity-name.js";
+import { keyOf, prefixOf } from "./entity-name.js";
 import type { TypeNodes } from "./type-nodes.js";
 
 /** Pause before the same node is asked again whether it owns a shard, in milliseconds. */
@@ -60,7 +60,7 @@ export class ShardRoute implements MovingPlace {
 
   readonly current = (): Place | undefined => {
     if (this.#place === undefined) {
-      const node = this.#host.isHere() ? this.#services.node.self : this.#nodes.ownerOf(this.#shard)?.node;
+      const node = this.#host.isHere() ? this.#services.node.self : this.#nodes.ownerOf(this.#shard);
       if (node !== undefined) this.#place = { node };
     }
     return this.#place;
@@ -79,7 +79,7 @@ export class ShardRoute implements MovingPlace {
   readonly onRefused = (place: object): void => {
     this.#refusedBy.add((place as Place).node.id);
     if (place !== this.#place || this.#pause !== undefined) return;
-    const next = this.#nodes.ownerOf(this.#shard)?.node;
+    const next = this.#nodes.ownerOf(this.#shard);
     if (next !== undefined && next.id !== this.#place.node.id) {
       this.#place = { node: next };
       return;
@@ -92,7 +92,8 @@ export class ShardRoute implements MovingPlace {
     });
   };
 
-  readonly describe = (name: string): string => `${this.#type} ${keyOf(this.#type, name)}`;
+  readonly describe = (name: string): string =>
+    name.startsWith(prefixOf(this.#type)) ? `${this.#type} ${keyOf(this.#type, name)}` : `a shard of ${this.#type}`;
 
   readonly idWithout = (name: string): ActorId => new ActorId(this.#services.node.self, name);
 
@@ -102,6 +103,6 @@ export class ShardRoute implements MovingPlace {
     if (this.#nodes.problem !== undefined) return this.#nodes.problem;
     const owner = this.#nodes.ownerOf(this.#shard);
     if (owner === undefined) return `no node hosts ${this.#type}`;
-    return `${owner.node} is to own it; explain().actors.extensions.entities there says what it waits for`;
+    return `${owner} is to own it; explain().actors.extensions.entities there says what it waits for`;
   };
 }

@@ -1,4 +1,4 @@
-import type { Member } from "@rollcall/cluster";
+import type { Member, UniqueNode } from "@rollcall/cluster";
 import type { ActorServices } from "@rollcall/cluster/extension";
 import { disown } from "@rollcall/core";
 import { HASH_VERSION, SHARDS } from "./entity-name.js";
@@ -32,6 +32,13 @@ export class TypeNodes {
   #owners: (EntityNode | undefined)[] = [];
   readonly #onChange: () => void;
   #isStale = false;
+  /** Changes whenever shards may have other owners. */
+  #version = 0;
+  /** The shards that nodes keep for now, although the placement chooses other ones, and what they have said. */
+  #keepers = new Map<number, UniqueNode>();
+  #keptTexts = "";
+  #ownKept: ReadonlySet<number> | undefined;
+  #withdrawKept = () => {};
 
   /** @param onChange is called when other nodes may own the shards */
   constructor(services: ActorServices, type: string, placement: Placement, onChange: () => void) {
@@ -45,8 +52,13 @@ export class TypeNodes {
       void RESOLVED.then(this.refresh);
     };
     services.onAdvertised(hostsKey(type), review);
+    services.onAdvertised(this.#keptKey, review);
     services.onChange(review);
     this.#review();
+  }
+
+  get #keptKey(): string {
+    return `${hostsKey(this.#type)}/kept`;
   }
 
   /** What has to be the same on all nodes. */
@@ -57,12 +69,32 @@ export class TypeNodes {
   /**
    * Considers the changes of the cluster since the last call. Happens by itself after all changes of one message, which
    * can be many when a node joins. Must be called before a decision about owners.
+   *
+   * @returns a number that changes with the owners
    */
-  readonly refresh = (): void => {
-    if (!this.#isStale) return;
-    this.#isStale = false;
-    this.#review();
-    this.#onChange();
+  readonly refresh = (): number => {
+    if (this.#isStale) {
+      this.#isStale = false;
+      this.#review();
+      this.#onChange();
+    }
+    return this.#version;
+  };
+
+  /** Tells all nodes which shards this one keeps, as one bit for each. Their calls then come here. */
+  readonly keep = (shards: ReadonlySet<number>): void => {
+    const isDue = this.#ownKept !== undefined;
+    this.#ownKept = shards;
+    if (isDue) return;
+    void RESOLVED.then(() => {
+      const bits = Buffer.alloc(Math.ceil(SHARDS / 8));
+      for (const shard of this.#ownKept ?? []) bits[shard >> 3] = bits.readUInt8(shard >> 3) | (1 << (shard & 7));
+      this.#withdrawKept();
+      this.#withdrawKept = this.#ownKept?.size
+        ? this.#services.advertise(this.#keptKey, bits.toString("base64url"))
+        : () => {};
+      this.#ownKept = undefined;
+    });
   };
 
   /**
@@ -77,16 +109,26 @@ export class TypeNodes {
       if (!isOver) end = this.#services.advertise(hostsKey(this.#type), `${this.#rules}:${capacity}:${zone}`);
     });
     return () => {
+      if (!isOver) end();
       isOver = true;
-      end();
     };
   }
 
   /** The node that should own a shard. Undefined if no node can. */
-  ownerOf(shard: number): EntityNode | undefined {
+  ownerOf(shard: number): UniqueNode | undefined {
+    return this.#keepers.get(shard) ?? this.#placedOn(shard);
+  }
+
+  /** Like {@link ownerOf}, but for a shard that this node keeps, the node that it has to move to. */
+  nextOwnerOf(shard: number): UniqueNode | undefined {
+    const keeper = this.#keepers.get(shard);
+    return keeper === undefined || keeper.id === this.#services.node.self.id ? this.#placedOn(shard) : keeper;
+  }
+
+  #placedOn(shard: number): UniqueNode | undefined {
     if (this.nodes.length === 0) return undefined;
     this.#owners[shard] ??= this.#choose(shard);
-    return this.#owners[shard];
+    return this.#owners[shard].node;
   }
 
   /** Asks the placement. If it fails, the node is chosen as by default, which is the same on all nodes. */
@@ -104,7 +146,24 @@ export class TypeNodes {
     }
   }
 
+  #reviewKeepers(): void {
+    const { member, standing } = this.#services.node;
+    const texts = [...this.#services.advertised(this.#keptKey)].filter(([nodeId]) => standing(nodeId) !== "gone");
+    if (String(texts) === this.#keptTexts) return;
+    this.#keptTexts = String(texts);
+    this.#keepers = new Map();
+    this.#version++;
+    for (const [nodeId, text] of texts) {
+      const node = member(nodeId)?.node;
+      const bits = Buffer.from(text, "base64url");
+      for (let shard = 0; shard < SHARDS && node !== undefined; shard++) {
+        if ((bits[shard >> 3] ?? 0) & (1 << (shard & 7))) this.#keepers.set(shard, node);
+      }
+    }
+  }
+
   #review(): void {
+    this.#reviewKeepers();
     const { members } = this.#services.node;
     const texts = this.#services.advertised(hostsKey(this.#type));
     const hosts: { readonly member: Member; readonly rules: string; readonly entityNode: EntityNode }[] = [];
@@ -142,5 +201,6 @@ export class TypeNodes {
     if (isSame) return;
     this.nodes = nodes;
     this.#owners = [];
+    this.#version++;
   }
 }

@@ -16,6 +16,10 @@ const KEYS = [
   "constructor",
   "e\u0301",
   "é",
+  "x".repeat(1_024),
+  "日".repeat(341),
+  "😀".repeat(256),
+  " ".repeat(1_024),
 ];
 
 describe("keys", () => {
@@ -32,12 +36,12 @@ describe("keys", () => {
 
   it.each([
     ["", "is empty"],
-    [42, "is a number; it has to be a text, such as String(id)"],
-    [undefined, "is a undefined"],
-    ["x".repeat(250), "is too long: it can have 240 letters and digits"],
-    ["€".repeat(60), "is too long"],
-    ["😀".slice(0, 1), "has half a character"],
-  ])("the key %j is refused, and the error says why", async (key, why) => {
+    [42, "is 42; it has to be a string, such as String(id)"],
+    [undefined, "is undefined"],
+    ["x".repeat(1_025), "has 1025 bytes in UTF-8, and 1024 are allowed"],
+    ["€".repeat(342), "has 1026 bytes"],
+    ["😀".slice(0, 1), "contains a lone surrogate"],
+  ])("an invalid key is refused, and the error says why (%#)", async (key, why) => {
     await using simulation = new Simulation();
     const counters = entities(await simulation.start()).proxy("counter", Counter);
     const error = expect.objectContaining({ code: "INVALID_OPTION", message: expect.stringContaining(why) });

@@ -6,5 +6,5 @@
 
 export type { ScheduledRun } from "./job-runner.js";
 export type { ScheduleExplanation } from "./node-schedule.js";
-export { type Schedule, schedule } from "./schedule.js";
+export { type RunningSchedule, type Schedule, schedule } from "./schedule.js";
 export type { ScheduleOptions } from "./schedule-options.js";

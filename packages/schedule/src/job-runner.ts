@@ -1,18 +1,7 @@
 import { type Clock, detached, sleep, type Timer, wallTime } from "@rollcall/core";
 import type { CronTimes } from "./cron-times.js";
+import { MAX_UNFINISHED, type Progress } from "./progress.js";
 import type { ResolvedOptions } from "./schedule-options.js";
-
-/** How far a schedule has come, in milliseconds since 1970. */
-export interface Progress {
-  /** All times up to this one have been run or skipped. */
-  readonly after: number;
-  /** The time of the last run. */
-  readonly last?: number;
-  /** Times whose runs ended early because their node left. They run again. */
-  readonly again?: readonly number[];
-  /** The `fingerprint` of the times that `after` refers to. Older nodes leave it out. */
-  readonly of?: number;
-}
 
 /** What a run of a job gets. */
 export interface ScheduledRun {
@@ -36,8 +25,14 @@ export interface JobRunnerContext {
   readonly job: (run: ScheduledRun) => unknown;
   readonly fence: () => number;
   readonly logger: Record<"info" | "warn" | "error", (details: object, message: string) => void>;
-  /** Tells the other nodes, before a run begins. */
+  /** Tells the other nodes. */
   readonly publish: (progress: Progress) => void;
+  /**
+   * Tells them before a run begins. Resolves with true when all have heard it, and this node still has the job.
+   *
+   * @param fence whether no run is in progress, so that the fence may change; and whether the last run has failed
+   */
+  readonly announce: (progress: Progress, fence: { isUnused: boolean; hasFailed: boolean }) => Promise<boolean>;
   /** Called again and again while {@link JobRunner.stop} waits. */
   readonly onWait: () => void;
 }
@@ -49,6 +44,8 @@ const MAX_AHEAD_MS = 3_600_000;
 /** Maximum number of runs at a time with `overlap`. */
 const MAX_RUNS = 100;
 const WAIT_STEP_MS = 100;
+/** An announcement that takes longer waits for an unreachable member, in milliseconds. */
+const SLOW_ANNOUNCEMENT_MS = 5_000;
 
 interface Run {
   readonly at: number;
@@ -67,6 +64,8 @@ export class JobRunner {
   #last: number | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
+  #isAnnouncing = false;
+  #hasFailed = false;
   /** Whether late times have been waiting for a run since the job was last on time. */
   #isBehind = false;
 
@@ -78,20 +77,26 @@ export class JobRunner {
     return this.#running.size;
   }
 
-  start({ after, last, again = [], of }: Progress): void {
-    const { clock, times } = this.#context;
+  start({ after, last, again = [], of, unfinished = [] }: Progress): void {
+    const { clock, logger, name, options, times } = this.#context;
     // Earlier times of a changed expression were never due.
     const isChanged = of !== undefined && of !== times.fingerprint;
     this.#after = isChanged ? Math.max(after, wallTime(clock)) : after;
     this.#last = last;
     this.#again.push(...again);
+    const runsAgain = options.guarantee === "at-least-once";
+    if (runsAgain) this.#again.push(...unfinished);
+    for (const at of unfinished) {
+      const details = { schedule: name, scheduledAt: new Date(at), runsAgain };
+      logger.warn(details, "the node of a scheduled job is gone, and did not report the end of a run");
+    }
     this.#publish();
     this.#tick();
   }
 
   /** Starts an additional run. @returns false if that would overlap another one */
   runNow(): boolean {
-    if (this.#isStopped || this.#isBusy) return false;
+    if (this.#isStopped || this.#isBusy || (this.#isAnnouncing && !this.#context.options.overlap)) return false;
     const now = wallTime(this.#context.clock);
     this.#run(now, now);
     return true;
@@ -114,27 +119,35 @@ export class JobRunner {
       await sleep(clock, Math.min(WAIT_STEP_MS, giveUpAt - clock.now()));
     }
     for (const { at } of this.#running) {
-      const why = "a scheduled job did not end after its signal aborted. It counts as done";
-      logger.error({ schedule: name, scheduledAt: new Date(at) }, why);
+      const details = { schedule: name, scheduledAt: new Date(at) };
+      if (options.guarantee === "at-least-once") {
+        this.#again.push(at);
+        logger.error(details, "a scheduled job did not end after its signal aborted. The next node runs it again");
+      } else logger.error(details, "a scheduled job did not end after its signal aborted. It counts as done");
     }
-    return this.#progress;
+    this.#running.clear();
+    this.#publish();
+    return { ...this.#progress, unfinished: [] };
   }
 
   get #isBusy(): boolean {
-    return this.#running.size >= (this.#context.options.overlap ? MAX_RUNS : 1);
+    const { guarantee, overlap } = this.#context.options;
+    return this.#running.size >= (!overlap ? 1 : guarantee === "at-least-once" ? MAX_UNFINISHED : MAX_RUNS);
   }
 
   get #progress(): Progress {
     const again = this.#again.length > 0 && { again: [...this.#again] };
     const of = this.#context.times.fingerprint;
-    return { after: this.#after, of, ...(this.#last !== undefined && { last: this.#last }), ...again };
+    const isRepeated = this.#context.options.guarantee === "at-least-once";
+    const unfinished = [...new Set([...[...this.#running].map(({ at }) => at), ...(isRepeated ? this.#again : [])])];
+    return { after: this.#after, of, unfinished, ...(this.#last !== undefined && { last: this.#last }), ...again };
   }
 
   /** Handles one time, so that many late ones do not block the process. */
   readonly #tick = (): void => {
     const { clock, options, times } = this.#context;
+    if (this.#isStopped || this.#isAnnouncing) return;
     this.#timer?.cancel();
-    if (this.#isStopped) return;
     const now = wallTime(clock);
     if (this.#after > now + MAX_AHEAD_MS) this.#after = now;
     const next = this.#again[0] ?? times.after(this.#after);
@@ -152,11 +165,33 @@ export class JobRunner {
         return;
       }
       this.#skip(next, current);
-    } else if (this.#again.length > 0) this.#run(this.#again.shift() as number, now);
-    else if (now - next <= options.lateMs) this.#run(next, now);
-    else this.#miss(next, now);
+    } else if (this.#again.length > 0 || now - next <= options.lateMs) {
+      void detached(() => this.#announce(next));
+      return;
+    } else this.#miss(next, now);
     this.#timer = clock.schedule(0, this.#tick);
   };
+
+  /** Runs the job when the other nodes know that, so that none of them runs the same time, whatever happens here. */
+  async #announce(at: number): Promise<void> {
+    const { announce, clock, logger, name, options } = this.#context;
+    const { after, unfinished = [], ...rest } = this.#progress;
+    const progress = { ...rest, after: Math.max(after, at), last: at, unfinished: [...new Set([...unfinished, at])] };
+    this.#isAnnouncing = true;
+    this.#timer = clock.schedule(SLOW_ANNOUNCEMENT_MS, () => {
+      const why = "a scheduled job waits until all members respond, or are down";
+      logger.warn({ schedule: name, scheduledAt: new Date(at) }, why);
+    });
+    const isOwner = await announce(progress, { isUnused: this.#running.size === 0, hasFailed: this.#hasFailed });
+    this.#isAnnouncing = false;
+    this.#timer.cancel();
+    if (this.#isStopped) return;
+    const now = wallTime(clock);
+    const isRepeated = this.#again[0] === at;
+    if (isOwner && isRepeated) this.#again.shift();
+    if (isOwner && (isRepeated || now - at <= options.lateMs + SLOW_ANNOUNCEMENT_MS)) this.#run(at, now);
+    if (!this.#isStopped) this.#timer = clock.schedule(isOwner ? 0 : WAIT_STEP_MS, this.#tick);
+  }
 
   #skip(at: number, { at: inProgress }: Run): void {
     const { logger, name } = this.#context;
@@ -174,8 +209,8 @@ export class JobRunner {
     const latest = options.missed === "run-once" && !isLateRunDue ? times.before(until) : undefined;
     logger.warn({ schedule: name, since: new Date(first), runs: latest !== undefined }, "a scheduled job was missed");
     this.#after = Math.max(first, until);
-    if (latest !== undefined) this.#run(latest, now);
-    else this.#publish();
+    if (latest !== undefined) this.#again.push(latest);
+    this.#publish();
   }
 
   #run(at: number, now: number): void {
@@ -185,8 +220,10 @@ export class JobRunner {
     this.#after = Math.max(this.#after, at);
     this.#last = at;
     this.#running.add(run);
+    this.#hasFailed = false;
     this.#publish();
     const failed = (err: unknown) => {
+      this.#hasFailed = true;
       const details = { schedule: name, scheduledAt: new Date(at), err };
       if (!signal.aborted) logger.error(details, "a scheduled job failed");
       else {
@@ -202,7 +239,7 @@ export class JobRunner {
       },
     };
     const ended = () => {
-      this.#running.delete(run);
+      if (this.#running.delete(run)) this.#publish();
       this.#tick();
     };
     // The run outlives a request that calls `runNow`, and its end may start the next one.

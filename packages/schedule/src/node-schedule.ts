@@ -1,8 +1,13 @@
-import { type ActorServices, DistributedActor } from "@rollcall/cluster/extension";
+import type { ActorRuntime } from "@rollcall/cluster/actors";
+import { DistributedActor } from "@rollcall/cluster/extension";
 import { wallTime } from "@rollcall/core";
 import type { CronTimes } from "./cron-times.js";
-import { JobRunner, type Progress, type ScheduledRun } from "./job-runner.js";
+import { JobRunner, type ScheduledRun } from "./job-runner.js";
+import { fromText, type Progress, toText } from "./progress.js";
 import type { ResolvedOptions } from "./schedule-options.js";
+
+/** A job whose fence may be outdated gets a new one before a run, but at most once in this time. In milliseconds. */
+const NEW_FENCE_MS = 5_000;
 
 /** An entry of `explain().actors.extensions.schedule`. */
 export interface ScheduleExplanation {
@@ -31,19 +36,28 @@ export interface Definition {
 
 /** A schedule on one node. It knows how far the schedule has come, also if another node runs it and crashes. */
 export class NodeSchedule {
-  readonly #services: ActorServices;
+  readonly #services: ActorRuntime;
   readonly #definition: Definition;
   /** The latest progress that any node has told. */
   #known: Progress | undefined;
   #runner: JobRunner | undefined;
   #withdraw = () => {};
+  #fencedAt = Number.NEGATIVE_INFINITY;
+  #stopping: Promise<void> | undefined;
 
-  constructor(services: ActorServices, definition: Definition) {
+  constructor(services: ActorRuntime, definition: Definition) {
     this.#services = services;
     this.#definition = definition;
-    services.onAdvertised(this.#key, () => this.#read());
-    services.onStop(() => this.#runner?.end());
-    this.#read();
+    this.read();
+  }
+
+  /** The name of its singleton. */
+  get singleton(): string {
+    return `schedule:${this.#definition.name}`;
+  }
+
+  get isStopped(): boolean {
+    return this.#stopping !== undefined;
   }
 
   get lastRun(): Date | undefined {
@@ -51,6 +65,7 @@ export class NodeSchedule {
   }
 
   get nextRun(): Date | undefined {
+    if (this.isStopped) return undefined;
     const now = wallTime(this.#services.node.clock);
     const next = this.#definition.times.after(Math.max(now, this.#known?.after ?? now));
     return next === undefined ? undefined : new Date(next);
@@ -62,11 +77,22 @@ export class NodeSchedule {
     const { lastRun } = this.#definition.options;
     this.#runner = new JobRunner({
       ...this.#definition,
-      ...{ clock, fence, logger },
+      clock,
+      fence,
+      logger,
       publish: (progress) => this.#publish(progress),
+      announce: (progress, { hasFailed, isUnused }) => {
+        // The other side of a partition may have stored a higher fence, and may have ended without a word since.
+        const { fences } = this.#services.node;
+        const isInDoubt = fences !== undefined && (hasFailed || (fences.downs?.() ?? 0) > 0);
+        const needsFence = isInDoubt && isUnused && clock.now() >= this.#fencedAt + NEW_FENCE_MS;
+        if (needsFence) this.#fencedAt = clock.now();
+        return this.#services.singletons.confirm(this.singleton, toText(progress), needsFence);
+      },
       onWait: () => this.#services.progressed(),
     });
     const first = { after: lastRun?.getTime() ?? wallTime(clock), ...(lastRun && { last: lastRun.getTime() }) };
+    if (this.isStopped) this.#runner.end();
     this.#runner.start(handedOver ?? this.#known ?? first);
   }
 
@@ -76,39 +102,59 @@ export class NodeSchedule {
 
   async passivate(): Promise<Progress | undefined> {
     const runner = this.#runner;
+    const progress = await runner?.stop();
     this.#runner = undefined;
-    return runner?.stop();
+    // A job that no node has any more begins anew when it is scheduled again.
+    return this.isStopped && !this.#services.singletons.isHostedElsewhere(this.singleton) ? undefined : progress;
+  }
+
+  /** This node no longer runs the job. */
+  stop(): Promise<void> {
+    this.#stopping ??= Promise.resolve().then(async () => {
+      await this.#services.singletons.unhost(this.singleton);
+      this.#withdraw();
+    });
+    this.end();
+    return this.#stopping;
+  }
+
+  /** Begins no more runs. */
+  end(): void {
+    this.#runner?.end();
+  }
+
+  /** Remembers what the other nodes tell, because that goes with a node that crashes. */
+  read(texts: Iterable<string> = this.#services.advertised(progressKey(this.#definition.name)).values()): void {
+    if (this.#runner !== undefined) return;
+    for (const progress of [...texts].map(fromText)) {
+      if (progress.after >= (this.#known?.after ?? 0)) this.#known = progress;
+    }
   }
 
   explain(): ScheduleExplanation {
     const { expression, name, options } = this.#definition;
     const { running = 0, skipped = 0 } = this.#runner ?? {};
     return {
-      ...{ name, expression, timezone: options.timezone },
+      name,
+      expression,
+      timezone: options.timezone,
       lastRun: this.lastRun?.toISOString(),
       nextRun: this.nextRun?.toISOString(),
       ...(this.#runner && { here: { running, skipped } }),
     };
   }
 
-  get #key(): string {
-    return `$schedule/${this.#definition.name}`;
-  }
-
   #publish(progress: Progress): void {
+    const before = this.#withdraw;
     this.#known = progress;
-    this.#withdraw();
-    this.#withdraw = this.#services.advertise(this.#key, `${progress.after}:${progress.last ?? ""}:${progress.of}`);
+    this.#withdraw = this.#services.advertise(progressKey(this.#definition.name), toText(progress));
+    before();
   }
+}
 
-  /** Remembers what the other nodes tell, because that goes with a node that crashes. */
-  #read(): void {
-    if (this.#runner !== undefined) return;
-    for (const text of this.#services.advertised(this.#key).values()) {
-      const [after = NaN, last, of] = text.split(":").map(Number);
-      if (after >= (this.#known?.after ?? 0)) this.#known = { after, ...(last && { last }), ...(of && { of }) };
-    }
-  }
+/** The key under which the node that runs a job advertises its progress. */
+export function progressKey(name: string): string {
+  return `$schedule/${name}`;
 }
 
 /** The instance of a schedule's singleton. */

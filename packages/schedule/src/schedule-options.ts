@@ -14,6 +14,11 @@ export interface ScheduleOptions {
   readonly lateMs?: number | undefined;
   /** Whether a run may start while another one is in progress. Otherwise its time is skipped. Default `false`. */
   readonly overlap?: boolean | undefined;
+  /**
+   * What happens to a run whose node crashes or is downed before it reports the end. Other nodes cannot know how far it
+   * came. `at-most-once`: nothing. `at-least-once`: the next node runs it again. Default `at-most-once`.
+   */
+  readonly guarantee?: "at-most-once" | "at-least-once" | undefined;
   /** How long a node that leaves waits for a run to end after it has aborted the run's signal. Default 5,000. */
   readonly stopWithinMs?: number | undefined;
   /**
@@ -29,6 +34,7 @@ export interface ResolvedOptions {
   readonly missed: "skip" | "run-once";
   readonly lateMs: number;
   readonly overlap: boolean;
+  readonly guarantee: "at-most-once" | "at-least-once";
   readonly stopWithinMs: number;
   readonly lastRun: Date | undefined;
 }
@@ -42,6 +48,7 @@ const RULES: OptionRules<ScheduleOptions> = {
   // Timers are late, too.
   lateMs: optionRule.atLeast(1_000, "a number of milliseconds"),
   overlap: optionRule.flag,
+  guarantee: optionRule.oneOf("at-most-once", "at-least-once"),
   stopWithinMs: optionRule.atLeast(0, "a number of milliseconds"),
   lastRun: {
     what: "a valid Date",
@@ -68,5 +75,5 @@ export function resolveOptions(name: string, given: ScheduleOptions): ResolvedOp
   if (unknown !== undefined) throw refuse(`there is no option ${unknown}: ${listNames(unknown, Object.keys(RULES))}`);
   checkValues(given, RULES, (option, what, shown) => refuse(`${option} is ${shown}; it has to be ${what}.`));
   const { timezone = "UTC", missed = "skip", lateMs = 60_000, overlap = false, stopWithinMs = 5_000, lastRun } = given;
-  return { timezone, missed, lateMs, overlap, stopWithinMs, lastRun };
+  return { timezone, missed, lateMs, overlap, guarantee: given.guarantee ?? "at-most-once", stopWithinMs, lastRun };
 }

@@ -1,9 +1,9 @@
-import { onOldest, type Singletons } from "@rollcall/cluster/actors";
-import { ActorError, type ActorServices, type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
+import { type ActorRuntime, onOldest, type Singletons } from "@rollcall/cluster/actors";
+import { ActorError, type ActorSystem, actorsOf, OWNERSHIP_LIMITS } from "@rollcall/cluster/extension";
 import { describeValue, wallTime } from "@rollcall/core";
 import { CronTimes } from "./cron-times.js";
 import type { ScheduledRun } from "./job-runner.js";
-import { NodeSchedule, ScheduleActor } from "./node-schedule.js";
+import { NodeSchedule, progressKey, ScheduleActor } from "./node-schedule.js";
 import { resolveOptions, type ScheduleOptions } from "./schedule-options.js";
 
 /** A schedule as this node sees it. */
@@ -19,7 +19,17 @@ export interface Schedule {
   runNow(): Promise<boolean>;
 }
 
-const known = new WeakMap<ActorServices, Map<string, NodeSchedule>>();
+/** What `schedule` returns. */
+export interface RunningSchedule extends Schedule {
+  /**
+   * This node no longer runs the job; other nodes that have it go on. A run in progress here ends as if the node left.
+   * Resolves when the name is free for another `schedule`. Can be called more than once.
+   */
+  stop(): Promise<void>;
+}
+
+/** By name. A name stays, without a schedule, after `stop`. */
+const known = new WeakMap<ActorRuntime, Map<string, NodeSchedule | undefined>>();
 
 /**
  * Runs a function at the times of a cron expression, once in the whole cluster. Call it on every node that may run the
@@ -36,7 +46,7 @@ export function schedule(
   expression: string,
   job: (run: ScheduledRun) => unknown,
   options: ScheduleOptions = {},
-): Schedule {
+): RunningSchedule {
   const refuse = (why: string) => new ActorError("INVALID_OPTION", `${why}.`);
   if (typeof name !== "string" || !/^[\w.-]{1,100}$/.test(name)) {
     const wanted = "use 1 to 100 letters, digits, dots, dashes and underscores";
@@ -48,9 +58,21 @@ export function schedule(
   const resolved = resolveOptions(name, options);
   const times = new CronTimes(name, expression, resolved.timezone, wallTime(services.node.clock));
   const schedules = schedulesOf(services);
-  if (schedules.has(name)) throw new ActorError("NAME_TAKEN", `This node has a schedule ${name} already.`);
+  if (schedules.get(name) !== undefined) {
+    throw new ActorError(
+      "NAME_TAKEN",
+      `This node has a schedule ${name} already. To change it, await its stop() first.`,
+    );
+  }
   const entry = new NodeSchedule(services, { name, expression, times, options: resolved, job });
-  const actor = system.singleton.host(`schedule:${name}`, { actor: ScheduleActor, allocation: onOldest() }, entry);
+  const hookTimeoutMs = resolved.stopWithinMs + OWNERSHIP_LIMITS.hookTimeoutMs;
+  const actor = system.singleton.host(
+    entry.singleton,
+    { actor: ScheduleActor, allocation: onOldest(), hookTimeoutMs },
+    entry,
+  );
+  services.singletons.onNote(entry.singleton, (note) => entry.read([note]));
+  if (!schedules.has(name)) services.onAdvertised(progressKey(name), () => schedules.get(name)?.read());
   schedules.set(name, entry);
   return {
     name,
@@ -61,14 +83,21 @@ export function schedule(
       return entry.nextRun;
     },
     runNow: () => actor.runNow(),
+    async stop() {
+      await entry.stop();
+      if (schedules.get(name) === entry) schedules.set(name, undefined);
+    },
   };
 }
 
-function schedulesOf(services: ActorServices): Map<string, NodeSchedule> {
+function schedulesOf(services: ActorRuntime): Map<string, NodeSchedule | undefined> {
   const existing = known.get(services);
   if (existing !== undefined) return existing;
-  const schedules = new Map<string, NodeSchedule>();
-  services.explainWith("schedule", () => [...schedules.values()].map((each) => each.explain()));
+  const schedules = new Map<string, NodeSchedule | undefined>();
+  services.explainWith("schedule", () => [...schedules.values()].flatMap((each) => each?.explain() ?? []));
+  services.onStop(() => {
+    for (const each of schedules.values()) each?.end();
+  });
   known.set(services, schedules);
   return schedules;
 }

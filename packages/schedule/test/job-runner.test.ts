@@ -24,6 +24,7 @@ function everyMinute(onRun = () => {}) {
       runs.push(scheduledAt.toISOString().slice(0, 16));
       onRun();
     },
+    announce: async () => true,
     ...{ logger: { info: ignore, warn: ignore, error: ignore }, publish: ignore, onWait: ignore, fence: () => 1 },
   });
   runner.start({ after: virtual.wallTime() });

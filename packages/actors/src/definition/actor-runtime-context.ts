@@ -24,6 +24,10 @@ export interface FenceSource {
   /** Must be called when this node begins to host something: it may have missed earlier owners. */
   readonly renew: () => void;
   readonly onChange: (listener: () => void) => void;
+  /** Number of members that went down without leaving. Each may go on behind a broken network, with higher fences. */
+  readonly downs?: () => number;
+  /** Raises the floor above the fences of all other nodes. Resolves then, or after a time limit. */
+  readonly raise?: () => Promise<void>;
 }
 
 /** What the actor runtime needs from its node. */

@@ -47,7 +47,8 @@ export function parseActorId(text: string, system: string, toNode: ToNode): Acto
 
 /** Whether a text can be the name of an actor. */
 export function isActorName(text: unknown): text is string {
-  return typeof text === "string" && /^[\w$.:-]{1,256}$/.test(text);
+  // The name of an entity contains its key: up to 1,024 bytes, each as up to three characters.
+  return typeof text === "string" && /^(?:[\w$.:-]{1,256}|\$entity\.[\w$.:-]{1,3200})$/.test(text);
 }
 
 declare const ACTOR: unique symbol;

@@ -7,7 +7,7 @@ import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ActorTermination, Watch } from "../definition/distributed-actor.js";
 import type { ActorId, AnyActorRef, RefShape, Target } from "../definition/reference.js";
-import type { Delivery } from "../lifecycle/actor-cell.js";
+import type { ActorCell, Delivery } from "../lifecycle/actor-cell.js";
 import type { BatchReader, BatchWriter } from "../wire/value-batch.js";
 
 /** Handles the messages of one topic. */
@@ -39,6 +39,19 @@ export interface VirtualActors {
   readonly fence?: (name: string) => number | undefined;
 }
 
+/** How far a node that leaves has come with its singletons and entities. */
+export class HandoverTally {
+  /** Whether the node leaves. States that are lost before do not count. */
+  hasBegun = false;
+  /** Number of handovers in progress. */
+  pending = 0;
+  lostStates = 0;
+
+  lose(states: number): void {
+    if (this.hasBegun) this.lostStates += states;
+  }
+}
+
 /** Tells the sender of a message that this node does not use the extension. The message is the topic. */
 const ABSENT_TOPIC = "$absent";
 
@@ -48,6 +61,8 @@ export abstract class ActorServices {
   readonly node: ActorRuntimeContext;
   /** @internal What surrounds the calls that this node makes. */
   readonly interception: Interception;
+  /** @internal */
+  readonly handover = new HandoverTally();
   /** @internal */
   protected abstract readonly peers: Peers;
   abstract readonly deadLetters: DeadLetters;
@@ -106,6 +121,8 @@ export abstract class ActorServices {
   abstract drainNamed(name: string): Promise<void>;
   /** Number of calls that an actor of this node has begun to handle. Undefined while it is busy, or if it is missing. */
   abstract handledBy(name: string): number | undefined;
+  /** @internal */
+  abstract cellOf(name: string): ActorCell | undefined;
   /** Whether an actor of that name runs on this node. */
   abstract isRunning(name: string): boolean;
   /** Calls `listener` once when the actor terminates, or soon if it does not exist. Never before `watch` returns. */
@@ -116,6 +133,8 @@ export abstract class ActorServices {
   abstract pack(value: unknown): Uint8Array;
   /** @throws Error if the bytes are not a packed value */
   abstract unpack(bytes: Uint8Array): unknown;
+  /** @internal Like {@link unpack}, but leaves objects of registered types encoded. {@link pack} accepts those. */
+  abstract unpackEncoded(bytes: Uint8Array): unknown;
   /** Encodes many values once for several nodes. @param envelopeBytes the most that your message adds to a batch */
   abstract batchWriter(envelopeBytes?: number): BatchWriter;
   /** Decodes what one {@link batchWriter} of another node has written. */
@@ -278,6 +297,7 @@ export abstract class ActorServices {
   /** @internal Resolves when all hooks have. @param onProgress see {@link progressed} */
   protected async prepareToLeave(onProgress: () => void): Promise<void> {
     this.#onProgress = onProgress;
+    this.handover.hasBegun = true;
     const run = async (hook: () => Promise<void>) => {
       try {
         await hook();

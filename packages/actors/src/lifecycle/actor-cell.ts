@@ -67,8 +67,9 @@ export class ActorCell implements Work {
   call: Delivery | undefined;
   /** All calls in progress, if the actor is reentrant and they did not end at once. */
   #calls: Set<Delivery> | undefined;
-  /** The fencing token, as soon as it is known. */
+  /** The fencing token, as soon as the actor has read it. */
   fence: number | undefined;
+  hasStoppedItself = false;
   /** The method or hook that started last. */
   current = "";
   /** The turn of the event loop in which the last call started. */
@@ -122,6 +123,11 @@ export class ActorCell implements Work {
     return this.#stopping !== undefined;
   }
 
+  /** Whether it has stopped, or was abandoned. */
+  get hasEnded(): boolean {
+    return this.#stopping !== undefined && this.#stop === undefined;
+  }
+
   /** What keeps calls waiting, as a sentence. Undefined if the actor is not busy. */
   get delay(): string | undefined {
     if (!this.#isBusy) return undefined;
@@ -136,14 +142,10 @@ export class ActorCell implements Work {
 
   start(onFailure: (error: unknown) => void): void {
     if (this.#actor.onStart === undefined) return;
-    this.#hook("onStart").then(
-      () => this.#proceed(),
-      (error: unknown) => {
-        onFailure(error);
-        void this.stop(error);
-        this.#proceed();
-      },
-    );
+    void this.#hook("onStart", (error) => {
+      onFailure(error);
+      void this.stop(error);
+    }).then(() => this.#proceed());
   }
 
   /** Handles or queues a call. @returns false if only the process is busy, not the actor: try again in the next turn */
@@ -217,6 +219,13 @@ export class ActorCell implements Work {
     const refused = this.#owner.passOn(this, waiting);
     this.#owner.turns.each(refused, (delivery) => this.#observed(delivery).fail(refusal()));
     return stopped;
+  }
+
+  /** Takes a stop back. Only for `onStop`, which the next stop calls again. */
+  resume(): void {
+    this.#stop?.();
+    this.#stopping = this.#stop = undefined;
+    this.#stopped = false;
   }
 
   /**
@@ -382,8 +391,11 @@ export class ActorCell implements Work {
     this.#stopped = true;
     if (this.#actor.onStop === undefined) this.#finish();
     else {
-      const failed = (error: unknown) => this.#finish(error ?? new Error("onStop failed without a reason"));
-      this.#hook("onStop").then(() => this.#finish(), failed);
+      const stopping = this.#stopping;
+      let failure: unknown;
+      void this.#hook("onStop", (error) => {
+        failure = error ?? new Error("onStop failed without a reason");
+      }).then(() => (this.#stopping === stopping ? this.#finish(failure) : this.#proceed()));
     }
   }
 
@@ -396,12 +408,15 @@ export class ActorCell implements Work {
     resolve();
   }
 
-  async #hook(name: "onStart" | "onStop"): Promise<void> {
+  /** @param onError is called before any call can begin */
+  async #hook(name: "onStart" | "onStop", onError: (error: unknown) => void): Promise<void> {
     this.#isHookRunning = true;
     this.current = name;
     this.#owner.hooks.began(this);
     try {
       await this.#actor[name]?.();
+    } catch (error) {
+      onError(error);
     } finally {
       this.#isHookRunning = false;
       this.#owner.hooks.ended(this);

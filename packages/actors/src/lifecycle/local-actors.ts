@@ -19,20 +19,14 @@ import type { ActorServices } from "../extensions/actor-services.js";
 import { ActorCell, type CellOwner, type Delivery } from "./actor-cell.js";
 import { ActorGroup, type CallObserver } from "./actor-group.js";
 import { OpenStreams } from "./open-streams.js";
-import { SlowHooks } from "./slow-hooks.js";
+import { MOVING_HOOKS, SlowHooks } from "./slow-hooks.js";
 import type { TerminationListener } from "./watches.js";
-
-/** The hooks of singletons and entities run within those of their actors. */
-const MOVING_HOOKS: ReadonlyMap<string, string> = new Map([
-  ["onStart", "onStart or onActivate"],
-  ["onStop", "onPassivate or onStop"],
-]);
 
 /** The actors of this node. */
 export class LocalActors implements CellOwner {
   readonly turns: TurnScheduler;
-  readonly hooks: SlowHooks;
   readonly streams = new OpenStreams();
+  readonly hooks: SlowHooks<ActorCell>;
   observer: CallObserver | undefined;
   readonly #runtime: ActorServices;
   readonly #cells = new Map<string, ActorCell>();
@@ -43,7 +37,7 @@ export class LocalActors implements CellOwner {
   constructor(runtime: ActorServices) {
     this.#runtime = runtime;
     this.turns = runtime.node.turns;
-    this.hooks = new SlowHooks(runtime.node.clock, (cell, afterMs) => {
+    this.hooks = new SlowHooks<ActorCell>(runtime.node.clock, (cell, afterMs) => {
       const details = { actor: cell.name, hook: this.workOf(cell), afterMs };
       runtime.node.logger.warn(details, "a hook of an actor has not ended, and its calls wait");
     });
@@ -89,7 +83,6 @@ export class LocalActors implements CellOwner {
     const actor = new (actorClass as new (...args: readonly unknown[]) => AnyActor)(...args);
     const group = this.#groups.get(table) ?? new ActorGroup(table);
     const cell = new ActorCell(name, actor, group, { mailboxSize, reentrant }, this);
-    if (this.#runtime.node.fences !== undefined) cell.fence = this.#runtime.virtual(name)?.fence?.(name);
     this.#cells.set(name, cell);
     this.#groups.set(table, group);
     group.size++;
@@ -236,7 +229,7 @@ class SpawnedContext implements ActorContext {
     const owner = this.#runtime.virtual(name)?.fence;
     if (owner === undefined) throw new ActorError("NO_FENCE", `${name} is neither a singleton nor an entity.`);
     if (node.fences === undefined) throw new ActorError("NO_FENCE", "Fences need settings.lease on each node.");
-    this.#cell.fence ??= owner(name);
+    if (!this.#cell.hasEnded) this.#cell.fence ??= owner(name);
     if (this.#cell.fence !== undefined) return this.#cell.fence;
     const why = "the registry of settings.lease has not answered since members went down or this node started";
     throw new ActorError("NO_FENCE", `${name} has no fence yet: ${why}. Try again.`);
@@ -266,6 +259,7 @@ class SpawnedContext implements ActorContext {
   }
 
   stop(): Promise<void> {
+    this.#cell.hasStoppedItself = true;
     return detached(() => this.#cell.stop());
   }
 }

@@ -1,36 +1,43 @@
 import { Alarm, type Clock } from "@rollcall/core";
-import type { ActorCell } from "./actor-cell.js";
 
 /** Time after which a hook that still runs is reported, in milliseconds. */
 const SLOW_MS = 30_000;
 
+/** The hooks of singletons and entities run within those of their actors. */
+export const MOVING_HOOKS: ReadonlyMap<string, string> = new Map([
+  ["onStart", "onStart or onActivate"],
+  ["onStop", "onPassivate or onStop"],
+]);
+
 /** Finds hooks that do not end. No caller waits for a hook, so no time-out would name it. */
-export class SlowHooks {
+export class SlowHooks<Actor> {
   readonly #clock: Clock;
   /** When to report each actor, earliest first. */
-  readonly #running = new Map<ActorCell, number>();
+  readonly #running = new Map<Actor, number>();
   readonly #alarm: Alarm;
+  readonly #afterMs: number;
 
   /** @param onSlow is called once for each run of a hook */
-  constructor(clock: Clock, onSlow: (cell: ActorCell, afterMs: number) => void) {
+  constructor(clock: Clock, onSlow: (actor: Actor, afterMs: number) => void, afterMs = SLOW_MS) {
+    this.#afterMs = afterMs;
     this.#clock = clock;
     this.#alarm = new Alarm(clock, (now) => {
-      for (const [cell, at] of this.#running) {
+      for (const [actor, at] of this.#running) {
         if (at > now) return this.#alarm.ringAt(at);
-        this.#running.delete(cell);
-        onSlow(cell, SLOW_MS);
+        this.#running.delete(actor);
+        onSlow(actor, afterMs);
       }
     });
   }
 
-  began(cell: ActorCell): void {
-    const at = this.#clock.now() + SLOW_MS;
-    this.#running.set(cell, at);
+  began(actor: Actor): void {
+    const at = this.#clock.now() + this.#afterMs;
+    this.#running.set(actor, at);
     this.#alarm.ringBy(at);
   }
 
-  ended(cell: ActorCell): void {
-    this.#running.delete(cell);
+  ended(actor: Actor): void {
+    this.#running.delete(actor);
   }
 
   stop(): void {

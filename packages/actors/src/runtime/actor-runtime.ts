@@ -25,18 +25,14 @@ import {
 import { ActorServices } from "../extensions/actor-services.js";
 import type { ReceptionistExplanation } from "../extensions/receptionist/reception-key.js";
 import { NodeReceptionist, RECEPTIONIST_TOPIC } from "../extensions/receptionist/receptionist.js";
-import {
-  HANDOVER_TOPIC,
-  NodeSingletons,
-  SINGLETON_TOPIC,
-  type SingletonExplanation,
-} from "../extensions/singleton/singletons.js";
-import type { Delivery } from "../lifecycle/actor-cell.js";
+import type { SingletonExplanation } from "../extensions/singleton/singleton-api.js";
+import { HANDOVER_TOPIC, NodeSingletons, SINGLETON_TOPIC } from "../extensions/singleton/singletons.js";
+import type { ActorCell, Delivery } from "../lifecycle/actor-cell.js";
 import type { CallObserver } from "../lifecycle/actor-group.js";
 import { LocalActors } from "../lifecycle/local-actors.js";
 import { BatchReader, BatchWriter } from "../wire/value-batch.js";
 import { copyValue, packValue, unpackValue } from "../wire/value-codec.js";
-import { type WireContext, WireTypes } from "../wire/wire-types.js";
+import { EncodedTypes, type WireContext, WireTypes } from "../wire/wire-types.js";
 import { WindUp } from "./wind-up.js";
 
 /** The part `actors` of `explain()`. */
@@ -209,6 +205,11 @@ export class ActorRuntime extends ActorServices {
     return this.receptionist.caughtUp();
   }
 
+  /** @internal */
+  cellOf(name: string): ActorCell | undefined {
+    return this.#actors.find(name);
+  }
+
   isRunning(name: string): boolean {
     return this.#actors.find(name) !== undefined;
   }
@@ -253,6 +254,11 @@ export class ActorRuntime extends ActorServices {
 
   unpack(bytes: Uint8Array): unknown {
     return unpackValue(this.#wire, bytes, this.node.settings.maxDepth);
+  }
+
+  /** @internal */
+  unpackEncoded(bytes: Uint8Array): unknown {
+    return unpackValue({ ...this.#wire, types: new EncodedTypes([]) }, bytes, Number.POSITIVE_INFINITY);
   }
 
   batchWriter(envelopeBytes?: number): BatchWriter {
@@ -306,7 +312,7 @@ export class ActorRuntime extends ActorServices {
    */
   async leave(onProgress = () => {}): Promise<void> {
     if (this.#state !== "running") return;
-    this.#windUp = new WindUp({ node: this.node, actors: this.#actors, onProgress });
+    this.#windUp = new WindUp({ node: this.node, actors: this.#actors, handover: this.handover, onProgress });
     await this.#windUp.handOver(this.prepareToLeave(onProgress));
     if (this.#state === "running") this.#state = "leaving";
     await this.#windUp.drain();
@@ -317,6 +323,11 @@ export class ActorRuntime extends ActorServices {
   /** @internal Leaving has made no progress for the time of a step. @returns whether to wait once more */
   stalled(): boolean {
     return this.#windUp?.stalled() ?? false;
+  }
+
+  /** @internal Number of states of singletons and entities that were lost since the node began to leave. */
+  get lostStates(): number {
+    return this.handover.lostStates;
   }
 
   /** Logs the error of an actor's hook, which no caller receives. */

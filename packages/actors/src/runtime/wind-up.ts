@@ -10,10 +10,13 @@ import type { LocalActors } from "../lifecycle/local-actors.js";
 const STALLS_OF_HANDOVER = 3;
 /** Enough for a call and the hook after it. Actors that keep receiving calls must not keep the node for ever. */
 const MAX_STALLS = 2 * STALLS_OF_HANDOVER;
+/** Number of stalls for which states wait for a member that is busy. */
+const STALLS_OF_RECIPIENTS = 4;
 
 export interface WindUpContext {
   readonly node: ActorRuntimeContext;
   readonly actors: LocalActors;
+  readonly handover: { readonly pending: number };
   /** Starts the time limit of the step again. */
   readonly onProgress: () => void;
 }
@@ -41,9 +44,10 @@ export class WindUp {
 
   /** @param hooks resolves when the leave hooks of all extensions have */
   async handOver(hooks: Promise<void>): Promise<void> {
-    const { actors, node } = this.#context;
+    const { actors, handover, node } = this.#context;
     const stalls = new Map<string, number>();
     let total = 0;
+    let forRecipients = 0;
     await this.#step(hooks, (skip) => {
       const busy = actors.all.filter((cell) => !cell.isIdle && actors.moves(cell));
       for (const cell of busy) {
@@ -52,7 +56,8 @@ export class WindUp {
         stalls.set(work, count);
         if (count >= STALLS_OF_HANDOVER) this.#abandon(cell);
       }
-      if (busy.length > 0 && ++total <= MAX_STALLS) return;
+      if (busy.length > 0 ? ++total <= MAX_STALLS : handover.pending > 0 && ++forRecipients < STALLS_OF_RECIPIENTS)
+        return;
       const waitedFor = "a node that takes a state, or onLeave of an extension";
       node.logger.warn({ waitedFor }, "a step of leaving took too long; the node goes on with the next");
       skip();

@@ -66,6 +66,17 @@ function synchronous(type: WireType): WireType {
   };
 }
 
+/** An object of a registered type in its encoded form. A node that lacks the type can send it on unchanged. */
+class Encoded {
+  readonly type: WireType;
+  readonly wire: unknown;
+
+  constructor(type: WireType, wire: unknown) {
+    this.type = type;
+    this.wire = wire;
+  }
+}
+
 export class WireTypes {
   readonly #byName: ReadonlyMap<string, WireType>;
   readonly #byClass: ReadonlyMap<unknown, WireType>;
@@ -82,12 +93,26 @@ export class WireTypes {
 
   /** The type registered for the object's class, or for its nearest superclass. */
   of(value: object): WireType | undefined {
+    if (value instanceof Encoded) return value.type;
     if (this.#byClass.size === 0) return undefined;
     for (let at: object | null = value; at !== null; at = Object.getPrototypeOf(at)) {
       const type = this.#byClass.get(at.constructor);
       if (type !== undefined) return type;
     }
     return undefined;
+  }
+}
+
+/** Has every type, and decodes none. */
+export class EncodedTypes extends WireTypes {
+  override named(name: string): WireType {
+    const type: WireType<Encoded> = {
+      name,
+      class: Encoded,
+      encode: ({ wire }) => wire,
+      decode: (wire) => new Encoded(type as WireType, wire),
+    };
+    return type as WireType;
   }
 }
 

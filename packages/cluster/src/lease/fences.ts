@@ -30,6 +30,9 @@ export class Fences implements FenceSource {
   #needed = 0;
   #known = 0;
   #floor = 0;
+  #downs = 0;
+  /** Callers of {@link raise} for whom no token has been requested yet. */
+  #raising: { readonly done: Promise<void>; readonly end: AbortController } | undefined;
   /** Set while owners wait for the registry. */
   readonly #patience: Alarm;
   #isAsking = false;
@@ -51,6 +54,20 @@ export class Fences implements FenceSource {
     if (!this.#isAsking) void this.#ask();
   };
 
+  readonly downs = (): number => this.#downs;
+
+  readonly raise = (): Promise<void> => {
+    if (this.#stopping.signal.aborted) return Promise.resolve();
+    if (this.#raising === undefined) {
+      const end = new AbortController();
+      const signal = AbortSignal.any([end.signal, this.#stopping.signal]);
+      this.#raising = { done: sleep(this.#context.clock, PATIENCE_MS, signal), end };
+    }
+    const { done } = this.#raising;
+    if (!this.#isAsking) void this.#ask();
+    return done;
+  };
+
   readonly onChange = (listener: () => void): void => {
     this.#listeners.push(listener);
   };
@@ -59,7 +76,9 @@ export class Fences implements FenceSource {
   changed(change: ClusterChange): void {
     if (this.#needed === 0 || change.kind !== "membership" || change.to !== "down") return;
     // A node that leaves by itself has ended its work. Any other one may go on, behind a broken network.
-    if (change.from !== "leaving" || change.member.reachability === "unreachable") this.renew();
+    if (change.from === "leaving" && change.member.reachability !== "unreachable") return;
+    this.#downs++;
+    this.renew();
   }
 
   stop(): void {
@@ -71,8 +90,10 @@ export class Fences implements FenceSource {
     const { clock, key, lease, logger, random } = this.#context;
     const { signal } = this.#stopping;
     this.#isAsking = true;
-    for (let failures = 0; this.#known < this.#needed && !signal.aborted; ) {
+    for (let failures = 0; (this.#known < this.#needed || this.#raising !== undefined) && !signal.aborted; ) {
       const needed = this.#needed;
+      const raising = this.#raising;
+      this.#raising = undefined;
       try {
         // The same owner on all nodes: it gets the key at once, and each time a higher token.
         const held = await lease.acquire(key, { owner: "fences", signal });
@@ -82,17 +103,23 @@ export class Fences implements FenceSource {
             throw new RangeError(`the token ${held.token} is too high`);
           this.#floor = Math.max(this.#floor, held.token * RANGE);
           this.#known = needed;
+          if (this.#known === this.#needed) this.#settle();
           failures = 0;
+          raising?.end.abort();
           continue;
         }
       } catch (err) {
         if (!signal.aborted && failures === 0)
           logger.warn({ lease: lease.name, err }, "new singletons and entities get no fence");
       }
+      raising?.end.abort();
       await sleep(clock, RETRY.delayMs(++failures, random), signal);
     }
-    this.#patience.ringAt(Infinity);
     this.#isAsking = false;
+  }
+
+  #settle(): void {
+    this.#patience.ringAt(Infinity);
     this.#report();
   }
 

@@ -204,7 +204,9 @@ describe("a stream of a singleton that moves", () => {
     const [a, b] = await world.form(2);
     let chosen = a;
     const allocation = { name: "chosen", choose: () => chosen.cluster.self };
-    const [, single] = [a, b].map(({ singleton }) => singleton.host("single", { actor: Single, allocation }));
+    const [, single] = [a, b].map(({ singleton }) =>
+      singleton.host("single", { actor: Single, allocation, waitForStreamsMs: 0 }),
+    );
     await world.clock.advance(1_000);
     // Between the call that opens the stream and the first read.
     onCalled = () => {

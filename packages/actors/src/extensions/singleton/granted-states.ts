@@ -1,7 +1,7 @@
 import { isLiving } from "@rollcall/membership";
+import type { HandoverStates } from "../../ownership/handover-states.js";
+import { packSingle } from "../../ownership/slot-states.js";
 import type { ActorServices } from "../actor-services.js";
-import type { HandoverStates } from "../handover/handover-states.js";
-import { packState } from "./singleton-host.js";
 import type { GrantedState } from "./singleton-message.js";
 
 /** Minor version of the protocol since which states have messages of their own. */
@@ -45,7 +45,7 @@ export class GrantedStates {
     const following = (this.#received.get(name) ?? -1) + 1;
     if (generation < (this.#runtime.node.fences === undefined ? newest : Math.min(newest, following))) return;
     this.#received.set(name, generation);
-    this.#states.keep(name, { generation, bytes: packState(this.#runtime, value) });
+    this.#states.keep(name, { generation, bytes: packSingle(this.#runtime, value) });
   }
 
   /**

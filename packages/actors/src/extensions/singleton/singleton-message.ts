@@ -1,3 +1,4 @@
+import type { OwnershipMessage } from "../../ownership/claim.js";
 import { integer, list, text } from "../../wire/wire-types.js";
 import type { ReceptionKey } from "../receptionist/reception-key.js";
 
@@ -16,52 +17,47 @@ export function instanceName(name: string): string {
   return `$singleton.${name}`;
 }
 
-/** Messages between nodes about one singleton. `generation` is the highest generation that the sender knows. */
-export type SingletonMessage = ClaimMessage | GrantMessage;
-
-/** Asks the receiver to confirm that it runs no instance. */
-export interface ClaimMessage {
-  readonly kind: "claim";
-  readonly claim: number;
-  readonly generation: number;
-  readonly active: boolean;
-  /** Digest of the members that the sender knows. */
-  readonly view: string;
-}
-
-/** Confirms that the sender runs no instance. */
-export interface GrantMessage {
-  readonly kind: "grant";
-  readonly claim: number;
-  readonly generation: number;
-  /** Generation of the state that the sender holds for the next instance, if any. */
-  readonly holds: number | undefined;
-  /** Number of states that have left the sender. */
-  readonly moves: number;
-}
-
 /** A state as nodes of protocol 1.1 send it, together with the grant. */
 export interface GrantedState {
   readonly generation: number;
   readonly value: unknown;
 }
 
-/** @param granted only for nodes of protocol 1.1 */
-export function toWire(name: string, message: SingletonMessage, granted?: GrantedState): unknown[] {
+/** A message about one singleton, with what only singletons add. */
+export interface SingletonMessage {
+  readonly name: string;
+  readonly message: OwnershipMessage;
+  /** Only in grants between nodes of which one speaks protocol 1.1. */
+  readonly granted?: GrantedState | undefined;
+  /** Only in claims: what the instance tells the other hosts before it begins work of its own. Since protocol 1.7. */
+  readonly note?: string | undefined;
+}
+
+export function toWire({ granted, message, name, note }: SingletonMessage): unknown[] {
   const { claim, generation, kind } = message;
-  if (kind === "claim") return [name, 0, claim, generation, message.active, message.view];
+  if (kind === "claim") return [name, 0, claim, generation, message.active, message.view, note ?? null];
   if (granted !== undefined) return [name, 1, claim, generation, granted.generation, granted.value];
-  return [name, 1, claim, generation, null, null, message.holds ?? null, message.moves];
+  return [name, 1, claim, generation, null, null, message.holds ?? null, message.moves, message.floor ?? null];
 }
 
 /** @throws Error if the value is not a valid message */
-export function fromWire(wire: unknown): readonly [string, SingletonMessage, granted: GrantedState | undefined] {
-  const [name, kind, claim, generation, more, value, holds, moves] = list(wire);
+export function fromWire(wire: unknown): SingletonMessage {
+  const [name, kind, claim, generation, ...rest] = list(wire);
   const head = { claim: integer(claim), generation: integer(generation) };
-  if (kind === 0)
-    return [text(name), { kind: "claim", ...head, active: more === true, view: String(value) }, undefined];
+  if (kind === 0) {
+    const [active, view, note] = rest;
+    const message = { kind: "claim", ...head, active: active === true, view: String(view) } as const;
+    return { name: text(name), message, note: note == null ? undefined : text(note) };
+  }
   if (kind !== 1) throw new Error(`the singleton message is of the unknown kind ${String(kind)}`);
-  const granted = more == null ? undefined : { generation: integer(more), value };
-  const state = { holds: holds == null ? undefined : integer(holds), moves: integer(moves ?? 0) };
-  return [text(name), { kind: "grant", ...head, ...state }, granted];
+  const [granted, value, holds, moves, floor] = rest;
+  return {
+    name: text(name),
+    message: { kind: "grant", ...head, holds: optional(holds), moves: integer(moves ?? 0), floor: optional(floor) },
+    granted: granted == null ? undefined : { generation: integer(granted), value },
+  };
+}
+
+function optional(value: unknown): number | undefined {
+  return value == null ? undefined : integer(value);
 }

@@ -1,78 +1,38 @@
+import { checkValues } from "@rollcall/core";
+import { compareNodes } from "@rollcall/membership";
 import { ActorError } from "../../actor-error.js";
-import type { ActorClass, ArgumentsOf, Sound, SpawnOptions } from "../../definition/actor-class.js";
-import type { ActorRef } from "../../definition/distributed-actor.js";
+import type { ActorClass } from "../../definition/actor-class.js";
 import { methodTable } from "../../definition/distributed-methods.js";
 import { ActorId, type AnyActorRef, targetOf } from "../../definition/reference.js";
+import type { OwnershipMessage } from "../../ownership/claim.js";
+import { MovingCalls, MovingTarget } from "../../ownership/moving-calls.js";
+import { Ownership } from "../../ownership/ownership.js";
+import { LIMIT_RULES } from "../../ownership/slot-type.js";
 import type { ActorServices } from "../actor-services.js";
-import { HandoverStates, type Recipients } from "../handover/handover-states.js";
-import { MovingCalls, MovingTarget } from "../moving-calls.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
-import { onLeader, type SingletonAllocation } from "./allocation.js";
 import { GrantedStates } from "./granted-states.js";
-import { SingletonHost, type SingletonHostExplanation } from "./singleton-host.js";
-import { fromWire, hostsKey, instanceKey, instanceName, type SingletonMessage, toWire } from "./singleton-message.js";
+import type { SingletonExplanation, SingletonSpec } from "./singleton-api.js";
+import { SingletonHost } from "./singleton-host.js";
+import { fromWire, hostsKey, instanceKey, instanceName, toWire } from "./singleton-message.js";
 
 /** Topics of the messages of singletons, and of those that hand over their states. */
 export const SINGLETON_TOPIC = "$singleton";
 export const HANDOVER_TOPIC = "$handover";
 
-/** Maximum size of a state's part in one message, in bytes. */
-const PART_BYTES = 256 * 1024;
-
-/** An actor class to host, with options. */
-export interface SingletonSpec<Class extends ActorClass> extends Omit<SpawnOptions, "name"> {
-  readonly actor: Class;
-  /** Chooses the node that runs the instance. Use the same allocation on all nodes. Default `onLeader()`. */
-  readonly allocation?: SingletonAllocation | undefined;
-}
-
-/** Actors with one instance in the cluster: `system.singleton`. */
-export interface Singletons {
-  /**
-   * Lets this node run the instance, as long as the node is up. Returns a reference to the instance, which may run on
-   * any node. Further calls with the same name only return the reference.
-   *
-   * @param name the same on all nodes: letters, digits and `_ - . : $`
-   * @param actor an actor class, which may have the hooks of `SingletonHooks`; or a class with options
-   * @param args the arguments of its constructor
-   * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION` or `SHUT_DOWN`
-   */
-  host<Class extends ActorClass>(
-    name: string,
-    actor: (Class & Sound<Class>) | SingletonSpec<Class & Sound<Class>>,
-    ...args: ArgumentsOf<Class>
-  ): ActorRef<InstanceType<Class>>;
-  /**
-   * Returns a reference to the instance without hosting it. Calls wait while there is no instance.
-   *
-   * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION` or `SHUT_DOWN`
-   */
-  proxy<Class extends ActorClass>(name: string, actor: Class & Sound<Class>): ActorRef<InstanceType<Class>>;
-}
-
-/** An entry of `explain().actors.singletons`. */
-export interface SingletonExplanation {
-  readonly name: string;
-  /** The node that runs the instance, as far as this node knows. */
-  readonly instanceOn: string | undefined;
-  /** Number of calls of this node that wait for an instance. */
-  readonly waitingCalls: number;
-  /** Undefined if this node does not host the singleton. */
-  readonly host: SingletonHostExplanation | undefined;
-}
-
 interface Known {
   readonly calls: MovingCalls;
   readonly target: MovingTarget;
   host: SingletonHost | undefined;
+  /** What the claims of this node tell the other hosts, and the function that receives what theirs tell. */
+  note?: string | undefined;
+  onNote?: ((note: string) => void) | undefined;
 }
 
 /** The singletons that a node hosts or calls. */
 export class NodeSingletons {
   readonly #runtime: ActorServices;
   readonly #receptionist: NodeReceptionist;
-  /** The states that singletons on this node left for their next instances. */
-  readonly #states: HandoverStates;
+  readonly #ownership: Ownership;
   readonly #granted: GrantedStates;
   readonly #sendWire: (to: string, message: unknown) => boolean;
   readonly #known = new Map<string, Known>();
@@ -82,19 +42,24 @@ export class NodeSingletons {
   constructor(runtime: ActorServices, receptionist: NodeReceptionist) {
     this.#runtime = runtime;
     this.#receptionist = receptionist;
-    const { clock, logger, settings, singletons } = runtime.node;
-    this.#states = new HandoverStates({
-      clock,
-      retryMs: singletons.claimRetryMs,
-      partBytes: Math.min(PART_BYTES, Math.floor(settings.maxMessageBytes / 2)),
-      send: runtime.connect(HANDOVER_TOPIC, {
-        receive: (from, message) => this.#states.receive(from, message),
-        gone: (nodeId) => this.#states.gone(nodeId),
-      }),
-      onProgress: () => runtime.progressed(),
-      onPulled: (name, isHere) => this.#known.get(name)?.host?.update((machine, now) => machine.pulled(isHere, now)),
+    // Before the hook of the ownership, which gives up the slots.
+    runtime.onLeave(async () => {
+      for (const { host } of this.#known.values()) host?.withdraw();
     });
-    this.#granted = new GrantedStates(runtime, this.#states);
+    this.#ownership = new Ownership(runtime, {
+      noun: "a singleton",
+      statesTopic: HANDOVER_TOPIC,
+      send: (to, name, _, message) => this.#send(to, name, message),
+      stateName: (name) => name,
+      slotOf: (name) => [name, 0],
+      precedes: (one, other) => compareNodes(one, other) < 0,
+      grants: () => true,
+      holdsStates: (nodeId) => !this.#granted.isOld(nodeId),
+      hosts: (name) => receptionist.origins(hostsKey(name)),
+      nextOwner: (name) => this.#known.get(name)?.host?.chosen?.id,
+      countStates: () => 1,
+    });
+    this.#granted = new GrantedStates(runtime, this.#ownership.states);
     this.#sendWire = runtime.connect(SINGLETON_TOPIC, {
       receive: (from, message) => this.#receive(from, message),
       gone: (nodeId) => this.#granted.gone(nodeId),
@@ -102,34 +67,33 @@ export class NodeSingletons {
     runtime.onChange(() => {
       for (const { host } of this.#known.values()) host?.review();
     });
+    const groupOf = (actor: string) => this.#ownership.group(actor.slice(instanceName("").length));
     runtime.provide({
       prefix: instanceName(""),
-      fence: (name) => this.#known.get(name.slice(instanceName("").length))?.host?.machine.fence,
-    });
-    runtime.node.fences?.onChange(() => {
-      for (const { host } of this.#known.values()) host?.update((machine, now) => machine.proceed(now));
-    });
-    runtime.onLeave(async () => {
-      await Promise.all([...this.#known.values()].map(({ host }) => host?.leave().then(() => runtime.progressed())));
-      await this.#states.handOver((name) => this.#recipients(name));
-      const why = "the state of a singleton is lost: the last node that can hold it leaves";
-      for (const singleton of this.#states.names) logger.info({ singleton }, why);
+      fence: (actor) => groupOf(actor)?.fenceOf(actor),
+      stopped: (actor) => groupOf(actor)?.slotOf(actor).ended(actor),
     });
   }
 
   host(name: string, spec: SingletonSpec<ActorClass>, args: readonly unknown[]): AnyActorRef {
-    const { actor, allocation = onLeader(), ...options } = spec;
     const known = this.#find(name);
-    methodTable(actor);
-    if (known.host === undefined) {
-      this.#runtime.node.fences?.renew();
-      const context = { runtime: this.#runtime, receptionist: this.#receptionist, states: this.#states };
-      const send = (to: string, message: SingletonMessage) => this.#send(to, name, message);
-      const mayHideState = () => "onPassivate" in actor.prototype && this.#granted.hasOldMembers();
-      known.host = new SingletonHost(name, { actor, args, options, allocation }, { ...context, send, mayHideState });
-      this.#receptionist.observe(hostsKey(name), () => known.host?.review());
+    const ref = this.proxy(name, spec.actor);
+    const { hookTimeoutMs, waitForStreamsMs } = spec;
+    checkValues({ hookTimeoutMs, waitForStreamsMs }, LIMIT_RULES, (option, what, shown) => {
+      return new ActorError("INVALID_OPTION", `${option} is ${shown}; it has to be ${what}.`);
+    });
+    if (this.#ownership.isClosed) return ref;
+    if (known.host?.group.isLeaving) {
+      throw new ActorError("NAME_TAKEN", `The singleton ${name} is still stopping on this node. Await stop() first.`);
     }
-    return this.proxy(name, actor);
+    known.host ??= new SingletonHost(name, spec, args, {
+      runtime: this.#runtime,
+      receptionist: this.#receptionist,
+      ownership: this.#ownership,
+      hasOldMembers: () => this.#granted.hasOldMembers(),
+    });
+    known.host.review();
+    return ref;
   }
 
   proxy(name: string, actor: ActorClass): AnyActorRef {
@@ -139,14 +103,50 @@ export class NodeSingletons {
     return shape.make(target);
   }
 
+  /** This node no longer hosts the singleton. Resolves when an instance on it has stopped. */
+  async unhost(name: string): Promise<void> {
+    const known = this.#known.get(name);
+    const host = known?.host;
+    if (known === undefined || host === undefined) return;
+    host.withdraw();
+    await this.#ownership.unhost(name);
+    if (known.host === host && !this.#ownership.isClosed) known.host = known.note = known.onNote = undefined;
+  }
+
+  /**
+   * For work that an instance begins by itself. Resolves with true when every member has confirmed anew that the
+   * instance on this node is the only one, and with false if it has to stop before. A node that has been paused or cut
+   * off gets no confirmation, and an unreachable member delays it until that member is down.
+   *
+   * @param note the other hosts have received this by then: see {@link onNote}
+   * @param needsFence whether the instance gets a fence above those of all other nodes, in other clusters too
+   */
+  async confirm(name: string, note: string, needsFence: boolean): Promise<boolean> {
+    const known = this.#known.get(name);
+    if (needsFence) await this.#runtime.node.fences?.raise?.();
+    if (known?.host === undefined) return false;
+    const { fence, residents } = known.host.slot;
+    known.note = note;
+    const isOwner = await fence.confirm(needsFence);
+    if (known.note === note) known.note = undefined;
+    if (isOwner && needsFence) for (const { cell } of residents.values()) cell.fence = undefined;
+    return isOwner;
+  }
+
+  /** Receives the notes of {@link confirm} on other nodes, as long as this node hosts the singleton. */
+  onNote(name: string, listener: (note: string) => void): void {
+    this.#find(name).onNote = listener;
+  }
+
+  /** Whether another node hosts the singleton, as far as this node knows. */
+  isHostedElsewhere(name: string): boolean {
+    return this.#receptionist.origins(hostsKey(name)).some((nodeId) => nodeId !== this.#runtime.node.self.id);
+  }
+
   /** Called by the node when it stops. Calls that wait for an instance fail with `SHUT_DOWN`. */
   stop(): void {
     this.#stopped = true;
-    this.#states.stop();
-    for (const { calls, host } of this.#known.values()) {
-      host?.stop();
-      calls.stop();
-    }
+    for (const { calls } of this.#known.values()) calls.stop();
   }
 
   /** The singletons that this node hosts or calls. */
@@ -178,8 +178,9 @@ export class NodeSingletons {
       whyNone: () => this.#whyNone(name),
       limit: [this.#runtime.node.singletons.bufferSize, "settings.singletons.bufferSize"],
     });
+    const fresh: Known = { calls, target: new MovingTarget(calls, name), host: undefined };
     this.#receptionist.observe(key.id, () => calls.flush());
-    const fresh = { calls, target: new MovingTarget(calls, name), host: undefined };
+    this.#receptionist.observe(hostsKey(name), () => fresh.host?.review());
     this.#known.set(name, fresh);
     return fresh;
   }
@@ -197,48 +198,25 @@ export class NodeSingletons {
 
   #receive(from: string, wire: unknown): void {
     if (this.#stopped) return;
-    const [name, message, granted] = fromWire(wire);
-    const host = this.#known.get(name)?.host;
-    const newest = Math.max(message.generation, host?.machine.generation ?? 0);
+    const { granted, message, name, note } = fromWire(wire);
+    const known = this.#known.get(name);
+    const newest = Math.max(message.generation, known?.host?.slot.machine.generation ?? 0);
     if (granted !== undefined) this.#granted.receive(name, granted, newest);
-    if (host !== undefined) host.update((machine, now) => machine.receive(from, message, now));
-    else if (message.kind === "claim") {
-      // This node hosts no instance, but it may hold the state of the last one.
-      const [holds, moves] = [this.#states.generation(name), this.#states.moves(name)];
-      this.#send(from, name, { kind: "grant", claim: message.claim, generation: holds ?? 0, holds, moves });
-    }
+    if (note !== undefined) known?.onNote?.(note);
+    this.#ownership.receive(from, name, [[0, message]]);
   }
 
-  #send(to: string, name: string, message: SingletonMessage): void {
+  #send(to: string, name: string, message: OwnershipMessage): void {
     if (this.#runtime.node.member(to) === undefined) return;
+    const { host, note } = this.#known.get(name) ?? {};
     const isGrant = message.kind === "grant";
-    const isChosen = this.#known.get(name)?.host?.chosen?.id === to;
-    if (isGrant && !isChosen && this.#granted.defers(name, to, message.claim)) return;
+    if (isGrant && host?.chosen?.id !== to && this.#granted.defers(name, to, message.claim)) return;
     const granted = isGrant ? this.#granted.release(name, to, message.generation) : undefined;
-    if (this.#sendWire(to, toWire(name, message, granted)) || granted === undefined) return;
+    if (this.#sendWire(to, toWire({ name, message, granted, note })) || granted === undefined) return;
     // The node waits for the grant, but cannot receive a state that is larger than one message.
     const why = "the state of a singleton is lost: a node of an older release cannot receive it";
     this.#runtime.node.logger.error({ singleton: name, to }, why);
-    this.#sendWire(to, toWire(name, message));
-  }
-
-  /** In this order: the next host, other hosts, other members, joining and leaving ones. */
-  #recipients(name: string): Recipients {
-    const { members, self, standing } = this.#runtime.node;
-    const hosts = this.#receptionist.origins(hostsKey(name));
-    const chosen = this.#known.get(name)?.host?.chosen?.id;
-    if (chosen !== undefined && chosen !== self.id && this.#granted.isOld(chosen)) {
-      return { nodes: [], isExpected: standing(chosen) === "member" };
-    }
-    const ranks: [rank: number, nodeId: string][] = [];
-    for (const { node, reachability, status } of members()) {
-      const { id } = node;
-      const isThere = standing(id) === "member" && reachability === "reachable" && !this.#granted.isOld(id);
-      if (id === self.id || !isThere) continue;
-      const isHost = hosts.includes(id);
-      const rank = id === chosen ? 0 : status === "leaving" ? 4 : status === "joining" ? 3 : isHost ? 1 : 2;
-      ranks.push([rank, id]);
-    }
-    return { nodes: ranks.sort(([a], [b]) => a - b).map(([, id]) => id), isExpected: false };
+    this.#runtime.handover.lose(1);
+    this.#sendWire(to, toWire({ name, message }));
   }
 }

@@ -1,11 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { actorsOf } from "../../../../actors/src/extension.js";
-import {
-  type ClaimMessage,
-  fromWire,
-  type GrantedState,
-  toWire,
-} from "../../../../actors/src/extensions/singleton/singleton-message.js";
+import { actorsOf, type ClaimMessage } from "../../../../actors/src/extension.js";
+import { fromWire, type GrantedState, toWire } from "../../../../actors/src/extensions/singleton/singleton-message.js";
 import { SINGLETON_TOPIC } from "../../../../actors/src/extensions/singleton/singletons.js";
 import { DistributedActor } from "../../../../actors/src/index.js";
 import type { ClusterSystem } from "../../../src/index.js";
@@ -41,14 +36,20 @@ function asOld(system: ClusterSystem, current: ClusterSystem, state: () => Grant
   // Singletons add their own handler when they are first used.
   system.singleton.proxy("numbers", Numbers);
   actors.onMessage(SINGLETON_TOPIC, (_, wire) => {
-    const [name, message, granted] = fromWire(wire);
+    const { granted, message, name } = fromWire(wire);
     if (message.kind === "grant") grants.push(granted?.value);
     else {
       lastClaim = message;
-      send(toWire(name, { kind: "grant", claim: message.claim, generation: 1, holds: undefined, moves: 0 }, state()));
+      send(
+        toWire({
+          name,
+          message: { kind: "grant", claim: message.claim, generation: 1, holds: undefined, moves: 0 },
+          granted: state(),
+        }),
+      );
     }
   });
-  return { grants, claim: () => send(toWire("numbers", { ...lastClaim, active: false })) };
+  return { grants, claim: () => send(toWire({ name: "numbers", message: { ...lastClaim, active: false } })) };
 }
 
 /** A current node that holds the state 1, and has chosen one of two old nodes for the next instance. */

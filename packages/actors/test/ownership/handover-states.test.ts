@@ -1,6 +1,6 @@
 import { seededRandom, VirtualClock } from "@rollcall/testkit";
 import { expect, it } from "vitest";
-import { HandoverStates } from "../../src/extensions/handover/handover-states.js";
+import { HandoverStates } from "../../src/ownership/handover-states.js";
 
 it("a state that a leaving node is still fetching goes to another node", async () => {
   const clock = new VirtualClock();

@@ -1,8 +1,8 @@
 import { seededRandom, VirtualClock } from "@rollcall/testkit";
 import { expect, test } from "vitest";
-import { HandoverStates } from "../../../src/extensions/handover/handover-states.js";
-import { SingletonMachine } from "../../../src/extensions/singleton/singleton-machine.js";
-import type { SingletonMessage } from "../../../src/extensions/singleton/singleton-message.js";
+import type { OwnershipMessage } from "../../src/ownership/claim.js";
+import { HandoverStates } from "../../src/ownership/handover-states.js";
+import { OwnershipMachine } from "../../src/ownership/ownership-machine.js";
 
 const IDS = ["n1", "n2", "n3", "n4"];
 const RETRY_MS = 500;
@@ -10,7 +10,7 @@ const NAME = "numbers";
 
 interface Part {
   readonly id: string;
-  readonly machine: SingletonMachine;
+  readonly machine: OwnershipMachine;
   readonly states: HandoverStates;
   hasInstance: boolean;
 }
@@ -102,7 +102,7 @@ class World {
       id,
       hasInstance: false,
       states,
-      machine: new SingletonMachine({
+      machine: new OwnershipMachine({
         selfId: id,
         precedes: (other) => other < id,
         retryMs: RETRY_MS,
@@ -185,8 +185,8 @@ test("a node that does not answer is asked again, and waited for until it has le
 });
 
 test("a node grants a claim only when it knows the same members as the claimant", () => {
-  const sent: [to: string, message: SingletonMessage][] = [];
-  const machine = new SingletonMachine({
+  const sent: [to: string, message: OwnershipMessage][] = [];
+  const machine = new OwnershipMachine({
     selfId: "between",
     precedes: (other) => other < "between",
     retryMs: RETRY_MS,
@@ -197,7 +197,7 @@ test("a node grants a claim only when it knows the same members as the claimant"
     start: () => {},
     stop: () => {},
   });
-  const claimant = new SingletonMachine({
+  const claimant = new OwnershipMachine({
     selfId: "a",
     precedes: () => false,
     retryMs: RETRY_MS,
@@ -275,12 +275,12 @@ test.each(Array.from({ length: 40 }, (_, seed) => seed))(
 );
 
 test("an instance that moves with many others runs until its next owner has asked all other nodes", () => {
-  const machines = new Map<string, SingletonMachine>();
+  const machines = new Map<string, OwnershipMachine>();
   const messages: (() => void)[] = [];
   const log: string[] = [];
   let isReady = true;
   for (const id of ["a", "b", "c"]) {
-    const machine: SingletonMachine = new SingletonMachine({
+    const machine: OwnershipMachine = new OwnershipMachine({
       ...{ selfId: id, name: NAME, states: NO_STATES, retryMs: RETRY_MS, restartMs: 1_000 },
       precedes: (other) => other < id,
       mayTakeOver: () => isReady,

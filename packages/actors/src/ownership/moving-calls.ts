@@ -3,7 +3,7 @@ import { ActorError, type ActorErrorCode, isActorError, isUnwritten } from "../a
 import type { ActorCall } from "../calls/interception/call-channels.js";
 import { CallerContext } from "../calls/local-calls.js";
 import { type ActorId, type CallOptions, intercept, type Target } from "../definition/reference.js";
-import type { ActorServices } from "./actor-services.js";
+import type { ActorServices } from "../extensions/actor-services.js";
 
 /** A call that no instance has handled, as far as this node knows. */
 interface MovingCall {

@@ -2,7 +2,7 @@ import type { Clock, Timer } from "@rollcall/core";
 import { fromWire, type HandoverMessage, toWire } from "./handover-message.js";
 
 /** Factor of `retryMs` that gives a node's time to begin or continue a fetch. */
-const TIMEOUT_FACTOR = 4;
+const TIMEOUT_FACTOR = 2;
 
 /** The state that an instance left for its successor. */
 export interface HandoverState {
@@ -40,11 +40,15 @@ export interface Recipients {
   readonly nodes: readonly string[];
   /** Whether another node will fetch the state without an offer. */
   readonly isExpected: boolean;
+  /** Whether nodes that have not responded are asked again when no other one is left. They may only be busy. */
+  readonly isPatient?: boolean;
 }
 
 /** A state that this node offers to others because it leaves. */
 interface Offer {
   readonly declined: Set<string>;
+  /** Nodes that have not responded in time. */
+  readonly silent: Set<string>;
   to: string | undefined;
   timer: Timer | undefined;
   readonly recipients: () => Recipients;
@@ -127,8 +131,14 @@ export class HandoverStates {
     this.#isLeaving = true;
     const offer = (name: string) =>
       new Promise<void>((resolve) => {
-        const to = { declined: new Set<string>(), to: undefined, timer: undefined };
-        this.#offers.set(name, { ...to, recipients: () => recipients(name), resolve });
+        this.#offers.set(name, {
+          declined: new Set(),
+          silent: new Set(),
+          to: undefined,
+          timer: undefined,
+          recipients: () => recipients(name),
+          resolve,
+        });
         this.#offerNext(name);
       });
     const tried = new Set<string>();
@@ -257,8 +267,10 @@ export class HandoverStates {
     const offer = this.#offers.get(name);
     if (offer === undefined) return;
     const state = this.#held.get(name);
-    const { isExpected, nodes } = offer.recipients();
-    offer.to = state === undefined ? undefined : nodes.find((nodeId) => !offer.declined.has(nodeId));
+    const { isExpected, isPatient, nodes } = offer.recipients();
+    const willing = nodes.filter((nodeId) => !offer.declined.has(nodeId));
+    if (isPatient && willing.every((nodeId) => offer.silent.has(nodeId))) offer.silent.clear();
+    offer.to = state === undefined ? undefined : willing.find((nodeId) => !offer.silent.has(nodeId));
     const isOver = state === undefined ? !this.isArriving(name) : offer.to === undefined && !isExpected;
     if (isOver) {
       this.#offerEnded(name);
@@ -273,7 +285,7 @@ export class HandoverStates {
     const { clock, retryMs } = this.#context;
     offer.timer?.cancel();
     offer.timer = clock.schedule(TIMEOUT_FACTOR * retryMs, () => {
-      if (offer.to !== undefined) offer.declined.add(offer.to);
+      if (offer.to !== undefined) offer.silent.add(offer.to);
       this.#offerNext(name);
     });
   }

@@ -1,22 +1,22 @@
-import type { FenceFloor } from "../../definition/actor-runtime-context.js";
-import type { HandoverStates } from "../handover/handover-states.js";
-import { keepOnly, newClaim, viewOf } from "./singleton-claim.js";
-import type { ClaimMessage, GrantMessage, SingletonMessage } from "./singleton-message.js";
+import type { FenceFloor } from "../definition/actor-runtime-context.js";
+import { type ClaimMessage, type GrantMessage, keepOnly, newClaim, type OwnershipMessage, viewOf } from "./claim.js";
+import { Generations } from "./generations.js";
+import type { HandoverStates } from "./handover-states.js";
 
 /**
  * `idle`: no instance on this node. `claiming`: this node should run the instance, and waits until all members
  * confirm that they run none. `starting`, `active`, `stopping`: the instance is on this node.
  */
-export type SingletonPhase = "idle" | "claiming" | "starting" | "active" | "stopping";
+export type OwnershipPhase = "idle" | "claiming" | "starting" | "active" | "stopping";
 
-export interface SingletonMachineContext {
+export interface OwnershipMachineContext {
   readonly selfId: string;
   readonly name: string;
   /** The states on this node. `pulled` must be called when one has been fetched. */
   readonly states: Pick<HandoverStates, "generation" | "isArriving" | "moves" | "pull">;
   /** Whether another node has priority if both run the instance, or claim it. */
   readonly precedes: (nodeId: string) => boolean;
-  readonly send: (to: string, message: SingletonMessage) => void;
+  readonly send: (to: string, message: OwnershipMessage) => void;
   /** Starts an instance with the state on this node, then calls `started` or `stopped` of the machine. */
   readonly start: () => void;
   /** Stops the instance, then calls `stopped`. */
@@ -30,22 +30,21 @@ export interface SingletonMachineContext {
   /**
    * Set it if many instances move at once, so that each pauses only for a short time. The owner then runs the instance
    * until the next one claims it. The next one asks the owner last, and only if this returns true. If it returns false,
-   * call {@link SingletonMachine.proceed} later.
+   * call {@link OwnershipMachine.proceed} later.
    */
   readonly mayTakeOver?: () => boolean;
   /** Whether a member may grant a claim and not say that it holds the state. If so, all are asked once more. */
   readonly mayHideState?: () => boolean;
-  /** Call {@link SingletonMachine.proceed} when it changes. Default: instances have no fence. */
+  /** Call {@link OwnershipMachine.proceed} when it changes. Default: instances have no fence. */
   readonly floor?: (() => FenceFloor) | undefined;
+  /** See `FenceSource.downs`. Default: only `floor` gives fences, and the other members do not. */
+  readonly downs?: (() => number) | undefined;
 }
-
-/** Generations that a member can have used for one instance without telling the others, at most. */
-const UNTOLD = 8;
 
 const NO_NODES: readonly string[] = Object.freeze([]);
 
 /**
- * Decides whether this node runs the instance of a singleton.
+ * Decides whether this node runs a slot: the instance of a singleton, or the entities of one shard.
  *
  * **Permission.** The chosen node starts an instance when every other member has confirmed that it runs none: a node
  * with an instance after that has stopped, and an unreachable one not before it is down. So two members of a cluster
@@ -59,17 +58,14 @@ const NO_NODES: readonly string[] = Object.freeze([]);
  * without a state, A hands its state over to B, then A confirms without a state or leaves. So the confirmations count
  * only if no node passed a state on and no member left since the claim began. Otherwise all members are asked again.
  */
-export class SingletonMachine {
-  phase: SingletonPhase = "idle";
-  /** The highest generation that this node knows. */
-  generation = 0;
+export class OwnershipMachine {
+  phase: OwnershipPhase = "idle";
   /** The generation of the instance on this node, which exceeds that of every earlier one. Undefined without a floor. */
   fence: number | undefined;
-  /** How much the generation may have grown on members that are gone. */
-  #untold = 0;
   /** Time at which {@link wake} must be called. */
   nextAt = Number.POSITIVE_INFINITY;
-  readonly #context: SingletonMachineContext;
+  readonly #context: OwnershipMachineContext;
+  readonly #generations: Generations;
   #chosen: string | undefined;
   /** The node that was chosen before this one, and may still run the instance. */
   #former: string | undefined;
@@ -89,9 +85,34 @@ export class SingletonMachine {
   #isPinned = false;
   /** Whether the instance must stop even if its state is lost: this node leaves, or another instance has priority. */
   #hasToEnd = false;
+  /** Whether the active instance needs a new claim, and a new fence with it. See {@link confirm}. */
+  #isClaimDue = false;
+  #isFenceDue = false;
+  /** Members that have granted an earlier claim of the active instance. */
+  #grantedBefore: ReadonlySet<string> | undefined;
 
-  constructor(context: SingletonMachineContext) {
+  constructor(context: OwnershipMachineContext) {
     this.#context = context;
+    this.#generations = new Generations(context);
+  }
+
+  /** The highest generation that this node knows. */
+  get generation(): number {
+    return this.#generations.highest;
+  }
+
+  set generation(generation: number) {
+    this.#generations.highest = generation;
+  }
+
+  /** Whether the instance must stop even if its state is lost. */
+  get hasToEnd(): boolean {
+    return this.#hasToEnd;
+  }
+
+  /** Whether all members have granted the last claim of the active instance. */
+  get isConfirmed(): boolean {
+    return this.phase === "active" && !this.#isClaimDue && this.#missing.length === 0;
   }
 
   /** Members that have not granted the claim, or still hand over the state of the last instance. */
@@ -103,7 +124,7 @@ export class SingletonMachine {
 
   /** Whether any of these members has not granted the claim. They may have joined after the instance started. */
   isMissing(nodes: ReadonlySet<string>): boolean {
-    return nodes.size > 0 && this.#missing.some((nodeId) => nodes.has(nodeId));
+    return nodes.size > 0 && this.#missing.some((nodeId) => nodes.has(nodeId) && !this.#grantedBefore?.has(nodeId));
   }
 
   /** Returns a generation higher than all that this node knows. */
@@ -131,9 +152,7 @@ export class SingletonMachine {
     if (others !== this.#others) {
       // A leaving member first gives its state to another one, which may have granted the claim before.
       if (this.phase === "claiming" && !this.#others.isSubsetOf(others)) this.#claimAnew();
-      if (this.#context.floor !== undefined) {
-        for (const nodeId of this.#others) if (!others.has(nodeId)) this.#untold += UNTOLD;
-      }
+      this.#generations.membersChanged(this.#others, others);
       this.#others = others;
       keepOnly(this.#pending, others);
       keepOnly(this.#moves, others);
@@ -147,7 +166,7 @@ export class SingletonMachine {
     if (this.phase === "idle") this.#grantPending();
   }
 
-  receive(from: string, message: SingletonMessage, now: number): void {
+  receive(from: string, message: OwnershipMessage, now: number): void {
     this.generation = Math.max(this.generation, message.generation);
     if (message.kind === "claim") this.#claimed(from, message, now);
     else this.#granted(from, message, now);
@@ -164,6 +183,17 @@ export class SingletonMachine {
   started(now: number): void {
     if (this.phase !== "starting") return;
     this.phase = "active";
+    this.proceed(now);
+  }
+
+  /**
+   * Claims the active instance once more. No member grants that if it has downed this node, or cannot be reached.
+   *
+   * @param needsFence whether the next instances get a fence above the present floor
+   */
+  confirm(needsFence: boolean, now: number): void {
+    this.#isClaimDue = true;
+    this.#isFenceDue ||= needsFence;
     this.proceed(now);
   }
 
@@ -221,7 +251,7 @@ export class SingletonMachine {
       this.#claimAnew();
     }
     if (this.phase === "claiming" && this.#missing.length === 0) this.#allGranted(now);
-    if (this.phase === "active" && this.fence === undefined) this.#fenceLate();
+    if (this.phase === "active") this.#renew();
     // A member that joined after the start may run an instance too, if two clusters have merged.
     if (this.phase === "claiming" || this.phase === "active") this.#ask(now);
   }
@@ -262,7 +292,7 @@ export class SingletonMachine {
       return;
     }
     if (holder === undefined) {
-      const floor = this.#context.floor?.();
+      const floor = this.#generations.floor();
       if (floor === "pending") return;
       if (floor !== undefined && !this.#claim.hasFloor) {
         this.#claimAnew();
@@ -271,6 +301,7 @@ export class SingletonMachine {
       this.fence = this.#nextFence();
       this.phase = "starting";
       this.#hasToEnd = false;
+      this.#grantedBefore = undefined;
       start();
       return;
     }
@@ -283,25 +314,27 @@ export class SingletonMachine {
    * their next one is higher, even if this node ends without another word.
    */
   #nextFence(): number | undefined {
-    this.generation += this.#untold + 1;
-    this.#untold = 0;
-    return this.#claim.hasFloor ? this.generation : undefined;
+    const generation = this.#generations.forOwner();
+    this.#isFenceDue = false;
+    return this.#claim.hasFloor ? generation : undefined;
   }
 
-  /** The instance had to start before the floor was known. */
-  #fenceLate(): void {
-    if (typeof this.#context.floor?.() !== "number") return;
-    if (!this.#claim.hasFloor) this.#claimAnew();
-    if (this.#missing.length === 0) this.fence = this.#nextFence();
+  /** Claims again while the instance is active: on request, or because it had to start before the floor was known. */
+  #renew(): void {
+    const needsFence = (this.fence === undefined || this.#isFenceDue) && typeof this.#generations.floor() === "number";
+    if (this.#isClaimDue || (needsFence && !this.#claim.hasFloor)) {
+      const before = [...this.#others].filter((id) => this.#claim.granted.has(id) || this.#grantedBefore?.has(id));
+      this.#grantedBefore = new Set(before);
+      this.#isClaimDue = false;
+      this.#claimAnew();
+    }
+    if (needsFence && this.#missing.length === 0) this.fence = this.#nextFence();
   }
 
   /** Starts a new claim. Grants of the previous one do not count for it. */
   #claimAnew(): void {
-    const { floor, name, states } = this.#context;
-    const least = floor?.();
-    const hasFloor = typeof least === "number";
-    if (hasFloor) this.generation = Math.max(this.generation, least);
-    this.#claim = newClaim(this.#claim.number + 1, states.moves(name), hasFloor);
+    const { name, states } = this.#context;
+    this.#claim = newClaim(this.#claim.number + 1, states.moves(name), this.#generations.raiseToFloor());
   }
 
   #ask(now: number): void {
@@ -344,8 +377,9 @@ export class SingletonMachine {
     } else if (this.phase === "active" && this.#chosen !== this.#context.selfId) this.proceed(now);
   }
 
-  #granted(from: string, { claim, holds, moves }: GrantMessage, now: number): void {
+  #granted(from: string, { claim, floor, holds, moves }: GrantMessage, now: number): void {
     if (claim !== this.#claim.number || !this.#others.has(from)) return;
+    if (floor !== undefined) this.#generations.inherit(floor);
     this.#claim.granted.set(from, holds);
     // A node that holds the state has not given it to another one.
     if (holds === undefined && moves !== (this.#moves.get(from) ?? 0)) this.#claim.isUncertain = true;
@@ -370,8 +404,9 @@ export class SingletonMachine {
     for (const [nodeId, { claim, view }] of this.#pending) {
       if (view !== this.#view) continue;
       this.#pending.delete(nodeId);
-      const [holds, moves] = [states.generation(name), states.moves(name)];
-      send(nodeId, { kind: "grant", claim, generation: this.generation, holds, moves });
+      const holds = states.generation(name);
+      const floor = this.#generations.floorForOthers();
+      send(nodeId, { kind: "grant", claim, generation: this.generation, holds, moves: states.moves(name), floor });
     }
   }
 

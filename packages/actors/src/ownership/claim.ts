@@ -1,5 +1,31 @@
 import { combine, digestKey, EMPTY_DIGEST, hashText } from "@rollcall/membership";
 
+/** Messages between nodes about one slot. `generation` is the highest generation that the sender knows. */
+export type OwnershipMessage = ClaimMessage | GrantMessage;
+
+/** Asks the receiver to confirm that it runs no instance. */
+export interface ClaimMessage {
+  readonly kind: "claim";
+  readonly claim: number;
+  readonly generation: number;
+  readonly active: boolean;
+  /** Digest of the members that the sender knows. */
+  readonly view: string;
+}
+
+/** Confirms that the sender runs no instance. */
+export interface GrantMessage {
+  readonly kind: "grant";
+  readonly claim: number;
+  readonly generation: number;
+  /** Generation of the state that the sender holds for the next instance, if any. */
+  readonly holds: number | undefined;
+  /** Number of states that have left the sender. */
+  readonly moves: number;
+  /** What the next fence has to exceed, if the sender knows that. Since protocol 1.7. */
+  readonly floor?: number | undefined;
+}
+
 /** A request to all members to confirm that they run no instance, and their answers. */
 export interface Claim {
   readonly number: number;
@@ -18,8 +44,15 @@ export interface Claim {
 }
 
 export function newClaim(number: number, ownMoves: number, hasFloor = false): Claim {
-  const answers = { asked: new Set<string>(), granted: new Map<string, number | undefined>() };
-  return { number, ...answers, ownMoves, hasFloor, isUncertain: false, pullingFrom: undefined };
+  return {
+    number,
+    asked: new Set(),
+    granted: new Map(),
+    ownMoves,
+    hasFloor,
+    isUncertain: false,
+    pullingFrom: undefined,
+  };
 }
 
 export function keepOnly(known: Set<string> | Map<string, unknown>, nodes: ReadonlySet<string>): void {

@@ -1,0 +1,152 @@
+import { isLiving } from "@rollcall/membership";
+import type { ActorServices } from "../extensions/actor-services.js";
+import type { OwnershipMessage } from "./claim.js";
+import { HandoverStates, type Recipients } from "./handover-states.js";
+import type { Resident } from "./resident.js";
+import { SlotGroup } from "./slot-group.js";
+import type { OwnershipProtocol, SlotType } from "./slot-type.js";
+
+/** Maximum size of a state's part in one message, in bytes. */
+const PART_BYTES = 256 * 1024;
+
+/** The singletons of a node, or its entities: the types that it hosts, and the states that it holds for any type. */
+export class Ownership {
+  readonly states: HandoverStates;
+  readonly #services: ActorServices;
+  readonly #protocol: OwnershipProtocol;
+  readonly #groups = new Map<string, SlotGroup>();
+  /** `handed-over`: no member wants the states that are left. */
+  #phase: "running" | "leaving" | "handed-over" | "stopped" = "running";
+
+  constructor(services: ActorServices, protocol: OwnershipProtocol) {
+    const { clock, fences, settings, singletons } = services.node;
+    this.#services = services;
+    this.#protocol = protocol;
+    this.states = new HandoverStates({
+      clock,
+      retryMs: singletons.claimRetryMs,
+      partBytes: Math.min(PART_BYTES, Math.floor(settings.maxMessageBytes / 2)),
+      send: services.connect(protocol.statesTopic, {
+        receive: (from, message) => this.states.receive(from, message),
+        connected: (nodeId) => {
+          this.states.connected(nodeId);
+          for (const group of this.#groups.values()) group.updateAll((machine, now) => machine.connected(nodeId, now));
+        },
+        gone: (nodeId) => {
+          this.states.gone(nodeId);
+          for (const { slots } of this.#groups.values()) for (const slot of slots) slot.calls.resume(nodeId);
+        },
+      }),
+      onProgress: () => services.progressed(),
+      onPulled: (name, isHere) => {
+        const [type, slot] = protocol.slotOf(name);
+        this.#groups.get(type)?.slots[slot]?.update((machine, now) => machine.pulled(isHere, now));
+      },
+    });
+    fences?.onChange(() => {
+      for (const group of this.#groups.values()) group.updateAll((machine, now) => machine.proceed(now));
+    });
+    services.onLeave(() => this.#leave());
+    services.onStop(() => this.#stop());
+  }
+
+  /** Whether the node hosts no further types, because it leaves or has stopped. */
+  get isClosed(): boolean {
+    return this.#phase !== "running";
+  }
+
+  /** Undefined unless this node hosts the type, or still gives up its slots. */
+  group(type: string): SlotGroup | undefined {
+    return this.#groups.get(type);
+  }
+
+  /** The group owns nothing before its first `review`. */
+  host(type: SlotType<Resident>): SlotGroup {
+    this.#services.node.fences?.renew();
+    const group = new SlotGroup(this.#services, this.#protocol, this.states, type);
+    this.#groups.set(type.name, group);
+    return group;
+  }
+
+  /** Gives up the slots of a type. This node holds their states until the next owners fetch them. */
+  async unhost(type: string): Promise<void> {
+    const group = this.#groups.get(type);
+    await group?.leave();
+    if (this.isClosed || this.#groups.get(type) !== group) return;
+    group?.stop();
+    this.#groups.delete(type);
+  }
+
+  /** Must be called when the members that grant claims, or the choices of owners, may have changed. */
+  review(): void {
+    for (const group of this.#groups.values()) group.review();
+  }
+
+  receive(from: string, type: string, messages: readonly (readonly [slot: number, OwnershipMessage])[]): void {
+    const group = this.#groups.get(type);
+    if (group !== undefined) {
+      group.receive(from, messages);
+      return;
+    }
+    // This node runs nothing of the type, but it may hold states.
+    for (const [slot, { claim, kind }] of messages) {
+      if (kind !== "claim") continue;
+      const name = this.#protocol.stateName(type, slot);
+      const holds = this.states.generation(name);
+      const moves = this.states.moves(name);
+      this.#protocol.send(from, type, slot, { kind: "grant", claim, generation: holds ?? 0, holds, moves });
+    }
+  }
+
+  async #leave(): Promise<void> {
+    this.#phase = "leaving";
+    this.#services.handover.pending++;
+    await Promise.all([...this.#groups.values()].map((group) => group.leave()));
+    await this.states.handOver((name) => this.#recipients(name));
+    this.#services.handover.pending--;
+    if (this.#phase === "leaving") this.#phase = "handed-over";
+  }
+
+  #stop(): void {
+    const { countStates, noun } = this.#protocol;
+    const { handover, node } = this.#services;
+    let states = 0;
+    for (const name of this.states.names) {
+      const held = this.states.consume(name);
+      if (held !== undefined) states += countStates(held.bytes);
+    }
+    for (const group of this.#groups.values()) states += group.stop();
+    handover.lose(states);
+    const details = { states, of: noun === "an entity" ? "entities" : "singletons" };
+    if (states > 0 && this.#phase === "leaving") {
+      const advice = "Raise settings.leave.stepTimeoutMs if members can be busy for so long";
+      node.logger.error(details, `states are lost: no member has taken them in time. ${advice}`);
+    } else if (states > 0) node.logger.info(details, "states are lost: no member is left that can hold them");
+    this.#phase = "stopped";
+    this.states.stop();
+  }
+
+  /** In this order: the next owner, other hosts, other members, joining ones, leaving ones, unreachable ones. */
+  #recipients(name: string): Recipients {
+    const { holdsStates, hosts, nextOwner, slotOf } = this.#protocol;
+    const { member, members, self, standing } = this.#services.node;
+    const [type, slot] = slotOf(name);
+    const next = nextOwner(type, slot);
+    // A node of the first release gets the state with a grant.
+    if (next !== undefined && next !== self.id && !holdsStates(next)) {
+      return { nodes: [], isExpected: standing(next) === "member" };
+    }
+    const own = member(self.id);
+    const isPatient = own !== undefined && isLiving(own);
+    const hosting = new Set(hosts(type));
+    const ranks: [rank: number, nodeId: string][] = [];
+    for (const { node, reachability, status } of members()) {
+      const { id } = node;
+      if (id === self.id || standing(id) !== "member" || !holdsStates(id)) continue;
+      const rank = id === next ? 0 : status === "leaving" ? 4 : status === "joining" ? 3 : hosting.has(id) ? 1 : 2;
+      if (reachability === "reachable") ranks.push([rank, id]);
+      else if (isPatient && status !== "leaving") ranks.push([5, id]);
+    }
+    return { nodes: ranks.sort(([a], [b]) => a - b).map(([, id]) => id), isExpected: false, isPatient };
+  }
+}

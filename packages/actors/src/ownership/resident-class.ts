@@ -1,0 +1,55 @@
+import type { TurnScheduler } from "@rollcall/membership";
+import type { ActorClass } from "../definition/actor-class.js";
+import type { Resident, ResidentHooks } from "./resident.js";
+
+interface Instance extends ResidentHooks {
+  readonly context: { readonly id: { readonly name: string } };
+}
+
+const HOOKS = ["onStart", "onActivate", "onPassivate", "onStop"] as const;
+
+/**
+ * Derives a class whose `onStart` and `onStop` lead to the {@link Resident} of the instance, which calls all four hooks.
+ *
+ * @param isAlways whether to do that for instances without hooks, too. Otherwise they do not pay for it
+ */
+export function residentClass(
+  actor: ActorClass,
+  isAlways: boolean,
+  residentOf: (name: string) => Resident | undefined,
+  turns: TurnScheduler,
+): ActorClass {
+  const Base = actor as unknown as new (...args: unknown[]) => Instance;
+  const prototype = Base.prototype as ResidentHooks;
+  /** An instance that was abandoned can still stop when its name belongs to the next one. */
+  const residents = new WeakMap<object, Resident>();
+  /** The hooks of instances that have any of them as a field, which hides the methods of a derived class. */
+  const fields = new WeakMap<object, Record<"onStart" | "onStop", ResidentHooks["onStart"]>>();
+
+  async function onStart(this: Instance): Promise<void> {
+    const resident = residentOf(this.context.id.name) as Resident;
+    residents.set(this, resident);
+    // Thousands of entities start or stop together when slots move. The resident has its cell after this, too.
+    await (turns.tryStep() ? undefined : turns.step());
+    await resident.start(this, (fields.get(this) ?? prototype).onStart);
+  }
+
+  async function onStop(this: Instance): Promise<void> {
+    if (!turns.tryStep()) await turns.step();
+    await residents.get(this)?.stop(this, (fields.get(this) ?? prototype).onStop);
+  }
+
+  class Hosted extends Base {
+    constructor(...args: unknown[]) {
+      super(...args);
+      if (!HOOKS.some((name) => Object.hasOwn(this, name))) return;
+      const hook = (name: "onStart" | "onStop") => (Object.hasOwn(this, name) ? this : prototype)[name];
+      fields.set(this, { onStart: hook("onStart"), onStop: hook("onStop") });
+      Object.assign(this, { onStart, onStop });
+    }
+  }
+  if (isAlways || HOOKS.some((hook) => prototype[hook] !== undefined))
+    Object.assign(Hosted.prototype, { onStart, onStop });
+  Object.defineProperty(Hosted, "name", { value: actor.name });
+  return Hosted as unknown as ActorClass;
+}

@@ -1,0 +1,172 @@
+import { ActorError, Refusal } from "../actor-error.js";
+import type { ActorServices } from "../extensions/actor-services.js";
+import type { ActorCell } from "../lifecycle/actor-cell.js";
+import { MOVING_HOOKS, type SlowHooks } from "../lifecycle/slow-hooks.js";
+import type { SlotStates } from "./slot-states.js";
+import type { OwnershipProtocol, SlotType } from "./slot-type.js";
+
+/** Pauses before an `onPassivate` that has failed is tried again, in milliseconds. */
+const FIRST_RETRY_MS = 100;
+const LAST_RETRY_MS = 5_000;
+/** How long it is tried while the node leaves, and the longest pause then. */
+const LEAVING_RETRIES_MS = 4_000;
+const LEAVING_RETRY_MS = 500;
+
+export interface ResidentHooks {
+  onStart?(): unknown;
+  onActivate?(state: unknown): unknown;
+  onPassivate?(): unknown;
+  onStop?(): unknown;
+}
+
+/** What the actors of one type share. */
+export interface ResidentHost {
+  readonly services: ActorServices;
+  readonly protocol: OwnershipProtocol;
+  readonly type: SlotType<Resident>;
+  readonly hooks: SlowHooks<Resident>;
+  readonly hookTimeoutMs: number;
+  readonly isLeaving: boolean;
+  readonly isStopped: boolean;
+  /** Calls `act` after a time, unless the type has stopped by then. */
+  later(delayMs: number, act: () => void): void;
+}
+
+/** The slot of an actor. */
+export interface Residence {
+  readonly host: ResidentHost;
+  readonly states: SlotStates;
+  readonly move: { readonly isPending: boolean; readonly isFinal: boolean };
+  /** The actor accepts calls: after its start, or because it could not be passivated. */
+  serves(resident: Resident): void;
+  /** The actor could not start. */
+  failed(name: string, error: unknown): void;
+}
+
+/** The instance of a singleton or an entity: runs its hooks within their time limits, and keeps its state safe. */
+export class Resident {
+  readonly name: string;
+  /** The fence of its slot when it started. */
+  readonly fence: number | undefined;
+  /** Set right after the constructor of the instance. */
+  cell!: ActorCell;
+  /** For finding idle ones: the number of calls that it had handled at some time, and that time. */
+  handled = 0;
+  seenAt = 0;
+  /** Whether it was told to stop, and did not stop itself. */
+  isPassivating = false;
+  /** Whether it has a state that `onPassivate` has not returned yet. */
+  holdsState = false;
+  /** Since when its `onPassivate` fails. */
+  failingSince: number | undefined;
+  readonly #slot: Residence;
+
+  constructor(slot: Residence, name: string, fence: number | undefined) {
+    this.#slot = slot;
+    this.name = name;
+    this.fence = fence;
+  }
+
+  /** The method or hook that it began last, as the program names it. */
+  get work(): string {
+    return MOVING_HOOKS.get(this.cell.current) ?? this.cell.current;
+  }
+
+  /** Whether it could be passivated now. One whose `onPassivate` fails has its own times for that. */
+  get isIdle(): boolean {
+    return this.cell.isIdle && !this.cell.isStopping && this.failingSince === undefined;
+  }
+
+  /** Stops after the current call. @param drains whether it first handles the calls that wait */
+  passivate(drains = false): void {
+    if (this.cell.isStopping) return;
+    this.isPassivating = true;
+    this.#slot.host.type.single?.onServing(false);
+    void (drains ? this.#slot.host.services.drainNamed(this.name) : this.#slot.host.services.stopNamed(this.name));
+  }
+
+  async start(instance: ResidentHooks, onStart: ResidentHooks["onStart"]): Promise<void> {
+    const { host, states } = this.#slot;
+    host.hooks.began(this);
+    try {
+      await onStart?.call(instance);
+      await instance.onActivate?.(states.get(this.name));
+    } catch (error) {
+      // The next instance receives the same state.
+      if (!this.cell.hasEnded) this.#slot.failed(this.name, error);
+      throw error;
+    } finally {
+      host.hooks.ended(this);
+    }
+    if (this.cell.hasEnded) return;
+    states.delete(this.name);
+    this.holdsState = instance.onPassivate !== undefined;
+    if (this.cell.hasStoppedItself) {
+      const message = `${this.name} stopped itself while it started, and did not handle the call.`;
+      this.#slot.failed(this.name, new ActorError("ACTOR_STOPPED", message));
+    } else this.#slot.serves(this);
+  }
+
+  async stop(instance: ResidentHooks, onStop: ResidentHooks["onStop"]): Promise<void> {
+    const { host, states } = this.#slot;
+    host.hooks.began(this);
+    let goesOn = false;
+    try {
+      if (!this.holdsState || this.cell.hasEnded) return;
+      const state = await instance.onPassivate?.();
+      if (this.cell.hasEnded) return;
+      states.set(this.name, state);
+      this.holdsState = false;
+    } catch (error) {
+      goesOn = this.#goOn(error);
+      if (!goesOn) throw error;
+    } finally {
+      try {
+        if (!goesOn) await onStop?.call(instance);
+      } finally {
+        host.hooks.ended(this);
+      }
+    }
+  }
+
+  /** Counts the instance as stopped, although a hook or a call still runs. */
+  abandon(): void {
+    if (this.cell.hasEnded) return;
+    const { hookTimeoutMs, protocol, services, type } = this.#slot.host;
+    const { name, work } = this;
+    const message = `${work} of ${name} has not ended within hookTimeoutMs, ${hookTimeoutMs} ms.`;
+    if (this.cell.current === "onStart") this.#slot.failed(name, new Refusal("TIMED_OUT", message, { actor: name }));
+    const details = { ...type.about(name), waitedFor: work, afterMs: hookTimeoutMs, isStateLost: this.holdsState };
+    services.node.logger.error(details, `${protocol.noun} is given up. Raise hookTimeoutMs if it needs more time`);
+    this.cell.abandon(() => new Refusal("TIMED_OUT", message, { actor: name }));
+  }
+
+  /** Lets an instance whose `onPassivate` has failed handle calls until the next attempt. @returns false if it cannot */
+  #goOn(err: unknown): boolean {
+    const { host, move } = this.#slot;
+    const { clock, logger } = host.services.node;
+    const failedForMs = clock.now() - (this.failingSince ?? clock.now());
+    const limitMs = host.isLeaving ? Math.min(host.hookTimeoutMs, LEAVING_RETRIES_MS) : host.hookTimeoutMs;
+    const { hasEnded, hasStoppedItself } = this.cell;
+    const mustEnd = hasEnded || hasStoppedItself || !this.isPassivating || host.isStopped || move.isFinal;
+    if (mustEnd || failedForMs >= limitMs) return false;
+    if (this.failingSince === undefined) {
+      logger.warn(
+        { ...host.type.about(this.name), err },
+        `onPassivate of ${host.protocol.noun} failed, and is tried again`,
+      );
+    }
+    this.failingSince ??= clock.now();
+    this.isPassivating = false;
+    this.cell.resume();
+    const { handled } = this.cell;
+    const pauseMs = Math.min(Math.max(FIRST_RETRY_MS, failedForMs), host.isLeaving ? LEAVING_RETRY_MS : LAST_RETRY_MS);
+    host.later(pauseMs, () => {
+      // An entity that was only idle need not stop any more if it is in use again.
+      if (move.isPending || this.cell.handled === handled) this.passivate();
+      else this.failingSince = undefined;
+    });
+    this.#slot.serves(this);
+    return true;
+  }
+}

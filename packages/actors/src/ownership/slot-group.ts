@@ -1,0 +1,217 @@
+import { Alarm } from "@rollcall/core";
+import { isLiving } from "@rollcall/membership";
+import type { ActorClass } from "../definition/actor-class.js";
+import type { ActorServices } from "../extensions/actor-services.js";
+import { SlowHooks } from "../lifecycle/slow-hooks.js";
+import { type OwnershipMessage, viewOf } from "./claim.js";
+import type { HandoverStates } from "./handover-states.js";
+import type { OwnershipMachine } from "./ownership-machine.js";
+import type { Resident, ResidentHost } from "./resident.js";
+import { residentClass } from "./resident-class.js";
+import { Slot, type SlotHost } from "./slot.js";
+import type { HeldCall } from "./slot-calls.js";
+import { OWNERSHIP_LIMITS, type OwnershipProtocol, type SlotType } from "./slot-type.js";
+import { Takeovers } from "./takeovers.js";
+
+/** A node that leaves lets the next owners take its slots one after the other for so many times `claimRetryMs`. */
+const RETRIES_OF_LEAVING = 4;
+
+/** The slots of one type on a node that hosts it. */
+export class SlotGroup implements SlotHost, ResidentHost {
+  readonly services: ActorServices;
+  readonly protocol: OwnershipProtocol;
+  readonly states: HandoverStates;
+  readonly type: SlotType<Resident>;
+  readonly slots: readonly Slot[];
+  readonly actor: ActorClass;
+  readonly hookTimeoutMs: number;
+  readonly hooks: SlowHooks<Resident>;
+  readonly takeovers = new Takeovers<Slot>();
+  readonly newcomers = new Set<string>();
+  /** Number of actors that run. */
+  running = 0;
+  isLeaving = false;
+  isStopped = false;
+  readonly #alarm: Alarm;
+  readonly #timers = new Set<Alarm>();
+  readonly #kept = new Set<number>();
+  /** What the slots were last reviewed with. Most changes of the cluster do not matter here. */
+  #others: ReadonlySet<string> = new Set();
+  #members: ReadonlySet<string> = new Set();
+  #view = "";
+  #choices: unknown;
+  /** Whether this node leaves, and no longer waits for the next owners to claim its slots. */
+  #isUnclaimed = false;
+  #leaving: Promise<void> | undefined;
+  /** Called when slots may have changed their phases while this node leaves. */
+  #onSettled: ((slots: readonly Slot[]) => void) | undefined;
+
+  constructor(services: ActorServices, protocol: OwnershipProtocol, states: HandoverStates, type: SlotType<Resident>) {
+    const { clock, turns } = services.node;
+    this.services = services;
+    this.protocol = protocol;
+    this.states = states;
+    this.type = type;
+    this.hookTimeoutMs = type.hookTimeoutMs ?? OWNERSHIP_LIMITS.hookTimeoutMs;
+    this.hooks = new SlowHooks(clock, (resident) => resident.abandon(), this.hookTimeoutMs);
+    const residentOf = (name: string) => this.slotOf(name).residents.get(name);
+    this.actor = residentClass(type.actor, type.single !== undefined, residentOf, turns);
+    this.slots = Array.from({ length: type.slots }, (_, number) => new Slot(this, number));
+    this.#alarm = new Alarm(clock, () => this.updateAll((machine, now) => machine.wake(now)));
+  }
+
+  slotOf(name: string): Slot {
+    return this.slots[this.type.slotOf(name)] as Slot;
+  }
+
+  /** Must be called when the members or the choices may have changed. */
+  review(): void {
+    const choices = this.type.choices();
+    if (this.isStopped) return;
+    const { members, self } = this.services.node;
+    const living = new Set<string>();
+    const others = new Set<string>();
+    for (const member of members()) {
+      const { id } = member.node;
+      if (id === self.id || !isLiving(member)) continue;
+      living.add(id);
+      if (!this.protocol.grants(id)) continue;
+      others.add(id);
+      // Nodes own nothing while they are joining.
+      if (member.status !== "joining" && !this.#members.has(id)) this.newcomers.add(id);
+    }
+    this.#members = living;
+    const view = viewOf(self.id, living);
+    const isSame = others.size === this.#others.size && others.isSubsetOf(this.#others);
+    if (isSame && view === this.#view && choices === this.#choices) return;
+    if (!isSame) this.#others = others;
+    for (const nodeId of this.newcomers) if (!others.has(nodeId)) this.newcomers.delete(nodeId);
+    this.#view = view;
+    this.#choices = choices;
+    this.reviewSlots(this.slots);
+  }
+
+  reviewSlots(slots: readonly Slot[]): void {
+    const { clock, self } = this.services.node;
+    const now = clock.now();
+    for (const slot of slots) {
+      const chosen = this.#isUnclaimed ? undefined : this.type.choose(slot.number);
+      slot.move.choose(this.isLeaving && chosen === self.id ? undefined : chosen);
+      slot.machine.review(slot.move.owner, this.#others, now, this.#view);
+    }
+    this.#settled(slots);
+  }
+
+  update(slots: readonly Slot[], change: (machine: OwnershipMachine, now: number) => void): void {
+    this.type.choices();
+    if (this.isStopped) return;
+    const now = this.services.node.clock.now();
+    for (const { machine } of slots) change(machine, now);
+    this.#settled(slots);
+  }
+
+  updateAll(change: (machine: OwnershipMachine, now: number) => void): void {
+    this.update(this.slots, change);
+  }
+
+  receive(from: string, messages: readonly (readonly [slot: number, OwnershipMessage])[]): void {
+    this.type.choices();
+    if (this.isStopped) return;
+    const now = this.services.node.clock.now();
+    const slots = messages.flatMap(([number, message]) => {
+      const slot = this.slots[number];
+      slot?.machine.receive(from, message, now);
+      return slot ?? [];
+    });
+    this.#settled(slots);
+  }
+
+  /** The fence for an actor that runs on this node. */
+  fenceOf(name: string): number | undefined {
+    return this.slotOf(name).machine.fence;
+  }
+
+  /** Takes a call for an actor that does not run, or is stopping. */
+  deliver(slot: Slot, name: string, held: HeldCall): void {
+    this.type.choices();
+    slot.calls.take(name, held);
+    if (this.takeovers.isWaiting(slot)) slot.update((machine, now) => machine.proceed(now));
+  }
+
+  later(delayMs: number, act: () => void): void {
+    if (this.isStopped) return;
+    const { clock } = this.services.node;
+    const alarm = new Alarm(clock, () => {
+      this.#timers.delete(alarm);
+      act();
+    });
+    this.#timers.add(alarm);
+    alarm.ringAt(clock.now() + delayMs);
+  }
+
+  keep(slot: number, isKept: boolean): void {
+    if (isKept) this.#kept.add(slot);
+    else this.#kept.delete(slot);
+    this.type.onKept?.(this.#kept);
+  }
+
+  /**
+   * Gives up all slots, and resolves when this node has none. Their next owners take them, a few at a time. If that
+   * stalls or takes long, all others stop at once.
+   */
+  leave(): Promise<void> {
+    this.#leaving ??= this.#leave();
+    return this.#leaving;
+  }
+
+  /** @returns the number of states that are still here */
+  stop(): number {
+    this.isStopped = true;
+    this.#alarm.stop();
+    this.hooks.stop();
+    for (const alarm of this.#timers) alarm.stop();
+    this.#onSettled?.([]);
+    return this.slots.reduce((sum, slot) => sum + slot.stop(), 0);
+  }
+
+  async #leave(): Promise<void> {
+    const { clock, singletons } = this.services.node;
+    this.isLeaving = true;
+    this.type.choices();
+    this.reviewSlots(this.slots);
+    for (const { move } of this.slots) move.check();
+    const alarm = new Alarm(clock, () => {
+      this.#isUnclaimed = true;
+      this.reviewSlots(this.slots);
+    });
+    const latest = clock.now() + RETRIES_OF_LEAVING * singletons.claimRetryMs;
+    alarm.ringAt(clock.now() + singletons.claimRetryMs);
+    let left = 0;
+    await new Promise<void>((resolve) => {
+      this.#onSettled = (slots) => {
+        while (this.slots[left]?.machine.phase === "idle") left++;
+        if (this.isStopped || left === this.slots.length) resolve();
+        else if (!this.#isUnclaimed && slots.some(({ machine }) => machine.phase === "idle")) {
+          this.services.progressed();
+          alarm.ringAt(Math.min(clock.now() + singletons.claimRetryMs, latest));
+        }
+      };
+      this.#onSettled(this.slots);
+    });
+    alarm.stop();
+  }
+
+  /** Must be called after something was passed to the machines of these slots. */
+  #settled(slots: readonly Slot[]): void {
+    this.#onSettled?.(slots);
+    const now = this.services.node.clock.now();
+    let next = Number.POSITIVE_INFINITY;
+    for (const { machine } of slots) if (machine.nextAt < next) next = machine.nextAt;
+    const roomAt = this.takeovers.admit(now, ({ machine }) => {
+      machine.proceed(now);
+      next = Math.min(next, machine.nextAt);
+    });
+    this.#alarm.ringBy(Math.min(next, roomAt));
+    for (const slot of slots) slot.settled();
+  }
+}

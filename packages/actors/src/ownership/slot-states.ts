@@ -1,0 +1,214 @@
+import { describeThrown } from "@rollcall/core";
+import { Refusal } from "../actor-error.js";
+import type { ActorServices } from "../extensions/actor-services.js";
+import type { OwnershipProtocol, SlotType } from "./slot-type.js";
+
+/** Default maximum size of a singleton's state, in bytes. */
+const MAX_STATE_BYTES = 64 * 1024 * 1024;
+/** Among the states of a shard, the entry that has their ages. No actor has this name. */
+const AGES = "";
+
+export interface SlotStatesHost {
+  readonly services: ActorServices;
+  readonly protocol: OwnershipProtocol;
+  readonly type: SlotType<never>;
+}
+
+/** A state that this node cannot decode. It moves on unchanged. */
+class Unreadable {
+  /** The packed state, or a value whose registered types are still encoded. */
+  readonly content: { readonly bytes: Uint8Array } | { readonly value: unknown };
+  readonly error: unknown;
+
+  constructor(content: Unreadable["content"], error: unknown) {
+    this.content = content;
+    this.error = error;
+  }
+}
+
+/** The states that the actors of one slot have left. Between nodes, a singleton's is its value, and a shard's is a Map. */
+export class SlotStates {
+  /** Why a state cannot be read or sent. */
+  problem: string | undefined;
+  readonly #host: SlotStatesHost;
+  #states = new Map<string, unknown>();
+  /** When each state was left, earliest first. Only if states expire. */
+  #leftAt: Map<string, number> | undefined;
+
+  constructor(host: SlotStatesHost) {
+    this.#host = host;
+  }
+
+  get size(): number {
+    return this.#states.size;
+  }
+
+  get names(): Iterable<string> {
+    return this.#states.keys();
+  }
+
+  has(name: string): boolean {
+    return this.#states.has(name);
+  }
+
+  isReadable(name: string): boolean {
+    return !(this.#states.get(name) instanceof Unreadable);
+  }
+
+  /** @throws ActorError `UNDECODABLE` if this node cannot read the state */
+  get(name: string): unknown {
+    const state = this.#states.get(name);
+    if (!(state instanceof Unreadable)) return state;
+    const why = `${this.#host.services.node.self} cannot read the state of ${name}, and keeps it for a node that can`;
+    throw new Refusal("UNDECODABLE", `${why}: ${describeThrown(state.error)}.`, { actor: name });
+  }
+
+  set(name: string, state: unknown): void {
+    if (state === undefined) return;
+    this.#states.set(name, state);
+    if (this.#host.type.expireMs === undefined) return;
+    this.#leftAt ??= new Map();
+    this.#leftAt.set(name, this.#host.services.node.clock.now());
+  }
+
+  delete(name: string): void {
+    this.#states.delete(name);
+    this.#leftAt?.delete(name);
+  }
+
+  /** Deletes the states whose time is up, except for those of actors that are starting. */
+  expire(starting: { has(name: string): boolean }): void {
+    if (this.#leftAt === undefined) return;
+    const { services, type } = this.#host;
+    const before = services.node.clock.now() - (type.expireMs ?? Number.POSITIVE_INFINITY);
+    for (const [name, at] of this.#leftAt) {
+      if (at > before) break;
+      if (!starting.has(name)) this.delete(name);
+    }
+  }
+
+  /** Takes the states of the previous owner. Those that this node cannot read affect no other ones. */
+  load(bytes: Uint8Array): void {
+    const { protocol, services, type } = this.#host;
+    const before = this.problem;
+    this.problem = undefined;
+    try {
+      const value = services.unpack(bytes);
+      this.#states = type.single === undefined ? (value as Map<string, unknown>) : new Map([[type.single.name, value]]);
+    } catch (error) {
+      this.#states =
+        type.single === undefined
+          ? this.#unpackEach(bytes)
+          : new Map([[type.single.name, new Unreadable({ bytes }, error)]]);
+      const unreadable = [...this.#states].filter(([, state]) => state instanceof Unreadable);
+      const [name = "", state] = unreadable[0] ?? [];
+      const err = (state as Unreadable | undefined)?.error ?? error;
+      if (state !== undefined) this.problem = `the state of ${name} cannot be read: ${describeThrown(err)}`;
+      const details = { ...type.about(name), states: unreadable.length, err };
+      if (state !== undefined && this.problem !== before) {
+        services.node.logger.error(details, `cannot start ${protocol.noun}: its state cannot be read`);
+      }
+    }
+    this.#loadAges();
+  }
+
+  /**
+   * Removes all states, and returns them for the next owner.
+   *
+   * @param mustMove whether states that cannot be sent are lost. Otherwise all stay, and the result is undefined
+   */
+  pack(mustMove: boolean): Uint8Array | undefined {
+    const { protocol, services, type } = this.#host;
+    try {
+      const bytes = this.#pack();
+      // A singleton is claimed again and again, and reports an unreadable state once.
+      if (type.single === undefined || this.isReadable(type.single.name)) this.problem = undefined;
+      this.#states = new Map();
+      this.#leftAt = undefined;
+      return bytes;
+    } catch (err) {
+      const unsendable = [...this.#states.keys()].filter((name) => type.single !== undefined || !this.#canPack(name));
+      const details = { ...type.about(unsendable[0] ?? ""), states: unsendable.length, err };
+      this.problem = `a result of onPassivate cannot be handed over: ${unsendable[0]}: ${describeThrown(err)}`;
+      services.node.logger.error(details, `${protocol.noun} cannot move: its state cannot be handed over`);
+      if (!mustMove) return undefined;
+      this.lose(unsendable.length > 0 ? unsendable : [...this.names]);
+      return this.size === 0 ? undefined : this.pack(true);
+    }
+  }
+
+  lose(names: readonly string[]): void {
+    const { protocol, services, type } = this.#host;
+    for (const name of names) this.delete(name);
+    services.handover.lose(names.length);
+    const why = `the next instance of ${protocol.noun} starts without the state of the previous one`;
+    services.node.logger.error({ ...type.about(names[0] ?? ""), states: names.length }, why);
+  }
+
+  #pack(): Uint8Array {
+    const { services, type } = this.#host;
+    if (type.single !== undefined) {
+      const state = this.#states.get(type.single.name);
+      return state instanceof Unreadable && "bytes" in state.content
+        ? state.content.bytes
+        : packSingle(services, state);
+    }
+    const states = new Map(this.#states);
+    for (const [name, state] of states) if (state instanceof Unreadable) states.set(name, sendable(state));
+    // An older node would pass the ages on unchanged, although it uses the states.
+    if (this.#leftAt !== undefined && type.mayKeep?.()) {
+      const now = services.node.clock.now();
+      states.set(AGES, new Map([...this.#leftAt].map(([name, at]) => [name, now - at])));
+    }
+    return services.pack(states);
+  }
+
+  #loadAges(): void {
+    const ages = (this.#states.get(AGES) ?? new Map()) as ReadonlyMap<string, number>;
+    this.#states.delete(AGES);
+    if (this.#host.type.expireMs === undefined) return;
+    const now = this.#host.services.node.clock.now();
+    const times = [...this.names].map((name): [string, number] => [name, now - (ages.get(name) ?? 0)]);
+    this.#leftAt = new Map(times.sort(([, a], [, b]) => a - b));
+  }
+
+  #unpackEach(bytes: Uint8Array): Map<string, unknown> {
+    const { services } = this.#host;
+    const states = services.unpackEncoded(bytes) as Map<string, unknown>;
+    for (const [name, value] of states) {
+      try {
+        states.set(name, services.unpack(services.pack(value)));
+      } catch (error) {
+        states.set(name, new Unreadable({ value }, error));
+      }
+    }
+    return states;
+  }
+
+  #canPack(name: string): boolean {
+    try {
+      this.#host.services.pack(sendable(this.#states.get(name)));
+      return true;
+    } catch {
+      return false;
+    }
+  }
+}
+
+function sendable(state: unknown): unknown {
+  return state instanceof Unreadable && "value" in state.content ? state.content.value : state;
+}
+
+/** Number of actors whose states are in the packed state of a shard. */
+export function countStates(services: ActorServices, bytes: Uint8Array): number {
+  const states = services.unpackEncoded(bytes) as Map<string, unknown>;
+  return states.size - Number(states.has(AGES));
+}
+
+/** @throws Error if the state of a singleton cannot be sent, or is too large */
+export function packSingle(services: ActorServices, state: unknown): Uint8Array {
+  const bytes = services.pack(state);
+  const { maxStateBytes = MAX_STATE_BYTES } = services.node.singletons;
+  if (bytes.length <= maxStateBytes) return bytes;
+  throw new Error(`it has ${bytes.length} bytes, and settings.singletons.maxStateBytes allows ${maxStateBytes}`);
+}

@@ -1,0 +1,77 @@
+import { optionRule } from "@rollcall/core";
+import type { UniqueNode } from "@rollcall/membership";
+import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
+import type { OwnershipMessage } from "./claim.js";
+
+/** Time limits of a singleton or a type of entities, in milliseconds. */
+export interface OwnershipLimits {
+  /**
+   * Time limit for `onStart` with `onActivate`, and for `onPassivate` with `onStop`. An `onPassivate` that throws is
+   * tried again for this long. Default 60,000.
+   */
+  readonly hookTimeoutMs?: number | undefined;
+  /** How long a move waits for open streams, unless the node leaves. Default 60,000. */
+  readonly waitForStreamsMs?: number | undefined;
+}
+
+export const OWNERSHIP_LIMITS = Object.freeze({ hookTimeoutMs: 60_000, waitForStreamsMs: 60_000 });
+
+export const LIMIT_RULES = Object.freeze({
+  hookTimeoutMs: optionRule.atLeast(1, "a number of milliseconds"),
+  waitForStreamsMs: optionRule.atLeast(0, "a number of milliseconds"),
+});
+
+/** How singletons and entities differ between nodes. Released nodes fix their topics, names and encodings. */
+export interface OwnershipProtocol {
+  /** For logs. */
+  readonly noun: "a singleton" | "an entity";
+  readonly statesTopic: string;
+  readonly send: (to: string, type: string, slot: number, message: OwnershipMessage) => void;
+  /** The name of a slot's state, and the inverse. */
+  readonly stateName: (type: string, slot: number) => string;
+  readonly slotOf: (stateName: string) => readonly [type: string, slot: number];
+  /** Whether one node has priority if both run a slot, or claim it. */
+  readonly precedes: (one: UniqueNode, other: UniqueNode) => boolean;
+  /** Whether a member is asked before a slot starts, and whether it takes part in handovers. */
+  readonly grants: (nodeId: string) => boolean;
+  readonly holdsStates: (nodeId: string) => boolean;
+  /** The nodes that host a type, and the one that should own a slot. */
+  readonly hosts: (type: string) => Iterable<string>;
+  readonly nextOwner: (type: string, slot: number) => string | undefined;
+  /** Number of actors whose states are in the state of a slot. */
+  readonly countStates: (bytes: Uint8Array) => number;
+}
+
+/** What a node hosts: a singleton is a type with one slot, and a type of entities has many. */
+export interface SlotType<Resident> extends OwnershipLimits {
+  readonly name: string;
+  readonly slots: number;
+  readonly actor: ActorClass;
+  readonly spawn: Omit<SpawnOptions, "name">;
+  /** The arguments of the constructor, the slot, and the details for logs, by the name of an actor. */
+  readonly argsOf: (name: string) => readonly unknown[];
+  readonly slotOf: (name: string) => number;
+  readonly about: (name: string) => object;
+  /** The node that should own a slot. */
+  readonly choose: (slot: number) => string | undefined;
+  /** Identifies the results of `choose`. Called before each decision, and may call `review` of the group. */
+  readonly choices: () => unknown;
+  /** Set if the only slot has one actor, which starts without a call. */
+  readonly single?: SingleActor;
+  /** Called before an actor starts. Its `cell` is not set yet. */
+  readonly onStart?: (resident: Resident) => void;
+  /** Called with the slots that stay on this node although `choose` names another one. Their calls have to come here. */
+  readonly onKept?: (slots: ReadonlySet<number>) => void;
+  /** Whether all callers follow `onKept`. If not, no slot stays for the sake of streams. */
+  readonly mayKeep?: () => boolean;
+  /** Time after which the state of an actor that does not run is deleted, in milliseconds. Default: never. */
+  readonly expireMs?: number | undefined;
+}
+
+export interface SingleActor {
+  readonly name: string;
+  /** The actor begins or ceases to accept calls. */
+  readonly onServing: (isServing: boolean) => void;
+  /** See `OwnershipMachineContext.mayHideState`. */
+  readonly mayHideState: () => boolean;
+}

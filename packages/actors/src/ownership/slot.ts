@@ -1,0 +1,235 @@
+import type { ActorClass } from "../definition/actor-class.js";
+import type { ActorCell } from "../lifecycle/actor-cell.js";
+import type { HandoverStates } from "./handover-states.js";
+import { OwnershipMachine } from "./ownership-machine.js";
+import { type Residence, Resident, type ResidentHost } from "./resident.js";
+import { type CalledSlot, SlotCalls } from "./slot-calls.js";
+import { SlotFence } from "./slot-fence.js";
+import { type MovingSlot, SlotMove } from "./slot-move.js";
+import { SlotStates } from "./slot-states.js";
+import type { Takeovers } from "./takeovers.js";
+
+/** When nodes start together, each first claims shards that it will not own once it knows the others. In milliseconds. */
+const YIELD_MS = 20;
+/** After an entity could not start, its calls fail with the error for so long, in milliseconds. */
+const RESTART_AFTER_MS = 1_000;
+
+/** The group of a slot. */
+export interface SlotHost extends ResidentHost {
+  readonly states: HandoverStates;
+  readonly actor: ActorClass;
+  readonly takeovers: Takeovers<Slot>;
+  /** Members that may have run actors before this node knew them, because two clusters have merged. */
+  readonly newcomers: ReadonlySet<string>;
+  running: number;
+  update(slots: readonly Slot[], change: (machine: OwnershipMachine, now: number) => void): void;
+  reviewSlots(slots: readonly Slot[]): void;
+  keep(slot: number, isKept: boolean): void;
+}
+
+/** A singleton, or one shard of entities, on a node that hosts it. Runs actors while its machine allows that. */
+export class Slot implements CalledSlot, MovingSlot, Residence {
+  readonly host: SlotHost;
+  readonly number: number;
+  readonly machine: OwnershipMachine;
+  readonly residents = new Map<string, Resident>();
+  readonly states: SlotStates;
+  readonly calls = new SlotCalls(this);
+  readonly move: SlotMove = new SlotMove(this);
+  readonly fence = new SlotFence(this);
+  readonly #stateName: string;
+  /** Why actors could not start a short time ago. */
+  #failures: Map<string, unknown> | undefined;
+
+  constructor(host: SlotHost, number: number) {
+    const { protocol, services, type } = host;
+    const { clock, fences, member, self, singletons } = services.node;
+    this.host = host;
+    this.number = number;
+    this.states = new SlotStates(host);
+    this.#stateName = protocol.stateName(type.name, number);
+    // Many slots move at once, so each pauses only when its next owner is ready.
+    const mayTakeOver = () => host.takeovers.mayBegin(this, this.calls.size > 0, clock.now());
+    this.machine = new OwnershipMachine({
+      selfId: self.id,
+      name: this.#stateName,
+      states: host.states,
+      retryMs: singletons.claimRetryMs,
+      floor: fences?.floor,
+      downs: fences?.downs,
+      ...(type.single === undefined
+        ? { restartMs: 0, yieldMs: YIELD_MS, mayTakeOver }
+        : { restartMs: singletons.restartDelayMs, mayHideState: type.single.mayHideState }),
+      precedes: (nodeId) => {
+        const other = member(nodeId)?.node;
+        return other !== undefined && protocol.precedes(other, self);
+      },
+      send: (to, message) => {
+        // A singleton that has stopped itself may have left a state that cannot be sent.
+        if (message.kind === "grant" && this.states.size > 0) this.states.lose([...this.states.names]);
+        protocol.send(to, type.name, number, message);
+      },
+      start: () => this.#start(),
+      stop: () => this.move.begin(),
+    });
+  }
+
+  /** Whether actors of the slot may run on this node. */
+  get runs(): boolean {
+    return this.machine.phase !== "idle" && this.machine.phase !== "claiming";
+  }
+
+  get acceptsCalls(): boolean {
+    return this.runs ? !this.machine.hasToEnd : this.move.owner === this.host.services.node.self.id;
+  }
+
+  get isOpen(): boolean {
+    return this.machine.phase === "active" && !this.#isDisputed;
+  }
+
+  /** Why the slot cannot move, or an actor cannot start. */
+  get problem(): string | undefined {
+    return this.move.problem ?? this.states.problem;
+  }
+
+  isReady(name: string, hasOwn: boolean): boolean {
+    const resident = this.residents.get(name);
+    if (resident !== undefined) return !resident.cell.isStopping;
+    // An actor that has to finish may wait for a call of this node, and the next owner waits for that actor.
+    if (this.move.isFinishing) return hasOwn && !this.#isDisputed && !this.move.isParked(name);
+    return this.isOpen && !this.move.isParked(name) && (this.#failures?.has(name) || !this.fence.delays(name));
+  }
+
+  withActor(name: string, deliver: () => void): void {
+    if (this.#failures?.has(name)) throw this.#failures.get(name);
+    const resident = this.residents.get(name) ?? this.#spawn(name);
+    deliver();
+    if (this.machine.phase === "stopping") resident.passivate(true);
+  }
+
+  update(change: (machine: OwnershipMachine, now: number) => void): void {
+    this.host.update([this], change);
+  }
+
+  review(): void {
+    this.host.reviewSlots([this]);
+  }
+
+  /** Must be called when the machine may have changed. */
+  settled(): void {
+    this.fence.settled();
+    this.calls.releaseAll();
+  }
+
+  serves(resident: Resident): void {
+    if (this.host.isStopped || resident.cell.isStopping) return;
+    if (resident.failingSince !== undefined) this.move.postpone();
+    this.host.type.single?.onServing(true);
+    if (this.machine.phase === "starting") this.update((machine, now) => machine.started(now));
+    this.calls.release(resident.name);
+  }
+
+  failed(name: string, error: unknown): void {
+    if (this.host.type.single !== undefined) return;
+    this.#failures = (this.#failures ?? new Map<string, unknown>()).set(name, error);
+    this.host.later(RESTART_AFTER_MS, () => this.#failures?.delete(name));
+  }
+
+  /** An actor has stopped. */
+  ended(name: string): void {
+    const resident = this.residents.get(name);
+    if (resident === undefined || this.host.isStopped) return;
+    const { services, type } = this.host;
+    this.residents.delete(name);
+    this.host.running--;
+    if (resident.holdsState) services.handover.lose(1);
+    if (resident.cell.fence !== undefined && (!resident.isPassivating || resident.cell.hasStoppedItself)) {
+      if (type.single === undefined) this.fence.doubt(name);
+      else void services.node.fences?.raise?.();
+    }
+    // An instance that was abandoned must not get the fence of a later one.
+    resident.cell.fence ??= resident.fence;
+    type.single?.onServing(false);
+    const wasStopping = this.machine.phase === "stopping";
+    this.move.stopped(resident);
+    if (type.single === undefined) this.calls.release(name);
+    else if (!wasStopping && this.runs && this.residents.size === 0) this.#restartLater();
+  }
+
+  packStates(mustMove: boolean): boolean {
+    const bytes = this.states.size === 0 ? undefined : this.states.pack(mustMove);
+    if (bytes !== undefined)
+      this.host.states.keep(this.#stateName, { generation: this.machine.nextGeneration(), bytes });
+    return this.states.size === 0;
+  }
+
+  stopped(canMove: boolean): void {
+    this.update((machine, now) => machine.stopped(canMove, now));
+    if (!canMove) this.review();
+  }
+
+  kept(isKept: boolean): void {
+    this.host.keep(this.number, isKept);
+  }
+
+  /** The system stops. @returns the number of states that are still here */
+  stop(): number {
+    this.move.end();
+    this.fence.settled();
+    return this.states.size + [...this.residents.values()].filter(({ holdsState }) => holdsState).length;
+  }
+
+  /** Whether a member may run actors of this slot that it started in another cluster. */
+  get #isDisputed(): boolean {
+    return this.machine.isMissing(this.host.newcomers);
+  }
+
+  #start(): void {
+    const { services, states, type } = this.host;
+    const state = states.consume(this.#stateName);
+    if (state !== undefined) this.states.load(state.bytes);
+    const started = (machine: OwnershipMachine, now: number) => machine.started(now);
+    if (type.single !== undefined && this.residents.size === 0) this.#startSingle(type.single.name);
+    else if (this.calls.size === 0) started(this.machine, services.node.clock.now());
+    // The calls that wait start entities, which is code of the program.
+    else queueMicrotask(() => this.update(started));
+  }
+
+  #startSingle(name: string): void {
+    try {
+      this.#spawn(name);
+    } catch (err) {
+      const { services, type } = this.host;
+      if (this.states.isReadable(name))
+        services.node.logger.error({ ...type.about(name), err }, "cannot start a singleton");
+      queueMicrotask(() => this.#restartLater());
+    }
+  }
+
+  /** The instance of a singleton has ended although the slot did not have to stop. */
+  #restartLater(): void {
+    this.move.end();
+    this.packStates(this.host.isLeaving);
+    this.stopped(true);
+    this.review();
+  }
+
+  /** @throws what the constructor throws, or if the state cannot be read */
+  #spawn(name: string): Resident {
+    const { actor, services, type } = this.host;
+    this.states.expire(this.residents);
+    this.states.get(name);
+    const resident = new Resident(this, name, this.machine.fence);
+    type.onStart?.(resident);
+    this.residents.set(name, resident);
+    try {
+      services.spawn(actor, { ...type.spawn, name }, type.argsOf(name));
+    } catch (error) {
+      this.residents.delete(name);
+      throw error;
+    }
+    resident.cell = services.cellOf(name) as ActorCell;
+    this.host.running++;
+    return resident;
+  }
+}
