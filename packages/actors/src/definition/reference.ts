@@ -62,7 +62,7 @@ export interface AnyActorRef {
 export interface CallOptions {
   /** Time limit in milliseconds. Default `settings.actors.callTimeoutMs`. */
   readonly timeoutMs?: number | undefined;
-  /** Aborts the call with the signal's reason. If the call has been sent, the actor still handles it. */
+  /** Aborts the call with the signal's reason. A call that the actor has not begun by then is not begun. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -1,8 +1,10 @@
 import type { OwnershipMachine } from "./ownership-machine.js";
-import type { ResidentHost } from "./resident.js";
+import type { Resident, ResidentHost } from "./resident.js";
 
 /** How long actors wait for the members to confirm a new fence, in milliseconds. Then they start with the old one. */
 const PATIENCE_MS = 1_000;
+/** A fence that was renewed this recently is not the reason why an actor cannot start, in milliseconds. */
+const FRESH_MS = 5_000;
 /** Actors in doubt that a slot remembers. Beyond it, the slot gets a new fence although none of them is called. */
 const MAX_DOUBTED = 32;
 
@@ -24,6 +26,7 @@ export class SlotFence {
   #doubted: Set<string> | undefined;
   /** The actors that wait for the renewal in progress. */
   #renewing: ReadonlySet<string> | undefined;
+  #renewedAt = Number.NEGATIVE_INFINITY;
   #waiting: ((isOwner: boolean) => void)[] | undefined;
 
   constructor(slot: FencedSlot) {
@@ -51,6 +54,13 @@ export class SlotFence {
     for (const resolve of waiting) resolve(isOwner);
   }
 
+  /** Whether an actor that could not start gets another attempt, with a new fence, before its calls fail. */
+  mayBeToBlame(resident: Resident | undefined): boolean {
+    const { clock, fences } = this.#slot.host.services.node;
+    if (resident?.cell.fence === undefined || (fences?.downs?.() ?? 0) === 0) return false;
+    return resident.fence !== this.#slot.machine.fence || clock.now() >= this.#renewedAt + FRESH_MS;
+  }
+
   doubt(name: string): void {
     this.#doubted ??= new Set();
     if (this.#doubted.add(name).size > MAX_DOUBTED) void this.#renew();
@@ -73,6 +83,7 @@ export class SlotFence {
       void this.confirm(true).then(resolve);
     });
     this.#renewing = undefined;
+    this.#renewedAt = host.services.node.clock.now();
     this.#slot.update(() => {});
   }
 }

@@ -130,7 +130,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   }
 
   failed(name: string, error: unknown): void {
-    if (this.host.type.single !== undefined) return;
+    if (this.host.type.single !== undefined || this.fence.mayBeToBlame(this.residents.get(name))) return;
     this.#failures = (this.#failures ?? new Map<string, unknown>()).set(name, error);
     this.host.later(RESTART_AFTER_MS, () => this.#failures?.delete(name));
   }

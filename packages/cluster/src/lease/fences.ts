@@ -31,8 +31,8 @@ export class Fences implements FenceSource {
   #known = 0;
   #floor = 0;
   #downs = 0;
-  /** Callers of {@link raise} for whom no token has been requested yet. */
-  #raising: { readonly done: Promise<void>; readonly end: AbortController } | undefined;
+  /** Callers of {@link raise}. Aborting one ends its wait. */
+  readonly #raising = new Set<AbortController>();
   /** Set while owners wait for the registry. */
   readonly #patience: Alarm;
   #isAsking = false;
@@ -56,16 +56,13 @@ export class Fences implements FenceSource {
 
   readonly downs = (): number => this.#downs;
 
-  readonly raise = (): Promise<void> => {
-    if (this.#stopping.signal.aborted) return Promise.resolve();
-    if (this.#raising === undefined) {
-      const end = new AbortController();
-      const signal = AbortSignal.any([end.signal, this.#stopping.signal]);
-      this.#raising = { done: sleep(this.#context.clock, PATIENCE_MS, signal), end };
-    }
-    const { done } = this.#raising;
+  readonly raise = async (): Promise<void> => {
+    if (this.#stopping.signal.aborted) return;
+    const caller = new AbortController();
+    this.#raising.add(caller);
     if (!this.#isAsking) void this.#ask();
-    return done;
+    await sleep(this.#context.clock, PATIENCE_MS, caller.signal);
+    this.#raising.delete(caller);
   };
 
   readonly onChange = (listener: () => void): void => {
@@ -84,16 +81,16 @@ export class Fences implements FenceSource {
   stop(): void {
     this.#stopping.abort();
     this.#patience.stop();
+    for (const caller of this.#raising) caller.abort();
   }
 
   async #ask(): Promise<void> {
     const { clock, key, lease, logger, random } = this.#context;
     const { signal } = this.#stopping;
     this.#isAsking = true;
-    for (let failures = 0; (this.#known < this.#needed || this.#raising !== undefined) && !signal.aborted; ) {
+    for (let failures = 0; (this.#known < this.#needed || this.#raising.size > 0) && !signal.aborted; ) {
       const needed = this.#needed;
-      const raising = this.#raising;
-      this.#raising = undefined;
+      const raising = [...this.#raising];
       try {
         // The same owner on all nodes: it gets the key at once, and each time a higher token.
         const held = await lease.acquire(key, { owner: "fences", signal });
@@ -102,17 +99,17 @@ export class Fences implements FenceSource {
           if (!Number.isSafeInteger((held.token + 1) * RANGE))
             throw new RangeError(`the token ${held.token} is too high`);
           this.#floor = Math.max(this.#floor, held.token * RANGE);
+          const wasBehind = this.#known < needed;
           this.#known = needed;
-          if (this.#known === this.#needed) this.#settle();
+          if (wasBehind && this.#known === this.#needed) this.#settle();
           failures = 0;
-          raising?.end.abort();
+          for (const caller of raising) if (this.#raising.delete(caller)) caller.abort();
           continue;
         }
       } catch (err) {
         if (!signal.aborted && failures === 0)
           logger.warn({ lease: lease.name, err }, "new singletons and entities get no fence");
       }
-      raising?.end.abort();
       await sleep(clock, RETRY.delayMs(++failures, random), signal);
     }
     this.#isAsking = false;

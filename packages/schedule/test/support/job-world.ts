@@ -1,7 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { SimulatedCluster, type SimulatedClusterOptions } from "@rollcall/testkit";
 import { expect } from "vitest";
-import { type Schedule, type ScheduledRun, type ScheduleOptions, schedule } from "../../src/index.js";
+import { type RunningSchedule, type ScheduledRun, type ScheduleOptions, schedule } from "../../src/index.js";
 
 export interface SeenRun {
   /** Such as `08:00:05`, in UTC. */
@@ -13,7 +13,7 @@ export interface SeenRun {
 export class JobWorld extends SimulatedCluster {
   readonly runs: SeenRun[] = [];
   readonly logged: string[] = [];
-  readonly schedules = new Map<ClusterSystem, Schedule>();
+  readonly schedules = new Map<ClusterSystem, RunningSchedule>();
   readonly #expression: string;
   readonly #options: ScheduleOptions;
   /** What a run does, besides being recorded. */
@@ -27,6 +27,7 @@ export class JobWorld extends SimulatedCluster {
       ...world,
       configure: (settings) => {
         settings.logger = { debug() {}, info: log, warn: log, error: log };
+        return world.configure?.(settings);
       },
     });
     this.#expression = expression;
@@ -55,6 +56,10 @@ export class JobWorld extends SimulatedCluster {
 
   get times(): string[] {
     return this.runs.map(({ at }) => at);
+  }
+
+  async stopOn(systems: readonly ClusterSystem[]): Promise<void> {
+    await this.clock.settle(Promise.all(systems.map((system) => this.schedules.get(system)?.stop())));
   }
 
   async leave(system: ClusterSystem): Promise<void> {

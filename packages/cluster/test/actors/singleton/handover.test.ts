@@ -166,6 +166,39 @@ describe("the state of singletons", () => {
     expect(await simulation.clock.settle(box?.get() as Promise<unknown>)).toEqual({ cents: 90 });
   });
 
+  it("a node that stops hosting a singleton hands it over, and can host it again", async () => {
+    await using simulation = new Simulation();
+    const [a, b] = await simulation.form(2);
+    const [box] = [a.singleton.host("box", Box), b.singleton.host("box", Box)];
+    await simulation.clock.settle(box.put("kept"));
+    await simulation.clock.settle(a.singleton.stop("box"));
+    expect(await simulation.clock.settle(box.where())).toBe(hostOf(b));
+    await simulation.clock.settle(b.singleton.stop("box"));
+    expect(b.singleton.explain()).toMatchObject([{ instanceOn: undefined, host: undefined }]);
+    a.singleton.host("box", Box);
+    expect(await simulation.clock.settle(Promise.all([box.where(), box.get()]))).toEqual([hostOf(a), "kept"]);
+  });
+
+  it("an instance whose onPassivate fails handles calls until another attempt succeeds", async () => {
+    let failures = 4;
+    class Shaky extends Box {
+      override onPassivate(): unknown {
+        if (failures-- > 0) throw new Error("the database is away");
+        return super.onPassivate();
+      }
+    }
+    await using simulation = new Simulation();
+    const [a, b] = await simulation.form(2);
+    const [, box] = [a.singleton.host("box", Shaky), b.singleton.host("box", Shaky)];
+    await simulation.clock.settle(box.put("first"));
+    const left = a.shutdown();
+    await simulation.clock.until(() => failures === 2);
+    await simulation.clock.settle(box.put("second"));
+    expect(failures).toBeGreaterThanOrEqual(0);
+    await simulation.clock.settle(left);
+    expect(await simulation.clock.settle(box.get())).toBe("second");
+  });
+
   it("more calls than bufferSize may be under way when the singleton moves", async () => {
     await using simulation = new Simulation({
       configure: (settings) => {
