@@ -1,4 +1,3 @@
-import { AsyncResource } from "node:async_hooks";
 import { detached } from "@rollcall/core";
 import { Queue, type Work } from "@rollcall/membership";
 import { ActorError, Refusal } from "../actor-error.js";
@@ -8,7 +7,7 @@ import type { ActorId, CallOptions, Calls } from "../definition/reference.js";
 import type { Delivery } from "../lifecycle/actor-cell.js";
 import { unsentResult } from "./call-errors.js";
 import { CallSignals } from "./call-signals.js";
-import { type CallContext, checkContext } from "./interception/call-context.js";
+import { type CallContext, CallerContext, checkContext } from "./interception/call-context.js";
 import { handleCall } from "./interception/handle-call.js";
 import type { Interception } from "./interception/interception.js";
 import type { OutgoingTotals } from "./outgoing-totals.js";
@@ -112,16 +111,6 @@ export class LocalCalls implements Calls, Work {
   }
 
   readonly #begin = (): void => this.#context.node.turns.take(this);
-}
-
-/** Without the destroy hook, which costs time for each call and which no program needs here. */
-const ASYNC_OPTIONS = { requireManualDestroy: true };
-
-/** Keeps the `AsyncLocalStorage` context of its creation. `runInAsyncScope` runs a function in it. */
-export class CallerContext extends AsyncResource {
-  constructor() {
-    super("ROLLCALL_CALL", ASYNC_OPTIONS);
-  }
 }
 
 /** A call within this node. The method runs in the caller's AsyncLocalStorage context. */

@@ -1,35 +1,14 @@
-import type { TurnScheduler, UniqueNode, Work } from "@rollcall/membership";
+import type { TurnScheduler, Work } from "@rollcall/membership";
 import { Refusal } from "../actor-error.js";
 import { isGenerator } from "../calls/streams/stream-part.js";
 import type { AnyActor } from "../definition/distributed-actor.js";
-import type { Behaviour, MethodTable } from "../definition/distributed-methods.js";
+import type { Behaviour } from "../definition/distributed-methods.js";
 import type { ActorGroup, CallEnd, CallObserver } from "./actor-group.js";
-import { Mailbox } from "./mailbox.js";
+import { type Delivery, Mailbox } from "./mailbox.js";
 import type { OpenStreams } from "./open-streams.js";
 import type { TerminationListener } from "./watches.js";
 
-/** A call or a notification for an actor on this node. */
-export interface Delivery extends CallEnd {
-  readonly method: string;
-  /** Whether it is only for this instance of the actor, and not for the next one of that name. */
-  readonly isPersonal?: boolean;
-  /** Approximate memory use while the delivery waits. 0 for deliveries of this node, which are not limited. */
-  readonly bytes: number;
-  /** Aborts when the caller does not wait for the answer any more. Undefined for notifications. */
-  readonly signal?: AbortSignal;
-  /**
-   * Whether the caller has aborted the call, its time limit has passed, or its node is down. Such a call must not begin.
-   * It can be dropped without `succeed` or `fail`.
-   */
-  readonly isGivenUp?: boolean;
-  /** The node that called. Undefined for calls of this node. */
-  readonly from?: UniqueNode;
-  /** Whether there is no room for the answer yet. `wait` then calls `start` when there is. */
-  readonly mustWait?: boolean;
-  wait?(start: () => void): void;
-  /** @param name the name of the actor */
-  invoke(actor: Behaviour, table: MethodTable, name: string): unknown;
-}
+export type { Delivery };
 
 /** What all actors of a node share. */
 export interface CellOwner {
@@ -56,7 +35,7 @@ export class ActorCell implements Work {
   readonly #mailboxSize: number;
   readonly #owner: CellOwner;
   /** Created when a call has to wait. Most actors never need it. */
-  #mailbox: Mailbox<Delivery> | undefined;
+  #mailbox: Mailbox | undefined;
   /** Number of calls that wait for room for their answers. They count as in progress. */
   #delayed = 0;
   /** Number of calls in progress: at most one, unless the actor is reentrant. */
@@ -353,7 +332,7 @@ export class ActorCell implements Work {
   }
 
   #runNext(): void {
-    const delivery = (this.#mailbox as Mailbox<Delivery>).shift();
+    const delivery = (this.#mailbox as Mailbox).shift();
     this.#dropEmptyMailbox();
     if (delivery.isGivenUp !== true) this.#run(delivery);
   }

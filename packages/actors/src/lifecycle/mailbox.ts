@@ -1,16 +1,35 @@
-import { Queue } from "@rollcall/membership";
+import { Queue, type UniqueNode } from "@rollcall/membership";
+import type { Behaviour, MethodTable } from "../definition/distributed-methods.js";
+import type { CallEnd } from "./actor-group.js";
 
-/** What a mailbox needs to know of a call. */
-interface Letter {
+/** A call or a notification for an actor on this node. */
+export interface Delivery extends CallEnd {
+  readonly method: string;
+  /** Whether it is only for this instance of the actor, and not for the next one of that name. */
+  readonly isPersonal?: boolean;
+  /** Approximate memory use while the delivery waits. 0 for deliveries of this node, which are not limited. */
   readonly bytes: number;
+  /** Aborts when the caller does not wait for the answer any more. Undefined for notifications. */
+  readonly signal?: AbortSignal;
+  /**
+   * Whether the caller has aborted the call, its time limit has passed, or its node is down. Such a call must not begin.
+   * It can be dropped without `succeed` or `fail`.
+   */
   readonly isGivenUp?: boolean;
+  /** The node that called. Undefined for calls of this node. */
+  readonly from?: UniqueNode;
+  /** Whether there is no room for the answer yet. `wait` then calls `start` when there is. */
+  readonly mustWait?: boolean;
+  wait?(start: () => void): void;
+  /** @param name the name of the actor */
+  invoke(actor: Behaviour, table: MethodTable, name: string): unknown;
 }
 
 /** The calls that wait for one actor, in order. */
-export class Mailbox<Call extends Letter> {
+export class Mailbox {
   /** Approximate memory use of the calls. */
   bytes = 0;
-  readonly #calls = new Queue<Call>();
+  readonly #calls = new Queue<Delivery>();
   /** Counts the calls in the mailboxes of all actors of a class. */
   readonly #total: { waiting: number };
   /** Number of calls that were given up behind the first one. Too high if some were in progress already. */
@@ -24,22 +43,22 @@ export class Mailbox<Call extends Letter> {
     return this.#calls.length;
   }
 
-  push(call: Call): void {
+  push(call: Delivery): void {
     this.#calls.push(call);
     this.#total.waiting++;
     this.bytes += call.bytes;
   }
 
   /** The mailbox must not be empty. */
-  shift(): Call {
-    const call = this.#calls.shift() as Call;
+  shift(): Delivery {
+    const call = this.#calls.shift() as Delivery;
     this.#total.waiting--;
     this.bytes -= call.bytes;
     return call;
   }
 
   /** Removes all calls. @returns those that were not given up */
-  drain(): Call[] {
+  drain(): Delivery[] {
     this.#total.waiting -= this.length;
     this.bytes = 0;
     this.#givenUp = 0;

@@ -1,7 +1,7 @@
 import { limitWait } from "@rollcall/membership";
 import { ActorError, type ActorErrorCode, isActorError, isUnwritten } from "../actor-error.js";
 import type { ActorCall } from "../calls/interception/call-channels.js";
-import { CallerContext } from "../calls/local-calls.js";
+import { CallerContext } from "../calls/interception/call-context.js";
 import { type ActorId, type CallOptions, intercept, type Target } from "../definition/reference.js";
 import type { ActorServices } from "../extensions/actor-services.js";
 

@@ -1,3 +1,4 @@
+import { AsyncResource } from "node:async_hooks";
 import { describeValue } from "@rollcall/core";
 import { ActorError } from "../../actor-error.js";
 
@@ -33,4 +34,14 @@ export function checkContext(context: CallContext, maxMessageBytes: number): voi
   const bytes = Buffer.byteLength(Object.entries(context).flat().join(""));
   if (bytes <= limit) return;
   throw new ActorError("TOO_LARGE", `The context has ${bytes} bytes; the context of a call can have ${limit}.`);
+}
+
+/** Without the destroy hook, which costs time for each call and which no program needs here. */
+const ASYNC_OPTIONS = { requireManualDestroy: true };
+
+/** Keeps the `AsyncLocalStorage` context of its creation. `runInAsyncScope` runs a function in it. */
+export class CallerContext extends AsyncResource {
+  constructor() {
+    super("ROLLCALL_CALL", ASYNC_OPTIONS);
+  }
 }

@@ -1,9 +1,8 @@
-import { AsyncResource } from "node:async_hooks";
 import type { UniqueNode } from "@rollcall/membership";
 import { Refusal } from "../../actor-error.js";
 import { type Behaviour, invokeMethod, type MethodTable } from "../../definition/distributed-methods.js";
 import { isGenerator } from "../streams/stream-part.js";
-import type { CallContext } from "./call-context.js";
+import { type CallContext, CallerContext } from "./call-context.js";
 import type { Interception } from "./interception.js";
 
 /** A call that an actor of this node has received. */
@@ -42,16 +41,16 @@ export function handleCall(
   });
 }
 
-const SCOPES = new WeakMap<object, AsyncResource>();
+const SCOPES = new WeakMap<object, CallerContext>();
 
 /** The `AsyncLocalStorage` context in which a generator was called. Undefined if it is no distributed method itself. */
-export function scopeOf(generator: AsyncGenerator): AsyncResource | undefined {
+export function scopeOf(generator: AsyncGenerator): CallerContext | undefined {
   return SCOPES.get(generator);
 }
 
 /** The body of a generator runs later, in the context of the caller of `next`. So the present one has to be kept. */
 function invokeGenerator(actor: Behaviour, table: MethodTable, method: string, args: readonly unknown[]): unknown {
-  const scope = new AsyncResource("ROLLCALL_STREAM", { requireManualDestroy: true });
+  const scope = new CallerContext();
   const keep = (result: unknown) => {
     if (isGenerator(result)) SCOPES.set(result, scope);
     return result;

@@ -1,8 +1,8 @@
-import type { AsyncResource } from "node:async_hooks";
 import { detached, type Timer } from "@rollcall/core";
 import { Refusal } from "../../actor-error.js";
 import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
 import type { OpenStream, OpenStreams, Streaming } from "../../lifecycle/open-streams.js";
+import type { CallerContext } from "../interception/call-context.js";
 
 /** Time that a generator has to end after its signal has aborted, in milliseconds. */
 const END_MS = 2_000;
@@ -22,7 +22,7 @@ export interface GeneratorRunContext {
   readonly actor: Streaming & { readonly name: string };
   readonly method: string;
   /** The `AsyncLocalStorage` context of the call that opened the stream. */
-  readonly scope: AsyncResource;
+  readonly scope: CallerContext;
   /** Whether the node has stopped, so that nothing waits for the generator. */
   readonly isNodeStopped: () => boolean;
 }

@@ -1,7 +1,7 @@
-import { AsyncResource } from "node:async_hooks";
 import type { Clock } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/membership";
 import { ActorError, isActorError, isUnwritten } from "../../actor-error.js";
+import { CallerContext } from "../interception/call-context.js";
 import { type LastPart, READ_MS, type StreamPart } from "./stream-part.js";
 
 /** Size of the values that are requested at once, in bytes. As many again can wait for the reader. */
@@ -44,7 +44,7 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
   readonly #open: () => Promise<CallSource>;
   readonly #options: ReadOptions | undefined;
   /** The `AsyncLocalStorage` context in which the method was called. All requests are made in it. */
-  readonly #scope = new AsyncResource("ROLLCALL_STREAM", { requireManualDestroy: true });
+  readonly #scope = new CallerContext();
   #source: Promise<CallSource> | undefined;
   /** Undefined as the result if the request has failed: the reads then fail too, with their own error. */
   #last: Promise<LastPart | undefined> | undefined;
