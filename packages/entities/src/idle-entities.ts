@@ -23,7 +23,7 @@ export class IdleEntities {
     this.#checkLater();
   }
 
-  /** An entity is about to start. */
+  /** An entity starts. */
   starts(resident: Resident): void {
     resident.seenAt = this.#check;
     if (this.#group.running >= this.#maxLive && !this.#passivateOldest()) this.#trimLater();

@@ -1,6 +1,6 @@
 import { withOptions } from "@rollcall/cluster/actors";
 import { describe, expect, it } from "vitest";
-import { codeOf, countingFrom, NEVER, neighbours, RudeWorld } from "./support/rude-world.js";
+import { codeOf, countingFrom, NEVER, neighbours, RudeWorld, readAll } from "./support/rude-world.js";
 
 const [RUDE, POLITE, THIRD] = neighbours(3) as [string, string, string];
 const PATIENT = { timeoutMs: 300_000 };
@@ -43,7 +43,7 @@ describe("a shard that has to move to a node that joined", () => {
   it("waits for a stream, and its entity handles calls of the new node meanwhile", async () => {
     await using world = new RudeWorld();
     const first = await world.add();
-    const ticks = Array.fromAsync(first.tallies.get(RUDE).ticks(20));
+    const ticks = readAll(first.tallies.get(RUDE).ticks(20));
     const second = await world.add(undefined, 3_000);
     expect(await world.outcome(second.tallies.get(RUDE).host())).toBe("10.0.0.1");
     expect(await world.outcome(ticks)).toHaveLength(20);
@@ -93,13 +93,13 @@ describe("a node that leaves", () => {
     world.usual = { passivateMs: 400 };
     await world.clock.settle(leaving.system.shutdown(), 3_000);
     world.usual = {};
-    expect(new Set(await world.outcome(Promise.all(all.map((tally) => tally.add()))))).toEqual(new Set([2]));
+    expect(new Set(await world.clock.settle(Promise.all(all.map((tally) => tally.add()))))).toEqual(new Set([2]));
   });
 
   it("does not wait for streams", async () => {
     await using world = new RudeWorld();
     const [staying, leaving] = [await world.add(), await world.add()];
-    const reading = Array.fromAsync(staying.tallies.get(RUDE).ticks(NEVER)).catch(codeOf);
+    const reading = readAll(staying.tallies.get(RUDE).ticks(NEVER)).catch(codeOf);
     await world.clock.advance(3_500);
     await world.clock.settle(leaving.system.shutdown(), 1_000);
     expect(await world.outcome(reading)).toBe("ACTOR_STOPPED");

@@ -1,7 +1,7 @@
 import { noDowning } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
 import { entities } from "../src/index.js";
-import { countingFrom, Money, NEVER, neighbours, RudeWorld } from "./support/rude-world.js";
+import { countingFrom, Money, NEVER, neighbours, RudeWorld, readAll } from "./support/rude-world.js";
 
 const [RUDE, POLITE] = neighbours(2) as [string, string];
 
@@ -76,7 +76,7 @@ describe("states in planned moves", () => {
     expect(await leaving.system.terminated).toEqual(termination);
     await world.clock.advance(busyMs);
     if ("lostStates" in termination) expect(world.logged).toContainEqual(expect.objectContaining({ states: 50 }));
-    else expect(new Set(await world.outcome(Promise.all(all.map((tally) => tally.add()))))).toEqual(new Set([2]));
+    else expect(new Set(await world.clock.settle(Promise.all(all.map((tally) => tally.add()))))).toEqual(new Set([2]));
   });
 
   it("the last node says how many states end with it", async () => {
@@ -118,7 +118,7 @@ describe("the keys of a type", () => {
     world.starts.length = 0;
     const asked = ["running", "ключ 7", "unknown"].map((key) => tallies.has(key));
     expect(await world.outcome(Promise.all(asked))).toEqual([true, true, false]);
-    const listed = Array.fromAsync(tallies.keys());
+    const listed = readAll(tallies.keys());
     await world.add(undefined, 0);
     expect([...(await world.outcome(listed))].sort()).toEqual([...keys, "running"].sort());
     expect(world.starts).toEqual([]);
@@ -128,7 +128,7 @@ describe("the keys of a type", () => {
     await using world = new RudeWorld();
     const { system, tallies } = await world.add();
     await world.clock.settle(entities(system).stop("tally"));
-    expect(await world.outcome(Array.fromAsync(tallies.keys()))).toBe("TIMED_OUT");
+    expect(await world.outcome(readAll(tallies.keys()))).toBe("TIMED_OUT");
   });
 
   it("a state is deleted after expireMs, and a move does not start that time again", async () => {

@@ -27,10 +27,12 @@ export function residentClass(
   const fields = new WeakMap<object, Record<"onStart" | "onStop", ResidentHooks["onStart"]>>();
 
   async function onStart(this: Instance): Promise<void> {
+    // The slot has the resident when `spawn` has returned.
+    await undefined;
     const resident = residentOf(this.context.id.name) as Resident;
     residents.set(this, resident);
-    // Thousands of entities start or stop together when slots move. The resident has its cell after this, too.
-    await (turns.tryStep() ? undefined : turns.step());
+    // Thousands of entities start or stop together when slots move.
+    if (!turns.tryStep()) await turns.step();
     await resident.start(this, (fields.get(this) ?? prototype).onStart);
   }
 

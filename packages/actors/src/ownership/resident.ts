@@ -1,4 +1,4 @@
-import { ActorError, Refusal } from "../actor-error.js";
+import { Refusal } from "../actor-error.js";
 import type { ActorServices } from "../extensions/actor-services.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import { MOVING_HOOKS, type SlowHooks } from "../lifecycle/slow-hooks.js";
@@ -45,11 +45,9 @@ export interface Residence {
 
 /** The instance of a singleton or an entity: runs its hooks within their time limits, and keeps its state safe. */
 export class Resident {
-  readonly name: string;
   /** The fence of its slot when it started. */
   readonly fence: number | undefined;
-  /** Set right after the constructor of the instance. */
-  cell!: ActorCell;
+  readonly cell: ActorCell;
   /** For finding idle ones: the number of calls that it had handled at some time, and that time. */
   handled = 0;
   seenAt = 0;
@@ -61,10 +59,14 @@ export class Resident {
   failingSince: number | undefined;
   readonly #slot: Residence;
 
-  constructor(slot: Residence, name: string, fence: number | undefined) {
+  constructor(slot: Residence, cell: ActorCell, fence: number | undefined) {
     this.#slot = slot;
-    this.name = name;
+    this.cell = cell;
     this.fence = fence;
+  }
+
+  get name(): string {
+    return this.cell.name;
   }
 
   /** The method or hook that it began last, as the program names it. */
@@ -101,10 +103,7 @@ export class Resident {
     if (this.cell.hasEnded) return;
     states.delete(this.name);
     this.holdsState = instance.onPassivate !== undefined;
-    if (this.cell.hasStoppedItself) {
-      const message = `${this.name} stopped itself while it started, and did not handle the call.`;
-      this.#slot.failed(this.name, new ActorError("ACTOR_STOPPED", message));
-    } else this.#slot.serves(this);
+    this.#slot.serves(this);
   }
 
   async stop(instance: ResidentHooks, onStop: ResidentHooks["onStop"]): Promise<void> {

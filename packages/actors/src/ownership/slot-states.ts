@@ -174,7 +174,7 @@ export class SlotStates {
 
   #unpackEach(bytes: Uint8Array): Map<string, unknown> {
     const { services } = this.#host;
-    const states = services.unpackEncoded(bytes) as Map<string, unknown>;
+    const states = encodedStates(services, bytes);
     for (const [name, value] of states) {
       try {
         states.set(name, services.unpack(services.pack(value)));
@@ -201,8 +201,17 @@ function sendable(state: unknown): unknown {
 
 /** Number of actors whose states are in the packed state of a shard. */
 export function countStates(services: ActorServices, bytes: Uint8Array): number {
-  const states = services.unpackEncoded(bytes) as Map<string, unknown>;
+  const states = encodedStates(services, bytes);
   return states.size - Number(states.has(AGES));
+}
+
+function encodedStates(services: ActorServices, bytes: Uint8Array): Map<string, unknown> {
+  try {
+    return services.unpackEncoded(bytes) as Map<string, unknown>;
+  } catch (err) {
+    services.node.logger.error({ err, bytes: bytes.length }, "the states of a shard are damaged, and are lost");
+    return new Map();
+  }
 }
 
 /** @throws Error if the state of a singleton cannot be sent, or is too large */

@@ -58,7 +58,7 @@ export interface SlotType<Resident> extends OwnershipLimits {
   readonly choices: () => unknown;
   /** Set if the only slot has one actor, which starts without a call. */
   readonly single?: SingleActor;
-  /** Called before an actor starts. Its `cell` is not set yet. */
+  /** Called when an actor starts, before it counts as running. */
   readonly onStart?: (resident: Resident) => void;
   /** Called with the slots that stay on this node although `choose` names another one. Their calls have to come here. */
   readonly onKept?: (slots: ReadonlySet<number>) => void;

@@ -1,3 +1,4 @@
+import { ActorError } from "../actor-error.js";
 import type { ActorClass } from "../definition/actor-class.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { HandoverStates } from "./handover-states.js";
@@ -140,6 +141,9 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     const resident = this.residents.get(name);
     if (resident === undefined || this.host.isStopped) return;
     const { services, type } = this.host;
+    if (resident.cell.hasStoppedItself && resident.cell.handled === 0 && !this.#failures?.has(name)) {
+      this.failed(name, new ActorError("ACTOR_STOPPED", `${name} stopped itself before it handled a call.`));
+    }
     this.residents.delete(name);
     this.host.running--;
     if (resident.holdsState) services.handover.lose(1);
@@ -219,16 +223,10 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     const { actor, services, type } = this.host;
     this.states.expire(this.residents);
     this.states.get(name);
-    const resident = new Resident(this, name, this.machine.fence);
+    services.spawn(actor, { ...type.spawn, name }, type.argsOf(name));
+    const resident = new Resident(this, services.cellOf(name) as ActorCell, this.machine.fence);
     type.onStart?.(resident);
     this.residents.set(name, resident);
-    try {
-      services.spawn(actor, { ...type.spawn, name }, type.argsOf(name));
-    } catch (error) {
-      this.residents.delete(name);
-      throw error;
-    }
-    resident.cell = services.cellOf(name) as ActorCell;
     this.host.running++;
     return resident;
   }

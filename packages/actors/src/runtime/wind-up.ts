@@ -56,8 +56,9 @@ export class WindUp {
         stalls.set(work, count);
         if (count >= STALLS_OF_HANDOVER) this.#abandon(cell);
       }
-      if (busy.length > 0 ? ++total <= MAX_STALLS : handover.pending > 0 && ++forRecipients < STALLS_OF_RECIPIENTS)
-        return;
+      // The members that have downed a node take no states from it.
+      const awaitsRecipient = handover.pending > 0 && node.standing(node.self.id) === "member";
+      if (busy.length > 0 ? ++total <= MAX_STALLS : awaitsRecipient && ++forRecipients < STALLS_OF_RECIPIENTS) return;
       const waitedFor = "a node that takes a state, or onLeave of an extension";
       node.logger.warn({ waitedFor }, "a step of leaving took too long; the node goes on with the next");
       skip();

@@ -111,6 +111,7 @@ describe("a node whose actors need longer than a step of leaving", () => {
     expect(world.problems).toMatchObject([
       { actor: expect.stringContaining("stuck"), waitedFor: "onPassivate or onStop" },
     ]);
+    expect(await leaving.terminated).toEqual({ reason: "left", lostStates: 1 });
   });
 
   it("gives up an entity that hangs, and hands over the slow ones and all others", async () => {

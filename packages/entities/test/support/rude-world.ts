@@ -164,3 +164,9 @@ export function neighbours(count: number, prefix = "k"): string[] {
 export function countingFrom(first: number, outcomes: readonly unknown[]): number[] {
   return outcomes.map((_, at) => first + at);
 }
+
+export async function readAll<T>(values: AsyncIterable<T>): Promise<T[]> {
+  const all: T[] = [];
+  for await (const value of values) all.push(value);
+  return all;
+}
