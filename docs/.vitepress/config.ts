@@ -133,6 +133,7 @@ export default defineConfig({
           { text: "Scheduled jobs", link: "/guide/scheduled-jobs" },
           { text: "Leases", link: "/guide/leases" },
           { text: "Fencing tokens", link: "/guide/fencing" },
+          { text: "Moves", link: "/guide/moves" },
         ],
       },
       {

@@ -13,7 +13,8 @@ it.each([...new Set([...page.matchAll(/`([\w./-]+\.ts)`/g)].map(([, path = ""]) 
   },
 );
 
-it("the architecture page lists every package", () => {
-  const missing = workspacePackages().filter(({ manifest }) => !page.includes(`\`${manifest.name}\``));
+it("the page on packages lists every package", () => {
+  const table = readFileSync(join(REPOSITORY, "docs/reference/packages.md"), "utf8");
+  const missing = workspacePackages().filter(({ manifest }) => !table.includes(`\`${manifest.name}\``));
   expect(missing.map(({ manifest }) => manifest.name)).toEqual([]);
 });
