@@ -6,6 +6,7 @@ import { runAll } from "./lib/pool.ts";
 import { Progress } from "./lib/progress.ts";
 import type { Report, Task } from "./lib/protocol.ts";
 import { parseRange, parseSeeds, type SeedRange } from "./lib/seed-range.ts";
+import { makePlan } from "./rude/plan.ts";
 
 const HELP = `npm run simulate -- [options]
 
@@ -13,11 +14,12 @@ const HELP = `npm run simulate -- [options]
   --seeds 2000     runs the seeds 1 to 2000, or a range such as 501-700 (default: 200)
   --about TEXT     only scenarios whose description contains this: "first start", "actors", "keep-majority", "9 nodes"
   --planned        only scenarios without faults: rolling restarts, nodes that start or leave together
+  --rude           scenarios whose programs hang, throw, block and give up; counts the kinds of violations
   --check TEXT     checks only the invariants whose name contains this text: "state", "no call"
   --trace          with --seed: prints each event with time and node; for a failing scenario, only the necessary ones
   --nodes 5-9      size of the clusters (default: 5-9; with --planned 3-6)
   --steps 25       events in a scenario besides the first starts (default: 25; with --planned 8)
-  --shards 1024    shards of entities: 1024 as in production, which is slower (default: ${FEW_SHARDS})
+  --shards 1024    shards of entities: 1024 as in production, which is slower (default: ${FEW_SHARDS}; with --rude 1024)
   --workers 2      number of processes (default: 2)
   --twice 50       runs every 50th seed twice and compares the traces (default: 50; 0: never)
   --mutants        adds known faults to the code, one at a time, and prints which seed detects each
@@ -31,6 +33,7 @@ const { values: options } = parseArgs({
     seeds: { type: "string", default: "200" },
     about: { type: "string" },
     planned: { type: "boolean", default: false },
+    rude: { type: "boolean", default: false },
     check: { type: "string" },
     trace: { type: "boolean", default: false },
     nodes: { type: "string" },
@@ -59,7 +62,10 @@ async function main(): Promise<number> {
     twice: number;
   };
   try {
-    const { check, planned } = options;
+    const { check, planned, rude } = options;
+    if (rude && (planned || options.nodes !== undefined || options.steps !== undefined)) {
+      throw new Error("--rude excludes --planned, --nodes and --steps");
+    }
     const nodes = parseRange("--nodes", options.nodes ?? (planned ? "3-6" : "5-9"));
     if (nodes.least < 2) throw new Error(`--nodes takes numbers from 2, not ${options.nodes}`);
     const steps = parseRange("--steps", options.steps ?? (planned ? "8" : "25")).most;
@@ -69,9 +75,10 @@ async function main(): Promise<number> {
         nodes: [nodes.least, nodes.most],
         steps,
         ...(planned ? { plannedMoves: true } : {}),
+        ...(rude ? { rude } : {}),
         ...(check === undefined ? {} : { check }),
       },
-      shards: options.shards === undefined ? FEW_SHARDS : parseRange("--shards", options.shards).most,
+      shards: parseRange("--shards", options.shards ?? `${rude ? 1_024 : FEW_SHARDS}`).most,
       workers: parseRange("--workers", options.workers).most,
       twice: options.twice === "0" ? 0 : parseRange("--twice", options.twice).most,
     };
@@ -94,7 +101,7 @@ async function main(): Promise<number> {
   if (chosen.length === 0) {
     console.error(`No scenario of these seeds matches "${options.about}". Examples of their descriptions:`);
     for (let seed = seeds.first; seed <= Math.min(seeds.last, seeds.first + 4); seed++) {
-      console.error(`  ${describeStory(seed, task)}`);
+      console.error(`  ${describe(seed, task)}`);
     }
     return 2;
   }
@@ -119,15 +126,20 @@ async function main(): Promise<number> {
 }
 
 /** The seeds whose description contains `about`. */
-function chooseSeeds({ first, last }: SeedRange, about: string | undefined, options: StoryOptions): number[] {
+function chooseSeeds({ first, last }: SeedRange, about: string | undefined, task: StoryOptions): number[] {
   const all = Array.from({ length: last - first + 1 }, (_, index) => first + index);
-  return about === undefined ? all : all.filter((seed) => describeStory(seed, options).includes(about));
+  return about === undefined ? all : all.filter((seed) => describe(seed, task).includes(about));
+}
+
+function describe(seed: number, task: StoryOptions): string {
+  return options.rude ? makePlan(seed).about : describeStory(seed, task);
 }
 
 /** The given options that a command needs to repeat a scenario. */
 function scenarioFlags(): string {
   const given = (["nodes", "steps", "shards"] as const).filter((name) => options[name] !== undefined);
-  return `${options.planned ? "--planned " : ""}${given.map((name) => `--${name} ${options[name]} `).join("")}--trace `;
+  const profile = options.rude ? "--rude " : options.planned ? "--planned " : "";
+  return `${profile}${given.map((name) => `--${name} ${options[name]} `).join("")}--trace `;
 }
 
 /** @returns the exit code */
@@ -138,10 +150,8 @@ function printReport(report: Report): number {
   }
   const { seed, about, frames, virtualMs, agreedAfterMs, trace } = report;
   console.log(`Seed ${seed} (${about}): all invariants held.`);
-  console.log(
-    `${frames} frames in ${Math.round(virtualMs)} virtual ms; ` +
-      `all nodes agreed ${agreedAfterMs} ms after the last fault.`,
-  );
+  const agreed = agreedAfterMs === undefined ? "" : `; all nodes agreed ${agreedAfterMs} ms after the last fault`;
+  console.log(`${frames} frames in ${Math.round(virtualMs)} virtual ms${agreed}.`);
   console.log(`Trace ${trace}${options.trace ? "" : ", equal in two runs"}.`);
   return 0;
 }

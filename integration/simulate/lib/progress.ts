@@ -12,6 +12,7 @@ export class Progress {
   readonly #failures = new Map<string, number[]>();
   readonly #timer: NodeJS.Timeout;
   #done = 0;
+  #failed = 0;
   #frames = 0;
   #virtualMs = 0;
   #slowest: { readonly seed: number; readonly ms: number } | undefined;
@@ -24,7 +25,7 @@ export class Progress {
   }
 
   get failed(): number {
-    return [...this.#failures.values()].reduce((sum, seeds) => sum + seeds.length, 0);
+    return this.#failed;
   }
 
   add(report: Report): void {
@@ -32,12 +33,14 @@ export class Progress {
     if (report.kind === "held") {
       this.#frames += report.frames;
       this.#virtualMs += report.virtualMs;
-      const ms = report.agreedAfterMs ?? 0;
-      if (ms > (this.#slowest?.ms ?? -1)) this.#slowest = { seed: report.seed, ms };
+      const ms = report.agreedAfterMs;
+      if (ms !== undefined && ms > (this.#slowest?.ms ?? -1)) this.#slowest = { seed: report.seed, ms };
       return;
     }
-    const seeds = this.#failures.get(report.invariant) ?? [];
-    this.#failures.set(report.invariant, [...seeds, report.seed]);
+    this.#failed++;
+    for (const invariant of [report.invariant, ...(report.others ?? [])]) {
+      this.#failures.set(invariant, [...(this.#failures.get(invariant) ?? []), report.seed]);
+    }
     this.#clear();
     console.log(`${report.message}\nReproduce with: npm run simulate -- ${this.#again}--seed ${report.seed}\n`);
   }
@@ -55,7 +58,8 @@ export class Progress {
     }
     if (this.#done < this.#total) console.log(`Interrupted: ${this.#total - this.#done} seeds did not run.`);
     else if (this.failed === 0) console.log("All invariants held.");
-    for (const [invariant, seeds] of this.#failures) {
+    if (this.failed > 0) console.log(`Kinds of violations: ${this.#failures.size}, in ${this.failed} scenarios.`);
+    for (const [invariant, seeds] of [...this.#failures].sort(([one], [other]) => one.localeCompare(other))) {
       console.log(`Violated ${seeds.length} times: "${invariant}", with the seeds ${seeds.slice(0, 20).join(", ")}`);
     }
   }

@@ -6,6 +6,8 @@ export interface Task {
   readonly nodes: readonly [least: number, most: number];
   readonly steps: number;
   readonly plannedMoves?: boolean;
+  /** Whether the programs are rude. The seed alone decides the size and the steps then. */
+  readonly rude?: boolean;
   /** Checks only the invariants whose name contains this text. */
   readonly check?: string;
   /** The events of the scenario. Default: generated from the seed. */
@@ -33,6 +35,8 @@ export type Report =
       readonly kind: "failed";
       readonly seed: number;
       readonly invariant: string;
+      /** Further violated invariants, if the scenario continues after the first. */
+      readonly others?: readonly string[];
       readonly message: string;
       /** The events that are necessary for the failure. */
       readonly operations?: readonly Operation[];

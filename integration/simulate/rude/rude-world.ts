@@ -1,0 +1,192 @@
+import { type ClusterSystem, keepMajority, leaseMajority, type Termination, timeoutDowning } from "@rollcall/cluster";
+import { isActorError, wireType } from "@rollcall/cluster/actors";
+import type { Random } from "@rollcall/core";
+import { FrameTrace, SimulatedCluster, seededRandom } from "@rollcall/testkit";
+import { between, type Plan, pick } from "./plan.ts";
+import type { Rule, Violation } from "./rules.ts";
+
+/** A class that only some nodes have registered. */
+export class Money {
+  readonly cents: number;
+
+  constructor(cents: number) {
+    this.cents = cents;
+  }
+}
+
+const MONEY = wireType({
+  name: "money",
+  class: Money,
+  encode: ({ cents }) => cents,
+  decode: (cents: number) => new Money(cents),
+});
+
+const STRATEGIES = { timeoutDowning, keepMajority, leaseMajority };
+
+/** One process. Times are virtual milliseconds. */
+export interface RudeNode {
+  readonly system: ClusterSystem;
+  readonly host: string;
+  readonly knowsMoney: boolean;
+  /** When it logged errors. */
+  readonly errorsAt: readonly number[];
+  leavesAt?: number;
+  termination?: Termination & { readonly lostStates?: number };
+  /** When its last pause ended, or will end. */
+  pausedUntil?: number;
+}
+
+/** What all nodes run. */
+export interface RudeProgram {
+  start(node: RudeNode): void;
+  /** Called once the first cluster has formed. */
+  begin?(): void;
+  /** Called when the cluster has rested after the last step. May advance the clock. */
+  finish?(): void | Promise<void>;
+}
+
+/** The nodes of a scenario, their supervisor, and the violations so far. */
+export class RudeWorld {
+  readonly plan: Plan;
+  readonly cluster: SimulatedCluster;
+  readonly frames = new FrameTrace();
+  readonly random: Random;
+  readonly programs: RudeProgram[] = [];
+  readonly nodes: RudeNode[] = [];
+  readonly violations = new Map<Rule, Violation>();
+  /** When the last pause of any node ended, or will end. */
+  pausedUntil = Number.NEGATIVE_INFINITY;
+  /** Whether the steps are over. The programs begin nothing rude then. */
+  isResting = false;
+  readonly #onTrace: ((line: string) => void) | undefined;
+  #hosts = 0;
+
+  constructor(plan: Plan, onTrace?: (line: string) => void) {
+    this.plan = plan;
+    this.#onTrace = onTrace;
+    this.random = seededRandom(`${plan.seed} rude world`);
+    this.cluster = new SimulatedCluster({
+      seed: plan.seed,
+      discovery: true,
+      leases: true,
+      retransmits: true,
+      trace: this.frames,
+    });
+  }
+
+  get now(): number {
+    return this.cluster.clock.now();
+  }
+
+  get running(): RudeNode[] {
+    return this.nodes.filter(({ system }) => this.cluster.isRunning(system));
+  }
+
+  /** The nodes that are up in their own view, and neither paused nor leaving. */
+  get active(): RudeNode[] {
+    return this.running.filter(({ pausedUntil = -1, leavesAt, system: { cluster } }) => {
+      const isUp = cluster.membership.get(cluster.self.id)?.status === "up";
+      return isUp && leavesAt === undefined && pausedUntil < this.now;
+    });
+  }
+
+  /** Starts a process, which the supervisor restarts if it is downed. */
+  async start(host = `10.0.0.${++this.#hosts}`): Promise<RudeNode> {
+    const { habits, size, strategy } = this.plan;
+    const knowsMoney = !habits.has("unreadable states") || this.nodes.length < size || this.random() < 0.3;
+    const errorsAt: number[] = [];
+    const log = (level: string) => (details: object, message: string) => {
+      if (level === "error") errorsAt.push(this.now);
+      if (this.#onTrace !== undefined) this.tell(`${host} logs ${level}: ${message} ${describe(details)}`);
+    };
+    const system = await this.cluster.start({
+      host,
+      configure(settings) {
+        settings.downing = STRATEGIES[strategy]();
+        if (strategy === "keepMajority") settings.formation.minimumMembers = Math.floor(size / 2) + 1;
+        settings.actors.types = knowsMoney ? [MONEY] : [];
+        settings.logger = { debug() {}, info() {}, warn: log("warn"), error: log("error") };
+      },
+    });
+    const node: RudeNode = { system, host, knowsMoney, errorsAt };
+    this.nodes.push(node);
+    this.tell(`${host} starts${knowsMoney ? "" : " without the wire type"}`);
+    for (const program of this.programs) program.start(node);
+    void system.terminated.then((termination) => {
+      node.termination = termination;
+      this.tell(`${host} has ended: ${JSON.stringify(termination)}`);
+      if (node.leavesAt === undefined) this.#restartLater(node);
+    });
+    return node;
+  }
+
+  kill(node: RudeNode): void {
+    this.tell(`${node.host} is killed`);
+    this.cluster.kill(node.system);
+    this.#restartLater(node);
+  }
+
+  /** Stops a process. Resolves when it continues, so a method that blocks the event loop awaits this. */
+  pause(node: RudeNode, ms: number): Promise<void> {
+    this.tell(`${node.host} stands still for ${Math.round(ms)} ms`);
+    node.pausedUntil = Math.max(node.pausedUntil ?? 0, this.now + ms);
+    this.pausedUntil = Math.max(this.pausedUntil, node.pausedUntil);
+    this.cluster.pause(node.system, ms);
+    return this.sleep(node, ms);
+  }
+
+  /** Whether a pause may have delayed something that began at this time. */
+  wasPausedSince(atMs: number): boolean {
+    return this.pausedUntil + 2_000 > atMs;
+  }
+
+  /** Never resolves if the process is killed. */
+  sleep({ system }: RudeNode, ms: number): Promise<void> {
+    return new Promise((resolve) => void this.cluster.clockOf(system).schedule(ms, resolve));
+  }
+
+  /** Calls `act` again and again with a random active node, on average every `ms`, until the rest begins. */
+  repeat(ms: number, act: (node: RudeNode) => void): void {
+    this.cluster.clock.schedule(between(this.random, 0.5, 1.5) * ms, () => {
+      if (this.isResting) return;
+      const { active } = this;
+      if (active.length > 0) act(pick(this.random, active));
+      this.repeat(ms, act);
+    });
+  }
+
+  /** Keeps the first violation of each rule. The scenario continues. */
+  violate(rule: Rule, message: string): void {
+    if (this.violations.has(rule)) return;
+    this.tell(`VIOLATES "${rule}": ${message}`);
+    this.violations.set(rule, { invariant: rule, message: `After ${Math.round(this.now)} virtual ms: ${message}` });
+  }
+
+  tell(what: string): void {
+    this.#onTrace?.(`${this.now.toFixed(1).padStart(9)}  ${what}`);
+  }
+
+  #restartLater({ host }: RudeNode): void {
+    this.cluster.clock.schedule(between(this.random, 500, 5_000), () => void this.start(host));
+  }
+}
+
+/** How a call failed. */
+export interface Failure {
+  readonly code: string;
+  readonly message: string;
+}
+
+/** Resolves with undefined if the call succeeds. */
+export function failureOf(call: Promise<unknown>): Promise<Failure | undefined> {
+  return call.then(
+    () => undefined,
+    (error: unknown) => ({ code: isActorError(error) ? error.code : "OTHER", message: String(error) }),
+  );
+}
+
+function describe(details: object): string {
+  return Object.entries(details)
+    .map(([name, value]) => `| ${name}: ${String(value).slice(0, 200)}`)
+    .join(" ");
+}

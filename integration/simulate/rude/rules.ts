@@ -1,0 +1,37 @@
+/** The invariants of scenarios with rude programs. Each name begins with its topic. */
+export const RULES = Object.freeze({
+  writable: "fences: after the healing, every entity can write again",
+  jobWritable: "fences: after the healing, a job can write again",
+  hasFence: "fences: planned moves need no registry",
+  keepsState: "state: planned moves keep every state",
+  keepsWhileBusy: "state: a leave keeps every state while another member is busy",
+  retriesHook: "state: a hook that fails once loses no state",
+  keepsUnreadable: "state: a state that one node cannot read is kept",
+  namesUnreadable: "state: a call to an unreadable state fails with an error that names it",
+  tellsLoss: "state: the log and terminated report each loss",
+  polite: "waits: polite keys are not affected by rude ones",
+  moveEnds: "waits: a call that never ends delays a move for a limited time",
+  leaveEnds: "waits: a leave ends within 12 s",
+  noLoop: "waits: an entity that stops itself does not restart in a loop",
+  givenUp: "waits: a call that was given up is not begun",
+  notIdle: "streams: a stream keeps its entity from being idle",
+  endsFirst: "streams: a stream has ended before onPassivate",
+  endsWithReader: "streams: a stream ends when its reader goes",
+  survivesJoin: "streams: a node that joins cuts no short stream",
+  once: "jobs: no time runs twice",
+  onceIfBlocking: "jobs: a run that blocks is not repeated",
+  onceAfterPause: "jobs: an owner that wakes from a pause doubles no run",
+  oneCluster: "partitions: restarted nodes form no second cluster",
+  survives: "partitions: a crash ends no other node",
+  linkResolved: "partitions: a broken link is resolved within a minute",
+  recovers: "partitions: all nodes are up within two minutes after a fault",
+  waitsForOwner: "after a crash: calls that were never sent wait for the next owner",
+});
+
+export type Rule = (typeof RULES)[keyof typeof RULES];
+
+/** The first violation of a rule in a scenario. */
+export interface Violation {
+  readonly invariant: string;
+  readonly message: string;
+}

@@ -1,0 +1,56 @@
+import type { Report, Task } from "../lib/protocol.ts";
+import { BurstsProgram } from "./bursts-program.ts";
+import { CountersProgram } from "./counters-program.ts";
+import { JobsProgram } from "./jobs-program.ts";
+import { makePlan, type Plan } from "./plan.ts";
+import { RudeWorld } from "./rude-world.ts";
+import type { Violation } from "./rules.ts";
+import { Steps } from "./steps.ts";
+import { StorageProgram } from "./storage-program.ts";
+import { StreamsProgram } from "./streams-program.ts";
+
+/** The rest after the last step, in milliseconds. After planned moves, it outlasts the deadline of a move. */
+const REST_MS = { planned: 45_000, faults: 10_000 };
+
+/** Runs the scenario with rude programs of one seed to its end, and reports each rule that it violates. */
+export async function runRude({ check = "", seed, twice }: Task, onTrace?: (line: string) => void): Promise<Report> {
+  const plan = makePlan(seed);
+  const { frames, now, violations } = await play(plan, onTrace);
+  const found: Violation[] = [...violations.values()].filter(({ invariant }) => invariant.includes(check));
+  if (twice && (await play(plan)).frames.digest !== frames.digest) {
+    found.push({ invariant: "the same seed gives the same trace", message: "Two runs differ." });
+  }
+  const { about } = plan;
+  const [first] = found;
+  if (first === undefined) {
+    const trace = frames.digest;
+    return { kind: "held", seed, about, trace, frames: frames.frames, virtualMs: now, agreedAfterMs: undefined };
+  }
+  const lines = found.map(({ invariant, message }) => `  "${invariant}". ${message}`);
+  const message = `Seed ${seed} (${about}) violates:\n${lines.join("\n")}`;
+  const others = found.slice(1).map(({ invariant }) => invariant);
+  return { kind: "failed", seed, invariant: first.invariant, others, message };
+}
+
+async function play(plan: Plan, onTrace?: (line: string) => void): Promise<RudeWorld> {
+  const world = new RudeWorld(plan, onTrace);
+  const [counters, jobs] = [new CountersProgram(world), new JobsProgram(world)];
+  world.programs.push(counters, jobs, new StorageProgram(world));
+  if (plan.habits.has("bursts")) world.programs.push(new BurstsProgram(world));
+  if (plan.habits.has("streams")) world.programs.push(new StreamsProgram(world));
+  const steps = new Steps(world, counters, jobs);
+  for (let count = 0; count < plan.size; count++) await world.start();
+  if (!(await steps.recover())) return world;
+  for (const program of world.programs) program.begin?.();
+  for (const step of plan.steps) {
+    await steps.perform(step);
+    if (!(await steps.recover())) return world;
+  }
+  world.tell("the steps are over");
+  world.isResting = true;
+  await world.cluster.clock.advance(plan.isPlanned ? REST_MS.planned : REST_MS.faults);
+  // A strategy may still act on the last fault.
+  if (!(await steps.recover())) return world;
+  for (const program of world.programs) await program.finish?.();
+  return world;
+}
