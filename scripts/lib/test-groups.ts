@@ -28,6 +28,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "integration/cluster/two-copies.test.ts": [],
   "integration/consul/": ["consul"],
   "integration/dns/": ["bind", "knot", "dnsmasq", "coredns"],
+  "integration/entities/faults.test.ts": ["postgres"],
   "integration/entities/moves.test.ts": [],
   "integration/etcd/": ["etcd-old", "etcd-new"],
   "integration/failure/broken-connections.test.ts": [],
