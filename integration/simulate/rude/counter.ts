@@ -116,7 +116,7 @@ export class Counter extends DistributedActor.with("add", "block") implements En
   }
 
   async #hangOnce(): Promise<void> {
-    if (this.#record.hangsOn !== undefined || this.#world.isResting) return;
+    if (this.#record.hangsOn !== undefined || this.#world.isOver) return;
     this.#record.hangsOn = this.#node;
     await never();
   }

@@ -84,7 +84,7 @@ export class CountersProgram implements RudeProgram {
     void failureOf(this.#of(node).get(pick(this.#world.random, this.#polite).key).block(ms));
   }
 
-  async finish(): Promise<void> {
+  async checkAtRest(): Promise<void> {
     const world = this.#world;
     if (!world.plan.isPlanned) return;
     this.callAll();
@@ -110,7 +110,7 @@ export class CountersProgram implements RudeProgram {
       record.callEndedAt = undefined;
       record.starts = 0;
     }
-    const [atMs, isAtRest] = [world.now, world.isResting];
+    const [atMs, isAtRest] = [world.now, world.isOver];
     const failure = await failureOf(this.#of(node).get(key).add());
     record.callEndedAt = world.now;
     if (failure === undefined || node.leavesAt !== undefined || world.wasPausedSince(atMs)) return;

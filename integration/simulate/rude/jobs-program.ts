@@ -3,7 +3,7 @@ import type { RudeNode, RudeProgram, RudeWorld } from "./rude-world.ts";
 import { RULES, type Rule } from "./rules.ts";
 import { FencedStorage } from "./storage-program.ts";
 
-/** At the end, the last write of the job is at most this old, in milliseconds. */
+/** At rest, the last write of the job is at most this old, in milliseconds. */
 const WROTE_WITHIN_MS = 10_000;
 const EXPORT_MS = 1_500;
 
@@ -65,7 +65,7 @@ export class JobsProgram implements RudeProgram {
     this.#blockMs = ms;
   }
 
-  finish(): void {
+  checkAtRest(): void {
     const agoMs = Math.round(this.#world.now - this.#wroteAt);
     if (agoMs <= WROTE_WITHIN_MS) return;
     this.#world.violate(RULES.jobWritable, `billing on ${this.owner?.host} has not written for ${agoMs} ms`);

@@ -41,8 +41,8 @@ export interface RudeProgram {
   start(node: RudeNode): void;
   /** Called once the first cluster has formed. */
   begin?(): void;
-  /** Called when the cluster has rested after the last step. May advance the clock. */
-  finish?(): void | Promise<void>;
+  /** Called when the cluster has rested after a fault, and after the last step. May advance the clock. */
+  checkAtRest?(): void | Promise<void>;
 }
 
 /** The nodes of a scenario, their supervisor, and the violations so far. */
@@ -57,7 +57,7 @@ export class RudeWorld {
   /** When the last pause of any node ended, or will end. */
   pausedUntil = Number.NEGATIVE_INFINITY;
   /** Whether the steps are over. The programs begin nothing rude then. */
-  isResting = false;
+  isOver = false;
   readonly #onTrace: ((line: string) => void) | undefined;
   #hosts = 0;
 
@@ -120,10 +120,12 @@ export class RudeWorld {
     return node;
   }
 
+  /** Kills a process. It restarts soon, or is replaced later on another host. */
   kill(node: RudeNode): void {
     this.tell(`${node.host} is killed`);
     this.cluster.kill(node.system);
-    this.#restartLater(node);
+    if (this.random() < 0.5) this.#restartLater(node);
+    else this.cluster.clock.schedule(between(this.random, 5_000, 15_000), () => void this.start());
   }
 
   /** Stops a process. Resolves when it continues, so a method that blocks the event loop awaits this. */
@@ -145,10 +147,10 @@ export class RudeWorld {
     return new Promise((resolve) => void this.cluster.clockOf(system).schedule(ms, resolve));
   }
 
-  /** Calls `act` again and again with a random active node, on average every `ms`, until the rest begins. */
+  /** Calls `act` again and again with a random active node, on average every `ms`, until the steps are over. */
   repeat(ms: number, act: (node: RudeNode) => void): void {
     this.cluster.clock.schedule(between(this.random, 0.5, 1.5) * ms, () => {
-      if (this.isResting) return;
+      if (this.isOver) return;
       const { active } = this;
       if (active.length > 0) act(pick(this.random, active));
       this.repeat(ms, act);

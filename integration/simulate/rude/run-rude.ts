@@ -9,7 +9,7 @@ import { Steps } from "./steps.ts";
 import { StorageProgram } from "./storage-program.ts";
 import { StreamsProgram } from "./streams-program.ts";
 
-/** The rest after the last step, in milliseconds. After planned moves, it outlasts the deadline of a move. */
+/** The rest before programs are checked, in milliseconds. After planned moves, it outlasts the deadline of a move. */
 const REST_MS = { planned: 45_000, faults: 10_000 };
 
 /** Runs the scenario with rude programs of one seed to its end, and reports each rule that it violates. */
@@ -35,22 +35,24 @@ export async function runRude({ check = "", seed, twice }: Task, onTrace?: (line
 async function play(plan: Plan, onTrace?: (line: string) => void): Promise<RudeWorld> {
   const world = new RudeWorld(plan, onTrace);
   const [counters, jobs] = [new CountersProgram(world), new JobsProgram(world)];
-  world.programs.push(counters, jobs, new StorageProgram(world));
+  world.programs.push(counters, new StorageProgram(world), jobs);
   if (plan.habits.has("bursts")) world.programs.push(new BurstsProgram(world));
   if (plan.habits.has("streams")) world.programs.push(new StreamsProgram(world));
   const steps = new Steps(world, counters, jobs);
   for (let count = 0; count < plan.size; count++) await world.start();
   if (!(await steps.recover())) return world;
   for (const program of world.programs) program.begin?.();
-  for (const step of plan.steps) {
+  for (const [at, step] of plan.steps.entries()) {
     await steps.perform(step);
-    if (!(await steps.recover())) return world;
+    if (!(await steps.recover())) break;
+    world.isOver = at === plan.steps.length - 1;
+    // Moves and crashes follow each other closely. After other faults, the next one could hide a refused fence.
+    if (!world.isOver && (plan.isPlanned || step === "kill")) continue;
+    world.tell("the cluster rests");
+    await world.cluster.clock.advance(plan.isPlanned ? REST_MS.planned : REST_MS.faults);
+    // A strategy may still act on the last fault.
+    if (!(await steps.recover())) break;
+    for (const program of world.programs) await program.checkAtRest?.();
   }
-  world.tell("the steps are over");
-  world.isResting = true;
-  await world.cluster.clock.advance(plan.isPlanned ? REST_MS.planned : REST_MS.faults);
-  // A strategy may still act on the last fault.
-  if (!(await steps.recover())) return world;
-  for (const program of world.programs) await program.finish?.();
   return world;
 }

@@ -120,7 +120,7 @@ export class Steps {
   async #partition(node: RudeNode): Promise<void> {
     const world = this.#world;
     const { cluster, plan, random } = world;
-    const hosts = [node, ...world.active.filter((other) => other !== node)].map(({ host }) => host);
+    const hosts = [node, ...world.active.filter((other) => other !== node).toReversed()].map(({ host }) => host);
     const count = Math.floor(hosts.length / 2);
     world.tell(`${hosts.slice(0, count).join(", ")} cannot reach the others`);
     cluster.network.partition(hosts.slice(0, count), hosts.slice(count));

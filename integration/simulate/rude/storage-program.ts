@@ -5,7 +5,7 @@ import { failureOf, type RudeNode, type RudeProgram, type RudeWorld } from "./ru
 import { RULES } from "./rules.ts";
 
 const KEYS = Array.from({ length: 40 }, (_, number) => `account.${number}`);
-/** At the end, each key gets this many calls, two seconds apart. One of them has to write. */
+/** At rest, each key gets this many calls, two seconds apart. One of them has to write. */
 const ATTEMPTS = 5;
 
 /** The two statements of the page on fencing. */
@@ -93,7 +93,7 @@ export class StorageProgram implements RudeProgram {
     this.#world.repeat(250, (node) => void failureOf(this.#pay(node, pick(this.#world.random, KEYS))));
   }
 
-  async finish(): Promise<void> {
+  async checkAtRest(): Promise<void> {
     const world = this.#world;
     const refused = new Map(KEYS.map((key) => [key, "no response"]));
     for (let attempt = 0; attempt < ATTEMPTS && refused.size > 0; attempt++) {
