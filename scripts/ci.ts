@@ -58,6 +58,7 @@ const results = await runSteps([
   { name: "all shards", command: run("simulate", "--", "--seeds", "60", "--shards", "1024") },
   { name: "small clusters", command: run("simulate", "--", "--seeds", "1000", "--nodes", "2-5", "--steps", "8") },
   { name: "planned moves", command: run("simulate", "--", "--planned", "--seeds", "200") },
+  { name: "rude programs", command: run("simulate", "--", "--rude", "--seeds", "24", "--twice", "24") },
   { name: "large simulation", command: run("simulate", "--", "--seeds", "2", "--nodes", "100") },
   { name: "servers", command: run("test:servers"), env },
   // After the servers, because it needs Consul.

@@ -125,7 +125,7 @@ export class Steps {
     world.tell(`${hosts.slice(0, count).join(", ")} cannot reach the others`);
     cluster.network.partition(hosts.slice(0, count), hosts.slice(count));
     let overlapMs = 0;
-    for (let leftMs = pick(random, [5_000, 20_000, 90_000]); leftMs > 0; leftMs -= 1_000) {
+    for (let leftMs = pick(random, [5_000, 20_000, 70_000, 70_000]); leftMs > 0; leftMs -= 1_000) {
       await this.#pass(1_000);
       const strangers = plan.strategy === "timeoutDowning" ? undefined : this.#findStrangers();
       overlapMs = strangers === undefined ? 0 : overlapMs + 1_000;
