@@ -7,8 +7,8 @@ import { RULES } from "./rules.ts";
 const LEAVE_MS = 12_000;
 const RECOVERY_MS = 120_000;
 const LINK_MS = 60_000;
-/** How long two clusters may overlap while the losing side shuts down, in milliseconds. */
-const OVERLAP_MS = 30_000;
+/** How long two clusters may overlap, in milliseconds. The losers of a partition need time to go down. */
+const OVERLAP_MS = { losers: 30_000, restarted: 5_000 };
 /** How long after a crash every peer has seen its connection break, in milliseconds. */
 const RESET_MS = 50;
 
@@ -124,25 +124,29 @@ export class Steps {
     const count = Math.floor(hosts.length / 2);
     world.tell(`${hosts.slice(0, count).join(", ")} cannot reach the others`);
     cluster.network.partition(hosts.slice(0, count), hosts.slice(count));
+    const before = new Set(world.nodes);
     let overlapMs = 0;
     for (let leftMs = pick(random, [5_000, 20_000, 70_000, 70_000]); leftMs > 0; leftMs -= 1_000) {
       await this.#pass(1_000);
-      const strangers = plan.strategy === "timeoutDowning" ? undefined : this.#findStrangers();
-      overlapMs = strangers === undefined ? 0 : overlapMs + 1_000;
-      if (overlapMs > OVERLAP_MS) world.violate(RULES.oneCluster, `${strangers} have been up in two clusters for 30 s`);
+      const strangers = plan.strategy === "timeoutDowning" ? [] : this.#findStrangers();
+      overlapMs = strangers.length === 0 ? 0 : overlapMs + 1_000;
+      const limitMs = strangers.every((each) => before.has(each)) ? OVERLAP_MS.losers : OVERLAP_MS.restarted;
+      if (overlapMs <= limitMs) continue;
+      const names = strangers.map(({ host }) => host).join(" and ");
+      world.violate(RULES.oneCluster, `${names} are up in two clusters, which have overlapped for ${overlapMs} ms`);
     }
     this.#heal();
   }
 
-  /** Two nodes that are up, and not members to each other. */
-  #findStrangers(): string | undefined {
+  /** Two nodes that are up, and not members to each other. Empty if there are none. */
+  #findStrangers(): RudeNode[] {
     const { active } = this.#world;
     const ignores = (one: RudeNode, other: RudeNode) => (statusOf(other, one.system.cluster) ?? "down") === "down";
     for (const one of active) {
       const other = active.find((each) => ignores(one, each) && ignores(each, one));
-      if (other !== undefined) return `${one.host} and ${other.host}`;
+      if (other !== undefined) return [one, other];
     }
-    return undefined;
+    return [];
   }
 
   /** The link is resolved if one of its nodes has ended, or if calls get through. */
