@@ -313,7 +313,7 @@ export class ActorRuntime extends ActorServices {
   async leave(onProgress = () => {}): Promise<void> {
     if (this.#state !== "running") return;
     this.#windUp = new WindUp({ node: this.node, actors: this.#actors, handover: this.handover, onProgress });
-    await this.#windUp.handOver(this.prepareToLeave(onProgress));
+    await this.#windUp.handOver(this.prepareToLeave(this.#windUp.progressed));
     if (this.#state === "running") this.#state = "leaving";
     await this.#windUp.drain();
     // The last answers must be sent before the other nodes learn that this node is down, which fails pending calls.

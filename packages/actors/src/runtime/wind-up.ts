@@ -12,6 +12,8 @@ const STALLS_OF_HANDOVER = 3;
 const MAX_STALLS = 2 * STALLS_OF_HANDOVER;
 /** Number of stalls for which states wait for a member that is busy. */
 const STALLS_OF_RECIPIENTS = 4;
+/** While other actors make progress, the busy ones are noted this often, in milliseconds. */
+const NOTE_EVERY_MS = 500;
 
 export interface WindUpContext {
   readonly node: ActorRuntimeContext;
@@ -30,10 +32,22 @@ export interface WindUpContext {
 export class WindUp {
   readonly #context: WindUpContext;
   #onStall: (() => void) | undefined;
+  /** The calls and hooks of singletons and entities that were seen in progress: since when, and in how many stalls. */
+  #busy = new Map<ActorCell, { readonly work: string; readonly since: number; stalls: number }>();
+  #notedAt = Number.NEGATIVE_INFINITY;
+  /** When the time limit of the step last began. */
+  #waitsSince = 0;
 
   constructor(context: WindUpContext) {
     this.#context = context;
   }
+
+  /** A part of the handover is done. */
+  readonly progressed = (): void => {
+    this.#waitsSince = this.#context.node.clock.now();
+    if (this.#waitsSince >= this.#notedAt + NOTE_EVERY_MS) this.#noteBusy();
+    this.#context.onProgress();
+  };
 
   /** @returns whether the node should wait once more */
   stalled(): boolean {
@@ -44,17 +58,19 @@ export class WindUp {
 
   /** @param hooks resolves when the leave hooks of all extensions have */
   async handOver(hooks: Promise<void>): Promise<void> {
-    const { actors, handover, node } = this.#context;
-    const stalls = new Map<string, number>();
+    const { handover, node } = this.#context;
     let total = 0;
     let forRecipients = 0;
+    this.#waitsSince = node.clock.now();
     await this.#step(hooks, (skip) => {
-      const busy = actors.all.filter((cell) => !cell.isIdle && actors.moves(cell));
-      for (const cell of busy) {
-        const work = `${cell.name} ${cell.handled} ${cell.current}`;
-        const count = (stalls.get(work) ?? 0) + 1;
-        stalls.set(work, count);
-        if (count >= STALLS_OF_HANDOVER) this.#abandon(cell);
+      const now = node.clock.now();
+      const limitMs = STALLS_OF_HANDOVER * (now - this.#waitsSince);
+      this.#waitsSince = now;
+      this.#noteBusy();
+      const busy = [...this.#busy];
+      for (const [cell, seen] of busy) {
+        // The progress of other actors only puts this off until the next stall.
+        if (++seen.stalls >= STALLS_OF_HANDOVER || now - seen.since >= limitMs) this.#abandon(cell);
       }
       // The members that have downed a node take no states from it.
       const awaitsRecipient = handover.pending > 0 && node.standing(node.self.id) === "member";
@@ -74,6 +90,19 @@ export class WindUp {
       for (const cell of behind) void cell.stop(undefined, () => new Refusal("SHUT_DOWN", why));
       if (behind.length === 0) for (const cell of actors.all) this.#abandon(cell);
     });
+  }
+
+  #noteBusy(): void {
+    const { actors, node } = this.#context;
+    const before = this.#busy;
+    this.#notedAt = node.clock.now();
+    this.#busy = new Map();
+    for (const cell of actors.all) {
+      if (cell.isIdle || !actors.moves(cell)) continue;
+      const work = `${cell.handled} ${cell.current}`;
+      const seen = before.get(cell);
+      this.#busy.set(cell, seen?.work === work ? seen : { work, since: this.#notedAt, stalls: 0 });
+    }
   }
 
   async #step(work: Promise<void>, onStall: (skip: () => void) => void): Promise<void> {
