@@ -1,10 +1,13 @@
 import { readFile } from "node:fs/promises";
+import { systemClock } from "@rollcall/core";
 import type { DefinedLease } from "@rollcall/core/lease";
 import { createLeaseTableSql, type PostgresLeaseOptions, postgresLease } from "@rollcall/postgres";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { ADMIN, type PgBouncer, type Postgres, PostgresServer, startPgBouncer } from "../servers/postgres.ts";
 import { pgbouncer, postgres } from "./programs.ts";
+
+const DAY_MS = 86_400_000;
 
 /** A lease that is disposed after the test, with a table of its own. */
 function opened(options: Partial<PostgresLeaseOptions>): DefinedLease {
@@ -73,6 +76,7 @@ describe.skipIf(!postgres)("a lease in PostgreSQL", () => {
     for (const by of ["1 day", "-2 days", "3 days"]) {
       const held = await a.acquire("billing", { owner: "a" });
       await admin.query("UPDATE clock.ahead SET by = $1", [by]);
+      expect(await opened(options).acquire("billing", { owner: "new" })).toBeUndefined();
       expect(await b.acquire("billing", { owner: "b" })).toBeUndefined();
       expect(await b.acquire("billing", { owner: "b" })).toBeUndefined();
       await held?.release();
@@ -83,6 +87,20 @@ describe.skipIf(!postgres)("a lease in PostgreSQL", () => {
     expect(tokens).toEqual([...new Set(tokens)].sort((one, other) => one - other));
     const aheadSeconds = (tokens.at(-1) as number) - (tokens[0] as number);
     expect(aheadSeconds).toBeGreaterThan(2 * 86_400);
+  });
+
+  it("gives the key of a crashed holder to a program that asks once, if the clocks of both agree", async () => {
+    const options = { url: server.url(), table: "crashed" };
+    const clockAt = (offsetMs: number) => ({ ...systemClock, wallTime: () => Date.now() + offsetMs });
+    const asksOnce = (key: string, offsetMs = 0) =>
+      opened({ ...options, clock: clockAt(offsetMs) }).acquire(key, { owner: "nightly" });
+    await opened({ ...options, clock: clockAt(-DAY_MS) }).acquire("living", { owner: "a" });
+    await admin.query(
+      `INSERT INTO crashed VALUES ('orders', 'dead', 'a', gen_random_uuid(), 1, 15000, now() - interval '16 s')`,
+    );
+    expect(await asksOnce("living", DAY_MS)).toBeUndefined();
+    expect(await asksOnce("dead", -DAY_MS)).toBeUndefined();
+    expect(await asksOnce("dead")).toBeDefined();
   });
 
   it("says which rights are missing before it is needed, and the documented ones are enough", async () => {

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { type OptionRules, readOptions, requireOption, systemClock } from "@rollcall/core";
+import { type OptionRules, readOptions, requireOption, systemClock, wallTime } from "@rollcall/core";
 import { type DefinedLease, defineLease, LastChanges, nextToken } from "@rollcall/core/lease";
 import { sessionsOf } from "./connections/borrowed.js";
 import { sessionsTo } from "./connections/pool.js";
@@ -51,10 +51,13 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
   const changes = new LastChanges(clock);
   const held = "service = $1 AND key = $2 AND acquisition = $3";
   // `xmin` is the transaction that has written this version of the row.
-  const select = `SELECT owner, ttl_ms, held.xmin::text AS version, 1000 * extract(epoch FROM clock_timestamp()) AS time_ms
+  const select = `SELECT owner, ttl_ms, held.xmin::text AS version, 1000 * extract(epoch FROM clock_timestamp()) AS time_ms,
+      1000 * extract(epoch FROM renewed_at) AS renewed_ms
     FROM (SELECT 1) AS one LEFT JOIN ${table.sql} AS held ON service = $1 AND key = $2`;
+  /** The later of two clocks, so that one that is behind does not make a holder look older than it is. */
+  const later = (nodeMs: string) => `greatest(clock_timestamp(), to_timestamp(${nodeMs}::float8 / 1000))`;
   const take = `INSERT INTO ${table.sql} AS held (service, key, owner, acquisition, token, ttl_ms, renewed_at)
-    VALUES ($1, $2, $4, $3, $7, $5, clock_timestamp())
+    VALUES ($1, $2, $4, $3, $7, $5, ${later("$8")})
     ON CONFLICT (service, key) DO UPDATE SET owner = excluded.owner, acquisition = excluded.acquisition,
       token = greatest(excluded.token, held.token + 1), ttl_ms = excluded.ttl_ms, renewed_at = excluded.renewed_at
     WHERE held.xmin::text = $6 RETURNING token`;
@@ -67,22 +70,26 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
       for (const [option, value] of Object.entries({ key, owner })) requireOption(name, option, holds(value), what);
       const acquisition = randomUUID();
       for (;;) {
+        const askedMs = wallTime(clock);
         const [row] = await run(signal, select, key);
         const version = row?.version ? String(row.version) : undefined;
+        const timeMs = Number(row?.time_ms);
         if (row && version && ![owner, null].includes(row.owner as string | null)) {
-          changes.saw(key, version, Number(row.ttl_ms));
-          if (changes.overdue(key) !== version) return undefined;
+          const isNew = changes.saw(key, version, Number(row.ttl_ms));
+          // A process that asks for the first time has only calendars. Those of the server and this node have to agree.
+          const isExpired = isNew && Math.min(timeMs, askedMs) - Number(row.renewed_ms) >= Number(row.ttl_ms);
+          if (!isExpired && changes.overdue(key) !== version) return undefined;
         }
         started(acquisition);
-        const timeMs = Number(row?.time_ms);
+        const values = [key, acquisition, owner, Math.ceil(ttlMs), version, nextToken(timeMs), wallTime(clock)];
         // A request that was given up may arrive late, so it replaces only what it has read.
-        const [taken] = await run(signal, take, key, acquisition, owner, Math.ceil(ttlMs), version, nextToken(timeMs));
+        const [taken] = await run(signal, take, ...values);
         if (taken) return { token: Number(taken.token), timeMs, handle: acquisition };
       }
     },
     async renew(key, acquisition, { signal }) {
-      const text = `UPDATE ${table.sql} SET renewed_at = clock_timestamp() WHERE ${held} RETURNING token`;
-      return (await run(signal, text, key, acquisition)).length > 0;
+      const text = `UPDATE ${table.sql} SET renewed_at = ${later("$4")} WHERE ${held} RETURNING token`;
+      return (await run(signal, text, key, acquisition, wallTime(clock))).length > 0;
     },
     async give(key, acquisition, { signal }) {
       const text = `UPDATE ${table.sql} SET owner = NULL, acquisition = NULL WHERE ${held}`;

@@ -7,8 +7,8 @@ interface Seen {
   readonly overAt: number;
 }
 
-/** Limits the memory. What is forgotten only has to be waited for again. */
-const MOST_KEYS = 1_000;
+/** Limits the memory. The keys that were asked for longest ago are forgotten, and have to be waited for again. */
+const MOST_KEYS = 100_000;
 
 /**
  * For registries without an expiry of their own: finds holders that have stopped renewing. Their record has not changed for the whole time of the lease since this
@@ -22,13 +22,17 @@ export class LastChanges {
     this.#clock = clock;
   }
 
-  /** Reports the current version of a record that another owner holds. */
-  saw(key: string, version: string, ttlMs: number): void {
-    if (this.#seen.get(key)?.version === version) return;
+  /**
+   * Reports the current version of a record that another owner holds.
+   *
+   * @returns whether the key is new to this process, which then knows nothing about its holder
+   */
+  saw(key: string, version: string, ttlMs: number): boolean {
+    const before = this.#seen.get(key);
     this.#seen.delete(key);
-    this.#seen.set(key, { version, overAt: this.#clock.now() + ttlMs });
-    const [oldest] = this.#seen.keys();
-    if (this.#seen.size > MOST_KEYS) this.#seen.delete(oldest as string);
+    this.#seen.set(key, before?.version === version ? before : { version, overAt: this.#clock.now() + ttlMs });
+    if (this.#seen.size > MOST_KEYS) this.#seen.delete(this.#seen.keys().next().value as string);
+    return before === undefined;
   }
 
   /** The version whose time is over, if there is one. The caller may replace this version, and no later one. */
