@@ -1,4 +1,4 @@
-import { type ClusterSystem, keepMajority, quietLogger } from "@rollcall/cluster";
+import { type ClusterSystem, keepMajority, leaseMajority, quietLogger } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import { schedule } from "@rollcall/schedule";
@@ -31,7 +31,10 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])("a start, a rolling restart and an end log no 
     leases: true,
     configure(settings) {
       settings.logger = { ...quietLogger, warn: log, error: log };
-      if (seed % 2 === 0) settings.downing = keepMajority();
+      if (seed % 2 === 0) {
+        settings.downing = keepMajority();
+        settings.formation.minimumMembers = 2;
+      } else if (seed > 4) settings.downing = leaseMajority();
     },
   });
   const use = async (system: ClusterSystem) => {

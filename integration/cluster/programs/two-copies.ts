@@ -43,6 +43,7 @@ const start = () =>
     settings.node.port = 0;
     settings.discovery = discovery;
     settings.downing = other.keepMajority();
+    settings.formation.minimumMembers = 2;
     settings.actors.types = [other.errorType(Far)];
     settings.logger = { debug() {}, info() {}, warn: note, error: note };
   });

@@ -13,6 +13,7 @@ import {
 import { type AddressOrigin, settleAddress } from "./address/own-address.js";
 import type { ClusterSettings } from "./settings.js";
 import { CLUSTER_TOKENS, type ClusterCollaborators, type Replacements } from "./tokens.js";
+import { warnOfUnguardedFormation } from "./validate-settings.js";
 
 /** The parts of the join scheduler that the system provides. */
 export type JoinParts = Pick<JoinCollaborators, "joiner" | "membership" | "selfId"> & {
@@ -47,6 +48,7 @@ export async function compose(settings: ClusterSettings): Promise<Composition> {
   const logger = guardedLogger(choose("logger", () => settings.logger));
   const random = choose("random", () => systemRandom);
   const { backoff, maxConcurrentJoins } = settings.join;
+  warnOfUnguardedFormation(settings, logger);
   return {
     addressOrigin: await settleAddress(settings, { clock, logger }),
     clock,

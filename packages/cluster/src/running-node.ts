@@ -188,6 +188,7 @@ export class RunningNode {
       port: this.actors,
       downingLease: leases?.downing,
       formationLease: leases?.formation,
+      survivorsLease: leases?.survivors,
       listed: {
         hasUntried: () => this.scheduler.hasUntried,
         tryAll: () => this.scheduler.tryAll(),
@@ -280,6 +281,7 @@ export class RunningNode {
     const closed = this.#listener.close();
     this.shell.stop();
     this.events.end();
+    await this.leases?.workEnded();
     await this.#bounded("connections, or the release of leases", () => Promise.all([closed, this.leases?.stop()]));
     this.#logger.info({ node: this.self.toString(), reason }, "shut down");
     const lostStates = this.actors.running?.lostStates ?? 0;

@@ -14,6 +14,7 @@ import {
   isMetadata,
   isProgramVersion,
   isSystemName,
+  type Logger,
   MAX_METADATA_BYTES,
   MAX_ROLES,
 } from "@rollcall/membership";
@@ -177,6 +178,15 @@ export function validateSettings(system: string, settings: ClusterSettings): voi
   checkWireTypes(settings);
   checkDetector(settings);
   checkLeases(settings);
+}
+
+/** A strategy that keeps one side is of no use if the restarted nodes of the other side can form a cluster. */
+export function warnOfUnguardedFormation({ downing, formation, leadership }: ClusterSettings, logger: Logger): void {
+  // Two is the default for a leader, which any pair reaches.
+  const needsMany = formation.minimumMembers > 1 || leadership.minimumMembers > 2;
+  if (!downing.keepsOneSide || needsMany || (formation.lease ?? downing.lease) !== undefined) return;
+  const advice = "set settings.formation.minimumMembers to more than half of the nodes, or use leaseMajority()";
+  logger.warn({ strategy: downing.name, advice }, "nodes that restart during a partition can form a second cluster");
 }
 
 /** Also rejects unknown names: a misspelt setting would silently have its default. */

@@ -84,7 +84,8 @@ export interface MembershipSettings {
     stableMs: number;
     /**
      * A registry of which only one node gets the lease to form a cluster; the others wait until they can join it. So one
-     * cluster comes out, whatever the discovery lists. True: `settings.lease`. Default: none.
+     * cluster comes out, whatever the discovery lists. True: `settings.lease`. Default: the lease of
+     * `leaseMajority`, and none with other strategies.
      */
     lease?: Lease | true | undefined;
   };

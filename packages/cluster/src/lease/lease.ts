@@ -17,10 +17,12 @@ export interface LeasingSystem {
  * registry does not answer, it goes on trying. Release the lease after the work, or declare it with `await using`.
  *
  * `lost` aborts when the lease is lost, before another node can get it, and when this node begins to leave. The work has
- * to end then.
+ * to end then. A leaving node keeps the name until it is released, for a fifth of `ttlMs` or
+ * `settings.leave.stepTimeoutMs`, whichever is longer.
  *
  * @param name a text of 1 to 200 characters
  * @throws ClusterError `NO_LEASE`, `INVALID_SETTING` or `SHUT_DOWN`, or the reason of the signal
+ * @throws DiscoveryError `INVALID_OPTION` if the registry cannot store the name, or `DISPOSED`
  */
 export async function lease(system: LeasingSystem, name: string, options: LeaseOptions = {}): Promise<HeldLease> {
   const isSystem = typeof (system as LeasingSystem | undefined)?.acquireLease === "function";

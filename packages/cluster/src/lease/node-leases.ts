@@ -22,7 +22,7 @@ export interface LeaseExplanation {
 
 export interface NodeLeasesContext {
   readonly self: UniqueNode;
-  readonly settings: Pick<ClusterSettings, "downing" | "formation" | "lease">;
+  readonly settings: Pick<ClusterSettings, "downing" | "formation" | "lease" | "leave">;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -35,6 +35,8 @@ export class NodeLeases {
   /** For the downing strategy, and for the first members. */
   readonly downing: Kept | undefined;
   readonly formation: Kept | undefined;
+  /** Tells the first members whether the key of `downing` is free. */
+  readonly survivors: Kept | undefined;
   /** For singletons and entities. */
   readonly fences: Fences | undefined;
   readonly #context: NodeLeasesContext;
@@ -51,30 +53,40 @@ export class NodeLeases {
       if (lease !== undefined && !guards.has(lease)) guards.set(lease, guardedLease(lease, clock, logger));
       return lease && guards.get(lease);
     };
-    const keep = (place: Lease | true | undefined, key: string): Kept | undefined => {
-      const lease = guard(place === true ? settings.lease : place);
-      if (lease === undefined) return undefined;
+    const keep = (place: Lease | true | undefined, key: string, use = (lease: Lease) => lease): Kept | undefined => {
+      const guarded = guard(place === true ? settings.lease : place);
+      if (guarded === undefined) return undefined;
+      const lease = use(guarded);
       const retry = exponentialBackoff({ initialMs: 200, maxMs: lease.ttlMs / 10 });
       return new KeptLease({ ...context, lease, key: `${self.system}/${key}`, owner: String(self), retry });
     };
+    const deciding = settings.downing.keepsOneSide ? settings.downing.lease : undefined;
     return new NodeLeases(
       { ...context, settings: { ...settings, lease: guard(settings.lease) } },
       keep(settings.downing.lease, "$majority"),
-      keep(settings.formation.lease, "$first"),
+      keep(settings.formation.lease ?? deciding, "$first"),
+      keep(deciding, "$majority", releasingAtOnce),
     );
   }
 
-  private constructor(context: NodeLeasesContext, downing: Kept | undefined, formation: Kept | undefined) {
+  private constructor(
+    context: NodeLeasesContext,
+    downing: Kept | undefined,
+    formation: Kept | undefined,
+    survivors: Kept | undefined,
+  ) {
     const { logger, self } = context;
     const { lease } = context.settings;
     this.#context = context;
     this.downing = downing;
     this.formation = formation;
+    this.survivors = survivors;
     const all = new Set([lease, downing?.lease, formation?.lease].filter((each) => each !== undefined));
     this.#checks = [...all].map((each) => new LeaseCheck(each, logger));
     const keyOf = (name: string) => `${self.system}/${name}`;
     this.fences = lease && new Fences({ ...context, lease, key: keyOf("$fence") });
-    this.#user = lease && new UserLeases({ ...context, lease, keyOf, owner: String(self) });
+    const { stepTimeoutMs } = context.settings.leave;
+    this.#user = lease && new UserLeases({ ...context, lease, keyOf, owner: String(self), stepTimeoutMs });
   }
 
   start(): void {
@@ -94,11 +106,16 @@ export class NodeLeases {
     this.#user?.leave();
   }
 
+  /** After {@link leave}: resolves when the program has released its leases, or its time for that is up. */
+  async workEnded(): Promise<void> {
+    await this.#user?.workEnded();
+  }
+
   /** Releases everything. */
   async stop(): Promise<void> {
     this.leave();
     this.fences?.stop();
-    await Promise.all([this.#user?.releaseAll(), this.downing?.stop(), this.formation?.stop()]);
+    await Promise.all([this.#user?.releaseAll(), this.downing?.stop(), this.formation?.stop(), this.survivors?.stop()]);
   }
 
   explain(): LeaseExplanation[] {
@@ -116,4 +133,14 @@ export class NodeLeases {
       return { name: checked.name, check: state, problem, keys };
     });
   }
+}
+
+/** Only finds out whether a key is free. Keeping the key of the downing strategy would make a side go down. */
+function releasingAtOnce(lease: Lease): Lease {
+  const acquire: Lease["acquire"] = async (key, request) => {
+    const held = await lease.acquire(key, request);
+    await held?.release();
+    return held;
+  };
+  return { ...lease, acquire };
 }

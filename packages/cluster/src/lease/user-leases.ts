@@ -1,4 +1,4 @@
-import { type Clock, exponentialBackoff, type Random, sleep } from "@rollcall/core";
+import { type Clock, exponentialBackoff, isDiscoveryError, type Random, sleep } from "@rollcall/core";
 import type { HeldLease, Lease } from "@rollcall/core/lease";
 import { ClusterError, type Logger, requireArgument } from "@rollcall/membership";
 
@@ -6,6 +6,10 @@ import { ClusterError, type Logger, requireArgument } from "@rollcall/membership
 const AFTER_FAILURE = exponentialBackoff({ initialMs: 250, factor: 2, maxMs: 10_000 });
 /** Average pause while another owner holds the key, in milliseconds. */
 const WHILE_TAKEN_MS = 500;
+/** Maximum number of requests in flight. With thousands of keys, renewals would otherwise time out behind them. */
+const MAX_REQUESTS = 64;
+/** The share of `ttlMs` that a holder has to end its work after `lost` has aborted. */
+const GRACE = 0.2;
 
 export interface UserLeasesContext {
   readonly lease: Lease;
@@ -13,6 +17,8 @@ export interface UserLeasesContext {
   readonly keyOf: (name: string) => string;
   /** Names this node in the registry. */
   readonly owner: string;
+  /** The least time that the program has to release its leases when the node leaves, in milliseconds. */
+  readonly stepTimeoutMs: number;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -24,8 +30,17 @@ export class UserLeases {
   readonly #waiting = new Map<AbortController, string>();
   /** With a function that aborts `lost`. */
   readonly #held = new Map<HeldLease, (reason: unknown) => void>();
+  readonly #releasing = new Set<Promise<void>>();
+  /** Starts the requests that wait for their turn, in order. */
+  readonly #queued = new Set<() => void>();
+  /** Aborts when the node leaves and the program holds no lease. */
+  readonly #idle = new AbortController();
+  #inFlight = 0;
   #requests = 0;
+  /** The number of waits whose last request has failed. */
+  #failing = 0;
   #ending: ClusterError | undefined;
+  #releaseAt = Infinity;
 
   constructor(context: UserLeasesContext) {
     this.#context = context;
@@ -51,64 +66,138 @@ export class UserLeases {
     const key = this.#context.keyOf(name);
     this.#waiting.set(waiting, key);
     try {
-      return this.#keep(await this.#acquire(key, waiting.signal));
+      return await this.#acquire(key, waiting.signal);
     } finally {
       this.#waiting.delete(waiting);
       signal?.removeEventListener("abort", giveUp);
     }
   }
 
-  /** Aborts `lost` of all leases, and all waits, because the node leaves. */
+  /** Aborts `lost` of all leases, and all waits, because the node leaves. The leases are still renewed. */
   leave(): void {
-    this.#ending ??= new ClusterError("SHUT_DOWN", "This node is leaving, so it releases its leases.");
+    if (this.#ending !== undefined) return;
+    const { clock, lease, stepTimeoutMs } = this.#context;
+    this.#ending = new ClusterError("SHUT_DOWN", "This node is leaving, so it releases its leases.");
+    this.#releaseAt = clock.now() + Math.max(GRACE * lease.ttlMs, stepTimeoutMs);
     for (const waiting of this.#waiting.keys()) waiting.abort(this.#ending);
     for (const lose of this.#held.values()) lose(this.#ending);
   }
 
+  /** After {@link leave}: resolves when the program has released all leases, or its time for that is up. */
+  async workEnded(): Promise<void> {
+    const { clock, logger } = this.#context;
+    if (this.#held.size > 0) await sleep(clock, this.#releaseAt - clock.now(), this.#idle.signal);
+    const [key] = this.held;
+    if (key === undefined) return;
+    logger.warn({ key, keys: this.#held.size }, "the program has not released a lease in time; the node releases it");
+  }
+
   async releaseAll(): Promise<void> {
-    await Promise.all([...this.#held.keys()].map((held) => held.release()));
+    for (const held of [...this.#held.keys()]) void held.release();
+    await Promise.all(this.#releasing);
   }
 
   async #acquire(key: string, signal: AbortSignal): Promise<HeldLease> {
     const { clock, lease, logger, random } = this.#context;
     // Two parts of one program exclude each other, too.
     const owner = `${this.#context.owner} ${++this.#requests}`;
-    for (let failures = 0; ; ) {
-      let pauseMs = WHILE_TAKEN_MS * (0.5 + random());
-      try {
-        const held = await lease.acquire(key, { owner, signal });
-        failures = 0;
-        if (held !== undefined && !signal.aborted) return held;
-        await held?.release();
-      } catch (err) {
-        if (!signal.aborted && failures === 0)
-          logger.warn({ lease: lease.name, key, err }, "a registry did not give a lease");
-        pauseMs = AFTER_FAILURE.delayMs(++failures, random);
+    let failures = 0;
+    try {
+      for (;;) {
+        let pauseMs = WHILE_TAKEN_MS * (0.5 + random());
+        try {
+          const held = await this.#inTurn(signal, () => lease.acquire(key, { owner, signal }));
+          if (failures > 0) this.#failing--;
+          failures = 0;
+          if (held !== undefined && !signal.aborted) return this.#keep(held);
+          await held?.release();
+        } catch (err) {
+          signal.throwIfAborted();
+          // Waiting does not mend these.
+          if (isDiscoveryError(err) && (err.code === "INVALID_OPTION" || err.code === "DISPOSED")) throw err;
+          if (failures++ === 0 && this.#failing++ === 0)
+            logger.warn({ lease: lease.name, key, err }, "a registry did not give a lease");
+          pauseMs = AFTER_FAILURE.delayMs(failures, random);
+        }
+        await sleep(clock, pauseMs, signal);
+        signal.throwIfAborted();
       }
-      await sleep(clock, pauseMs, signal);
-      signal.throwIfAborted();
+    } finally {
+      if (failures > 0) this.#failing--;
+    }
+  }
+
+  /** Runs a request when fewer than {@link MAX_REQUESTS} are in flight. */
+  async #inTurn<T>(signal: AbortSignal, request: () => Promise<T>): Promise<T> {
+    if (this.#inFlight < MAX_REQUESTS) this.#inFlight++;
+    else {
+      await new Promise<void>((resolve, reject) => {
+        const giveUp = () => {
+          this.#queued.delete(start);
+          reject(signal.reason);
+        };
+        const start = () => {
+          this.#queued.delete(start);
+          signal.removeEventListener("abort", giveUp);
+          resolve();
+        };
+        signal.addEventListener("abort", giveUp, { once: true });
+        this.#queued.add(start);
+      });
+    }
+    try {
+      return await request();
+    } finally {
+      const [next] = this.#queued;
+      if (next === undefined) this.#inFlight--;
+      else next();
     }
   }
 
   #keep(held: HeldLease): HeldLease {
     const losing = new AbortController();
-    const lose = (reason: unknown) => losing.abort(reason);
-    const lost = Object.defineProperty(losing.signal, "aborted", {
-      get: () => {
-        // Reading this one is exact even if the event loop was blocked, and then aborts the other.
-        void held.lost.aborted;
-        return Reflect.get(AbortSignal.prototype, "aborted", losing.signal);
-      },
-    });
-    const release = async () => {
+    const lost = exactly(losing.signal, held.lost);
+    const forget = () => {
       this.#held.delete(kept);
-      await held.release();
+      if (this.#ending !== undefined && this.#held.size === 0) this.#idle.abort();
+    };
+    let released: Promise<void> | undefined;
+    const release = () => {
+      if (released !== undefined) return released;
+      const releasing: Promise<void> = held.release().then(() => void this.#releasing.delete(releasing));
+      this.#releasing.add(releasing);
+      released = releasing;
+      forget();
+      return released;
     };
     const { key, owner, token } = held;
     const kept: HeldLease = { key, owner, token, lost, release, [Symbol.asyncDispose]: release };
-    this.#held.set(kept, lose);
-    if (held.lost.aborted) lose(held.lost.reason);
-    else held.lost.addEventListener("abort", () => lose(held.lost.reason), { once: true });
+    this.#held.set(kept, (reason) => losing.abort(reason));
+    // A lost lease expires by itself, which leaves the work the rest of its time.
+    const onLost = () => {
+      forget();
+      losing.abort(held.lost.reason);
+    };
+    if (held.lost.aborted) onLost();
+    else held.lost.addEventListener("abort", onLost, { once: true });
     return kept;
   }
+}
+
+/** Makes a signal that follows `source` exact even if the event loop was blocked: reading `source` aborts it in time. */
+function exactly(signal: AbortSignal, source: AbortSignal): AbortSignal {
+  return Object.defineProperties(signal, {
+    aborted: {
+      get: () => {
+        void source.aborted;
+        return Reflect.get(AbortSignal.prototype, "aborted", signal);
+      },
+    },
+    // The one of Node.js does not read the property.
+    throwIfAborted: {
+      value: () => {
+        if (signal.aborted) throw signal.reason;
+      },
+    },
+  });
 }

@@ -63,6 +63,9 @@ describe("a registry that is away", () => {
     world.leases.stall();
     await world.clock.advance(3_600_000);
     expect(areUnited(systems)).toBe(true);
+    world.leases.recover();
+    await world.clock.advance(20_000);
+    expect(areUnited(systems)).toBe(true);
   });
 
   it("if a member crashes meanwhile, the others go down, but not if it restarts soon", async () => {

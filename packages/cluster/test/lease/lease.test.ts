@@ -52,6 +52,74 @@ describe("lease()", () => {
     await expect(lease(a, "billing").catch(codeOf)).resolves.toBe("SHUT_DOWN");
   });
 
+  it.each([
+    { workMs: 2_500, heldMs: 2_500, warnings: 0 },
+    { workMs: 60_000, heldMs: 3_000, warnings: 1 },
+  ])("a leaving node keeps the name $heldMs ms for work of $workMs ms", async ({ workMs, heldMs, warnings }) => {
+    const lines: string[] = [];
+    await using world = new Simulation({
+      leases: true,
+      configure: (settings) => {
+        settings.logger = { ...settings.logger, warn: (_, line) => lines.push(line) };
+      },
+    });
+    const [a] = await world.form(2);
+    const held = await world.clock.settle(lease(a, "billing"));
+    const from = world.clock.now();
+    const work = world.clock.schedule(workMs, () => void held.release());
+    const left = a.shutdown();
+    await world.clock.advance(heldMs - 1);
+    expect(world.leases.store.ownerOf(held.key)).toBe(held.owner);
+    await world.clock.settle(left);
+    work.cancel();
+    expect(world.leases.store.ownerOf(held.key)).toBeUndefined();
+    expect(world.clock.now() - from).toBeLessThan(heldMs + 200);
+    expect(lines).toHaveLength(warnings);
+  });
+
+  it("throwIfAborted is exact before any timer has run, and a lost lease is not listed as held", async () => {
+    await using world = new Simulation({ leases: true });
+    const node = await world.start();
+    const held = await world.clock.settle(lease(node, "billing"));
+    world.pause(node, 20_000);
+    await world.clock.advance(13_000);
+    expect(() => held.lost.throwIfAborted()).toThrow(/was not renewed in time/);
+    expect(node.cluster.explain().leases?.[0]?.keys).toEqual([]);
+    await world.clock.advance(10_000);
+  });
+
+  it("an error that waiting does not mend reaches the caller", async () => {
+    await using world = new Simulation();
+    const registry = inMemoryLease({ clock: world.clock });
+    const node = await world.start({ configure: (settings) => void Object.assign(settings, { lease: registry }) });
+    await world.clock.settle(registry[Symbol.asyncDispose]());
+    await expect(world.clock.settle(lease(node, "billing"))).rejects.toMatchObject({ code: "DISPOSED" });
+  });
+
+  it("many names are asked for a few at a time, and an outage is logged once for all", async () => {
+    await using world = new Simulation();
+    const registry = world.leases.lease(world.clock);
+    const lines: string[] = [];
+    let [inFlight, most] = [0, 0];
+    const acquire: typeof registry.acquire = (key, request) => {
+      most = Math.max(most, ++inFlight);
+      return registry.acquire(key, request).finally(() => inFlight--);
+    };
+    const node = await world.start({
+      configure: (settings) => {
+        settings.lease = { name: "counted", ttlMs: registry.ttlMs, acquire };
+        settings.logger = { ...settings.logger, warn: (_, line) => lines.push(line) };
+        settings.leadership.minimumMembers = 1;
+      },
+    });
+    world.leases.fail();
+    const all = Promise.all(Array.from({ length: 200 }, (_, at) => lease(node, `tenant ${at}`)));
+    await world.clock.advance(1_000);
+    world.leases.recover();
+    expect(await world.clock.settle(all)).toHaveLength(200);
+    expect([most, lines]).toEqual([64, ["a registry did not give a lease"]]);
+  });
+
   it("the work ends before another node can get the name of a node that does not reach the registry", async () => {
     await using world = new Simulation({ leases: true });
     const [a, b] = await world.form(2);

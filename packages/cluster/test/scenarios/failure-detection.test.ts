@@ -228,7 +228,10 @@ describe("failing connections between members", () => {
   });
 
   it("no member is unreachable when the link between two of them is dead for a minute", async () => {
-    await using world = new Simulation();
+    // Other strategies down one end of the link.
+    await using world = new Simulation({
+      configure: (settings) => void Object.assign(settings, { downing: noDowning() }),
+    });
     const systems = await world.form(3);
     await world.clock.advance(10_000);
     const events = systems.map(record);

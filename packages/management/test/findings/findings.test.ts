@@ -106,7 +106,8 @@ describe("the findings on a cluster", () => {
     await using world = new SimulatedCluster({ seed: 6 });
     const [first] = await fiveNodes(world);
     world.network.cut(hosts(3), hosts(4), direction);
-    await world.clock.advance(20_000);
+    // Later, one end of the link goes down.
+    await world.clock.advance(12_000);
     expect(findAll(pictureFrom(world, first as ClusterSystem))[0]).toMatchObject({ severity: "warning", what });
   });
 

@@ -23,6 +23,8 @@ export interface DowningLeaseView extends LeaseStanding {
    * there is none. Its side of a partition may still be active.
    */
   readonly downedForMs: number;
+  /** How long ago the last member restarted that had been down for a while, in milliseconds. Infinite if none has. */
+  readonly returnedForMs?: number;
 }
 
 /** The cluster as one node sees it at one moment. Reachability can differ from node to node. */
@@ -75,5 +77,15 @@ export interface DowningStrategy {
   readonly name: string;
   /** A lease that the decisions can depend on. True: `settings.lease`. Default: none. */
   readonly lease?: Lease | true | undefined;
+  /**
+   * Whether one side of a partition survives at most. The restarted nodes of the other side then must not form a
+   * cluster: `lease` also guards the formation, and without any guard the node logs a warning. Default false.
+   */
+  readonly keepsOneSide?: boolean | undefined;
+  /**
+   * Whether one of two members goes down if they stay unable to reach each other while other members reach both.
+   * `decide` is not called for that. Default false.
+   */
+  readonly resolvesBrokenLinks?: boolean | undefined;
   decide(view: DowningView): DowningDecision;
 }

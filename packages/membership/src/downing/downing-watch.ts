@@ -10,6 +10,16 @@ const NOTHING: DowningDecision = Object.freeze({ down: [], because: "No member i
 
 /** For how long a member that went down while it was unreachable is remembered, in milliseconds. */
 const REMEMBER_MS = 600_000;
+/** A member that restarts this soon after it went down was downed by its restart, without a lease. In milliseconds. */
+const REPLACED_MS = 500;
+/** How many of the latest downings a new member is told. */
+const TOLD_DOWNINGS = 16;
+
+/** A member that went down and may still be active. */
+export interface Downing {
+  readonly node: UniqueNode;
+  readonly agoMs: number;
+}
 
 /** Tracks how long members have been unreachable and the cluster stable, and calls the strategy. */
 export class DowningWatch {
@@ -19,6 +29,8 @@ export class DowningWatch {
   readonly #lease: DecidingLease | undefined;
   /** Members that went down and may still be active, with the time, if the strategy has a lease. */
   readonly #downed = new Map<UniqueNode, number>();
+  /** When the last of them restarted. */
+  #returnedAt = -Infinity;
   /** Since when this node has needed the lease without holding it. */
   #missedSince: number | undefined;
   /** Whether this node has held the lease since it began to need it. */
@@ -57,6 +69,20 @@ export class DowningWatch {
     if (member.status !== "joining") this.#stableSince = now;
   }
 
+  /** The latest downings for which a member may hold the lease. */
+  downings(now: number): Downing[] {
+    return [...this.#downed].slice(-TOLD_DOWNINGS).map(([node, at]) => ({ node, agoMs: Math.round(now - at) }));
+  }
+
+  /** Notes downings from before this node joined. Without them, it would take a crashed holder for another side. */
+  learn(downings: readonly Downing[], now: number): void {
+    if (this.#lease === undefined || this.#downed.size > 0) return;
+    for (const { node, agoMs } of downings.slice(-TOLD_DOWNINGS)) {
+      this.#downed.set(node, now - agoMs);
+      this.#latestDowned = { wasUp: true, isNew: false };
+    }
+  }
+
   /** Discounts a stall of this process, in milliseconds. It could not receive messages during that time. */
   stalled(ms: number): void {
     for (const [id, since] of this.#unreachableSince) this.#unreachableSince.set(id, since + ms);
@@ -83,7 +109,9 @@ export class DowningWatch {
     if (!isMissed) this.#wasHeld = standing.state === "held";
     let downedAt = -Infinity;
     for (const [node, at] of this.#downed) {
-      if (now - at > REMEMBER_MS || this.#table.livingAt(node) !== undefined) this.#downed.delete(node);
+      const isBack = this.#table.livingAt(node) !== undefined;
+      if (isBack && now - at > REPLACED_MS) this.#returnedAt = now;
+      if (isBack || now - at > REMEMBER_MS) this.#downed.delete(node);
       else downedAt = Math.max(downedAt, at);
     }
     const missedForMs = now - (this.#missedSince ?? now);
@@ -93,6 +121,7 @@ export class DowningWatch {
       isLost: isMissed && this.#wasHeld,
       isInherited: isMissed && this.#isHeir,
       downedForMs: now - downedAt,
+      returnedForMs: now - this.#returnedAt,
     };
   }
 

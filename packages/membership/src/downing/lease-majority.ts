@@ -44,8 +44,9 @@ const LEADER_MARGINS = 3;
 
 /**
  * The side that gets a lease from a registry survives, and the other ones go down. The majority asks first. Unlike the
- * strategies that count, it keeps one node of two, whichever crashes. The registry is needed only while members are
- * missing, and for `holdMs` after they were downed. If it does not answer then, all nodes go down.
+ * strategies that count, it keeps one node of two, whichever crashes. The lease also guards the formation, so restarted
+ * nodes form no second cluster. A running cluster needs the registry only while members are missing, and for `holdMs`
+ * after they were downed. If it does not answer then, all nodes go down.
  *
  * @throws ClusterError `INVALID_SETTING`
  */
@@ -53,7 +54,13 @@ export function leaseMajority(options: LeaseMajorityOptions = {}): DowningStrate
   const { lease = true, ...timing } = readOptions<LeaseMajorityOptions>("leaseMajority", options, "lease");
   const isLease = lease === true || typeof lease?.acquire === "function";
   requireArgument("leaseMajority", "lease", lease, isLease, "a Lease, such as etcdLease({ … })");
-  return Object.freeze({ name: "lease-majority", lease, decide: (view: DowningView) => decide(view, timing) });
+  return Object.freeze({
+    name: "lease-majority",
+    lease,
+    keepsOneSide: true,
+    resolvesBrokenLinks: true,
+    decide: (view: DowningView) => decide(view, timing),
+  });
 }
 
 function decide(view: DowningView, timing: Timing): DowningDecision {
@@ -102,21 +109,24 @@ function decide(view: DowningView, timing: Timing): DowningDecision {
     const down = unreachable.map(({ member }) => member.node);
     return { down, holdJoining: true, needsLease: true, because: `${count} and the lease, so the others go down.` };
   }
-  return { ...decideWithout(view, lease, isGuarded, now, timing), holdJoining: true };
+  return { ...decideWithout(view, lease, now, timing), holdJoining: true };
 }
 
 /** A side without the lease goes down when it is certain that another one has it, or may have it. */
 function decideWithout(
   { membership, self }: DowningView,
   lease: DowningLeaseView,
-  isGuarded: boolean,
   standing: Standing,
-  { withoutMs }: Timing,
+  { holdMs, withoutMs }: Timing,
 ): DowningDecision {
   const count = countOf(standing);
   const side = sideOf({ membership });
-  // After an earlier downing, the lease may still belong to a node of this side that has crashed since.
-  if (lease.state === "refused" && !isGuarded) {
+  // After an earlier downing, a member keeps the lease for `holdMs` or until the downed one restarts. If it crashes in
+  // that time, the lease is free up to `withoutMs` later.
+  const mayBeOrphaned =
+    lease.downedForMs < (lease.isInherited ? Infinity : holdMs + withoutMs) ||
+    (lease.returnedForMs ?? Infinity) < withoutMs;
+  if (lease.state === "refused" && !mayBeOrphaned) {
     // Perhaps only this node cannot reach the others. Then the rest of a majority is on their side.
     const down = standing.here > standing.there ? [self.node] : side;
     return { down, because: `${count}, and another one has the lease, so ${down.length} of them go down.` };

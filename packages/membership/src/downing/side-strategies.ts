@@ -119,5 +119,11 @@ export function downAll(options: DownAllOptions = {}): DowningStrategy {
 }
 
 function strategy(name: string, timing: Required<SideOptions>, rule: SideRule): DowningStrategy {
-  return Object.freeze({ name, decide: (view) => decideBySides(view, rule, timing) } satisfies DowningStrategy);
+  const keepsOneSide = rule.loserDowns !== "all-members";
+  return Object.freeze({
+    name,
+    keepsOneSide,
+    resolvesBrokenLinks: true,
+    decide: (view) => decideBySides(view, rule, timing),
+  } satisfies DowningStrategy);
 }

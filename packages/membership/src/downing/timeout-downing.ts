@@ -18,7 +18,11 @@ export interface TimeoutDowningOptions {
  */
 export function timeoutDowning(options: TimeoutDowningOptions = {}): DowningStrategy {
   const { afterMs } = readOptions("timeoutDowning", options);
-  return Object.freeze({ name: `timeout(${afterMs} ms)`, decide: (view: DowningView) => decide(view, afterMs) });
+  return Object.freeze({
+    name: `timeout(${afterMs} ms)`,
+    resolvesBrokenLinks: true,
+    decide: (view: DowningView) => decide(view, afterMs),
+  });
 }
 
 function decide({ self, unreachable, isLeader, leader }: DowningView, afterMs: number): DowningDecision {

@@ -107,6 +107,11 @@ export class FailureDetector {
     this.#arm();
   }
 
+  /** Whether a member is suspect or unreachable. */
+  doubts(nodeId: string): boolean {
+    return (this.#made?.reachability(nodeId) ?? "reachable") !== "reachable";
+  }
+
   stop(): void {
     this.#stopped = true;
     this.#startDelay?.cancel();

@@ -1,7 +1,7 @@
 import type { BallotMessage, ClusterMessage, VoteMessage } from "../gossip/gossip-codec.js";
 import type { DecidingLease } from "../lease/kept-lease.js";
 import type { Convergence } from "../members/convergence.js";
-import { isAvailable, type Member } from "../members/member.js";
+import { isAvailable, isLiving, type Member } from "../members/member.js";
 import type { MembershipTable } from "../members/membership-table.js";
 import type { UniqueNode } from "../members/node.js";
 import type { MembershipSettings } from "../membership-settings.js";
@@ -17,6 +17,8 @@ const CHECK_AGAIN_MS = 20;
  * to live. In this time, the leader of an existing cluster has asked again, even if its last request timed out.
  */
 const OFFER = 0.4;
+/** A refusal that ends this soon came from a node that started at the same time and led for a moment. Milliseconds. */
+const RIVAL_MS = 900;
 
 /** Why no member may become up yet. */
 export interface FormationHold {
@@ -40,6 +42,11 @@ export interface FormationContext {
   readonly listed: ListedNodes;
   /** Only the node that holds it may form a cluster. */
   readonly formationLease?: DecidingLease | undefined;
+  /**
+   * Counts as held if the downing strategy's lease was free, which the surviving side of a partition holds. The founder
+   * may have been on the other side, and then `formationLease` is free for a moment although a cluster exists.
+   */
+  readonly survivorsLease?: DecidingLease | undefined;
   readonly send: (to: readonly UniqueNode[], message: ClusterMessage) => void;
 }
 
@@ -51,8 +58,8 @@ export class FormationGuard {
   readonly #vote: FormationVote;
   /** When to stop waiting for the listed nodes; infinite until the wait begins. */
   #tryUntil = Infinity;
-  /** Whether this node has asked for the lease in vain. Then a cluster may exist that lost it a moment ago. */
-  #isLate = false;
+  /** From when this node counts as having waited for the lease. Then a cluster may exist that lost it a moment ago. */
+  #lateAt = Infinity;
   #offersUntil = -Infinity;
 
   constructor(context: FormationContext, table: MembershipTable, convergence: Convergence) {
@@ -81,8 +88,9 @@ export class FormationGuard {
   #holdForLease(now: number): FormationHold | undefined {
     const lease = this.#context.formationLease;
     if (lease === undefined || this.#table.lastUpNumber > 0) return undefined;
-    const { problem, state } = lease.standing;
-    const offerMs = state === "held" && this.#isLate ? OFFER * lease.lease.ttlMs : this.#offersUntil - now;
+    const isHeld = lease.standing.state === "held";
+    const { problem, state } = ((isHeld && this.#context.survivorsLease) || lease).standing;
+    const offerMs = isHeld && now >= this.#lateAt ? OFFER * lease.lease.ttlMs : this.#offersUntil - now;
     if (offerMs > 0) {
       const because =
         "the lease to form a cluster is free, and this node leaves it to an existing cluster for a moment";
@@ -95,23 +103,28 @@ export class FormationGuard {
   }
 
   /**
-   * Asks for the lease when nothing else is missing, and keeps it for as long as this node is a member. Then no second
+   * Asks for the lease when nothing else is missing, and keeps it until this node is down. Then no second
    * cluster forms beside the first. After the loss of its owner, the leader takes it over: nodes that wait to join
    * compete with it, so they give the lease back once before they use it.
    */
   keepLease(isLeader: boolean, hold: FormationHold | undefined, now: number): void {
-    const lease = this.#context.formationLease;
+    const { formationLease: lease, self, survivorsLease } = this.#context;
     if (lease === undefined) return;
     const { state } = lease.standing;
     const exists = this.#table.lastUpNumber > 0;
-    if (state === "refused" || state === "failed") this.#isLate = true;
-    else if (state === "held" && this.#isLate) {
-      this.#isLate = false;
+    const states = [state, survivorsLease?.standing.state];
+    if (states.includes("failed")) this.#lateAt = now;
+    else if (states.includes("refused")) this.#lateAt = Math.min(this.#lateAt, now + RIVAL_MS);
+    if (state === "held" && (exists || now >= this.#lateAt)) {
+      this.#lateAt = Infinity;
       if (!exists) this.#offersUntil = now + OFFER * lease.lease.ttlMs;
     }
     const isOffered = !exists && now < this.#offersUntil;
     const isNeeded = isLeader ? exists || state !== "unused" || hold?.code === "LEASE" : exists && state === "held";
-    lease.want(isNeeded && !isOffered);
+    const member = this.#table.get(self.id);
+    const isWanted = isNeeded && !isOffered && member !== undefined && isLiving(member);
+    lease.want(isWanted);
+    survivorsLease?.want(isWanted && !exists && state === "held");
   }
 
   /**

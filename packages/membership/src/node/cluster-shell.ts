@@ -7,6 +7,8 @@ import type { AssociationsContext } from "../connections/associations-context.js
 import type { Metadata, Side } from "../connections/handshake/handshake-message.js";
 import type { AdmissionView } from "../connections/handshake/offer-checks.js";
 import { Refusals, type RefusalsContext } from "../connections/refusals.js";
+import { DOWNING_FRAME } from "../downing/downing-codec.js";
+import { DowningMessenger } from "../downing/downing-messenger.js";
 import { guardedDowning } from "../downing/downing-watch.js";
 import {
   decodeDetectorMessage,
@@ -65,7 +67,7 @@ export type NodeStanding = "member" | "unknown" | "gone";
 export interface ClusterShellContext
   extends Pick<
       ClusterCoreContext,
-      "downingLease" | "formationLease" | "listed" | "note" | "onChange" | "random" | "self"
+      "downingLease" | "formationLease" | "listed" | "note" | "onChange" | "random" | "self" | "survivorsLease"
     >,
     Pick<AssociationsContext, "authentication" | "clock" | "listedAt" | "logger" | "transport">,
     Pick<RefusalsContext, "onExpelled"> {
@@ -87,6 +89,7 @@ export class ClusterShell implements Joiner, MembershipView {
   undecodable = 0;
   readonly #context: ClusterShellContext;
   readonly #reminders: Reminders;
+  readonly #messenger: DowningMessenger;
   readonly #listeners = new Set<() => void>();
   readonly #stopping = new AbortController();
 
@@ -111,7 +114,7 @@ export class ClusterShell implements Joiner, MembershipView {
       onChange: (change) => this.#changed(change),
       onSettled: () => this.waits.check(),
     });
-    for (const lease of [context.downingLease, context.formationLease]) {
+    for (const lease of [context.downingLease, context.formationLease, context.survivorsLease]) {
       if (lease !== undefined) lease.onChange = () => this.core.leaseChanged();
     }
     const { table } = this.core;
@@ -129,7 +132,10 @@ export class ClusterShell implements Joiner, MembershipView {
       random,
       send: (nodeId, message) => this.#sendTo(nodeId, message),
       redial: (nodeId) => this.associations.redial(nodeId),
-      renew: (nodeId) => this.associations.renew(nodeId),
+      renew: (nodeId) => {
+        this.associations.renew(nodeId);
+        this.#messenger.links?.doubt(nodeId);
+      },
       received: (nodeId) => this.associations.find(nodeId)?.connection?.received,
       isFilling: () => table.isFilling,
       onReachability: (nodeId, reachability) => this.core.setReachability(nodeId, reachability),
@@ -166,6 +172,17 @@ export class ClusterShell implements Joiner, MembershipView {
     const isSent = (nodeId: string) => this.#observer?.isSent?.(nodeId) ?? true;
     const onFarewell = (nodeId: string) => this.#observer?.left?.(nodeId);
     this.leaving = new Leaving({ core, associations, waits, clock, isSent, onFarewell });
+    const { detector, peerLog, toNode } = this;
+    this.#messenger = new DowningMessenger({
+      core,
+      associations,
+      detector,
+      settings,
+      clock,
+      random,
+      toNode,
+      logger: peerLog,
+    });
   }
 
   start(): void {
@@ -180,6 +197,7 @@ export class ClusterShell implements Joiner, MembershipView {
   stop(): void {
     this.core.stop();
     this.detector.stop();
+    this.#messenger.links?.stop();
     this.#stopping.abort();
     this.associations.stop();
     this.waits.end();
@@ -253,6 +271,7 @@ export class ClusterShell implements Joiner, MembershipView {
     }
     try {
       if (frame[0] === FAREWELL_FRAME) this.leaving.receive(peer, frame);
+      else if (frame[0] === DOWNING_FRAME) this.#messenger.receive(peer, frame);
       else if (isProbeFrame(frame)) {
         const { message, digest } = decodeProbe(frame);
         this.detector.receive(peer.id, message);
@@ -272,6 +291,7 @@ export class ClusterShell implements Joiner, MembershipView {
       const nodes = { former: former.toString(), peer: peer.toString() };
       this.peerLog.info(nodes, "a new incarnation runs at a member's address; the former one is down");
     }
+    this.#messenger.associated(peer);
     this.core.associated(peer, dialled);
     // The failure detector watches only members. It would not notice the crash of any other peer.
     if (this.core.table.get(peer.id) === undefined) {

@@ -16,7 +16,8 @@ export interface ProtocolVersion {
  * - 1.4: nodes acknowledge frames about actors and repeat lost ones.
  * - 1.5: nodes say that they do not use an extension.
  * - 1.6: nodes acknowledge frames about actors also while their own have to wait.
- * - 1.7: a node tells a peer that its advertised address does not answer.
+ * - 1.7: a node tells a peer that its advertised address does not answer. Nodes report broken links, and tell
+ *   new members of recent downings.
  */
 export const PROTOCOL_VERSION: ProtocolVersion = Object.freeze({ major: 1, minor: 7, patch: 0 });
 

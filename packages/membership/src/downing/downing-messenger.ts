@@ -1,0 +1,135 @@
+import { type Clock, type Random, shuffled } from "@rollcall/core";
+import type { Associations } from "../connections/associations.js";
+import type { FailureDetector } from "../failure/failure-detector.js";
+import type { NodeReader } from "../gossip/gossip-codec.js";
+import type { Logger } from "../logging/logger.js";
+import { isAvailable } from "../members/member.js";
+import type { UniqueNode } from "../members/node.js";
+import type { MembershipSettings } from "../membership-settings.js";
+import type { ClusterCore } from "../node/cluster-core.js";
+import { decodeDowning, encodeDowning, type LinkMessage } from "./downing-codec.js";
+import { LinkArbiter } from "./link-arbiter.js";
+import { LinkWatch } from "./link-watch.js";
+
+/** Nodes understand messages about downing since this minor version of the protocol. */
+const MINOR_VERSION = 7;
+/** A link counts as broken after this many of the longest suspicions, so that a failed member is unreachable first. */
+const SUSPICIONS = 3;
+/** The least time until then, in milliseconds. It exceeds the pauses between two attempts to connect by far. */
+const LEAST_MS = 15_000;
+/** How many members pass a message on. */
+const RELAYS = 3;
+
+export interface DowningMessengerContext {
+  readonly core: ClusterCore;
+  readonly associations: Associations;
+  readonly detector: FailureDetector;
+  readonly settings: Pick<MembershipSettings, "downing" | "failureDetector">;
+  readonly toNode: NodeReader;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/**
+ * Exchanges what members have to know for downing besides the membership: recent downings, and broken links.
+ *
+ * Members report broken links to the leader, which asks one end to go down. That member downs itself. If the leader
+ * did, a partition that has just begun could leave two sides with different counts, and each with a majority.
+ */
+export class DowningMessenger {
+  /** Undefined if the strategy leaves broken links alone. */
+  readonly links: LinkWatch | undefined;
+  readonly #context: DowningMessengerContext;
+  readonly #arbiter: LinkArbiter;
+  readonly #brokenMs: number;
+
+  constructor(context: DowningMessengerContext) {
+    const { associations, clock, core, settings } = context;
+    this.#context = context;
+    this.#arbiter = new LinkArbiter(core.table);
+    this.#brokenMs = Math.max(LEAST_MS, SUSPICIONS * (settings.failureDetector.suspicionMaxMs ?? 0));
+    const onSilent = (nodeId: string, forMs: number) => this.#report(nodeId, forMs);
+    if (settings.downing.resolvesBrokenLinks)
+      this.links = new LinkWatch({ table: core.table, associations, clock, onSilent });
+  }
+
+  /** Tells a node that is not up yet of the downings before its time. */
+  associated(peer: UniqueNode): void {
+    const { associations, clock, core } = this.#context;
+    const downings = core.downing.downings(clock.now());
+    if (downings.length === 0 || core.table.get(peer.id)?.upNumber || !this.#speaks(peer.id)) return;
+    associations.send(peer, encodeDowning({ kind: "downings", downings }));
+  }
+
+  /** @throws Error if the frame is invalid */
+  receive(from: UniqueNode, frame: Uint8Array): void {
+    const { clock, core, toNode } = this.#context;
+    const message = decodeDowning(frame, toNode);
+    if (message === undefined) return;
+    if (message.kind === "downings") core.downing.learn(message.downings, clock.now());
+    else if (message.to === core.selfId) this.#handle(message);
+    else if (message.from === from.id) this.#transmit(message.to, frame);
+  }
+
+  /** Reports begin early, so that the leader knows all links of a member when the first one is due. */
+  #report(peer: string, forMs: number): void {
+    const { core, detector } = this.#context;
+    if (forMs < this.#brokenMs / 2 || detector.doubts(peer)) return;
+    for (const to of new Set([core.leader?.node.id ?? peer, peer])) {
+      this.#send({ kind: "link", from: core.selfId, to, peer, forMs });
+    }
+  }
+
+  #handle(message: LinkMessage): void {
+    const { associations, clock, core, logger } = this.#context;
+    const { from, peer } = message;
+    const sender = core.table.get(from);
+    if (this.links === undefined || sender === undefined) return;
+    if (message.kind === "down") {
+      if (from !== core.leader?.node.id || core.self === undefined || !isAvailable(core.self)) return;
+      const details = { peer: core.table.get(peer)?.node.toString() };
+      logger.warn(details, "the link to a member stays broken, so this node goes down");
+      core.moveTo(core.selfId, "down");
+      return;
+    }
+    // A firewall may let only this end open the connection.
+    if (peer === core.selfId) associations.reach(sender.node);
+    if (!core.isLeader) return;
+    const isDue = message.forMs >= this.#brokenMs;
+    this.#arbiter.note(from, peer, isDue, clock.now());
+    const verdict = isDue ? this.#arbiter.decide((id) => !this.#isOlder(id), clock.now()) : undefined;
+    if (verdict !== undefined) this.#send({ kind: "down", from: core.selfId, to: verdict.loser, peer: verdict.peer });
+  }
+
+  /** Sends a message directly and through other members, because the link to its receiver may be broken, too. */
+  #send(message: LinkMessage): void {
+    const { core, random } = this.#context;
+    if (message.to === core.selfId) {
+      this.#handle(message);
+      return;
+    }
+    const others = [...core.convergence.awaited()].map(({ node }) => node.id);
+    const relays = others.filter((id) => id !== message.to && this.#speaks(id) && !this.links?.isSilent(id));
+    const frame = encodeDowning(message);
+    for (const id of [message.to, ...shuffled(relays, random).slice(0, RELAYS)]) this.#transmit(id, frame);
+  }
+
+  /** Without a connection, only opens one: the message is repeated every second. */
+  #transmit(nodeId: string, frame: Uint8Array): void {
+    const { associations, core } = this.#context;
+    const node = core.table.get(nodeId)?.node;
+    if (this.#speaks(nodeId)) associations.sendNow(nodeId, frame, () => undefined);
+    else if (node !== undefined) associations.reach(node);
+  }
+
+  #speaks(nodeId: string): boolean {
+    return this.#context.associations.isOpen(nodeId) && !this.#isOlder(nodeId);
+  }
+
+  /** Whether a member is known to have an earlier version of the protocol. */
+  #isOlder(nodeId: string): boolean {
+    const association = this.#context.associations.find(nodeId);
+    return association !== undefined && association.openedAt > 0 && association.minorVersion < MINOR_VERSION;
+  }
+}
