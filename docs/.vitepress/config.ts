@@ -134,6 +134,7 @@ export default defineConfig({
           { text: "Leases", link: "/guide/leases" },
           { text: "Fencing tokens", link: "/guide/fencing" },
           { text: "Moves", link: "/guide/moves" },
+          { text: "Running safely", link: "/guide/running-safely" },
         ],
       },
       {
