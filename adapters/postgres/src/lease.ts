@@ -5,6 +5,7 @@ import { sessionsOf } from "./connections/borrowed.js";
 import { sessionsTo } from "./connections/pool.js";
 import { endSessions } from "./connections/sessions.js";
 import { type PostgresDiscoveryOptions, RULES } from "./options.js";
+import { groupedRenewals } from "./renewals.js";
 import { serverOf } from "./server.js";
 import { statementsOn } from "./statements.js";
 import { leaseTable } from "./table.js";
@@ -61,6 +62,15 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
     ON CONFLICT (service, key) DO UPDATE SET owner = excluded.owner, acquisition = excluded.acquisition,
       token = greatest(excluded.token, held.token + 1), ttl_ms = excluded.ttl_ms, renewed_at = excluded.renewed_at
     WHERE held.xmin::text = $6 RETURNING token`;
+  const renew = groupedRenewals(async (renewals, signal) => {
+    const text = `UPDATE ${table.sql} AS held SET renewed_at = ${later("$3")}
+      FROM json_to_recordset($2::text::json) AS asked (key text, acquisition uuid)
+      WHERE service = $1 AND held.key = asked.key AND held.acquisition = asked.acquisition RETURNING held.acquisition`;
+    // The server refuses all of the JSON if one key has a lone surrogate.
+    const asked = renewals.map(({ key, acquisition }) => ({ key: Buffer.from(key).toString(), acquisition }));
+    const rows = await run(signal, text, JSON.stringify(asked), wallTime(clock));
+    return new Set(rows.map(({ acquisition }) => acquisition));
+  });
 
   return defineLease<string>({
     // Longer than that of the client, whose error names the server.
@@ -87,10 +97,7 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
         if (taken) return { token: Number(taken.token), timeMs, handle: acquisition };
       }
     },
-    async renew(key, acquisition, { signal }) {
-      const text = `UPDATE ${table.sql} SET renewed_at = ${later("$4")} WHERE ${held} RETURNING token`;
-      return (await run(signal, text, key, acquisition, wallTime(clock))).length > 0;
-    },
+    renew: (key, acquisition, { signal }) => renew({ key, acquisition }, signal),
     async give(key, acquisition, { signal }) {
       const text = `UPDATE ${table.sql} SET owner = NULL, acquisition = NULL WHERE ${held}`;
       await run(signal, text, key, acquisition).catch((error) => {
