@@ -40,7 +40,8 @@ export class CountersProgram implements RudeProgram {
 
   start(node: RudeNode): void {
     const context = { world: this.#world, node, records: this.#records, hookMs: this.#hookMs };
-    this.#refs.set(node, entities(node.system).host("counter", { actor: Counter, idleMs: this.#idleMs }, context));
+    const spec = { actor: Counter, idleMs: this.#idleMs, hookTimeoutMs: 30_000 };
+    this.#refs.set(node, entities(node.system).host("counter", spec, context));
   }
 
   begin(): void {
@@ -120,9 +121,15 @@ export class CountersProgram implements RudeProgram {
       world.violate(RULES.namesUnreadable, message);
     }
     const { hangsOn } = record;
-    if (isAtRest && hangsOn !== undefined && this.#of(node).ownerOf(key) !== String(hangsOn.system.cluster.self)) {
+    if (isAtRest && hangsOn !== undefined && this.#hasToMove(key, hangsOn, node)) {
       world.violate(RULES.moveEnds, `long after the last move, ${message}`);
     }
+  }
+
+  /** Whether a key has to move away from a node. A node that keeps the shard for now counts as its owner. */
+  #hasToMove(key: string, { system }: RudeNode, caller: RudeNode): boolean {
+    if (this.#of(caller).ownerOf(key) !== String(system.cluster.self)) return true;
+    return JSON.stringify(system.cluster.explain().actors?.extensions).includes(` of $entity.counter.${key}"`);
   }
 
   #addKeys(manner: Manner, count: number): KeyRecord[] {

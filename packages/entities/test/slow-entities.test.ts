@@ -16,14 +16,24 @@ describe("a shard that has to move to a node that joined", () => {
     await world.clock.advance(70_000);
     expect(second.tallies.ownerOf(POLITE)).toBe(String(first.system.cluster.self));
     expect(JSON.stringify(first.system.cluster.explain().actors)).toContain(`waits for add of $entity.tally.${RUDE}`);
-    expect(world.logged).toMatchObject([
-      { key: RUDE, waitedFor: "add", message: expect.stringMatching(/cannot move/) },
-    ]);
+    expect(world.logged).toEqual([]);
     expect(await world.outcome(long)).toBe(1);
     await world.clock.advance(1_000);
     for (const outcomes of [await early.stop(), await late.stop()]) expect(outcomes).toEqual(countingFrom(1, outcomes));
     expect(await world.outcome(first.tallies.get(RUDE).host())).toBe("10.0.0.2");
     expect(await world.outcome(first.tallies.get(RUDE).add())).toBe(2);
+  });
+
+  it("gives up a call that no caller waits for after hookTimeoutMs, and an error names key and method", async () => {
+    await using world = new RudeWorld({ hookTimeoutMs: 20_000 });
+    const { tallies } = await world.add();
+    expect(await world.outcome(tallies.get(RUDE).add(NEVER))).toBe("TIMED_OUT");
+    const calling = world.keepCalling(tallies.get(POLITE));
+    await world.add(undefined, 25_000);
+    expect(world.logged).toMatchObject([{ key: RUDE, waitedFor: "add", isStateLost: true }]);
+    expect(await world.outcome(tallies.get(RUDE).host())).toBe("10.0.0.2");
+    const outcomes = await calling.stop();
+    expect(outcomes).toEqual(countingFrom(1, outcomes));
   });
 
   it("moves although all its keys are in use and each onPassivate takes 3 s", async () => {

@@ -1,3 +1,4 @@
+import { callSafely } from "@rollcall/core";
 import type { TurnScheduler, Work } from "@rollcall/membership";
 import { Refusal } from "../actor-error.js";
 import { isGenerator } from "../calls/streams/stream-part.js";
@@ -100,6 +101,11 @@ export class ActorCell implements Work {
 
   get isStopping(): boolean {
     return this.#stopping !== undefined;
+  }
+
+  /** Whether a caller waits for a call in progress. */
+  get isAwaited(): boolean {
+    return [...this.#inProgress].some(({ isGivenUp }) => isGivenUp === false);
   }
 
   /** Whether it has stopped, or was abandoned. */
@@ -214,14 +220,24 @@ export class ActorCell implements Work {
    */
   abandon(failure: (call: Delivery) => Refusal): void {
     void this.stop();
-    const inProgress = this.#calls ?? (this.#active > 0 ? [this.call] : []);
-    for (const call of inProgress) if (call?.from !== undefined) call.fail(failure(call));
+    for (const call of this.#inProgress) if (call.from !== undefined) call.fail(failure(call));
     this.#owner.streams.interrupt(this);
     this.#finish();
   }
 
+  /** Calls `onStop` of an actor that was abandoned, without waiting for its call or `onStart` to end. */
+  forceOnStop(onError: (error: unknown) => void): void {
+    if (this.#stopped) return;
+    this.#stopped = true;
+    callSafely(() => this.#actor.onStop?.(), onError);
+  }
+
   streamsEnded(): void {
     this.#finishIfIdle();
+  }
+
+  get #inProgress(): Iterable<Delivery> {
+    return this.#calls ?? (this.call === undefined ? [] : [this.call]);
   }
 
   get #isBusy(): boolean {

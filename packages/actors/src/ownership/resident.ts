@@ -138,6 +138,10 @@ export class Resident {
     const details = { ...type.about(name), waitedFor: work, afterMs: hookTimeoutMs, isStateLost: this.holdsState };
     services.node.logger.error(details, `${protocol.noun} is given up. Raise hookTimeoutMs if it needs more time`);
     this.cell.abandon(() => new Refusal("TIMED_OUT", message, { actor: name }));
+    // The next instance may start now, so this one has to end what it has begun, such as a loop.
+    this.cell.forceOnStop((err) =>
+      services.node.logger.error({ actor: name, err }, "an actor failed while it stopped"),
+    );
   }
 
   /** Lets an instance whose `onPassivate` has failed handle calls until the next attempt. @returns false if it cannot */

@@ -42,7 +42,6 @@ export class SlotMove {
   #awaited: Set<Resident> | undefined;
   /** Slow actors that have stopped while the node leaves. If they started again, no attempt might succeed. */
   #parked: Set<string> | undefined;
-  #isReported = false;
   #timer: Timer | undefined;
 
   constructor(slot: MovingSlot) {
@@ -137,7 +136,10 @@ export class SlotMove {
     const { host } = this.#slot;
     const isInCall = ({ cell }: Resident) => cell.current !== "onStart" && cell.current !== "onStop";
     const inCalls = [...(this.#awaited ?? [])].filter((resident) => resident.cell.isStopping && isInCall(resident));
-    if (this.#slowForMs >= host.hookTimeoutMs) this.#overdue(inCalls);
+    if (this.#slowForMs >= host.hookTimeoutMs) {
+      // A move for balance can wait for as long as a caller does.
+      for (const slow of inCalls) if (host.isLeaving || this.isFinal || !slow.cell.isAwaited) slow.abandon();
+    }
     if (this.#keptFor === undefined) {
       // Hooks are often slow in all actors. Then only more patience lets an attempt succeed.
       const patienceMs = inCalls.length > 0 ? PATIENCE_MS : PATIENCE_MS * 2 ** this.#failures;
@@ -155,7 +157,6 @@ export class SlotMove {
     this.#timer?.cancel();
     this.#timer = this.#since = this.#awaited = this.#parked = undefined;
     this.#failures = this.#notBefore = 0;
-    this.#isReported = false;
     this.#release();
   }
 
@@ -180,18 +181,6 @@ export class SlotMove {
     if (this.#keptFor === "state") return isLeaving;
     if ((this.#awaited?.size ?? 0) > 0) return false;
     return isLeaving || (services.node.clock.now() >= this.#notBefore && !this.#waitsForStreams);
-  }
-
-  /** Only a slot that has to go gives up a call. Otherwise its state is worth more than the move. */
-  #overdue(slow: readonly Resident[]): void {
-    const { hookTimeoutMs, isLeaving, protocol, services, type } = this.#slot.host;
-    for (const resident of slow) {
-      const details = { ...type.about(resident.name), waitedFor: resident.work, afterMs: hookTimeoutMs };
-      if (isLeaving || this.isFinal) resident.abandon();
-      else if (!this.#isReported)
-        services.node.logger.error(details, `${protocol.noun} cannot move: a call has not ended`);
-    }
-    this.#isReported ||= slow.length > 0;
   }
 
   #finish(): void {

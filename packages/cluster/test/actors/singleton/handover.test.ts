@@ -199,6 +199,24 @@ describe("the state of singletons", () => {
     expect(await simulation.clock.settle(box.get())).toBe("second");
   });
 
+  it("an instance whose onActivate never ends gets its onStop before the next one starts", async () => {
+    const events: string[] = [];
+    class Looping extends Box {
+      override onActivate(): Promise<void> {
+        events.push("onActivate");
+        return events.length === 1 ? new Promise(() => {}) : Promise.resolve();
+      }
+      override onStop(): void {
+        events.push("onStop");
+      }
+    }
+    await using simulation = new Simulation();
+    const [a] = await simulation.form(2);
+    const box = a.singleton.host("box", { actor: Looping, hookTimeoutMs: 2_000 });
+    expect(await simulation.clock.settle(box.where())).toBe(hostOf(a));
+    expect(events).toEqual(["onActivate", "onStop", "onActivate"]);
+  });
+
   it("more calls than bufferSize may be under way when the singleton moves", async () => {
     await using simulation = new Simulation({
       configure: (settings) => {
