@@ -223,8 +223,11 @@ describe("failing connections between members", () => {
     const events = systems.map(record);
     isRefusing = true;
     world.network.breakConnections("10.0.0.1", "10.0.0.2");
-    await world.clock.advance(60_000);
+    await world.clock.advance(10_000);
     expect(losses(events)).toEqual({ unreachable: [], down: [] });
+    // The link stays broken, so one of its ends goes down.
+    await world.clock.advance(50_000);
+    expect(losses(events)).toEqual({ unreachable: [], down: ["2"] });
   });
 
   it("no member is unreachable when the link between two of them is dead for a minute", async () => {
