@@ -61,7 +61,7 @@ const identifier = {
 
 export const RULES: OptionRules<PostgresDiscoveryOptions> = {
   service: {
-    what: "a text of 1 to 255 characters",
+    what: "a string of 1 to 255 characters without a NUL character",
     holds: (value) => typeof value === "string" && /^[^\0]{1,255}$/.test(value),
     isRequired: true,
   },

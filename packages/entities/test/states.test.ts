@@ -19,6 +19,18 @@ describe("states in planned moves", () => {
     expect([await add(RUDE), await add(POLITE)]).toEqual([2, 3]);
   });
 
+  it("a state that is nested more deeply than a message may be moves like any other", async () => {
+    await using world = new RudeWorld();
+    world.usual = { carries: Array.from({ length: 400 }).reduce((before) => ({ before }), {}) };
+    const { tallies } = await world.add();
+    await world.outcome(tallies.get(RUDE).add());
+    await world.add(undefined, 3_000);
+    expect(await world.outcome(Promise.all([tallies.get(RUDE).host(), tallies.get(RUDE).add()]))).toEqual([
+      "10.0.0.2",
+      2,
+    ]);
+  });
+
   it("a shard with a state that cannot be sent stays, and handles the calls of the node that should own it", async () => {
     await using world = new RudeWorld();
     world.habits.set(RUDE, { carries: () => {} });

@@ -1,6 +1,6 @@
 import { type Clock, detached, sleep, type Timer, wallTime } from "@rollcall/core";
 import type { CronTimes } from "./cron-times.js";
-import { MAX_UNFINISHED, type Progress } from "./progress.js";
+import { MAX_AHEAD_MS, MAX_UNFINISHED, type Progress } from "./progress.js";
 import type { ResolvedOptions } from "./schedule-options.js";
 
 /** What a run of a job gets. */
@@ -39,8 +39,6 @@ export interface JobRunnerContext {
 
 /** The wall clock can be set, so it is read again at least this often, in milliseconds. */
 const LOOK_AGAIN_MS = 30_000;
-/** If the last run was later than now by more than this, the clock was wrong then, and not now. */
-const MAX_AHEAD_MS = 3_600_000;
 /** Maximum number of runs at a time with `overlap`. */
 const MAX_RUNS = 100;
 const WAIT_STEP_MS = 100;
@@ -98,7 +96,7 @@ export class JobRunner {
   runNow(): boolean {
     if (this.#isStopped || this.#isBusy || (this.#isAnnouncing && !this.#context.options.overlap)) return false;
     const now = wallTime(this.#context.clock);
-    this.#run(now, now);
+    this.#run(Math.floor(now), now);
     return true;
   }
 
@@ -149,7 +147,12 @@ export class JobRunner {
     if (this.#isStopped || this.#isAnnouncing) return;
     this.#timer?.cancel();
     const now = wallTime(clock);
-    if (this.#after > now + MAX_AHEAD_MS) this.#after = now;
+    if (this.#after > now + MAX_AHEAD_MS) {
+      const details = { schedule: this.#context.name, lastRun: new Date(this.#after) };
+      this.#context.logger.warn(details, "the last run of a scheduled job is in the future, and is ignored");
+      this.#after = now;
+      this.#publish();
+    }
     const next = this.#again[0] ?? times.after(this.#after);
     if (next === undefined) return;
     if (next > now) {

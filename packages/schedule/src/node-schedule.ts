@@ -3,7 +3,7 @@ import { DistributedActor } from "@rollcall/cluster/extension";
 import { wallTime } from "@rollcall/core";
 import type { CronTimes } from "./cron-times.js";
 import { JobRunner, type ScheduledRun } from "./job-runner.js";
-import { fromText, type Progress, toText } from "./progress.js";
+import { fromText, MAX_AHEAD_MS, type Progress, toText } from "./progress.js";
 import type { ResolvedOptions } from "./schedule-options.js";
 
 /** A job whose fence may be outdated gets a new one before a run, but at most once in this time. In milliseconds. */
@@ -67,7 +67,7 @@ export class NodeSchedule {
   get nextRun(): Date | undefined {
     if (this.isStopped) return undefined;
     const now = wallTime(this.#services.node.clock);
-    const next = this.#definition.times.after(Math.max(now, this.#known?.after ?? now));
+    const next = this.#definition.times.after(Math.max(now, this.#after(now) ?? now));
     return next === undefined ? undefined : new Date(next);
   }
 
@@ -126,9 +126,16 @@ export class NodeSchedule {
   /** Remembers what the other nodes tell, because that goes with a node that crashes. */
   read(texts: Iterable<string> = this.#services.advertised(progressKey(this.#definition.name)).values()): void {
     if (this.#runner !== undefined) return;
+    const now = wallTime(this.#services.node.clock);
     for (const progress of [...texts].map(fromText)) {
-      if (progress.after >= (this.#known?.after ?? 0)) this.#known = progress;
+      if (progress.after >= (this.#after(now) ?? 0)) this.#known = progress;
     }
+  }
+
+  /** How far the schedule has come, unless a wrong clock or `lastRun` has put that into the future. */
+  #after(now: number): number | undefined {
+    const after = this.#known?.after;
+    return after !== undefined && after <= now + MAX_AHEAD_MS ? after : undefined;
   }
 
   explain(): ScheduleExplanation {

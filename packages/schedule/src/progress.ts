@@ -1,5 +1,7 @@
 /** Number of unfinished runs that fit into what a node advertises. */
 export const MAX_UNFINISHED = 20;
+/** If the last run was later than now by more than this, the clock was wrong then, and not now. */
+export const MAX_AHEAD_MS = 3_600_000;
 
 /** How far a schedule has come, in milliseconds since 1970. */
 export interface Progress {

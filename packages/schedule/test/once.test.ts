@@ -59,6 +59,26 @@ describe("a run whose node ends in its first moment", () => {
   });
 });
 
+it("a run of runNow() whose node crashes is repeated once with at-least-once", async () => {
+  await using world = new JobWorld("0 0 * * *", { guarantee: "at-least-once" });
+  const [owner] = (await world.startHosts(3)) as [ClusterSystem];
+  world.work = () => (world.runs.length === 1 ? new Promise(() => {}) : undefined);
+  await world.clock.advance(2_000.25);
+  await world.clock.settle(world.schedules.get(owner)?.runNow() as Promise<boolean>);
+  await world.clock.advance(500);
+  world.kill(world.runs[0]?.on as ClusterSystem);
+  await world.clock.advance(30_000);
+  expect(world.times).toEqual([world.times[0], world.times[0]]);
+});
+
+it("a lastRun in the future is ignored on all nodes, with a warning", async () => {
+  await using world = new JobWorld("0 9 * * *", { lastRun: new Date("2030-01-01") });
+  await world.startHosts(2);
+  await world.clock.advance(2_000);
+  for (const { nextRun } of world.schedules.values()) expect(nextRun).toEqual(new Date("2027-06-01T09:00Z"));
+  expect(world.logged).toContain("the last run of a scheduled job is in the future, and is ignored");
+});
+
 it("after a partition in which both sides ran a job, the side that remains gets the higher fence", async () => {
   await using world = new JobWorld("*/10 * * * * *", {}, { leases: true });
   const fences: number[] = [];

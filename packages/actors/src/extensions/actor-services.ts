@@ -133,8 +133,12 @@ export abstract class ActorServices {
   abstract pack(value: unknown): Uint8Array;
   /** @throws Error if the bytes are not a packed value */
   abstract unpack(bytes: Uint8Array): unknown;
-  /** @internal Like {@link unpack}, but leaves objects of registered types encoded. {@link pack} accepts those. */
-  abstract unpackEncoded(bytes: Uint8Array): unknown;
+  /**
+   * @internal Like {@link unpack}, but of any depth, because the sender has given the state up.
+   *
+   * @param isEncoded whether objects of registered types stay encoded. {@link pack} accepts those
+   */
+  abstract unpackState(bytes: Uint8Array, isEncoded?: boolean): unknown;
   /** Encodes many values once for several nodes. @param envelopeBytes the most that your message adds to a batch */
   abstract batchWriter(envelopeBytes?: number): BatchWriter;
   /** Decodes what one {@link batchWriter} of another node has written. */

@@ -93,7 +93,7 @@ export class SlotStates {
     const before = this.problem;
     this.problem = undefined;
     try {
-      const value = services.unpack(bytes);
+      const value = services.unpackState(bytes);
       this.#states = type.single === undefined ? (value as Map<string, unknown>) : new Map([[type.single.name, value]]);
     } catch (error) {
       this.#states =
@@ -177,7 +177,7 @@ export class SlotStates {
     const states = encodedStates(services, bytes);
     for (const [name, value] of states) {
       try {
-        states.set(name, services.unpack(services.pack(value)));
+        states.set(name, services.unpackState(services.pack(value)));
       } catch (error) {
         states.set(name, new Unreadable({ value }, error));
       }
@@ -207,7 +207,7 @@ export function countStates(services: ActorServices, bytes: Uint8Array): number 
 
 function encodedStates(services: ActorServices, bytes: Uint8Array): Map<string, unknown> {
   try {
-    return services.unpackEncoded(bytes) as Map<string, unknown>;
+    return services.unpackState(bytes, true) as Map<string, unknown>;
   } catch (err) {
     services.node.logger.error({ err, bytes: bytes.length }, "the states of a shard are damaged, and are lost");
     return new Map();

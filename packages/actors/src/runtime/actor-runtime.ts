@@ -257,8 +257,9 @@ export class ActorRuntime extends ActorServices {
   }
 
   /** @internal */
-  unpackEncoded(bytes: Uint8Array): unknown {
-    return unpackValue({ ...this.#wire, types: new EncodedTypes([]) }, bytes, Number.POSITIVE_INFINITY);
+  unpackState(bytes: Uint8Array, isEncoded = false): unknown {
+    const wire = isEncoded ? { ...this.#wire, types: new EncodedTypes([]) } : this.#wire;
+    return unpackValue(wire, bytes, Number.POSITIVE_INFINITY);
   }
 
   batchWriter(envelopeBytes?: number): BatchWriter {

@@ -58,6 +58,14 @@ export class UserLeases {
   async hold(name: string, signal: AbortSignal | undefined): Promise<HeldLease> {
     const isName = typeof name === "string" && /^[^$].{0,199}$/.test(name);
     requireArgument("lease", "the name", name, isName, "a text of 1 to 200 characters that does not begin with $");
+    // Registries store names as UTF-8, in which two lone surrogates are alike.
+    requireArgument(
+      "lease",
+      "the name",
+      name,
+      !/\p{Surrogate}/u.test(name),
+      "a string without a lone surrogate; it may be truncated",
+    );
     if (this.#ending !== undefined) throw this.#ending;
     signal?.throwIfAborted();
     const waiting = new AbortController();

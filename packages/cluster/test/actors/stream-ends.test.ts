@@ -7,7 +7,7 @@ import { Simulation } from "../support/simulation.js";
 
 const tenant = new AsyncLocalStorage<string>();
 
-class Room extends DistributedActor.with("listen", "count", "deaf", "polite", "tenants", "say") {
+class Room extends DistributedActor.with("listen", "count", "deaf", "polite", "tenants", "stale", "say") {
   readonly #events = new EventEmitter();
   readonly #clock: Clock;
   readonly #log: string[];
@@ -54,6 +54,13 @@ class Room extends DistributedActor.with("listen", "count", "deaf", "polite", "t
     yield tenant.getStore();
   }
 
+  async *stale(cleanUpMs: number): AsyncGenerator<string> {
+    yield "welcome";
+    void this.context.stop();
+    if (cleanUpMs > 0) await sleep(this.#clock, cleanUpMs);
+    throw new Error("the row is stale");
+  }
+
   say(text: string): void {
     this.#events.emit("said", text);
   }
@@ -92,6 +99,12 @@ async function scene(isCarried = true) {
 }
 
 describe.each(["local", "remote"] as const)("a stream of a %s actor", (which) => {
+  it.each([0, 20])("gives its reader the error that it throws %d ms after it has stopped its actor", async (ms) => {
+    await using world = await scene();
+    const stream = await world.open(world[which].stale(ms));
+    await expect(world.clock.settle(stream.next())).rejects.toThrow("the row is stale");
+  });
+
   it("ends its own waiting generator at a break or an abort, and no other", async () => {
     await using world = await scene();
     const { clock, log, open } = world;

@@ -163,11 +163,14 @@ describe("lease()", () => {
     expect((await world.clock.settle(patient)).token).toBeGreaterThan(0);
   });
 
-  it.each(["", "$majority", "x".repeat(201), 7])("a name that is not valid is refused: %j", async (name) => {
-    await using world = new Simulation({ leases: true });
-    const node = await world.start();
-    await expect(lease(node, name as string).catch(codeOf)).resolves.toBe("INVALID_SETTING");
-  });
+  it.each(["", "$majority", "x".repeat(201), 7, "😀".slice(0, 1)])(
+    "a name that is not valid is refused: %j",
+    async (name) => {
+      await using world = new Simulation({ leases: true });
+      const node = await world.start();
+      await expect(lease(node, name as string).catch(codeOf)).resolves.toBe("INVALID_SETTING");
+    },
+  );
 
   it("arguments of the wrong kind are refused with what is expected", async () => {
     await using world = new Simulation();

@@ -109,7 +109,8 @@ export class StreamSource extends DistributedActor.with("read", "end") {
   async #last(): Promise<LastPart> {
     const run = this.#run;
     await run.ended;
-    const stopped = run.interruption?.message;
+    // The next read throws an error of the generator.
+    const stopped = this.#failure === undefined ? run.interruption?.message : undefined;
     return {
       values: stopped === undefined ? [] : this.#takeRest(),
       isDone: run.isComplete,
@@ -123,11 +124,20 @@ export class StreamSource extends DistributedActor.with("read", "end") {
     // This code makes the reader open the stream again.
     if (!run.hasBegun) throw unknownActor({ to: this.context.id, method: "read" });
     if (run.interruption !== undefined) await run.ended;
+    const { error } = this.#failure ?? { error: run.signal.reason };
     const values = this.#takeRest();
     this.#taken += values.length;
     if (values.length > 0) return { values, isDone: false };
     void this.context.stop();
-    throw run.signal.reason;
+    throw error;
+  }
+
+  /** The step that was under way when the signal aborted, if it has thrown for another reason than that. */
+  get #failure(): Step | undefined {
+    const step = this.#next;
+    if (step?.isSettled !== true || step.result !== undefined || step.error === this.#run.signal.reason)
+      return undefined;
+    return step.error instanceof Error && step.error.name === "AbortError" ? undefined : step;
   }
 
   /** The value of the step that was under way when the signal aborted. The state of the actor includes that step. */
