@@ -39,7 +39,7 @@ interface RunningActors extends NonNullable<FramePort["running"]> {
   leave(onProgress: () => void): Promise<void>;
   /** Missing in the runtime of an earlier release. */
   stalled?(): boolean;
-  readonly lostStates?: number;
+  readonly handover?: { readonly lostStates: number; readonly longestHookMs: number };
   readonly singletons: ActorRuntime["singletons"];
   explain(): ActorsExplanation;
 }

@@ -43,7 +43,7 @@ import type { ClusterSettings } from "./settings.js";
 
 /** Time after which a node that is still joining logs why, in milliseconds. */
 const LONG_JOINING_MS = 5_000;
-/** A step of leaving that makes progress ends after so many times `settings.leave.stepTimeoutMs`. */
+/** A step of leaving that makes progress ends after so many times `stepTimeoutMs`, unless hooks may take longer. */
 const LONGEST_STEP = 60;
 const ALONE_ADVICE = "start another node, or set settings.leadership.minimumMembers = 1 to run this one alone";
 const LOOPBACK_ADVICE = 'other machines cannot reach the advertised loopback address: set settings.node.host = "auto"';
@@ -284,7 +284,7 @@ export class RunningNode {
     await this.leases?.workEnded();
     await this.#bounded("connections, or the release of leases", () => Promise.all([closed, this.leases?.stop()]));
     this.#logger.info({ node: this.self.toString(), reason }, "shut down");
-    const lostStates = this.actors.running?.lostStates ?? 0;
+    const lostStates = this.actors.running?.handover?.lostStates ?? 0;
     this.#terminate(lostStates > 0 ? { reason, lostStates } : { reason });
   }
 
@@ -331,7 +331,8 @@ export class RunningNode {
     onStall = () => false,
   ): Promise<boolean> {
     const withinMs = this.settings.leave.stepTimeoutMs;
-    const latest = this.#clock.now() + LONGEST_STEP * withinMs;
+    const longestHookMs = this.actors.running?.handover?.longestHookMs ?? 0;
+    const latest = this.#clock.now() + Math.max(LONGEST_STEP * withinMs, longestHookMs);
     return new Promise((resolve) => {
       const alarm = new Alarm(this.#clock, (now) => {
         if (now < latest && onStall()) return onProgress();

@@ -156,6 +156,7 @@ export class NodeEntities {
         if (slot === undefined) refuse(name, call);
         else group()?.deliver(slot, name, { call, from });
       },
+      hasSlowHooks: () => group()?.hasSlowHooks === true,
       stopped: (name) => group()?.slotOf(name).ended(name),
       fence: (name) => group()?.fenceOf(name),
     });

@@ -71,6 +71,18 @@ it("a run of runNow() whose node crashes is repeated once with at-least-once", a
   expect(world.times).toEqual([world.times[0], world.times[0]]);
 });
 
+it("a node that leaves waits for a run for all of a long stopWithinMs, and warns of nothing", async () => {
+  await using world = new JobWorld("0 1 8 * * *", { stopWithinMs: 300_000 });
+  world.work = () => new Promise((resolve) => world.clock.schedule(200_000, () => resolve(undefined)));
+  const [owner] = (await world.startHosts(2)) as [ClusterSystem];
+  await world.clock.until(() => world.runs.length === 1, 120_000, "the run");
+  const from = world.clock.now();
+  await world.clock.settle(owner.shutdown(), 300_000);
+  expect(world.clock.now() - from).toBeGreaterThan(199_000);
+  expect(await owner.terminated).toEqual({ reason: "left" });
+  expect(world.logged.filter((message) => /hook|lost|too long/.test(message))).toEqual([]);
+});
+
 it("a lastRun in the future is ignored on all nodes, with a warning", async () => {
   await using world = new JobWorld("0 9 * * *", { lastRun: new Date("2030-01-01") });
   await world.startHosts(2);

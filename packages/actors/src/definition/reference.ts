@@ -198,7 +198,7 @@ export function refShape(key: string): RefShape {
     };
     const read = function (this: Reference, ...args: unknown[]): StreamReader {
       const open = async () => targetOf((await call.apply(this, args)) as AnyActorRef);
-      return new StreamReader(open, this[OPTIONS]);
+      return new StreamReader(name, open, this[OPTIONS]);
     };
     Object.defineProperty(ActorReference.prototype, name, { value: name === each ? call : read });
   }

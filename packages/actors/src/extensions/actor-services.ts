@@ -37,6 +37,8 @@ export interface VirtualActors {
   readonly target?: (name: string) => Target;
   /** The fence of an actor that runs on this node. Undefined if it has none, or none yet. */
   readonly fence?: (name: string) => number | undefined;
+  /** Whether the program has said that the hooks of an actor take long, so that no warning is due. */
+  readonly hasSlowHooks?: (name: string) => boolean;
 }
 
 /** How far a node that leaves has come with its singletons and entities. */
@@ -46,6 +48,8 @@ export class HandoverTally {
   /** Number of handovers in progress. */
   pending = 0;
   lostStates = 0;
+  /** The highest `hookTimeoutMs` of all types. A handover may take that long. */
+  longestHookMs = 0;
 
   lose(states: number): void {
     if (this.hasBegun) this.lostStates += states;
@@ -139,6 +143,8 @@ export abstract class ActorServices {
    * @param isEncoded whether objects of registered types stay encoded. {@link pack} accepts those
    */
   abstract unpackState(bytes: Uint8Array, isEncoded?: boolean): unknown;
+  /** @internal Does not consider the size. */
+  abstract isSendable(value: unknown): boolean;
   /** Encodes many values once for several nodes. @param envelopeBytes the most that your message adds to a batch */
   abstract batchWriter(envelopeBytes?: number): BatchWriter;
   /** Decodes what one {@link batchWriter} of another node has written. */

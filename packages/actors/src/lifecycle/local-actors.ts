@@ -38,6 +38,7 @@ export class LocalActors implements CellOwner {
     this.#runtime = runtime;
     this.turns = runtime.node.turns;
     this.hooks = new SlowHooks<ActorCell>(runtime.node.clock, (cell, afterMs) => {
+      if (runtime.virtual(cell.name)?.hasSlowHooks?.(cell.name)) return;
       const details = { actor: cell.name, hook: this.workOf(cell), afterMs };
       runtime.node.logger.warn(details, "a hook of an actor has not ended, and its calls wait");
     });

@@ -64,6 +64,8 @@ export class Ownership {
   host(type: SlotType<Resident>): SlotGroup {
     this.#services.node.fences?.renew();
     const group = new SlotGroup(this.#services, this.#protocol, this.states, type);
+    const { handover } = this.#services;
+    handover.longestHookMs = Math.max(handover.longestHookMs, group.hookTimeoutMs);
     this.#groups.set(type.name, group);
     return group;
   }
@@ -119,8 +121,8 @@ export class Ownership {
     handover.lose(states);
     const details = { states, of: noun === "an entity" ? "entities" : "singletons" };
     if (states > 0 && this.#phase === "leaving") {
-      const advice = "Raise settings.leave.stepTimeoutMs if members can be busy for so long";
-      node.logger.error(details, `states are lost: no member has taken them in time. ${advice}`);
+      const advice = "Look for slow hooks and busy members, or raise settings.leave.stepTimeoutMs";
+      node.logger.error(details, `states are lost: the time for the handover is up. ${advice}`);
     } else if (states > 0) node.logger.info(details, "states are lost: no member is left that can hold them");
     this.#phase = "stopped";
     this.states.stop();

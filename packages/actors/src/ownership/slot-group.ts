@@ -60,6 +60,11 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.#alarm = new Alarm(clock, () => this.updateAll((machine, now) => machine.wake(now)));
   }
 
+  /** Whether the program has raised the time limit of hooks. */
+  get hasSlowHooks(): boolean {
+    return this.hookTimeoutMs > OWNERSHIP_LIMITS.hookTimeoutMs;
+  }
+
   slotOf(name: string): Slot {
     return this.slots[this.type.slotOf(name)] as Slot;
   }

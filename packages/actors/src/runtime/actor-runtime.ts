@@ -30,6 +30,7 @@ import { HANDOVER_TOPIC, NodeSingletons, SINGLETON_TOPIC } from "../extensions/s
 import type { ActorCell, Delivery } from "../lifecycle/actor-cell.js";
 import type { CallObserver } from "../lifecycle/actor-group.js";
 import { LocalActors } from "../lifecycle/local-actors.js";
+import { findObstacle, isPlainData } from "../wire/find-obstacle.js";
 import { BatchReader, BatchWriter } from "../wire/value-batch.js";
 import { copyValue, packValue, unpackValue } from "../wire/value-codec.js";
 import { EncodedTypes, type WireContext, WireTypes } from "../wire/wire-types.js";
@@ -262,6 +263,11 @@ export class ActorRuntime extends ActorServices {
     return unpackValue(wire, bytes, Number.POSITIVE_INFINITY);
   }
 
+  /** @internal */
+  isSendable(value: unknown): boolean {
+    return isPlainData(value) || findObstacle(value, this.#wire.types) === undefined;
+  }
+
   batchWriter(envelopeBytes?: number): BatchWriter {
     return new BatchWriter(this.#wire, this.node.settings.maxMessageBytes, envelopeBytes);
   }
@@ -324,11 +330,6 @@ export class ActorRuntime extends ActorServices {
   /** @internal Leaving has made no progress for the time of a step. @returns whether to wait once more */
   stalled(): boolean {
     return this.#windUp?.stalled() ?? false;
-  }
-
-  /** @internal Number of states of singletons and entities that were lost since the node began to leave. */
-  get lostStates(): number {
-    return this.handover.lostStates;
   }
 
   /** Logs the error of an actor's hook, which no caller receives. */

@@ -13,7 +13,7 @@ type Obstacle = readonly [path: string, why: string];
 
 /**
  * Why a value cannot be sent, with the path: `[0].user.save: a function cannot be sent`. Undefined if it can be sent.
- * Slower than encoding, so call it only after that has failed.
+ * Slower than encoding, so a call uses it only after that has failed.
  */
 export function findObstacle(whole: unknown, types: WireTypes): string | undefined {
   /** The objects that contain the current one, with their paths. */
@@ -96,4 +96,14 @@ function* partsOf(value: object): Generator<readonly [at: string, part: unknown]
       yield [/^[\w$]+$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`, fieldOf(value, key)];
     }
   }
+}
+
+/** A quick check for most values: true if it consists of a few levels of arrays, plain objects and primitives. */
+export function isPlainData(value: unknown, levels = 6): boolean {
+  if (typeof value !== "object" || value === null) return typeof value !== "function" && typeof value !== "symbol";
+  if (levels === 0) return false;
+  if (Array.isArray(value)) return value.every((part) => isPlainData(part, levels - 1));
+  if (Object.getPrototypeOf(value) !== Object.prototype) return value instanceof Date || ArrayBuffer.isView(value);
+  for (const key in value) if (key === "__proto__" || !isPlainData(Reflect.get(value, key), levels - 1)) return false;
+  return true;
 }

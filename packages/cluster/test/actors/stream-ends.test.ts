@@ -7,7 +7,7 @@ import { Simulation } from "../support/simulation.js";
 
 const tenant = new AsyncLocalStorage<string>();
 
-class Room extends DistributedActor.with("listen", "count", "deaf", "polite", "tenants", "stale", "say") {
+class Room extends DistributedActor.with("listen", "count", "deaf", "polite", "tenants", "stale", "all", "say") {
   readonly #events = new EventEmitter();
   readonly #clock: Clock;
   readonly #log: string[];
@@ -61,6 +61,11 @@ class Room extends DistributedActor.with("listen", "count", "deaf", "polite", "t
     throw new Error("the row is stale");
   }
 
+  /** Yields strings of these lengths, and something that cannot be sent for a negative one. */
+  async *all(lengths: number[]): AsyncGenerator<unknown> {
+    for (const length of lengths) yield length < 0 ? { close() {} } : "漢".repeat(length);
+  }
+
   say(text: string): void {
     this.#events.emit("said", text);
   }
@@ -103,6 +108,20 @@ describe.each(["local", "remote"] as const)("a stream of a %s actor", (which) =>
     await using world = await scene();
     const stream = await world.open(world[which].stale(ms));
     await expect(world.clock.settle(stream.next())).rejects.toThrow("the row is stale");
+  });
+
+  it("delivers all values before one that cannot be sent, and the error names that one", async () => {
+    await using world = await scene();
+    const lengths = [20_000, 340_000, 80_000, 300_000, ...Array(100).fill(10)];
+    const received: number[] = [];
+    const reading = (async () => {
+      for await (const value of world[which].all([...lengths, -1])) received.push(String(value).length);
+    })();
+    await expect(world.clock.settle(reading)).rejects.toMatchObject({
+      code: "NOT_SENDABLE",
+      message: expect.stringMatching(/^Value 105 of all was not sent/),
+    });
+    expect(received).toEqual(lengths);
   });
 
   it("ends its own waiting generator at a break or an abort, and no other", async () => {

@@ -41,6 +41,7 @@ export interface ReadOptions {
 
 /** Reads what a generator on another node yields. Opens the stream with the first `next`. */
 export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
+  readonly #method: string;
   readonly #open: () => Promise<CallSource>;
   readonly #options: ReadOptions | undefined;
   /** The `AsyncLocalStorage` context in which the method was called. All requests are made in it. */
@@ -68,7 +69,8 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
   /** Reads wait for each other, because a program may call `next` without waiting for the last one. */
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(open: () => Promise<CallSource>, options: ReadOptions | undefined) {
+  constructor(method: string, open: () => Promise<CallSource>, options: ReadOptions | undefined) {
+    this.#method = method;
     this.#open = open;
     this.#options = options;
   }
@@ -121,9 +123,20 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
       this.#values = [];
       this.#failure = undefined;
       this.#isDone = true;
-      throw error;
+      throw this.#named(error);
     }
     return { done: false, value: this.#values[this.#at++] };
+  }
+
+  /** Errors of requests name the method that the program has called, instead of the one of the source. */
+  #named(error: unknown): unknown {
+    if (!isActorError(error) || error.method !== "read") return error;
+    if (error.actor !== undefined && error.actor !== String(this.#opened?.id)) return error;
+    const message = error.message
+      .replace(/^read failed/, () => `${this.#method} failed`)
+      .replace(/^The result of read/, () => `Value ${this.#count + 1} of ${this.#method}`);
+    const { actor, cause, code, remote } = error;
+    return new ActorError(code, message, { actor, cause, method: this.#method, remote });
   }
 
   async #receive(): Promise<void> {

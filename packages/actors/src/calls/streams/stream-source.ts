@@ -13,6 +13,8 @@ const FORSAKEN_MS = 3 * READ_MS;
 /** The same before the first read, which follows at once unless the caller has given up. A late reader opens again. */
 const FIRST_READ_MS = 5_000;
 
+/** An estimated size can be this much too low, for instance for Japanese strings. */
+const BYTES_PER_SIZE = 4;
 /** Number of promises after which a generator that does not wait for anything has yielded its next value. */
 const READY_AFTER = 6;
 /** Number of turns of the event loop for which a value waits for further ones, at most. */
@@ -62,12 +64,12 @@ export class StreamSource extends DistributedActor.with("read", "end") {
    */
   async read(credit: number, isLast?: boolean): Promise<StreamPart> {
     if (isLast === true) return await this.#last();
-    const { clock, turns } = this.#services.node;
+    const { clock, settings, turns } = this.#services.node;
     const run = this.#run;
     this.#forsaken.ringAt(clock.now() + FORSAKEN_MS);
     const values: unknown[] = [];
     let firstTurn = 0;
-    for (let left = credit; left > 0; ) {
+    for (let left = Math.min(credit, settings.maxMessageBytes / BYTES_PER_SIZE); left > 0; ) {
       if (!turns.tryStep()) await turns.step();
       // A generator that computes for long must not keep its first values from the reader.
       if (values.length > 0 && (turns.turn - firstTurn > TURNS_OF_PART || run.signal.aborted)) break;
@@ -84,10 +86,13 @@ export class StreamSource extends DistributedActor.with("read", "end") {
         if (step.result === undefined) throw step.error;
         return { values, isDone: true };
       }
+      const { value } = step.result;
+      left -= sizeOf(value);
+      // A value that is too large or cannot be sent would take the earlier ones of its part along.
+      if (values.length > 0 && (left < 0 || !this.#services.isSendable(value))) break;
       this.#next = undefined;
       this.#taken++;
-      if (values.push(step.result.value) === 1) firstTurn = turns.turn;
-      left -= sizeOf(step.result.value);
+      if (values.push(value) === 1) firstTurn = turns.turn;
     }
     return { values, isDone: false };
   }

@@ -71,6 +71,7 @@ export class NodeSingletons {
     runtime.provide({
       prefix: instanceName(""),
       fence: (actor) => groupOf(actor)?.fenceOf(actor),
+      hasSlowHooks: (actor) => groupOf(actor)?.hasSlowHooks === true,
       stopped: (actor) => groupOf(actor)?.slotOf(actor).ended(actor),
     });
   }
