@@ -1,5 +1,6 @@
 import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem, quietLogger } from "@rollcall/cluster";
 import { canonicalHost, type Random } from "@rollcall/core";
+import type { Lease } from "@rollcall/core/lease";
 import type { ProcessClock } from "./process-clock.js";
 import { randomNodeId, randomNonce, seededRandom } from "./seeded-random.js";
 import { SimulatedLeases } from "./simulated-leases.js";
@@ -90,8 +91,11 @@ export class SimulatedCluster implements AsyncDisposable {
       settings.logger = quietLogger;
       if (discovery) settings.discovery = this.registry.discovery(process.clock);
       if (leases) settings.lease = this.leases.lease(process.clock, host);
+      const simulated = settings.lease;
       this.#options.configure?.(settings);
       configure?.(settings);
+      // `inMemoryLease` on the clock of the world knows nothing of processes.
+      if (settings.lease !== simulated && isInMemory(settings.lease)) settings.lease = process.owning(settings.lease);
       // The addresses of the real machine mean nothing here.
       if (typeof settings.node.host !== "string" || /^auto$|\//i.test(settings.node.host)) settings.node.host = host;
       const { register } = settings;
@@ -159,6 +163,10 @@ export class SimulatedCluster implements AsyncDisposable {
     if (process === undefined) throw new Error(`${system.cluster.self} was not started by this simulated cluster.`);
     return process;
   }
+}
+
+function isInMemory(lease: Lease | undefined): lease is Lease {
+  return "faults" in Object(lease);
 }
 
 function hostOf(index: number): string {

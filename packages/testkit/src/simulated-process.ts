@@ -1,4 +1,5 @@
 import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
+import type { HeldLease, Lease } from "@rollcall/core/lease";
 import type { ProcessClock } from "./process-clock.js";
 import type { VirtualClock } from "./virtual-clock.js";
 
@@ -20,6 +21,8 @@ export class SimulatedProcess {
   readonly #world: VirtualClock;
   #pausedUntil = Number.NEGATIVE_INFINITY;
   #ended = false;
+  /** What it holds of registries that do not run on its clock, with their times to live. */
+  readonly #leases = new Map<HeldLease, number>();
 
   constructor(world: VirtualClock, options: SimulatedProcess["options"]) {
     this.#world = world;
@@ -38,8 +41,31 @@ export class SimulatedProcess {
     });
   }
 
+  /** Makes the leases of a registry expire with this process. On another clock, they would be renewed for ever. */
+  owning(lease: Lease): Lease {
+    const acquire: Lease["acquire"] = async (key, request) => {
+      const held = await lease.acquire(key, request);
+      if (held === undefined) return undefined;
+      this.#leases.set(held, lease.ttlMs);
+      const release = () => {
+        this.#leases.delete(held);
+        return held.release();
+      };
+      return {
+        key: held.key,
+        owner: held.owner,
+        token: held.token,
+        lost: held.lost,
+        release,
+        [Symbol.asyncDispose]: release,
+      };
+    };
+    return { name: lease.name, ttlMs: lease.ttlMs, acquire, ...(lease.check && { check: lease.check.bind(lease) }) };
+  }
+
   kill(): void {
     this.clock.kill();
+    for (const [held, ttlMs] of this.#leases) this.#world.schedule(ttlMs, () => void held.release());
   }
 
   /** @param first see `ProcessClock.thaw` */

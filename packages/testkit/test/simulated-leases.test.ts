@@ -1,4 +1,6 @@
-import { SimulatedLeases, seededRandom, VirtualClock } from "@rollcall/testkit";
+import { lease } from "@rollcall/cluster";
+import { inMemoryLease, LeaseStore } from "@rollcall/core/lease";
+import { SimulatedCluster, SimulatedLeases, seededRandom, VirtualClock } from "@rollcall/testkit";
 import { expect, it } from "vitest";
 
 function registry() {
@@ -39,4 +41,18 @@ it("a lease whose answer was lost is free again soon", async () => {
   leases.recover();
   await clock.advance(5_000);
   expect(await acquire("b")).toMatchObject({ owner: "b" });
+});
+
+it("a lease of inMemoryLease expires after its node was killed, although it runs on the clock of the world", async () => {
+  await using world = new SimulatedCluster();
+  const { clock } = world;
+  const store = new LeaseStore(clock);
+  const start = () =>
+    world.start({ configure: (settings) => void Object.assign(settings, { lease: inMemoryLease({ store, clock }) }) });
+  const [holder, standby] = [await start(), await start()];
+  await clock.settle(lease(holder, "billing"));
+  world.kill(holder);
+  const killedAt = clock.now();
+  await (await clock.settle(lease(standby, "billing"), 60_000)).release();
+  expect(clock.now() - killedAt).toBeGreaterThanOrEqual(inMemoryLease().ttlMs);
 });
