@@ -21,9 +21,10 @@ export {
   type HandoverStatesContext,
   type Recipients,
 } from "./ownership/handover-states.js";
+export type { OwnershipMachineContext, OwnershipPhase } from "./ownership/machine-context.js";
 export { MovingCalls, type MovingPlace, MovingTarget } from "./ownership/moving-calls.js";
 export { Ownership } from "./ownership/ownership.js";
-export { OwnershipMachine, type OwnershipMachineContext, type OwnershipPhase } from "./ownership/ownership-machine.js";
+export { OwnershipMachine } from "./ownership/ownership-machine.js";
 export type { Resident } from "./ownership/resident.js";
 export type { Slot } from "./ownership/slot.js";
 export type { SlotGroup } from "./ownership/slot-group.js";

@@ -63,7 +63,7 @@ export type {
   Singletons,
 } from "./extensions/singleton/singleton-api.js";
 export type { CallObserver, ObservedMethod } from "./lifecycle/actor-group.js";
-export type { OwnershipPhase as SingletonPhase } from "./ownership/ownership-machine.js";
+export type { OwnershipPhase as SingletonPhase } from "./ownership/machine-context.js";
 export type { OwnershipLimits } from "./ownership/slot-type.js";
 export type { ActorsExplanation } from "./runtime/actor-runtime.js";
 export { ActorRuntime } from "./runtime/actor-runtime.js";

@@ -42,7 +42,7 @@ export interface VirtualActors {
 }
 
 /** How far a node that leaves has come with its singletons and entities. */
-export class HandoverTally {
+class HandoverTally {
   /** Whether the node leaves. States that are lost before do not count. */
   hasBegun = false;
   /** Number of handovers in progress. */

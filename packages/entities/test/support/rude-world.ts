@@ -12,7 +12,7 @@ export class Money {
   cents = 0;
 }
 
-export const MONEY = wireType({
+const MONEY = wireType({
   name: "money",
   class: Money,
   encode: ({ cents }) => cents,

@@ -1,6 +1,6 @@
 import type { ActorClass, ArgumentsOf, Sound, SpawnOptions } from "../../definition/actor-class.js";
 import type { ActorRef } from "../../definition/distributed-actor.js";
-import type { OwnershipPhase } from "../../ownership/ownership-machine.js";
+import type { OwnershipPhase } from "../../ownership/machine-context.js";
 import type { OwnershipLimits } from "../../ownership/slot-type.js";
 import type { SingletonAllocation } from "./allocation.js";
 

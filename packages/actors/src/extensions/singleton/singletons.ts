@@ -23,6 +23,8 @@ interface Known {
   readonly calls: MovingCalls;
   readonly target: MovingTarget;
   host: SingletonHost | undefined;
+  /** Whether this node has ceased to host it. */
+  wasHosted?: boolean;
   /** What the claims of this node tell the other hosts, and the function that receives what theirs tell. */
   note?: string | undefined;
   onNote?: ((note: string) => void) | undefined;
@@ -110,6 +112,7 @@ export class NodeSingletons {
     const host = known?.host;
     if (known === undefined || host === undefined) return;
     host.withdraw();
+    known.wasHosted = true;
     await this.#ownership.unhost(name);
     if (known.host === host && !this.#ownership.isClosed) known.host = known.note = known.onNote = undefined;
   }
@@ -153,7 +156,8 @@ export class NodeSingletons {
   /** The singletons that this node hosts or calls. */
   explain(): readonly SingletonExplanation[] {
     const { member } = this.#runtime.node;
-    return [...this.#known].map(([name, { calls, host }]) => ({
+    const inUse = [...this.#known].filter(([, { calls, host, wasHosted }]) => !wasHosted || host || calls.waiting > 0);
+    return inUse.map(([name, { calls, host }]) => ({
       name,
       instanceOn: this.#receptionist.origins(instanceKey(name).id).map((id) => String(member(id)?.node ?? id))[0],
       waitingCalls: calls.waiting,

@@ -174,7 +174,7 @@ describe("the state of singletons", () => {
     await simulation.clock.settle(a.singleton.stop("box"));
     expect(await simulation.clock.settle(box.where())).toBe(hostOf(b));
     await simulation.clock.settle(b.singleton.stop("box"));
-    expect(b.singleton.explain()).toMatchObject([{ instanceOn: undefined, host: undefined }]);
+    expect(b.singleton.explain()).toEqual([]);
     a.singleton.host("box", Box);
     expect(await simulation.clock.settle(Promise.all([box.where(), box.get()]))).toEqual([hostOf(a), "kept"]);
   });
