@@ -105,7 +105,9 @@ export class NodeSchedule {
     const progress = await runner?.stop();
     this.#runner = undefined;
     // A job that no node has any more begins anew when it is scheduled again.
-    return this.isStopped && !this.#services.singletons.isHostedElsewhere(this.singleton) ? undefined : progress;
+    if (!this.isStopped || this.#services.singletons.isHostedElsewhere(this.singleton)) return progress;
+    this.#services.singletons.tell(this.singleton, "");
+    return undefined;
   }
 
   /** This node no longer runs the job. */
@@ -156,6 +158,8 @@ export class NodeSchedule {
     this.#known = progress;
     this.#withdraw = this.#services.advertise(progressKey(this.#definition.name), toText(progress));
     before();
+    // Nodes that do not have the job keep it, too. All that have it may crash before the next one starts.
+    this.#services.singletons.tell(this.singleton, toText(progress));
   }
 }
 

@@ -83,6 +83,22 @@ it("a node that leaves waits for a run for all of a long stopWithinMs, and warns
   expect(world.logged.filter((message) => /hook|lost|too long/.test(message))).toEqual([]);
 });
 
+it.each([
+  ["in progress", ["08:01:00", "08:01:00", "08:02:00"]],
+  ["over", ["08:01:00", "08:02:00"]],
+])("members without the job tell the successor of its only node that a run was %s", async (run, times) => {
+  await using world = new JobWorld("0 * * * * *", { guarantee: "at-least-once" });
+  world.work = () => (run === "in progress" && world.runs.length === 1 ? new Promise(() => {}) : undefined);
+  await Promise.all([world.start(), world.start()]);
+  const [worker] = await world.startHosts(1);
+  await world.clock.advance(110_000);
+  world.kill(worker as ClusterSystem);
+  await world.clock.advance(20_000);
+  await world.startHosts(1);
+  await world.clock.advance(10_000);
+  expect(world.times).toEqual(times);
+});
+
 it("a lastRun in the future is ignored on all nodes, with a warning", async () => {
   await using world = new JobWorld("0 9 * * *", { lastRun: new Date("2030-01-01") });
   await world.startHosts(2);

@@ -117,7 +117,7 @@ export class Resident {
       states.set(this.name, state);
       this.holdsState = false;
     } catch (error) {
-      goesOn = this.#goOn(error);
+      goesOn = goOn(this, this.#slot, error);
       if (!goesOn) throw error;
     } finally {
       try {
@@ -143,33 +143,33 @@ export class Resident {
       services.node.logger.error({ actor: name, err }, "an actor failed while it stopped"),
     );
   }
+}
 
-  /** Lets an instance whose `onPassivate` has failed handle calls until the next attempt. @returns false if it cannot */
-  #goOn(err: unknown): boolean {
-    const { host, move } = this.#slot;
-    const { clock, logger } = host.services.node;
-    const failedForMs = clock.now() - (this.failingSince ?? clock.now());
-    const limitMs = host.isLeaving ? Math.min(host.hookTimeoutMs, LEAVING_RETRIES_MS) : host.hookTimeoutMs;
-    const { hasEnded, hasStoppedItself } = this.cell;
-    const mustEnd = hasEnded || hasStoppedItself || !this.isPassivating || host.isStopped || move.isFinal;
-    if (mustEnd || failedForMs >= limitMs) return false;
-    if (this.failingSince === undefined) {
-      logger.warn(
-        { ...host.type.about(this.name), err },
-        `onPassivate of ${host.protocol.noun} failed, and is tried again`,
-      );
-    }
-    this.failingSince ??= clock.now();
-    this.isPassivating = false;
-    this.cell.resume();
-    const { handled } = this.cell;
-    const pauseMs = Math.min(Math.max(FIRST_RETRY_MS, failedForMs), host.isLeaving ? LEAVING_RETRY_MS : LAST_RETRY_MS);
-    host.later(pauseMs, () => {
-      // An entity that was only idle need not stop any more if it is in use again.
-      if (move.isPending || this.cell.handled === handled) this.passivate();
-      else this.failingSince = undefined;
-    });
-    this.#slot.serves(this);
-    return true;
+/** Lets an instance whose `onPassivate` has failed handle calls until the next attempt. @returns false if it cannot */
+function goOn(resident: Resident, slot: Residence, err: unknown): boolean {
+  const { host, move } = slot;
+  const { clock, logger } = host.services.node;
+  const failedForMs = clock.now() - (resident.failingSince ?? clock.now());
+  const limitMs = host.isLeaving ? Math.min(host.hookTimeoutMs, LEAVING_RETRIES_MS) : host.hookTimeoutMs;
+  const { hasEnded, hasStoppedItself } = resident.cell;
+  const mustEnd = hasEnded || hasStoppedItself || !resident.isPassivating || host.isStopped || move.isFinal;
+  if (mustEnd || failedForMs >= limitMs) return false;
+  if (resident.failingSince === undefined) {
+    logger.warn(
+      { ...host.type.about(resident.name), err },
+      `onPassivate of ${host.protocol.noun} failed, and is tried again`,
+    );
   }
+  resident.failingSince ??= clock.now();
+  resident.isPassivating = false;
+  resident.cell.resume();
+  const { handled } = resident.cell;
+  const pauseMs = Math.min(Math.max(FIRST_RETRY_MS, failedForMs), host.isLeaving ? LEAVING_RETRY_MS : LAST_RETRY_MS);
+  host.later(pauseMs, () => {
+    // An entity that was only idle need not stop any more if it is in use again.
+    if (move.isPending || resident.cell.handled === handled) resident.passivate();
+    else resident.failingSince = undefined;
+  });
+  slot.serves(resident);
+  return true;
 }

@@ -26,23 +26,27 @@ export interface GrantedState {
 /** A message about one singleton, with what only singletons add. */
 export interface SingletonMessage {
   readonly name: string;
-  readonly message: OwnershipMessage;
+  /** Undefined if there is only a note. */
+  readonly message: OwnershipMessage | undefined;
   /** Only in grants between nodes of which one speaks protocol 1.1. */
   readonly granted?: GrantedState | undefined;
-  /** Only in claims: what the instance tells the other hosts before it begins work of its own. Since protocol 1.7. */
+  /** What the instance tells its successors through all members, in case it crashes. Since protocol 1.7. */
   readonly note?: string | undefined;
 }
 
 export function toWire({ granted, message, name, note }: SingletonMessage): unknown[] {
+  if (message === undefined) return [name, 2, note];
   const { claim, generation, kind } = message;
   if (kind === "claim") return [name, 0, claim, generation, message.active, message.view, note ?? null];
   if (granted !== undefined) return [name, 1, claim, generation, granted.generation, granted.value];
-  return [name, 1, claim, generation, null, null, message.holds ?? null, message.moves, message.floor ?? null];
+  const { floor = null, holds = null, moves } = message;
+  return [name, 1, claim, generation, null, null, holds, moves, floor, note ?? null];
 }
 
 /** @throws Error if the value is not a valid message */
 export function fromWire(wire: unknown): SingletonMessage {
   const [name, kind, claim, generation, ...rest] = list(wire);
+  if (kind === 2) return { name: text(name), message: undefined, note: text(claim) };
   const head = { claim: integer(claim), generation: integer(generation) };
   if (kind === 0) {
     const [active, view, note] = rest;
@@ -50,11 +54,12 @@ export function fromWire(wire: unknown): SingletonMessage {
     return { name: text(name), message, note: note == null ? undefined : text(note) };
   }
   if (kind !== 1) throw new Error(`the singleton message is of the unknown kind ${String(kind)}`);
-  const [granted, value, holds, moves, floor] = rest;
+  const [granted, value, holds, moves, floor, note] = rest;
   return {
     name: text(name),
     message: { kind: "grant", ...head, holds: optional(holds), moves: integer(moves ?? 0), floor: optional(floor) },
     granted: granted == null ? undefined : { generation: integer(granted), value },
+    note: note == null ? undefined : text(note),
   };
 }
 

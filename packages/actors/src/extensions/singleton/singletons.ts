@@ -18,6 +18,8 @@ import { fromWire, hostsKey, instanceKey, instanceName, toWire } from "./singlet
 /** Topics of the messages of singletons, and of those that hand over their states. */
 export const SINGLETON_TOPIC = "$singleton";
 export const HANDOVER_TOPIC = "$handover";
+/** Nodes keep notes since this minor version of the protocol. */
+const NOTES_SINCE = 7;
 
 interface Known {
   readonly calls: MovingCalls;
@@ -25,7 +27,7 @@ interface Known {
   host: SingletonHost | undefined;
   /** Whether this node has ceased to host it. */
   wasHosted?: boolean;
-  /** What the claims of this node tell the other hosts, and the function that receives what theirs tell. */
+  /** What the claims of this node tell the other members, and the function that receives what others have told. */
   note?: string | undefined;
   onNote?: ((note: string) => void) | undefined;
 }
@@ -38,6 +40,8 @@ export class NodeSingletons {
   readonly #granted: GrantedStates;
   readonly #sendWire: (to: string, message: unknown) => boolean;
   readonly #known = new Map<string, Known>();
+  /** The last note of each instance, also of singletons that this node does not use. Its grants pass them on. */
+  readonly #notes = new Map<string, string>();
   #stopped = false;
 
   /** @internal */
@@ -122,7 +126,7 @@ export class NodeSingletons {
    * instance on this node is the only one, and with false if it has to stop before. A node that has been paused or cut
    * off gets no confirmation, and an unreachable member delays it until that member is down.
    *
-   * @param note the other hosts have received this by then: see {@link onNote}
+   * @param note all members have received this by then: see {@link onNote}
    * @param needsFence whether the instance gets a fence above those of all other nodes, in other clusters too
    */
   async confirm(name: string, note: string, needsFence: boolean): Promise<boolean> {
@@ -137,9 +141,22 @@ export class NodeSingletons {
     return isOwner;
   }
 
-  /** Receives the notes of {@link confirm} on other nodes, as long as this node hosts the singleton. */
+  /** Replaces the note of {@link confirm} on the members, without waiting for them. An empty note deletes it. */
+  tell(name: string, note: string): void {
+    const { members, minorVersion, self, standing } = this.#runtime.node;
+    this.#keepNote(name, note);
+    for (const { id } of [...members()].map(({ node }) => node)) {
+      const understands = id !== self.id && standing(id) === "member" && minorVersion(id) >= NOTES_SINCE;
+      // If it is lost, the next instance takes the earlier note, with which work seems unfinished.
+      if (understands) this.#sendWire(id, toWire({ name, message: undefined, note }));
+    }
+  }
+
+  /** Receives the notes of other instances, as long as this node hosts the singleton: all before an instance starts. */
   onNote(name: string, listener: (note: string) => void): void {
+    const note = this.#notes.get(name);
     this.#find(name).onNote = listener;
+    if (note !== undefined) listener(note);
   }
 
   /** Whether another node hosts the singleton, as far as this node knows. */
@@ -205,16 +222,25 @@ export class NodeSingletons {
     if (this.#stopped) return;
     const { granted, message, name, note } = fromWire(wire);
     const known = this.#known.get(name);
+    if (note) known?.onNote?.(note);
+    // The note in a grant may be older than the one here.
+    if (note !== undefined && message?.kind !== "grant") this.#keepNote(name, note);
+    if (message === undefined) return;
     const newest = Math.max(message.generation, known?.host?.slot.machine.generation ?? 0);
     if (granted !== undefined) this.#granted.receive(name, granted, newest);
-    if (note !== undefined) known?.onNote?.(note);
     this.#ownership.receive(from, name, [[0, message]]);
+  }
+
+  #keepNote(name: string, note: string): void {
+    if (note === "") this.#notes.delete(name);
+    else this.#notes.set(name, note);
   }
 
   #send(to: string, name: string, message: OwnershipMessage): void {
     if (this.#runtime.node.member(to) === undefined) return;
-    const { host, note } = this.#known.get(name) ?? {};
+    const { host, note: announced } = this.#known.get(name) ?? {};
     const isGrant = message.kind === "grant";
+    const note = isGrant ? this.#notes.get(name) : announced;
     if (isGrant && host?.chosen?.id !== to && this.#granted.defers(name, to, message.claim)) return;
     const granted = isGrant ? this.#granted.release(name, to, message.generation) : undefined;
     if (this.#sendWire(to, toWire({ name, message, granted, note })) || granted === undefined) return;

@@ -37,6 +37,7 @@ function asOld(system: ClusterSystem, current: ClusterSystem, state: () => Grant
   system.singleton.proxy("numbers", Numbers);
   actors.onMessage(SINGLETON_TOPIC, (_, wire) => {
     const { granted, message, name } = fromWire(wire);
+    if (message === undefined) return;
     if (message.kind === "grant") grants.push(granted?.value);
     else {
       lastClaim = message;
