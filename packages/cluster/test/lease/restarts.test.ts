@@ -142,6 +142,25 @@ describe("the crash of a node that holds the lease for an earlier crash", () => 
   });
 });
 
+it.each([1, 2, 3, 4])(
+  "two of three nodes outlive crashes whose nodes restart just as they are downed (seed %d)",
+  async (seed) => {
+    await using world = safeWorld(seed);
+    const systems = await started(world, 3);
+    await world.clock.advance(57_000);
+    for (const [at, crash] of (["kill", "powerOff"] as const).entries()) {
+      world[crash](systems[at] as ClusterSystem);
+      await world.clock.advance(1_100);
+      const restarted = await world.restart(systems[at] as ClusterSystem);
+      systems[at] = restarted;
+      await world.clock.settle(restarted.cluster.joined());
+    }
+    world.kill(systems[0] as ClusterSystem);
+    await world.clock.advance(60_000);
+    expect(areUnited(systems.slice(1))).toBe(true);
+  },
+);
+
 it("a node that joined after a partition takes the lease over from a holder that leaves", async () => {
   await using world = safeWorld();
   const [first] = (await started(world, 2)) as [ClusterSystem];

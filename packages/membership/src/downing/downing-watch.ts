@@ -10,7 +10,7 @@ const NOTHING: DowningDecision = Object.freeze({ down: [], because: "No member i
 
 /** For how long a member that went down while it was unreachable is remembered, in milliseconds. */
 const REMEMBER_MS = 600_000;
-/** A member that restarts this soon after it went down was downed by its restart, without a lease. In milliseconds. */
+/** A member that restarts this soon after it was missed was downed by its restart, without a lease. In milliseconds. */
 const REPLACED_MS = 500;
 /** How many of the latest downings a new member is told. */
 const TOLD_DOWNINGS = 16;
@@ -29,6 +29,8 @@ export class DowningWatch {
   readonly #lease: DecidingLease | undefined;
   /** Members that went down and may still be active, with the time, if the strategy has a lease. */
   readonly #downed = new Map<UniqueNode, number>();
+  /** Since when those of them were unreachable before. */
+  readonly #missedAt = new WeakMap<UniqueNode, number>();
   /** When the last of them restarted. */
   #returnedAt = -Infinity;
   /** Since when this node has needed the lease without holding it. */
@@ -57,6 +59,7 @@ export class DowningWatch {
       const isUnnoticed = change.from === "up" && this.#unreachableSince.size === 0;
       if (member.reachability === "unreachable" || isUnnoticed) {
         this.#downed.set(member.node, now);
+        this.#missedAt.set(member.node, this.#unreachableSince.get(member.node.id) ?? now);
         const { isNew, wasUp } = this.#latestDowned;
         this.#latestDowned = { wasUp: member.upNumber > 0 || (isNew && wasUp), isNew: true };
       }
@@ -110,7 +113,7 @@ export class DowningWatch {
     let downedAt = -Infinity;
     for (const [node, at] of this.#downed) {
       const isBack = this.#table.livingAt(node) !== undefined;
-      if (isBack && now - at > REPLACED_MS) this.#returnedAt = now;
+      if (isBack && now - (this.#missedAt.get(node) ?? at) > REPLACED_MS) this.#returnedAt = now;
       if (isBack || now - at > REMEMBER_MS) this.#downed.delete(node);
       else downedAt = Math.max(downedAt, at);
     }
