@@ -13,6 +13,13 @@ export type { StandardSchema } from "./definition/distributed-methods.js";
 export { type MethodTable, methodTable } from "./definition/distributed-methods.js";
 export { ActorId, type AnyActorRef, type RefShape, type Target } from "./definition/reference.js";
 export type { ActorServices, ExtensionPort, VirtualActors } from "./extensions/actor-services.js";
+export type {
+  ExtensionContext,
+  ExtensionDefinition,
+  ExtensionListeners,
+  ExtensionPeer,
+  RequestOptions,
+} from "./extensions/defined/extension-context.js";
 export type { Delivery } from "./lifecycle/actor-cell.js";
 export { type ClaimMessage, type GrantMessage, type OwnershipMessage, viewOf } from "./ownership/claim.js";
 export {
@@ -37,6 +44,7 @@ export {
   type SlotType,
 } from "./ownership/slot-type.js";
 export { type ActorSystem, actorsOf } from "./runtime/actors-of.js";
+export { defineExtension } from "./runtime/define-extension.js";
 export { Unreadable } from "./wire/incoming.js";
 export type { BatchReader, BatchWriter } from "./wire/value-batch.js";
 export { integer, list, text } from "./wire/wire-types.js";
