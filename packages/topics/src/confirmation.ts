@@ -6,9 +6,9 @@ export class Confirmation {
   readonly #name: string;
   readonly #node: ActorServices["node"];
   readonly #waiting = new Set<string>();
-  #received = 0;
-  readonly #result: Promise<number>;
-  #resolve!: (nodes: number) => void;
+  readonly #received = new Set<string>();
+  readonly #result: Promise<ReadonlySet<string>>;
+  #resolve!: (nodes: ReadonlySet<string>) => void;
   #reject!: (error: ActorError) => void;
   #onEnd = () => {};
   #timer: Timer | undefined;
@@ -24,8 +24,8 @@ export class Confirmation {
     this.#result.catch(() => {});
   }
 
-  /** @throws the reason of the signal; ActorError `TIMED_OUT` or `CONGESTED` */
-  wait(signal: AbortSignal | undefined): Promise<number> {
+  /** @returns the ids of the nodes @throws the reason of the signal; ActorError `TIMED_OUT` or `CONGESTED` */
+  wait(signal: AbortSignal | undefined): Promise<ReadonlySet<string>> {
     const promise = this.#result;
     if (signal === undefined) return promise;
     return new Promise((resolve, reject) => {
@@ -54,7 +54,7 @@ export class Confirmation {
   /** @param isDelivered whether the node has subscribers */
   answered(from: string, isDelivered: boolean): void {
     if (!this.#waiting.delete(from)) return;
-    if (isDelivered) this.#received++;
+    if (isDelivered) this.#received.add(from);
     this.#check();
   }
 

@@ -1,7 +1,8 @@
+import { Queue } from "@rollcall/cluster/extension";
+import { type Page, SubscriptionLog } from "./subscription-log.js";
+
 /** Time after which a member that has not answered is told again, in milliseconds. */
 const RETRY_MS = 500;
-/** Maximum number of topics in one message. */
-const NAMES_IN_MESSAGE = 1_000;
 
 export interface InterestContext {
   /** The ids of the other members that can be reached. */
@@ -9,7 +10,8 @@ export interface InterestContext {
   /** Whether this node is a member that the others accept messages from. */
   readonly isUp: () => boolean;
   /** Tells a member about subscriptions. It answers with `upTo`. */
-  readonly send: (to: string, upTo: number, names: readonly string[]) => void;
+  readonly send: (to: string, page: Page) => void;
+  readonly maxMessageBytes: number;
 }
 
 interface Peer {
@@ -30,15 +32,14 @@ interface Peer {
  */
 export class Interest {
   readonly #context: InterestContext;
-  /** The numbers of the present subscriptions, in ascending order. */
-  readonly #topics = new Map<string, number>();
+  readonly #log: SubscriptionLog;
   readonly #peers = new Map<string, Peer>();
-  /** Each member is told at least once that this node uses topics. */
-  #last = 1;
-  #waits: { readonly upTo: number; readonly resolve: () => void }[] = [];
+  /** In ascending order. */
+  readonly #waits = new Queue<{ readonly upTo: number; readonly resolve: () => void }>();
 
   constructor(context: InterestContext) {
     this.#context = context;
+    this.#log = new SubscriptionLog(context.maxMessageBytes);
   }
 
   /** Time at which {@link review} must be called. */
@@ -46,22 +47,21 @@ export class Interest {
 
   /** Begins a subscription, or asks all members again what they keep of a topic. Call {@link review} after the last one of this turn. */
   add(name: string): void {
-    this.#topics.delete(name);
-    this.#topics.set(name, ++this.#last);
+    this.#log.add(name);
   }
 
   remove(name: string): void {
-    this.#topics.delete(name);
+    this.#log.remove(name);
   }
 
   /** The number of the present subscription to a topic. */
   numberOf(name: string): number | undefined {
-    return this.#topics.get(name);
+    return this.#log.numberOf(name);
   }
 
   /** Members that have not confirmed all subscriptions. */
   get unconfirmed(): string[] {
-    return [...this.#context.reachable()].filter((id) => !this.#hasConfirmed(id, this.#last));
+    return [...this.#context.reachable()].filter((id) => !this.#hasConfirmed(id, this.#log.last));
   }
 
   /** Whether all members that can be reached know the subscriptions up to a number. */
@@ -73,21 +73,21 @@ export class Interest {
 
   /** Resolves when {@link isKnown} holds for the subscriptions so far. */
   known(): Promise<void> {
-    return new Promise((resolve) => this.#waits.push({ upTo: this.#last, resolve }));
+    return new Promise((resolve) => this.#waits.push({ upTo: this.#log.last, resolve }));
   }
 
   /** Tells members what they do not know yet. Call it after changes of the cluster, too. */
   review(now: number): void {
     this.nextAt = Number.POSITIVE_INFINITY;
-    const lists = new Map<number, readonly [upTo: number, names: readonly string[]]>();
+    const pages = new Map<number, Page>();
     for (const id of this.#context.reachable()) {
       const peer = this.#peer(id);
-      if (peer.isAbsent || peer.confirmed >= this.#last) continue;
+      if (peer.isAbsent || peer.confirmed >= this.#log.last) continue;
       if (now >= peer.tellAgainAt) {
-        const list = lists.get(peer.confirmed) ?? this.#after(peer.confirmed);
-        lists.set(peer.confirmed, list);
+        const page = pages.get(peer.confirmed) ?? this.#log.after(peer.confirmed);
+        pages.set(peer.confirmed, page);
         peer.tellAgainAt = now + RETRY_MS;
-        this.#context.send(id, ...list);
+        this.#context.send(id, page);
       }
       this.nextAt = Math.min(this.nextAt, peer.tellAgainAt);
     }
@@ -98,7 +98,7 @@ export class Interest {
   confirmed(from: string, upTo: number): void {
     const peer = this.#peer(from);
     if (upTo <= peer.confirmed) return;
-    peer.confirmed = Math.min(upTo, this.#last);
+    peer.confirmed = Math.min(upTo, this.#log.last);
     peer.tellAgainAt = 0;
   }
 
@@ -117,7 +117,7 @@ export class Interest {
     return true;
   }
 
-  /** A member has told its subscriptions. */
+  /** A member has told all its subscriptions. */
   told(id: string): void {
     this.#peer(id).hasTold = true;
   }
@@ -138,34 +138,17 @@ export class Interest {
 
   /** Resolves the waits for subscriptions that are known now. */
   check(): void {
-    if (this.#waits.length === 0) return;
-    const known = this.#waits.filter(({ upTo }) => this.isKnown(upTo));
-    if (known.length === 0) return;
-    this.#waits = this.#waits.filter((wait) => !known.includes(wait));
-    for (const { resolve } of known) resolve();
+    while (this.#waits.length > 0 && this.isKnown(this.#waits.at(0).upTo)) this.#waits.shift()?.resolve();
   }
 
   stop(): void {
     this.nextAt = Number.POSITIVE_INFINITY;
-    for (const { resolve } of this.#waits.splice(0)) resolve();
+    for (const { resolve } of this.#waits.drain()) resolve();
   }
 
   #hasConfirmed(id: string, upTo: number): boolean {
     const peer = this.#peers.get(id);
     return peer !== undefined && (peer.isAbsent || peer.confirmed >= upTo);
-  }
-
-  /** The next subscriptions after a number, as many as fit into one message. */
-  #after(number: number): [upTo: number, names: readonly string[]] {
-    const names: string[] = [];
-    let upTo = number;
-    for (const [name, since] of this.#topics) {
-      if (since <= number) continue;
-      if (names.length === NAMES_IN_MESSAGE) return [upTo, names];
-      names.push(name);
-      upTo = since;
-    }
-    return [this.#last, names];
   }
 
   #peer(id: string): Peer {

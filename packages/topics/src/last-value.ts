@@ -1,4 +1,5 @@
-import { integer, list, text } from "@rollcall/cluster/extension";
+import { type ActorServices, integer, list, text } from "@rollcall/cluster/extension";
+import { wallTime } from "@rollcall/core";
 
 /** What nodes tell a node that has just subscribed to a topic, besides what they publish from then on. */
 export interface TopicState {
@@ -18,12 +19,40 @@ interface Stamped {
 }
 
 /**
- * The last value of a topic. Values are stamped with a logical clock, so that all nodes agree which is the last one, even
- * if several nodes publish.
+ * The time for stamps, in microseconds. It follows the clock that is furthest ahead, because nodes send their time with
+ * each subscription. So a node can stamp a value as the latest without knowing the values before it, even if the
+ * clocks of the machines differ.
  */
+export class StampClock {
+  readonly #services: ActorServices;
+  #offset: number;
+  #least = 0;
+
+  constructor(services: ActorServices) {
+    const { clock } = services.node;
+    this.#services = services;
+    this.#offset = 1_000 * (wallTime(clock) - clock.now());
+  }
+
+  now(): number {
+    return Math.max(this.#least, Math.round(1_000 * this.#services.turnTime + this.#offset));
+  }
+
+  /** Another node has sent its time. */
+  follow(time: number): void {
+    this.#least = Math.max(this.#least, time);
+    this.#offset = Math.max(this.#offset, time - 1_000 * this.#services.node.clock.now());
+  }
+}
+
+/** The last value of a topic. Values are stamped, so that all nodes agree on the last one if several nodes publish. */
 export class LastValue implements TopicState {
   readonly #onRestored: (from: string, value: unknown) => void;
   #last: Stamped | undefined;
+  /** Values up to this stamp were released. */
+  #releasedUpTo = 0;
+  /** Whether the topic was released and has not been used since. It is then kept only for its subscribers. */
+  isReleased = false;
 
   /** @param onRestored called if another node has a later value */
   constructor(onRestored: (from: string, value: unknown) => void) {
@@ -34,17 +63,27 @@ export class LastValue implements TopicState {
     return this.#last;
   }
 
-  /** The stamp of the next message of this node. */
+  /** The lowest stamp that is later than all known ones. */
   get nextStamp(): number {
-    return (this.#last?.stamp ?? 0) + 1;
+    return (this.#last?.stamp ?? this.#releasedUpTo) + 1;
+  }
+
+  /** Forgets the value, unless it is later than the stamp. */
+  release(stamp: number): void {
+    if (stamp < this.nextStamp - 1) return;
+    this.#last = undefined;
+    this.#releasedUpTo = stamp;
+    this.isReleased = true;
   }
 
   /** @returns whether the value is later than the known one */
   offer(stamped: Stamped): boolean {
     const { from, stamp } = stamped;
     const last = this.#last;
+    if (stamp <= this.#releasedUpTo) return false;
     if (last !== undefined && (stamp < last.stamp || (stamp === last.stamp && from <= last.from))) return false;
     this.#last = stamped;
+    this.isReleased = false;
     return true;
   }
 

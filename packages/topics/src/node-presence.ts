@@ -3,21 +3,8 @@ import { Alarm, describeThrown } from "@rollcall/core";
 import type { TopicState } from "./last-value.js";
 import { type Messages, ownMessage } from "./messages.js";
 import { type NodeTopics, stopped } from "./node-topics.js";
+import { type Entry, type PresenceChange, PresenceTable, type PresenceUpdate } from "./presence-table.js";
 import type { Subscriber } from "./receiver.js";
-
-/** One entry: a key that a node has said to be present. */
-export interface Present<Meta = unknown> {
-  readonly key: string;
-  readonly meta: Meta;
-  /** The id of the node. */
-  readonly node: string;
-}
-
-export interface PresenceChange<Meta = unknown> extends Present<Meta> {
-  readonly change: "joined" | "left";
-  /** How often the key is present now: 1 when it has come, 0 when it has gone. */
-  readonly count: number;
-}
 
 /** Topics whose names begin so carry presence. */
 const PREFIX = "$presence:";
@@ -25,12 +12,23 @@ const PREFIX = "$presence:";
 const LINGER_MS = 60_000;
 /** Maximum number of entries in one message. */
 const ENTRIES_IN_PART = 200;
+/** What a message has besides its entries and the name of the topic, at most. In bytes. */
+const ENVELOPE_BYTES = 50;
+/** The same for an entry besides its key and its meta. */
+const ENTRY_BYTES = 32;
 
-type Entries = Map<number, Present>;
+/** An entry of this node. */
+export interface OwnEntry {
+  update(meta: unknown): boolean;
+  end(): void;
+}
 
 /**
  * What is present under one name, as one node sees it: the union of what each node says of its own. Each node numbers its
  * entries, publishes changes on a topic, and tells all of them to nodes that subscribe or have missed a change.
+ *
+ * A change is `[number, key, meta, id]`, without key and meta if the entry ends. An update adds a new number and ends the
+ * old one, because nodes before protocol 1.7 do not read the id.
  */
 export class NodePresence implements TopicState, Subscriber {
   readonly length = 0;
@@ -39,11 +37,14 @@ export class NodePresence implements TopicState, Subscriber {
   readonly #topic: string;
   readonly #onUnused: () => void;
   readonly #alarm: Alarm;
-  readonly #nodes = new Map<string, Entries>();
+  readonly #table = new PresenceTable((change) => this.#changed(change));
   /** Parts of the entries of another node, until the last one arrives. */
-  readonly #parts = new Map<string, Entries>();
-  readonly #counts = new Map<string, number>();
-  readonly #subscribers = new Set<Subscriber>();
+  readonly #parts = new Map<string, Entry[]>();
+  /** With whether they get updates. */
+  readonly #subscribers = new Map<Subscriber, boolean>();
+  /** Maximum size of the entries in one message, in bytes. */
+  readonly #maxBytes: number;
+  #usedAt = 0;
   #ready: Promise<void> | undefined;
   #tracked = 0;
   #isStopped = false;
@@ -53,34 +54,50 @@ export class NodePresence implements TopicState, Subscriber {
     this.#topics = topics;
     this.#topic = PREFIX + name;
     this.#onUnused = onUnused;
-    this.#alarm = new Alarm(services.node.clock, () => this.#release());
+    this.#maxBytes = services.node.settings.maxMessageBytes - ENVELOPE_BYTES - Buffer.byteLength(this.#topic);
+    this.#alarm = new Alarm(services.node.clock, (now) => this.#release(now));
     topics.keep(this.#topic, this);
   }
 
-  /** @returns ends the entry */
-  track(key: string, meta: unknown): () => void {
-    const { id } = this.#services.node.self;
-    const number = ++this.#tracked;
-    // If this throws, nothing is tracked. Without subscribers on other nodes, publishing does not look at the value.
-    if (meta !== undefined) this.#checkSendable(meta);
-    this.#publish([number, key, meta]);
-    this.#set(id, number, { key, meta, node: id });
-    return () => {
-      if (this.#isStopped || !this.#delete(id, number)) return;
-      this.#publish([number]);
+  /** @throws ActorError `NOT_SENDABLE`, `TOO_LARGE` or `SHUT_DOWN` */
+  track(key: string, meta: unknown): OwnEntry {
+    const node = this.#services.node.self.id;
+    const id = ++this.#tracked;
+    try {
+      this.#put(id, id, key, meta);
+    } catch (error) {
       this.#used();
+      throw error;
+    }
+    const current = () => (this.#isStopped ? undefined : this.#table.find(node, id));
+    return {
+      update: (changed) => {
+        const before = current();
+        if (before === undefined) return false;
+        this.#put(id, ++this.#tracked, key, changed);
+        this.#publishEnd(before);
+        return true;
+      },
+      end: () => {
+        const entry = current();
+        if (entry === undefined) return;
+        this.#table.delete(node, id, entry.number);
+        this.#publishEnd(entry);
+        this.#used();
+      },
     };
   }
 
-  async list(): Promise<readonly Present[]> {
+  /** Resolves when the table has the entries of all members that can be reached. */
+  async table(): Promise<PresenceTable> {
     this.#used();
     await this.#follow();
-    return [...this.#nodes.values()].flatMap((entries) => [...entries.values()]);
+    return this.#table;
   }
 
-  subscribe(subscriber: Subscriber): Promise<void> {
+  subscribe(subscriber: Subscriber, getsUpdates: boolean): Promise<void> {
     const ready = this.#follow();
-    this.#subscribers.add(subscriber);
+    this.#subscribers.set(subscriber, getsUpdates);
     return ready;
   }
 
@@ -94,9 +111,9 @@ export class NodePresence implements TopicState, Subscriber {
     if (from === this.#services.node.self.id) return;
     for (const change of values) {
       if (change instanceof Unreadable) continue;
-      const [number, key, meta] = list(change);
-      if (key === undefined) this.#delete(from, integer(number));
-      else this.#set(from, integer(number), { key: text(key), meta, node: from });
+      const [number, key, , id = number] = list(change);
+      if (key === undefined) this.#table.delete(from, integer(id), integer(number));
+      else this.#table.set(readEntry(from, change));
     }
   }
 
@@ -105,31 +122,35 @@ export class NodePresence implements TopicState, Subscriber {
   }
 
   *snapshot(): Iterable<unknown> {
-    const entries = [...(this.#nodes.get(this.#services.node.self.id) ?? [])];
-    for (let at = 0; at === 0 || at < entries.length; at += ENTRIES_IN_PART) {
-      const part = entries.slice(at, at + ENTRIES_IN_PART).map(([number, { key, meta }]) => [number, key, meta]);
-      yield [at === 0, at + ENTRIES_IN_PART >= entries.length, part];
+    let isFirst = true;
+    let part: unknown[] = [];
+    let bytes = 0;
+    for (const entry of this.#table.of(this.#services.node.self.id)) {
+      if (part.length === ENTRIES_IN_PART || bytes + entry.bytes > this.#maxBytes) {
+        yield [isFirst, false, part];
+        isFirst = false;
+        part = [];
+        bytes = 0;
+      }
+      part.push(writeEntry(entry));
+      bytes += entry.bytes;
     }
+    yield [isFirst, true, part];
   }
 
   restore(from: string, part: unknown): void {
     const [isFirst, isLast, wire] = list(part);
-    const entries = (isFirst ? undefined : this.#parts.get(from)) ?? new Map<number, Present>();
-    for (const each of list(wire)) {
-      const [number, key, meta] = list(each);
-      entries.set(integer(number), { key: text(key), meta, node: from });
-    }
+    const entries = (isFirst ? undefined : this.#parts.get(from)) ?? [];
+    for (const each of list(wire)) entries.push(readEntry(from, each));
     this.#parts.set(from, entries);
     if (!isLast) return;
     this.#parts.delete(from);
-    for (const number of [...(this.#nodes.get(from)?.keys() ?? [])])
-      if (!entries.has(number)) this.#delete(from, number);
-    for (const [number, entry] of entries) this.#set(from, number, entry);
+    this.#table.replace(from, entries);
   }
 
   gone(nodeId: string): void {
     this.#parts.delete(nodeId);
-    for (const number of [...(this.#nodes.get(nodeId)?.keys() ?? [])]) this.#delete(nodeId, number);
+    this.#table.replace(nodeId, []);
   }
 
   end(): void {}
@@ -137,7 +158,7 @@ export class NodePresence implements TopicState, Subscriber {
   stop(): void {
     this.#isStopped = true;
     this.#alarm.stop();
-    for (const subscriber of [...this.#subscribers]) subscriber.end();
+    for (const subscriber of [...this.#subscribers.keys()]) subscriber.end();
   }
 
   /** Receives the entries of the other nodes from now on. */
@@ -147,60 +168,65 @@ export class NodePresence implements TopicState, Subscriber {
     return this.#ready;
   }
 
-  #checkSendable(meta: unknown): void {
+  /** If this throws, nothing has changed. */
+  #put(id: number, number: number, key: string, meta: unknown): void {
+    // Without subscribers on other nodes, publishing does not look at the value.
+    const bytes = ENTRY_BYTES + Buffer.byteLength(key) + this.#sizeOf(meta);
+    if (bytes > this.#maxBytes) {
+      const allowed = `settings.actors.maxMessageBytes leaves room for ${this.#maxBytes}`;
+      throw new ActorError("TOO_LARGE", `The entry of ${key} has ${bytes} bytes, and ${allowed}.`);
+    }
+    const entry = { id, number, bytes, present: { key, meta, node: this.#services.node.self.id } };
+    this.#topics.publishChange(this.#topic, writeEntry(entry));
+    this.#table.set(entry);
+  }
+
+  #sizeOf(meta: unknown): number {
     try {
-      this.#services.pack({ meta });
+      return meta === undefined ? 0 : this.#services.pack({ meta }).length;
     } catch (cause) {
       throw new ActorError("NOT_SENDABLE", `${describeThrown(cause)}.`, { cause });
     }
   }
 
-  #publish(change: unknown[]): void {
-    const sent = this.#topics.publish(this.#topic, change);
-    // A node that subscribes later gets all entries.
-    if (typeof sent !== "number") sent.catch(() => {});
+  #publishEnd({ id, number }: Entry): void {
+    this.#topics.publishChange(this.#topic, id === number ? [number] : [number, undefined, undefined, id]);
   }
 
-  #set(node: string, number: number, entry: Present): void {
-    const entries = this.#nodes.get(node) ?? new Map<number, Present>();
-    this.#nodes.set(node, entries);
-    if (entries.has(number)) return;
-    entries.set(number, entry);
-    this.#changed(entry, "joined", 1);
-  }
-
-  #delete(node: string, number: number): boolean {
-    const entries = this.#nodes.get(node);
-    const entry = entries?.get(number);
-    if (entries === undefined || entry === undefined) return false;
-    entries.delete(number);
-    if (entries.size === 0) this.#nodes.delete(node);
-    this.#changed(entry, "left", -1);
-    return true;
-  }
-
-  #changed(entry: Present, change: "joined" | "left", by: number): void {
-    const count = (this.#counts.get(entry.key) ?? 0) + by;
-    if (count === 0) this.#counts.delete(entry.key);
-    else this.#counts.set(entry.key, count);
-    const value: PresenceChange = { ...entry, change, count };
-    for (const subscriber of this.#subscribers) subscriber.push(ownMessage(entry.node, value));
+  #changed(value: PresenceChange | PresenceUpdate): void {
+    for (const [subscriber, getsUpdates] of this.#subscribers) {
+      if (getsUpdates || value.change !== "updated") subscriber.push(ownMessage(value.node, value));
+    }
   }
 
   #used(): void {
-    this.#alarm.ringAt(this.#services.node.clock.now() + LINGER_MS);
+    this.#usedAt = this.#services.node.clock.now();
+    this.#alarm.ringBy(this.#usedAt + LINGER_MS);
   }
 
-  #release(): void {
+  #release(now: number): void {
     if (this.#subscribers.size > 0) return;
+    if (now < this.#usedAt + LINGER_MS) {
+      this.#alarm.ringBy(this.#usedAt + LINGER_MS);
+      return;
+    }
     if (this.#ready !== undefined) {
       this.#ready = undefined;
       this.#topics.unsubscribe(this.#topic, this);
       // They are not kept up to date any more.
-      for (const id of [...this.#nodes.keys()]) if (id !== this.#services.node.self.id) this.gone(id);
+      for (const id of this.#table.nodes) if (id !== this.#services.node.self.id) this.gone(id);
     }
-    if (this.#nodes.size > 0) return;
+    if (this.#table.count > 0) return;
     this.#topics.keep(this.#topic, undefined);
     this.#onUnused();
   }
+}
+
+function writeEntry({ id, number, present: { key, meta } }: Entry): unknown[] {
+  return id === number ? [number, key, meta] : [number, key, meta, id];
+}
+
+function readEntry(node: string, wire: unknown): Entry {
+  const [number, key, meta, id = number] = list(wire);
+  return { id: integer(id), number: integer(number), bytes: 0, present: { key: text(key), meta, node } };
 }

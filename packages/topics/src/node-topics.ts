@@ -1,18 +1,21 @@
 import { ActorError, type ActorServices } from "@rollcall/cluster/extension";
 import { Alarm } from "@rollcall/core";
-import type { Confirmation } from "./confirmation.js";
+import { Dispatcher } from "./dispatcher.js";
 import { explainTopics, nameOf } from "./explain-topics.js";
 import { HeldPublishes } from "./held-publishes.js";
 import { Interest } from "./interest.js";
-import { LastValue, type TopicState } from "./last-value.js";
-import { ownMessage } from "./messages.js";
+import { StampClock, type TopicState } from "./last-value.js";
+import { isCarrier } from "./pattern-index.js";
 import { Publishers } from "./publishers.js";
 import { Receiver, type Subscriber } from "./receiver.js";
+import type { Page } from "./subscription-log.js";
 import { fromWire, type TopicMessage, toWire } from "./topic-message.js";
 
 const TOPIC = "$topics";
 /** Nodes say that they do not use an extension since this minor version of the protocol. Older ones have no topics. */
 const MINOR_VERSION = 5;
+/** Nodes send to patterns since this minor version. */
+const PATTERNS_VERSION = 7;
 /** A loop that awaits each publish gives way to other work after this many messages. */
 const MESSAGES_A_TURN = 1_000;
 
@@ -28,6 +31,8 @@ export class NodeTopics {
   readonly #alarm: Alarm;
   readonly #send: (to: string, message: TopicMessage) => boolean;
   readonly #held: HeldPublishes;
+  readonly #stamps: StampClock;
+  readonly #dispatcher: Dispatcher;
   #published = 0;
   #isReviewing = false;
   #isStopped = false;
@@ -51,6 +56,15 @@ export class NodeTopics {
     });
     this.#send = (to, message) => send(to, toWire(message));
     this.#publishers = new Publishers(services, this.#send, () => this.#reviewSoon());
+    this.#stamps = new StampClock(services);
+    this.#dispatcher = new Dispatcher({
+      services,
+      publishers: this.#publishers,
+      receivers: this.#receivers,
+      stamps: this.#stamps,
+      keepLast: (name) => this.keepLast(name),
+    });
+    const isUp = () => !["joining", undefined].includes(member(self.id)?.status);
     this.#interest = new Interest({
       *reachable() {
         for (const { node, reachability, status } of members()) {
@@ -58,12 +72,18 @@ export class NodeTopics {
           if (isHere && node.id !== self.id) yield node.id;
         }
       },
-      isUp: () => !["joining", undefined].includes(member(self.id)?.status),
-      send: (to, upTo, names) => void this.#send(to, { kind: "subscribe", upTo, names }),
+      isUp,
+      send: (to, page) => void this.#send(to, { kind: "subscribe", page, time: this.#stamps.now() }),
+      maxMessageBytes: services.node.settings.maxMessageBytes,
     });
     this.#alarm = new Alarm(clock, (now) => this.#wake(now));
-    this.#held = new HeldPublishes(clock, () => this.#interest.isInformed);
+    this.#held = new HeldPublishes({ clock, isUp, isInformed: () => this.#interest.isInformed });
     services.onChange(() => this.#reviewSoon());
+    services.onLeave(async () => {
+      this.#reviewSoon();
+      await this.#held.drained();
+      this.#publishers.flush();
+    });
     services.onStop(() => this.#stop());
     services.explainWith("topics", () => {
       const unconfirmed = this.#interest.unconfirmed.map((id) => nameOf(services, id));
@@ -76,10 +96,10 @@ export class NodeTopics {
    * @returns the number of nodes with subscribers; later, if this node does not know the subscriptions yet, or has
    * published much
    */
-  publish(name: string, value: unknown): number | Promise<number> {
+  publish(name: string, value: unknown, keepsLast: boolean): number | Promise<number> {
     // No functions are created here, because they would cost memory for each message.
-    if (this.#held.isHolding) return this.#publishLater(name, value);
-    const nodes = this.#publish(name, value);
+    if (this.#held.isHolding) return this.#publishLater(name, value, keepsLast);
+    const nodes = this.#publish(name, value, keepsLast);
     return ++this.#published % MESSAGES_A_TURN === 0 ? this.#nextTurn(nodes) : nodes;
   }
 
@@ -87,29 +107,75 @@ export class NodeTopics {
     return this.#services.node.turns.next().then(() => nodes);
   }
 
-  #publishLater(name: string, value: unknown): Promise<number> {
+  #publishLater(name: string, value: unknown, keepsLast: boolean): Promise<number> {
     this.#reviewSoon();
-    return this.#held.add(() => this.#publish(name, value));
+    return this.#held.add(() => this.#publish(name, value, keepsLast));
+  }
+
+  /** Publishes a change of a {@link TopicState}. Is never `CONGESTED`, because the change has already happened. */
+  publishChange(name: string, change: unknown): void {
+    if (!this.#held.isHolding) {
+      if (this.#isStopped) throw stopped();
+      this.#dispatcher.publishChange(name, change);
+      return;
+    }
+    this.#reviewSoon();
+    this.#held
+      .force(() => this.#isStopped || this.#dispatcher.publishChange(name, change))
+      .catch((err) => this.#services.node.logger.error({ topic: name, err }, "cannot send a change of presence"));
   }
 
   /** Resolves when the nodes have received the message. */
-  publishConfirmed(name: string, value: unknown, signal: AbortSignal | undefined): Promise<number> {
-    const publish = async () => {
-      const receiver = this.#receivers.get(name);
-      const confirmation = this.#add(name, value, receiver, true);
-      return countHere(receiver) + ((await confirmation?.wait(signal)) ?? 0);
-    };
-    if (!this.#held.isHolding) return publish();
-    this.#reviewSoon();
-    return this.#held.add(publish);
+  publishConfirmed(name: string, value: unknown, keepsLast: boolean, signal: AbortSignal | undefined): Promise<number> {
+    return this.#inOrder(async () => {
+      if (this.#isStopped) throw stopped();
+      return await this.#dispatcher.publishConfirmed(name, value, keepsLast, signal);
+    });
   }
 
-  /** Begins to keep the last value of a topic, until the system stops. */
-  keepLast(name: string): void {
+  /** Calls `act` after the messages that wait. */
+  #inOrder<Result>(act: () => Promise<Result>): Promise<Result> {
+    if (!this.#held.isHolding) return act();
+    this.#reviewSoon();
+    return this.#held.add(act);
+  }
+
+  /** Keeps the last value of a topic, until it is released. */
+  keepLast(name: string): Receiver {
+    const isKnown = this.#receivers.has(name);
     const receiver = this.#receiver(name);
-    if (receiver.last !== undefined) return;
-    receiver.last = new LastValue((from, value) => receiver.push(ownMessage(from, value)));
-    this.#states.set(name, receiver.last);
+    if (receiver.last === undefined) {
+      this.#states.set(name, receiver.keepLast());
+      if (isKnown) this.refresh(name);
+    } else receiver.last.isReleased = false;
+    return receiver;
+  }
+
+  /** Lets all nodes forget the last value of a topic. */
+  release(name: string): Promise<void> {
+    return this.#inOrder(async () => {
+      if (this.#isStopped) throw stopped();
+      const stamp = Math.max(this.#stamps.now(), this.#receivers.get(name)?.last?.nextStamp ?? 0);
+      const publisher = this.#publishers.get(name);
+      publisher?.flush();
+      const untold = [...(publisher?.subscribers ?? [])].filter(
+        (id) => !this.#send(id, { kind: "release", name, stamp }),
+      );
+      this.#released(name, stamp);
+      if (untold.length === 0) return;
+      const nodes = untold.map((id) => nameOf(this.#services, id)).join(", ");
+      throw new ActorError(
+        "CONGESTED",
+        `${name} is not released on ${nodes}: too much data waits to be sent. Try again.`,
+      );
+    });
+  }
+
+  #released(name: string, stamp: number): void {
+    // A later value of this node must be above the stamp, also when the topic has been forgotten.
+    this.#stamps.follow(stamp + 1);
+    this.#receivers.get(name)?.last?.release(stamp);
+    this.#forgetUnused(name);
   }
 
   /** Sets what other nodes are told when they subscribe to a topic. */
@@ -139,10 +205,16 @@ export class NodeTopics {
   }
 
   unsubscribe(name: string, subscriber: Subscriber): void {
+    this.#receivers.get(name)?.subscribers.delete(subscriber);
+    this.#forgetUnused(name);
+  }
+
+  #forgetUnused(name: string): void {
     const receiver = this.#receivers.get(name);
-    receiver?.subscribers.delete(subscriber);
     if (receiver === undefined || !receiver.isUnused || this.#isStopped) return;
     this.#receivers.delete(name);
+    this.#publishers.patterns.count(name, -1);
+    if (receiver.last !== undefined) this.#states.delete(name);
     this.#interest.remove(name);
     const { members, self } = this.#services.node;
     for (const { node } of members()) {
@@ -150,31 +222,18 @@ export class NodeTopics {
     }
   }
 
-  #publish(name: string, value: unknown): number {
-    const receiver = this.#receivers.get(name);
-    this.#add(name, value, receiver, false);
-    return countHere(receiver) + (this.#publishers.get(name)?.subscribers.size ?? 0);
-  }
-
-  #add(name: string, value: unknown, receiver: Receiver | undefined, isConfirmed: boolean): Confirmation | undefined {
+  #publish(name: string, value: unknown, keepsLast: boolean): number {
     if (this.#isStopped) throw stopped();
-    const stamp = receiver?.last?.nextStamp ?? 0;
-    const confirmation = this.#publishers.publish(name).add(value, stamp, isConfirmed);
-    if (receiver !== undefined) {
-      const { self, settings } = this.#services.node;
-      const copy = settings.copyLocalCalls ? this.#services.unpack(this.#services.pack(value)) : value;
-      receiver.last?.offer({ stamp, from: self.id, value: copy });
-      receiver.push(ownMessage(self.id, copy));
-    }
-    return confirmation;
+    return this.#dispatcher.publish(name, value, keepsLast);
   }
 
   #receiver(name: string): Receiver {
     if (this.#isStopped) throw stopped();
     let receiver = this.#receivers.get(name);
     if (receiver === undefined) {
-      receiver = new Receiver(this.#services);
+      receiver = new Receiver(this.#services, () => this.refresh(name));
       this.#receivers.set(name, receiver);
+      this.#publishers.patterns.count(name, 1);
       this.refresh(name);
     }
     return receiver;
@@ -184,7 +243,8 @@ export class NodeTopics {
     this.#interest.present(from);
     switch (message?.kind) {
       case "subscribe":
-        this.#subscribed(from, message.upTo, message.names);
+        this.#stamps.follow(message.time);
+        this.#subscribed(from, message.page);
         break;
       case "unsubscribe":
         for (const name of message.names) this.#publishers.unsubscribed(from, name);
@@ -192,13 +252,17 @@ export class NodeTopics {
       case "progress":
         for (const { name, next } of message.topics) {
           const isConfirmed = (this.#interest.numberOf(name) ?? Number.POSITIVE_INFINITY) <= message.upTo;
-          this.#receivers.get(name)?.progress(from, next, isConfirmed);
+          const isMute = isCarrier(name) && this.#services.node.minorVersion(from) < PATTERNS_VERSION;
+          this.#receivers.get(name)?.progress(from, next, isConfirmed, isMute);
         }
         this.#interest.confirmed(from, message.upTo);
         this.#reviewSoon();
         break;
       case "state":
         if (this.#receivers.has(message.name)) this.#states.get(message.name)?.restore(from, message.part);
+        break;
+      case "release":
+        this.#released(message.name, message.stamp);
         break;
       case "batch": {
         const { batch } = message;
@@ -215,15 +279,18 @@ export class NodeTopics {
     }
   }
 
-  #subscribed(from: string, upTo: number, names: readonly string[]): void {
+  #subscribed(from: string, { hasMore, names, upTo }: Page): void {
     const topics = names.map((name) => {
       const publisher = this.#publishers.of(name);
+      const state = this.#states.get(name);
+      // The state includes the messages of this turn, so they must not follow it.
+      if (state !== undefined) publisher.flush();
       publisher.subscribers.add(from);
-      for (const part of this.#states.get(name)?.snapshot() ?? []) this.#send(from, { kind: "state", name, part });
+      for (const part of state?.snapshot() ?? []) this.#send(from, { kind: "state", name, part });
       return { name, next: publisher.nextToSend };
     });
     this.#send(from, { kind: "progress", upTo, topics });
-    this.#interest.told(from);
+    if (!hasMore) this.#interest.told(from);
     // The other node knows this one now, if it did not before.
     this.#interest.hurry(from);
     this.#reviewSoon();
@@ -259,16 +326,11 @@ export class NodeTopics {
     this.#publishers.stop();
     this.#isStopped = true;
     this.#alarm.stop();
-    this.#held.release();
+    this.#held.end();
     this.#interest.stop();
     for (const state of this.#states.values()) state.stop?.();
     for (const { subscribers } of this.#receivers.values()) for (const each of [...subscribers]) each.end();
   }
-}
-
-/** 1 if this node has subscribers. */
-function countHere(receiver: Receiver | undefined): number {
-  return receiver !== undefined && receiver.subscribers.size > 0 ? 1 : 0;
 }
 
 export function stopped(): ActorError {

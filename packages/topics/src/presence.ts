@@ -1,5 +1,8 @@
 import { type ActorServices, type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
-import { NodePresence, type PresenceChange, type Present } from "./node-presence.js";
+import { optionRule } from "@rollcall/core";
+import { NodePresence } from "./node-presence.js";
+import type { PresenceChange, PresenceUpdate, Present } from "./presence-table.js";
+import type { Subscriber } from "./receiver.js";
 import { type SubscribeOptions, type Subscription, subscription } from "./subscription.js";
 import { topicsOf } from "./topic.js";
 import { checkName } from "./topic-options.js";
@@ -11,7 +14,7 @@ export interface Presence<Meta = unknown> {
    * present several times, on one node or on several.
    *
    * @param meta can contain what messages can contain
-   * @throws ActorError `NOT_SENDABLE`
+   * @throws ActorError `NOT_SENDABLE`, `TOO_LARGE` or `SHUT_DOWN`
    */
   track(key: string, meta?: Meta): AsyncDisposable;
   /** What is present on all members that can be reached. */
@@ -19,6 +22,34 @@ export interface Presence<Meta = unknown> {
   /** Reports changes from now on. After a gap, call {@link list} again. */
   subscribe(options?: SubscribeOptions): Subscription<PresenceChange<Meta>>;
 }
+
+/** One entry of this node. Disposing it ends the entry. */
+export interface Tracked<Meta = unknown> extends AsyncDisposable {
+  /**
+   * Replaces the meta. The key stays present.
+   *
+   * @returns false if the entry has ended
+   * @throws ActorError `NOT_SENDABLE` or `TOO_LARGE`; the entry then keeps its meta
+   */
+  update(meta: Meta): boolean;
+}
+
+/** What {@link presence} returns. `has`, `get` and `count` wait like `list`, but do not visit other keys. */
+export interface ClusterPresence<Meta = unknown> extends Presence<Meta> {
+  track(key: string, meta?: Meta): Tracked<Meta>;
+  has(key: string): Promise<boolean>;
+  /** The entries of a key: one for each time that it is present. */
+  get(key: string): Promise<readonly Present<Meta>[]>;
+  /** The number of different keys. */
+  count(): Promise<number>;
+  /** With `updates`, also reports when the meta of an entry is replaced. */
+  subscribe(
+    options: SubscribeOptions & { readonly updates: boolean },
+  ): Subscription<PresenceChange<Meta> | PresenceUpdate<Meta>>;
+  subscribe(options?: SubscribeOptions): Subscription<PresenceChange<Meta>>;
+}
+
+const SUBSCRIBE_RULES = Object.freeze({ updates: optionRule.flag });
 
 const known = new WeakMap<ActorServices, Map<string, NodePresence>>();
 
@@ -28,7 +59,7 @@ const known = new WeakMap<ActorServices, Map<string, NodePresence>>();
  * @param name the same on all nodes; any text of 1 to 200 characters
  * @throws ActorError `INVALID_OPTION`
  */
-export function presence<Meta = unknown>(system: ActorSystem, name: string): Presence<Meta> {
+export function presence<Meta = unknown>(system: ActorSystem, name: string): ClusterPresence<Meta> {
   checkName("name of a presence", name);
   const services = actorsOf(system);
   const all = known.get(services) ?? new Map<string, NodePresence>();
@@ -44,19 +75,27 @@ export function presence<Meta = unknown>(system: ActorSystem, name: string): Pre
   return {
     track(key, meta) {
       checkName("key", key);
-      const end = here().track(key, meta);
-      return { [Symbol.asyncDispose]: async () => end() };
+      const { end, update } = here().track(key, meta);
+      return { update, [Symbol.asyncDispose]: async () => end() };
     },
-    list: async () => (await here().list()) as readonly Present<Meta>[],
-    subscribe(options = {}) {
-      const used = here();
+    list: async () => (await here().table()).list() as Present<Meta>[],
+    async has(key) {
+      checkName("key", key);
+      return (await here().table()).has(key);
+    },
+    async get(key) {
+      checkName("key", key);
+      return (await here().table()).get(key) as Present<Meta>[];
+    },
+    count: async () => (await here().table()).count,
+    subscribe(options: SubscribeOptions & { readonly updates?: boolean } = {}) {
       const source = {
         services,
         validate: (value: unknown) => value as PresenceChange<Meta>,
-        begin: used.subscribe.bind(used),
-        end: used.unsubscribe.bind(used),
+        begin: (subscriber: Subscriber) => here().subscribe(subscriber, options.updates === true),
+        end: (subscriber: Subscriber) => here().unsubscribe(subscriber),
       };
-      return subscription(source, options);
+      return subscription(source, options, SUBSCRIBE_RULES);
     },
   };
 }

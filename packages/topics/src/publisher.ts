@@ -66,7 +66,6 @@ export class Publisher {
    * @throws ActorError `NOT_SENDABLE` or `TOO_LARGE`
    */
   add(value: unknown, stamp: number, isConfirmed: boolean): Confirmation | undefined {
-    this.#stamp = stamp;
     if (this.subscribers.size === 0 && this.#first === this.#next) {
       this.#first = ++this.#next;
       return undefined;
@@ -76,6 +75,8 @@ export class Publisher {
       this.flush();
       this.#writer.add(value);
     }
+    // Not earlier: the batch before, or a value that is refused, must not get this stamp.
+    this.#stamp = stamp;
     this.#next++;
     if (isConfirmed) this.#confirmation ??= new Confirmation(this.name, this.#context.services.node);
     const confirmation = isConfirmed ? this.#confirmation : undefined;

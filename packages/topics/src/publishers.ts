@@ -1,4 +1,5 @@
 import type { ActorServices } from "@rollcall/cluster/extension";
+import { isCarrier, PatternIndex } from "./pattern-index.js";
 import { Publisher } from "./publisher.js";
 import type { TopicMessage } from "./topic-message.js";
 
@@ -9,6 +10,7 @@ const RESOLVED = Promise.resolve();
 
 /** The publishers of one node, by topic. Those without subscribers are forgotten. */
 export class Publishers {
+  readonly patterns = new PatternIndex();
   readonly #services: ActorServices;
   readonly #send: (to: string, message: TopicMessage) => boolean;
   readonly #onBehind: () => void;
@@ -20,6 +22,7 @@ export class Publishers {
   readonly #behind = new Set<Publisher>();
   /** The first number of new publishers: higher than any number of those that were forgotten. */
   #firstNumber = 0;
+  #hasPublished = false;
   /** Time at which {@link wake} must be called. */
   nextAt = Number.POSITIVE_INFINITY;
 
@@ -46,7 +49,10 @@ export class Publishers {
         this.nextAt = Math.min(this.nextAt, this.#services.node.clock.now() + TELL_BEHIND_MS);
         this.#onBehind();
       };
-      publisher = new Publisher(name, this.#firstNumber, { services: this.#services, send: this.#send, onBehind });
+      // Earlier messages may have matched a pattern. A number above 0 is a gap for a subscription that was ready then.
+      const first = Math.max(this.#firstNumber, this.#hasPublished && isCarrier(name) ? 1 : 0);
+      this.patterns.count(name, 1);
+      publisher = new Publisher(name, first, { services: this.#services, send: this.#send, onBehind });
       this.#publishers.set(name, publisher);
     }
     return publisher;
@@ -59,6 +65,7 @@ export class Publishers {
     if (this.#pending.size === 0) void RESOLVED.then(this.#flushSoon);
     this.#pending.add(publisher);
     this.#latest = publisher;
+    this.#hasPublished = true;
     return publisher;
   }
 
@@ -86,14 +93,15 @@ export class Publishers {
 
   /** Sends what was published. This node stops. */
   stop(): void {
-    this.#flush();
+    this.flush();
     for (const publisher of this.#publishers.values()) publisher.stop();
   }
 
   /** After the other work of this turn, and the reactions to it. */
-  readonly #flushSoon = (): void => process.nextTick(this.#flush);
+  readonly #flushSoon = (): void => process.nextTick(this.flush);
 
-  readonly #flush = (): void => {
+  /** Sends what was published. */
+  readonly flush = (): void => {
     const pending = [...this.#pending];
     this.#pending.clear();
     this.#latest = undefined;
@@ -106,7 +114,7 @@ export class Publishers {
   #forgetUnused(publisher: Publisher): void {
     if (!publisher.isUnused) return;
     if (publisher === this.#latest) this.#latest = undefined;
-    this.#publishers.delete(publisher.name);
+    if (this.#publishers.delete(publisher.name)) this.patterns.count(publisher.name, -1);
     this.#firstNumber = Math.max(this.#firstNumber, publisher.next);
   }
 }

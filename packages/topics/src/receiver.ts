@@ -1,5 +1,5 @@
 import { type ActorServices, type BatchReader, Unreadable } from "@rollcall/cluster/extension";
-import type { LastValue } from "./last-value.js";
+import { LastValue } from "./last-value.js";
 import { EncodedMessages, type Messages, ownMessage } from "./messages.js";
 import type { Batch } from "./topic-message.js";
 
@@ -24,6 +24,7 @@ interface Source {
 export class Receiver {
   readonly subscribers = new Set<Subscriber>();
   readonly #services: ActorServices;
+  readonly #onStale: () => void;
   readonly #sources = new Map<string, Source>();
   /** Number of messages that this node has received, and that it has missed. */
   received = 0;
@@ -33,12 +34,26 @@ export class Receiver {
   /** Set if new subscribers get the last value. */
   last: LastValue | undefined;
 
-  constructor(services: ActorServices) {
+  /** @param onStale called if the last value may be among messages that were missed */
+  constructor(services: ActorServices, onStale: () => void) {
     this.#services = services;
+    this.#onStale = onStale;
   }
 
   get isUnused(): boolean {
-    return this.subscribers.size === 0 && this.last === undefined;
+    return this.subscribers.size === 0 && (this.last === undefined || this.last.isReleased);
+  }
+
+  /** Begins to keep the last value. */
+  keepLast(): LastValue {
+    // No subscriber may get a message twice, or before an earlier one of the same node.
+    const earlier = this.subscribers.size > 0 ? new WeakSet(this.subscribers) : undefined;
+    this.last = new LastValue((from, value) => {
+      if (this.missed > 0 && this.#sources.has(from)) return;
+      for (const subscriber of this.subscribers)
+        if (!earlier?.has(subscriber)) subscriber.push(ownMessage(from, value));
+    });
+    return this.last;
   }
 
   add(subscriber: Subscriber): void {
@@ -52,14 +67,19 @@ export class Receiver {
     for (const subscriber of this.subscribers) subscriber.push(messages);
   }
 
-  /** A node has confirmed the subscription, or tells of messages that were not sent. */
-  progress(from: string, next: number, isConfirmed: boolean): void {
+  /**
+   * A node has confirmed the subscription, or tells of messages that were not sent.
+   *
+   * @param isMute whether the node will not send its messages, which is reported once as a gap
+   */
+  progress(from: string, next: number, isConfirmed: boolean, isMute: boolean): void {
     let source = this.#sources.get(from);
     if (source === undefined) {
       if (!isConfirmed) return;
       // If this node subscribed before it met the other one, it has missed what that one published until now.
       source = { next: this.isReady ? 0 : next, reader: undefined };
       this.#sources.set(from, source);
+      if (isMute) this.#miss(0, from);
     }
     this.#skipTo(source, from, next);
   }
@@ -93,6 +113,7 @@ export class Receiver {
     if (missed <= 0) return;
     source.next = next;
     this.#miss(missed, from);
+    if (this.last !== undefined) this.#onStale();
   }
 
   #miss(missed: number, from: string): void {

@@ -1,5 +1,5 @@
 import type { ActorServices } from "@rollcall/cluster/extension";
-import { optionRule } from "@rollcall/core";
+import { type OptionRule, optionRule } from "@rollcall/core";
 import { EventQueue, type Overflow, type TopicEvent } from "./event-queue.js";
 import { checkOptions, refuseListener, signalRule } from "./topic-options.js";
 
@@ -36,10 +36,14 @@ export interface EventSource<T> {
   readonly end: (queue: EventQueue<T>) => void;
 }
 
-/** @throws ActorError `INVALID_OPTION` or `SHUT_DOWN` */
-export function subscription<T>(source: EventSource<T>, options: SubscribeOptions): Subscription<T> {
+/** @param rules for further options of the source @throws ActorError `INVALID_OPTION` or `SHUT_DOWN` */
+export function subscription<T>(
+  source: EventSource<T>,
+  options: SubscribeOptions,
+  rules?: Readonly<Record<string, OptionRule>>,
+): Subscription<T> {
   refuseListener(options);
-  checkOptions("subscribe()", options, RULES);
+  checkOptions("subscribe()", options, rules === undefined ? RULES : { ...RULES, ...rules });
   const { capacity = 100_000, overflow = "drop-oldest", signal } = options;
   const close = () => queue.close();
   const { turns } = source.services.node;

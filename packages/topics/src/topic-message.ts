@@ -1,7 +1,8 @@
 import { integer, list, text } from "@rollcall/cluster/extension";
+import { NAMES_IN_MESSAGE, type Page } from "./subscription-log.js";
 
 /** The first element of each message between the topics of two nodes. */
-const KIND = Object.freeze({ subscribe: 0, unsubscribe: 1, progress: 2, batch: 3, confirm: 4, state: 5 });
+const KIND = Object.freeze({ subscribe: 0, unsubscribe: 1, progress: 2, batch: 3, confirm: 4, state: 5, release: 6 });
 
 /** How far a node has published on a topic. */
 export interface Progress {
@@ -23,8 +24,8 @@ export interface Batch {
 }
 
 export type TopicMessage =
-  /** The sender subscribes to the topics. `upTo` is the number of its last subscription among them. */
-  | { readonly kind: "subscribe"; readonly upTo: number; readonly names: readonly string[] }
+  /** The sender subscribes to the topics. `time` is that of its `StampClock`, or 0 before protocol 1.7. */
+  | { readonly kind: "subscribe"; readonly page: Page; readonly time: number }
   | { readonly kind: "unsubscribe"; readonly names: readonly string[] }
   /** Answers `subscribe`, with its `upTo`; or tells of messages that were not sent, with 0. */
   | { readonly kind: "progress"; readonly upTo: number; readonly topics: readonly Progress[] }
@@ -32,13 +33,15 @@ export type TopicMessage =
   /** The sender has received a batch. `isDelivered` is false if it does not subscribe to the topic any more. */
   | { readonly kind: "confirm"; readonly name: string; readonly first: number; readonly isDelivered: boolean }
   /** What the sender keeps of a topic to which the other node has just subscribed. */
-  | { readonly kind: "state"; readonly name: string; readonly part: unknown };
+  | { readonly kind: "state"; readonly name: string; readonly part: unknown }
+  /** The last value of the topic is to be forgotten, unless it is later than the stamp. */
+  | { readonly kind: "release"; readonly name: string; readonly stamp: number };
 
 export function toWire(message: TopicMessage): unknown[] {
   const kind = KIND[message.kind];
   switch (message.kind) {
     case "subscribe":
-      return [kind, message.upTo, message.names];
+      return [kind, message.page.upTo, message.page.names, message.page.hasMore, message.time];
     case "unsubscribe":
       return [kind, message.names];
     case "progress":
@@ -51,6 +54,8 @@ export function toWire(message: TopicMessage): unknown[] {
       return [kind, message.name, message.first, message.isDelivered];
     case "state":
       return [kind, message.name, message.part];
+    case "release":
+      return [kind, message.name, message.stamp];
   }
 }
 
@@ -58,8 +63,12 @@ export function toWire(message: TopicMessage): unknown[] {
 export function fromWire(wire: unknown): TopicMessage | undefined {
   const [kind, a, b, c, d, e, f] = list(wire);
   switch (kind) {
-    case KIND.subscribe:
-      return { kind: "subscribe", upTo: integer(a), names: list(b).map(text) };
+    case KIND.subscribe: {
+      const names = list(b).map(text);
+      // Before protocol 1.7, only a full message shows that more may follow.
+      const hasMore = c === undefined ? names.length === NAMES_IN_MESSAGE : c === true;
+      return { kind: "subscribe", page: { upTo: integer(a), names, hasMore }, time: integer(d ?? 0) };
+    }
     case KIND.unsubscribe:
       return { kind: "unsubscribe", names: list(a).map(text) };
     case KIND.progress:
@@ -74,6 +83,8 @@ export function fromWire(wire: unknown): TopicMessage | undefined {
       return { kind: "confirm", name: text(a), first: integer(b), isDelivered: c === true };
     case KIND.state:
       return { kind: "state", name: text(a), part: b };
+    case KIND.release:
+      return { kind: "release", name: text(a), stamp: integer(b) };
     default:
       return undefined;
   }

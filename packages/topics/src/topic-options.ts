@@ -9,6 +9,11 @@ export interface TopicOptions<T> {
   readonly schema?: StandardSchema<T> | undefined;
   /** Whether a new subscriber gets the last value first. Set it on all nodes. Default false. */
   readonly keepLast?: boolean | undefined;
+  /**
+   * Says that a name such as `orders.*` is meant as it is written. Without this option, subscribing to such a name logs
+   * a warning that points to `topicPattern()`. Default false.
+   */
+  readonly literal?: boolean | undefined;
 }
 
 export const signalRule: OptionRule = Object.freeze({
@@ -19,6 +24,7 @@ export const signalRule: OptionRule = Object.freeze({
 const MAX_NAME_LENGTH = 200;
 const RULES = Object.freeze({
   keepLast: optionRule.flag,
+  literal: optionRule.flag,
   schema: {
     what: "a Standard Schema, such as one of zod, valibot or arktype",
     holds: (value: unknown) => typeof (value as StandardSchema)["~standard"]?.validate === "function",
@@ -32,9 +38,25 @@ export function checkTopic(name: string, options: TopicOptions<never>): void {
 }
 
 /** @throws ActorError `INVALID_OPTION` */
+export function checkPattern(pattern: string, options: object): void {
+  checkName("pattern", pattern);
+  if (!pattern.endsWith("*") || looksLikePattern(pattern.slice(0, -1))) {
+    throw invalid(
+      `${JSON.stringify(pattern)} is not a valid pattern: use one * at the end and no other wildcard, as in "orders.*"`,
+    );
+  }
+  checkOptions("topicPattern()", options, { schema: RULES.schema });
+}
+
+/** @throws ActorError `INVALID_OPTION` */
 export function checkName(what: string, name: unknown): void {
   if (typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH) return;
   throw invalid(`${JSON.stringify(name)} is not a valid ${what}: use a text of 1 to ${MAX_NAME_LENGTH} characters`);
+}
+
+/** Whether a name has a wildcard of other systems: `*` anywhere, or `>`, `#` or `+` as a whole segment. */
+export function looksLikePattern(name: string): boolean {
+  return /\*|(^|[./])[>#+]($|[./])/.test(name);
 }
 
 /** @throws ActorError `INVALID_OPTION` for a listener, which other libraries expect here and which is never called */

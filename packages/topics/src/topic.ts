@@ -1,8 +1,16 @@
 import { type ActorServices, type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
 import { optionRule } from "@rollcall/core";
 import { NodeTopics } from "./node-topics.js";
+import type { Subscriber } from "./receiver.js";
 import { type SubscribeOptions, type Subscription, subscription } from "./subscription.js";
-import { checkOptions, checkTopic, signalRule, type TopicOptions, validator } from "./topic-options.js";
+import {
+  checkOptions,
+  checkTopic,
+  looksLikePattern,
+  signalRule,
+  type TopicOptions,
+  validator,
+} from "./topic-options.js";
 
 export interface PublishOptions {
   /** Whether to wait until the nodes have received the message. Default false. */
@@ -26,9 +34,22 @@ export interface Topic<T> {
   subscribe(options?: SubscribeOptions): Subscription<T>;
 }
 
+/** What {@link topic} returns. */
+export interface ClusterTopic<T> extends Topic<T> {
+  /**
+   * Lets all nodes forget the value that `keepLast` keeps, and the name when its subscriptions have ended. A node that
+   * uses the name with `keepLast` afterwards keeps it again. Does not wait until the other nodes have received this.
+   *
+   * @throws ActorError `CONGESTED` or `SHUT_DOWN`
+   */
+  release(): Promise<void>;
+}
+
 const PUBLISH_RULES = Object.freeze({ confirmed: optionRule.flag, signal: signalRule });
 
 const known = new WeakMap<ActorServices, NodeTopics>();
+/** Nodes that have logged a name that looks like a pattern. */
+const warned = new WeakSet<ActorServices>();
 
 /** The topics of a node, created on first use. */
 export function topicsOf(services: ActorServices): NodeTopics {
@@ -46,15 +67,21 @@ export function topicsOf(services: ActorServices): NodeTopics {
  * @param name the same on all nodes; any text of 1 to 200 characters
  * @throws ActorError `INVALID_OPTION`
  */
-export function topic<T = unknown>(system: ActorSystem, name: string, options: TopicOptions<T> = {}): Topic<T> {
+export function topic<T = unknown>(system: ActorSystem, name: string, options: TopicOptions<T> = {}): ClusterTopic<T> {
   checkTopic(name, options as TopicOptions<never>);
   const services = actorsOf(system);
   const topics = topicsOf(services);
   const validate = validator(name, options.schema);
-  if (options.keepLast) topics.keepLast(name);
+  const { keepLast = false, literal = false } = options;
+  if (keepLast) topics.keepLast(name);
   const source = {
-    ...{ services, validate },
-    begin: topics.subscribe.bind(topics, name),
+    services,
+    validate,
+    begin(subscriber: Subscriber) {
+      if (!literal && looksLikePattern(name)) warnOfPattern(services, name);
+      if (keepLast) topics.keepLast(name);
+      return topics.subscribe(name, subscriber);
+    },
     end: topics.unsubscribe.bind(topics, name),
   };
   return {
@@ -65,15 +92,26 @@ export function topic<T = unknown>(system: ActorSystem, name: string, options: T
         given?.signal?.throwIfAborted();
         const checked = validate(value);
         const nodes = given?.confirmed
-          ? topics.publishConfirmed(name, checked, given.signal)
-          : topics.publish(name, checked);
+          ? topics.publishConfirmed(name, checked, keepLast, given.signal)
+          : topics.publish(name, checked, keepLast);
         return typeof nodes === "number" ? sentTo(nodes) : nodes.then(sentTo);
       } catch (error) {
         return Promise.reject(error);
       }
     },
     subscribe: (given = {}) => subscription<T>(source, given),
+    release: async () => await topics.release(name),
   };
+}
+
+function warnOfPattern(services: ActorServices, name: string): void {
+  if (warned.has(services)) return;
+  warned.add(services);
+  const advice = "Use topicPattern() for a pattern, or set literal: true if the name is meant as it is written";
+  services.node.logger.warn(
+    { topic: name, advice },
+    "the name of a topic looks like a pattern, but matches only itself",
+  );
 }
 
 /** The results of publishing, by number of nodes: most calls return one that exists. */

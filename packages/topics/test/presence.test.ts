@@ -73,6 +73,60 @@ describe("presence", () => {
     expect(await keysOf(simulation, late)).toHaveLength(1_000);
   });
 
+  it("entries that do not fit into one message together are all listed, and one that is too large is refused", async () => {
+    await using simulation = new Simulation();
+    const [a, b] = await simulation.form(2);
+    const room = presence(a, "room");
+    const tooLarge = expect.objectContaining({ code: "TOO_LARGE" });
+    expect(() => room.track("bob", "x".repeat(1024 * 1024))).toThrow(tooLarge);
+    const entry = room.track("alice", "x".repeat(1024 * 1024 - 200));
+    expect(() => entry.update("x".repeat(1024 * 1024))).toThrow(tooLarge);
+    for (let at = 0; at < 300; at++) room.track(`user ${at}`, { picture: "x".repeat(6_000) });
+    await simulation.clock.advance(100);
+    expect(await keysOf(simulation, b)).toHaveLength(301);
+  });
+
+  it("has, get and count see the entries of all nodes", async () => {
+    await using simulation = new Simulation();
+    const [a, b, c] = await simulation.form(3);
+    presence(a, "room").track("alice", "web");
+    presence(b, "room").track("alice", "phone");
+    const bob = presence(b, "room").track("bob");
+    const room = presence(c, "room");
+    const ask = () => simulation.clock.settle(Promise.all([room.has("bob"), room.get("bob"), room.count()]));
+    expect(await ask()).toEqual([true, [{ key: "bob", node: b.cluster.self.id }], 2]);
+    expect((await room.get("alice")).map(({ meta }) => meta).sort()).toEqual(["phone", "web"]);
+    await bob[Symbol.asyncDispose]();
+    await simulation.clock.advance(100);
+    expect(await ask()).toEqual([false, [], 1]);
+    await expect(room.has(7 as never)).rejects.toMatchObject({ code: "INVALID_OPTION" });
+  });
+
+  it("an update replaces the meta on all nodes, and is reported only to subscribers that ask for it", async () => {
+    await using simulation = new Simulation();
+    const [a, b, c] = await simulation.form(3);
+    const plain = new Reader(presence(b, "room").subscribe());
+    const all = new Reader(presence(b, "room").subscribe({ updates: true }));
+    const alice = presence(a, "room").track("alice", "here");
+    await simulation.clock.advance(100);
+    expect([alice.update("typing"), alice.update("away")]).toEqual([true, true]);
+    await simulation.clock.advance(100);
+    for (const system of [a, b, c]) {
+      expect(await simulation.clock.settle(presence(system, "room").list())).toMatchObject([{ meta: "away" }]);
+    }
+    await alice[Symbol.asyncDispose]();
+    expect(alice.update("back")).toBe(false);
+    await simulation.clock.advance(100);
+    const seen = [plain, all].map(({ values }) =>
+      values.map(({ change, count, meta }) => `${change} ${meta} ${count}`),
+    );
+    expect(seen).toEqual([
+      ["joined here 1", "left away 0"],
+      ["joined here 1", "updated typing 1", "updated away 1", "left away 0"],
+    ]);
+    expect(await keysOf(simulation, c)).toEqual([]);
+  });
+
   it("a node that has asked once forgets the others after a while", async () => {
     await using simulation = new Simulation();
     const [a, b] = await simulation.form(2);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../cluster/test/support/simulation.js";
-import { topic } from "../src/index.js";
+import { presence, topic } from "../src/index.js";
 import { Reader } from "./support/reader.js";
 
 const LIMIT = 4_096;
@@ -24,6 +24,21 @@ async function publishAll(values: readonly unknown[]) {
   const codes = new Set(results.flatMap((result) => (result.status === "rejected" ? [result.reason.code] : [])));
   return { accepted, codes: [...codes], received: reader.values };
 }
+
+it("a node learns all subscriptions and all entries of presence if messages are small", async () => {
+  await using world = new Simulation({
+    configure: (settings) => {
+      settings.actors.maxMessageBytes = LIMIT;
+    },
+  });
+  const [a, b] = await world.form(2);
+  const names = Array.from({ length: 100 }, (_, at) => `${at} ${"€".repeat(190)}`);
+  const room = "€".repeat(200);
+  for (const [at, name] of names.entries()) presence(a, room).track(name, { [`key ${at}`]: "x".repeat(27 * at) });
+  await world.clock.advance(100);
+  await world.clock.settle(Promise.all(names.map((name) => topic(b, name).subscribe().ready)));
+  expect(await world.clock.settle(presence(b, room).count())).toBe(100);
+});
 
 describe.each([
   ["texts", (length: number) => "x".repeat(length)],
