@@ -1,5 +1,6 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { describe, expect, it } from "vitest";
+import { actorsOf } from "@rollcall/cluster/extension";
+import { describe, expect, it, vi } from "vitest";
 import { Simulation } from "../../cluster/test/support/simulation.js";
 import { presence, topic } from "../src/index.js";
 import { Reader } from "./support/reader.js";
@@ -53,15 +54,13 @@ describe("a node that has joined and begins to use topics", () => {
     const a = await world.start();
     const news = topic(a, "news");
     expect(await world.clock.settle(topic(a, "early").publish(0))).toEqual({ nodes: 0 });
-    const published = a.cluster.joined().then(() => {
-      return news.publish(1);
-    });
-    const undo = world.network.impair({ latencyMs: [50, 50] });
+    const send = vi.spyOn(actorsOf(b), "send").mockReturnValue(false);
     await world.join([a], b);
-    await world.clock.settle(published.then(() => news.publish(2)));
-    undo();
+    await world.clock.settle(a.cluster.joined());
+    send.mockRestore();
+    await world.clock.settle(news.publish(1));
     await world.clock.advance(1_000);
-    expect(reader.values).toEqual([1, 2]);
+    expect(reader.values).toEqual([1]);
   });
 });
 
