@@ -146,9 +146,13 @@ describe("serverSideEmit() over three processes", () => {
     }
   });
 
-  it("fails at once if an argument cannot be sent", async () => {
+  it("fails at once if an argument contains itself", async () => {
     const { first, nsp } = await connectAll();
-    const failure = first.run(({ io }, name) => io.of(name).serverSideEmit("log", { write: () => {} }), nsp);
-    await expect(failure).rejects.toThrow("a function cannot be sent");
+    const failure = first.run(({ io }, name) => {
+      const cycle: unknown[] = [];
+      cycle.push(cycle);
+      io.of(name).serverSideEmit("log", cycle);
+    }, nsp);
+    await expect(failure).rejects.toThrow("contains itself");
   });
 });

@@ -58,7 +58,11 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
   },
   entities: { packages: ["core", "cluster"], nondeterminism: [] },
   topics: { packages: ["core", "cluster"], nondeterminism: [] },
-  "socket.io": { packages: ["core", "cluster"], external: { "socket.io-adapter": EVERYWHERE }, nondeterminism: [] },
+  "socket.io": {
+    packages: ["core", "cluster"],
+    external: { "socket.io": ["rollcall-adapter.ts"], "socket.io-adapter": EVERYWHERE },
+    nondeterminism: [],
+  },
   schedule: { packages: ["core", "cluster"], external: { croner: ["cron-times.ts"] }, nondeterminism: [] },
   management: {
     packages: ["core", "join", "cluster"],

@@ -53,6 +53,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "integration/simulate/mutants.test.ts": [],
   "integration/soak/": [],
   "integration/socket.io/failures.test.ts": [],
+  "integration/socket.io/like-redis.test.ts": ["redis"],
   "packages/cluster/test/many-joining.test.ts": [],
   "packages/cluster/test/scenarios/failure-detection.test.ts": [],
   "packages/cluster/test/scenarios/formation-guard.test.ts": [],

@@ -1,9 +1,13 @@
 import type { EventPacket } from "./event-packet.js";
 
-/** A connection of Engine.IO. The members of `transport` are missing for HTTP long-polling and for µWebSockets.js. */
-interface Connection {
+/**
+ * A connection of Engine.IO. The members with an underscore are private in Engine.IO 6 and ws 8, which every Socket.IO 4
+ * uses, so each is checked before its use. They are missing for HTTP long-polling, µWebSockets.js and Socket.IO 4.5.
+ */
+interface Connection extends Observable {
   readonly readyState: string;
   readonly writeBuffer: readonly unknown[];
+  readonly server: Observable;
   readonly transport: {
     readonly socket?: {
       readonly readyState: number;
@@ -12,6 +16,9 @@ interface Connection {
     };
     _canSendPreEncodedFrame?(packet: { readonly options: object }): boolean;
   };
+}
+
+interface Observable {
   listenerCount(event: string): number;
 }
 
@@ -54,21 +61,28 @@ export function writeEvent({ client }: ClientSocket, { encoded }: EventPacket, o
   const { conn } = client;
   const { socket } = conn.transport;
   const wire = socket?._socket;
-  const isIdle = wire !== undefined && (wire.writableCorked > 0 || wire.writableLength === 0);
+  const isIdle = typeof wire?.uncork === "function" && (wire.writableCorked > 0 || wire.writableLength === 0);
   const isDirect =
     isIdle &&
     socket?.readyState === OPEN &&
     conn.readyState === "open" &&
     conn.writeBuffer.length === 0 &&
     conn.transport._canSendPreEncodedFrame?.({ options }) === true &&
-    // Programs that count packets get them from Engine.IO.
-    conn.listenerCount("packetCreate") === 0;
+    typeof socket._sender?.sendFrame === "function" &&
+    !isObserved(conn);
   if (!isDirect) {
     client.writeToEngine(encoded, options);
     return;
   }
   if (wire.writableCorked === 0) cork(wire);
   socket._sender?.sendFrame(options.wsPreEncodedFrame as readonly Buffer[]);
+}
+
+/** Whether the program listens to the queue of Engine.IO, for example to count packets. */
+function isObserved(conn: Connection): boolean {
+  const { server } = conn;
+  const ofConnection = conn.listenerCount("packetCreate") + conn.listenerCount("flush") + conn.listenerCount("drain");
+  return ofConnection + server.listenerCount("flush") + server.listenerCount("drain") > 0;
 }
 
 function cork(wire: Wire): void {

@@ -1,9 +1,11 @@
 import type { ActorServices } from "@rollcall/cluster/extension";
 import type { ClusterResponse } from "socket.io-adapter";
 import { MessageType } from "socket.io-adapter";
-import type { Answer, EmitMessage, Message } from "./message.js";
-import { Assembly, partsOf, sizeUpTo } from "./parts.js";
+import { unescaped } from "./escape.js";
+import type { Answer, EmitMessage, Escaped, Message } from "./message.js";
+import { packMessage, partsOf, sizeUpTo } from "./parts.js";
 import { Requests } from "./requests.js";
+import { ServerNodes } from "./server-nodes.js";
 
 const TOPIC = "socket.io";
 /** Maximum size of a part of a message, in bytes. */
@@ -18,6 +20,8 @@ export interface LocalServer {
   surrendered(pid: string, offset: string): unknown;
 }
 
+const exchanges = new WeakMap<ActorServices, Exchange>();
+
 /** Connects the Socket.IO servers of this node with those of other nodes, and with each other. */
 export class Exchange {
   readonly requests: Requests;
@@ -27,42 +31,59 @@ export class Exchange {
   readonly #send: (to: string, message: Message) => boolean;
   readonly #partBytes: number;
   readonly #servers = new Map<string, Set<LocalServer>>();
-  /** The other nodes with Socket.IO servers, each with its unfinished message. */
-  readonly #nodes = new Map<string, Assembly>();
+  readonly #nodes: ServerNodes;
   #unsent = 0;
+  #emitted = 0;
+  readonly #emitterId: string;
 
-  constructor(services: ActorServices) {
+  /** The only exchange of a node. */
+  static of(services: ActorServices): Exchange {
+    const exchange = exchanges.get(services) ?? new Exchange(services);
+    exchanges.set(services, exchange);
+    return exchange;
+  }
+
+  private constructor(services: ActorServices) {
     this.#services = services;
-    const { clock, logger, settings } = services.node;
+    const { clock, logger, random, settings } = services.node;
+    this.#emitterId = random().toString(36).slice(2);
     this.#partBytes = Math.min(PART_BYTES, Math.floor(settings.maxMessageBytes / 2));
     this.onError = (err) => logger.warn({ err }, "a listener or an acknowledgement of Socket.IO has failed");
     this.requests = new Requests(clock, this.onError);
     this.#send = services.connect(TOPIC, {
       receive: (from, message) => this.#receive(from, Object(message)),
-      connected: (node) => {
-        this.#nodes.get(node)?.clear();
-        if (this.#servers.size > 0) this.#greet(node);
-      },
-      gone: (node) => this.#lose(node),
+      connected: (node) => this.#nodes.connected(node),
+      gone: (node) => this.#nodes.lose(node),
     });
-    services.onStop(() => {
-      for (const node of [...this.#nodes.keys()]) this.#lose(node);
+    this.#nodes = new ServerNodes({
+      services,
+      post: (to, message) => this.#post(to, message),
+      hasServers: () => this.#servers.size > 0,
+      onLost: (node) => this.requests.gone(node),
     });
     services.explainWith("socket.io", () => ({
-      nodes: [...this.#nodes.keys()],
+      nodes: this.#nodes.known,
       namespaces: [...this.#servers.keys()],
       requests: this.requests.size,
       unsent: this.#unsent,
     }));
   }
 
+  /** Finds the servers of other nodes, for an emitter. */
+  start(): void {
+    this.#nodes.start();
+  }
+
+  /** The identity of an emitter's next event, for connection state recovery. Clients see it. */
+  nextOffset(): string {
+    return `${this.#emitterId}.${++this.#emitted}`;
+  }
+
   add(nsp: string, server: LocalServer): void {
     const isFirst = this.#servers.size === 0;
     const servers = this.#servers.get(nsp) ?? new Set();
     this.#servers.set(nsp, servers.add(server));
-    if (!isFirst) return;
-    const { members, self } = this.#services.node;
-    for (const { node } of members()) if (node.id !== self.id) this.#greet(node.id);
+    if (isFirst) this.#nodes.announce();
   }
 
   remove(nsp: string, server: LocalServer): void {
@@ -71,20 +92,30 @@ export class Exchange {
     if (servers.size === 0) this.#servers.delete(nsp);
     const { self } = this.#services.node;
     this.requests.closed(self.id, server.id);
-    for (const node of this.#nodes.keys()) {
+    for (const node of this.#nodes.receivers) {
       this.#post(node, this.#servers.size === 0 ? { kind: "bye" } : { kind: "closed", server: server.id });
     }
   }
 
-  /** The nodes that get a message of this server: this one is among them if it has another server of the namespace. */
-  nodesFor(nsp: string, server: LocalServer): string[] {
+  /**
+   * The nodes that get a message: this one is among them if it has another server of the namespace. A server that has
+   * closed still sends, because its `disconnect` handlers run later.
+   */
+  nodesFor(nsp: string, from: LocalServer | undefined): string[] {
     const servers = this.#servers.get(nsp);
-    if (servers?.has(server) !== true) return [];
-    return servers.size > 1 ? [...this.#nodes.keys(), this.#services.node.self.id] : [...this.#nodes.keys()];
+    const nodes = this.#nodes.receivers;
+    const own = from !== undefined && servers?.has(from) === true ? 1 : 0;
+    if ((servers?.size ?? 0) > own) nodes.push(this.#services.node.self.id);
+    return nodes;
   }
 
-  /** Sends a message to all other servers of the namespace. @throws ActorError `NOT_SENDABLE` */
-  publish(from: LocalServer, message: Extract<Message, { readonly nsp: string }>): void {
+  /**
+   * Sends a message to all other servers of the namespace.
+   *
+   * @param from undefined for an emitter
+   * @throws ActorError `NOT_SENDABLE`
+   */
+  publish(from: LocalServer | undefined, message: Extract<Message, { readonly nsp: string }>): void {
     const nodes = this.nodesFor(message.nsp, from);
     if (nodes.length === 0) return;
     const messages = this.#divided(message);
@@ -94,46 +125,46 @@ export class Exchange {
     }
   }
 
-  /** @throws ActorError `NOT_SENDABLE` */
   answer(to: string, server: string, response: Answer): void {
     const { self } = this.#services.node;
     if (to === self.id) this.#answered(self.id, server, response);
     else for (const part of this.#divided({ kind: "answer", server, response })) this.#post(to, part);
   }
 
-  /** Packs what is large, and what the program has made, so that it learns what cannot be sent. */
+  /** Packs what is large or unusual. */
   #divided(message: Message): readonly Message[] {
-    const isFromClients = message.kind === "emit" || (message.kind === "answer" && isAcknowledgement(message.response));
-    if (isFromClients && sizeUpTo(this.#partBytes, message) <= this.#partBytes) return [message];
-    return partsOf(this.#services, message, this.#partBytes);
+    if (sizeUpTo(this.#partBytes, message, this.#services.node.settings.maxDepth) <= this.#partBytes) return [message];
+    const parts = partsOf(packMessage(this.#services, message), this.#partBytes);
+    // Nodes accept parts only between the greeting and the farewell of the sender.
+    return this.#servers.size > 0 ? parts : [{ kind: "hello", isKnown: true }, ...parts, { kind: "bye" }];
   }
 
   #post(to: string, message: Message): void {
     if (!this.#send(to, message)) this.#unsent++;
   }
 
-  #greet(node: string): void {
-    this.#post(node, { kind: "hello", isKnown: this.#nodes.has(node) });
+  /** Passes a copy to the other servers of this node, after the caller's turn. */
+  #loop(from: LocalServer | undefined, message: Message): void {
+    const copy = this.#unpack(packMessage(this.#services, message));
+    queueMicrotask(() => this.#receive(this.#services.node.self.id, copy, from));
   }
 
-  /** Passes a copy to the other servers of this node, after the caller's turn. */
-  #loop(from: LocalServer, message: Message): void {
-    const copy = this.#services.unpack(this.#services.pack(message)) as Message;
-    queueMicrotask(() => this.#receive(this.#services.node.self.id, copy, from));
+  #unpack(packed: Uint8Array): Message {
+    const message = this.#services.unpack(packed) as Message & Escaped;
+    return message.isEscaped ? (unescaped(message) as Message) : message;
   }
 
   #receive(from: string, message: Message, except?: LocalServer): void {
     switch (message.kind) {
       case "hello":
-        if (!this.#nodes.has(from)) this.#nodes.set(from, new Assembly());
-        if (!message.isKnown && this.#servers.size > 0) this.#greet(from);
+        this.#nodes.greeted(from, message.isKnown);
         return;
       case "bye":
-        this.#lose(from);
+        this.#nodes.lose(from);
         return;
       case "part": {
-        const packed = this.#nodes.get(from)?.add(message);
-        if (packed !== undefined) this.#receive(from, this.#services.unpack(packed) as Message);
+        const packed = this.#nodes.assemblyOf(from)?.add(message);
+        if (packed !== undefined) this.#receive(from, this.#unpack(packed));
         return;
       }
       case "serving":
@@ -194,13 +225,4 @@ export class Exchange {
       this.requests.answer(data.requestId, from, server, data.sockets);
     else this.requests.answer(data.requestId, from, server, data.packet);
   }
-
-  #lose(node: string): void {
-    this.#nodes.delete(node);
-    this.requests.gone(node);
-  }
-}
-
-function isAcknowledgement({ type }: Answer): boolean {
-  return type === MessageType.BROADCAST_ACK || type === MessageType.BROADCAST_CLIENT_COUNT;
 }

@@ -3,4 +3,5 @@
  *
  * @packageDocumentation
  */
-export { type RollcallAdapterOptions, rollcallAdapter } from "./rollcall-adapter.js";
+export { type EmitterEvents, type RollcallEmitter, type RollcallEmitterOptions, rollcallEmitter } from "./emitter.js";
+export { type RollcallAdapter, type RollcallAdapterOptions, rollcallAdapter } from "./rollcall-adapter.js";

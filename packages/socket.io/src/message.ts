@@ -40,4 +40,9 @@ export type Message =
   /** A part of a packed message that is too large for one. */
   | { readonly kind: "part"; readonly index: number; readonly count: number; readonly bytes: Uint8Array };
 
+/** Marks a message whose values the receiver has to unescape. Nodes of release 2357357 use them as they are. */
+export interface Escaped {
+  readonly isEscaped?: true;
+}
+
 export type Answer = Omit<ClusterResponse, "uid" | "nsp">;

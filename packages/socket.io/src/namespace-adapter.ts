@@ -14,7 +14,6 @@ import type { Exchange, LocalServer } from "./exchange.js";
 import { fanOut } from "./fan-out.js";
 import { DONE, ImmediateAdapter, local, selectionOf } from "./immediate-adapter.js";
 import type { EmitMessage, Selection } from "./message.js";
-import { plainAnswer } from "./plain-answer.js";
 import { Recovery, type SessionToPersist, type Surrendered } from "./recovery.js";
 
 /** The parts of a namespace and its server that adapters use. */
@@ -25,7 +24,8 @@ export interface Namespace {
   readonly server: {
     readonly encoder: Encoder;
     readonly _parser: Parser;
-    readonly opts: { readonly connectionStateRecovery?: { readonly maxDisconnectionDuration?: number } };
+    /** Missing while Socket.IO 4.5 creates the main namespace. */
+    readonly opts?: { readonly connectionStateRecovery?: { readonly maxDisconnectionDuration?: number } };
   };
 }
 
@@ -41,6 +41,8 @@ export interface NamespaceAdapterContext {
 interface Packet {
   readonly type: number;
   readonly data: unknown[];
+  /** The acknowledgement that one socket expects. With connection state recovery, its events are broadcasts. */
+  readonly id?: number | undefined;
 }
 
 type Emitted = Selection & Pick<EmitMessage, "offset" | "request">;
@@ -58,17 +60,15 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
     if (nsp.adapter instanceof NamespaceAdapter) nsp.adapter.close();
     this.#context = context;
     this.#key = `${context.group}${nsp.name}`;
-    const { connectionStateRecovery } = nsp.server.opts;
+    const { connectionStateRecovery } = nsp.server.opts ?? {};
     if (connectionStateRecovery)
       this.#recovery = new Recovery(context.node.clock, connectionStateRecovery.maxDisconnectionDuration ?? 120_000);
+    // Socket.IO calls `init()` only since 4.8.2.
+    context.exchange.add(this.#key, this);
   }
 
   get id(): string {
     return this.uid;
-  }
-
-  override init(): void {
-    this.#context.exchange.add(this.#key, this);
   }
 
   override close(): void {
@@ -80,19 +80,27 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
     return Promise.resolve(1 + this.#nodes().length);
   }
 
-  override broadcast({ data, type }: Packet, opts: BroadcastOptions): Promise<void> {
+  override broadcast(packet: Packet, opts: BroadcastOptions): Promise<void> {
     const selection = selectionOf(opts);
-    const isKept = this.#recovery !== undefined && type === EVENT && selection.flags.volatile === undefined;
-    const offset = isKept ? this.#recovery?.nextOffset(this.uid) : undefined;
-    if (offset !== undefined) data.push(offset);
-    const { _parser, encoder } = this.nsp.server;
-    const packet = new EventPacket(this.nsp.name, encoder.encode({ type, data, nsp: this.nsp.name }), _parser, data);
-    if (!selection.flags.local) this.#emit(packet, { ...selection, offset });
-    this.#deliver(packet, { ...selection, offset });
+    this.#unlessTooDeep(() => {
+      const offset = this.#isKept(packet, selection) ? this.#recovery?.nextOffset(this.uid) : undefined;
+      const event = this.#encode(packet, offset);
+      if (!selection.flags.local) this.#emit(event, { ...selection, offset });
+      this.#deliver(event, { ...selection, offset });
+    });
     return DONE;
   }
 
   override broadcastWithAck(
+    packet: Packet,
+    opts: BroadcastOptions,
+    clientCountCallback: (clientCount: number) => void,
+    ack: (...args: unknown[]) => void,
+  ): void {
+    this.#unlessTooDeep(() => this.#broadcastWithAck(packet, opts, clientCountCallback, ack));
+  }
+
+  #broadcastWithAck(
     packet: Packet,
     opts: BroadcastOptions,
     clientCountCallback: (clientCount: number) => void,
@@ -103,9 +111,7 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
     // Socket.IO expects a number from each server, also if only this one is asked.
     if (selection.flags.local) for (const _ of nodes) clientCountCallback(0);
     else if (nodes.length > 0) {
-      const { _parser, encoder } = this.nsp.server;
-      const { data, type } = packet;
-      const encoded = encoder.encode({ type, data, nsp: this.nsp.name });
+      const event = this.#encode(packet);
       const request = this.#context.exchange.requests.start({
         nodes,
         timeoutMs: selection.flags.timeout ?? 0,
@@ -115,24 +121,36 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
         onNode: clientCountCallback,
         onEnd: () => {},
       });
-      this.#emit(new EventPacket(this.nsp.name, encoded, _parser, data), { ...selection, request });
+      this.#emit(event, { ...selection, request });
     }
     local.broadcastWithAck.call(this, packet, opts, clientCountCallback, ack);
   }
 
   override async fetchSockets(opts: BroadcastOptions): Promise<unknown[]> {
     const found: unknown[] = await local.fetchSockets.call(this, opts);
-    if (opts.flags?.local) return found;
+    return opts.flags?.local ? found : found.concat(await this.#fetch("fetchSockets()", opts));
+  }
+
+  async allRooms(): Promise<Set<Room>> {
+    const own = [...this.rooms.keys()];
+    const found = (await this.#fetch("allRooms()", { rooms: new Set() }, true)) as { readonly rooms: Room[] }[];
+    return new Set(own.concat(found.flatMap(({ rooms }) => rooms)));
+  }
+
+  /** @param isForRooms whether one entry with all rooms of a server is enough. Release 2357357 sends its sockets */
+  async #fetch(what: string, opts: BroadcastOptions, isForRooms = false): Promise<unknown[]> {
     const timeoutMs = opts.flags?.timeout ?? this.#context.timeoutMs;
+    const found: unknown[] = [];
     const missing = await this.#ask(
       timeoutMs,
-      (sockets) => found.push(...(sockets as unknown[])),
+      (sockets) => found.push(sockets),
       (requestId) => {
-        this.publish({ type: MessageType.FETCH_SOCKETS, data: { opts: selectionOf(opts), requestId } });
+        const data = { opts: selectionOf(opts), requestId, isForRooms };
+        this.publish({ type: MessageType.FETCH_SOCKETS, data });
       },
     );
-    if (missing.length > 0) throw late("fetchSockets()", missing, timeoutMs);
-    return found;
+    if (missing.length > 0) throw late(what, missing, timeoutMs);
+    return found.flat();
   }
 
   override async sockets(rooms: Set<Room>): Promise<Set<string>> {
@@ -198,8 +216,18 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
   }
 
   asked(from: string, message: ClusterMessage): void {
-    // The base class answers to the uid.
-    this.onMessage({ ...message, uid: from, nsp: this.nsp.name });
+    if (message.type === MessageType.BROADCAST) {
+      // An event of an emitter.
+      const { offset, opts, packet } = message.data as unknown as { offset: string; opts: Selection; packet: Packet };
+      const kept = this.#isKept(packet, opts) ? offset : undefined;
+      this.#unlessTooDeep(() => this.#deliver(this.#encode(packet, kept), { ...opts, offset: kept }));
+    } else if (message.type === MessageType.FETCH_SOCKETS && Reflect.get(message.data, "isForRooms") === true) {
+      const data = { requestId: message.data.requestId, sockets: [{ rooms: [...this.rooms.keys()] }] };
+      this.publishResponse(from, { type: MessageType.FETCH_SOCKETS_RESPONSE, data });
+    } else {
+      // The base class answers to the uid.
+      this.onMessage({ ...message, uid: from, nsp: this.nsp.name });
+    }
   }
 
   surrendered(pid: string, offset: string): Surrendered | undefined {
@@ -211,13 +239,32 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
     return Promise.resolve("");
   }
 
-  protected override async doPublishResponse(to: string, response: ClusterResponse): Promise<void> {
-    const { exchange, node } = this.#context;
+  protected override doPublishResponse(to: string, response: ClusterResponse): Promise<void> {
+    const { exchange } = this.#context;
+    // The base class ignores failures.
+    callSafely(() => exchange.answer(to, this.uid, response), exchange.onError);
+    return DONE;
+  }
+
+  #isKept({ id, type }: Packet, { flags }: Selection): boolean {
+    return this.#recovery !== undefined && type === EVENT && id === undefined && flags.volatile === undefined;
+  }
+
+  #encode({ data, id, type }: Packet, offset?: string): EventPacket {
+    const { name: nsp, server } = this.nsp;
+    // The children of a dynamic namespace share the array.
+    const all = offset === undefined ? data : [...data, offset];
+    const packet = id === undefined ? { type, data: all, nsp } : { type, data: all, nsp, id };
+    return new EventPacket(nsp, server.encoder.encode(packet), server._parser, all);
+  }
+
+  /** The parser of Socket.IO reads values of any depth from clients, but overflows the stack when it writes them. */
+  #unlessTooDeep(send: () => void): void {
     try {
-      exchange.answer(to, this.uid, response);
+      send();
     } catch (err) {
-      node.logger.warn({ err }, "socket.data or an acknowledgement contains values that other nodes cannot get");
-      exchange.answer(to, this.uid, plainAnswer(response));
+      if (!(err instanceof RangeError)) throw err;
+      this.#context.node.logger.warn({ err }, "dropped a Socket.IO event that is nested too deeply or contains itself");
     }
   }
 

@@ -1,6 +1,7 @@
-import { type ActorServices, type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
+import { type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
 import { optionRule, readOptions } from "@rollcall/core";
-import type { Adapter } from "socket.io-adapter";
+import type { ServerOptions } from "socket.io";
+import type { Adapter, Room } from "socket.io-adapter";
 import { Exchange } from "./exchange.js";
 import { type Namespace, NamespaceAdapter } from "./namespace-adapter.js";
 
@@ -15,12 +16,18 @@ export interface RollcallAdapterOptions {
   timeoutMs?: number;
 }
 
+/** What `io.of(name).adapter` offers beyond the adapters of Socket.IO. */
+export interface RollcallAdapter extends Adapter {
+  /** The rooms of this namespace on all servers. @throws ActorError `TIMED_OUT` */
+  allRooms(): Promise<Set<Room>>;
+}
+
+export const NAME_RULE = Object.freeze({ what: "a text", holds: (value: unknown) => typeof value === "string" });
+
 const RULES = Object.freeze({
-  name: { what: "a text", holds: (value: unknown) => typeof value === "string" },
+  name: NAME_RULE,
   timeoutMs: optionRule.atLeast(1, "a number of milliseconds"),
 });
-
-const exchanges = new WeakMap<ActorServices, Exchange>();
 
 /**
  * Connects a Socket.IO server with those on the other nodes of a cluster: `io.adapter(rollcallAdapter(system))`. Call it
@@ -31,11 +38,10 @@ const exchanges = new WeakMap<ActorServices, Exchange>();
 export function rollcallAdapter(system: ActorSystem, options: RollcallAdapterOptions = {}): typeof Adapter {
   const { name, timeoutMs } = readOptions("rollcallAdapter", options, RULES, { name: "", timeoutMs: 5_000 });
   const services = actorsOf(system);
-  const exchange = exchanges.get(services) ?? new Exchange(services);
-  exchanges.set(services, exchange);
+  const exchange = Exchange.of(services);
   return class RollcallAdapter extends NamespaceAdapter {
     constructor(nsp: Namespace) {
       super(nsp, { exchange, group: name, node: services.node, timeoutMs });
     }
-  };
+  } satisfies ServerOptions["adapter"];
 }
