@@ -1,71 +1,178 @@
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Client } from "@modelcontextprotocol/sdk/client/index.js";
 import { StreamableHTTPClientTransport } from "@modelcontextprotocol/sdk/client/streamableHttp.js";
+import { McpServer } from "@modelcontextprotocol/sdk/server/mcp.js";
 import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { exampleModule } from "./support/example-module.ts";
-import { startNodes } from "./support/start-nodes.ts";
+import { MESSAGE_BYTES, simulatedNodes } from "./support/simulated-nodes.ts";
 
 const { serveSessions } = (await import(exampleModule("mcp-sessions", "class Session"))) as {
-  readonly serveSessions: (system: ClusterSystem, port: number) => Server;
+  readonly serveSessions: (
+    system: ClusterSystem,
+    listen: { host: string; port: number },
+    options: { stopping: AbortSignal; onError(error: unknown): void },
+  ) => Server;
 };
 
-class Session extends DistributedActor.with("handle") {
-  handle(): void {}
+class Session extends DistributedActor.with("respond") {
+  respond(): void {}
 }
 
-it("a client of an MCP server keeps its session, whichever process its requests reach, and through a restart", async () => {
-  const systems = await startNodes(3, onTestFinished);
-  const ports: number[] = [];
-  for (const system of systems) {
-    const server = serveSessions(system, 0);
-    await once(server, "listening");
-    onTestFinished(() => {
-      server.close();
-      server.closeAllConnections();
+/** Gives each session a tool "search" that reports progress, and then runs until `finish` is called. */
+function addSlowTool(): () => void {
+  let finish = () => {};
+  const finished = new Promise<void>((resolve) => (finish = resolve));
+  const { connect } = McpServer.prototype;
+  const spy = vi.spyOn(McpServer.prototype, "connect").mockImplementation(function (this: McpServer, transport) {
+    this.registerTool("search", {}, async ({ _meta, sendNotification }) => {
+      const params = { progressToken: _meta?.progressToken ?? 0, progress: 1 };
+      await sendNotification({ method: "notifications/progress", params });
+      await finished;
+      return { content: [{ type: "text", text: "found" }] };
     });
-    ports.push((server.address() as AddressInfo).port);
-  }
+    return connect.call(this, transport);
+  });
+  onTestFinished(() => spy.mockRestore());
+  return finish;
+}
 
-  // A move of its entity would end a stream, and shards move until all nodes have theirs.
-  const shardsOf = ({ cluster }: ClusterSystem) => {
-    const types = cluster.explain().actors?.extensions?.entities as Record<string, { host: { shards: object } }>;
-    return types.mcp?.host.shards;
+async function deploy() {
+  const nodes = simulatedNodes(onTestFinished);
+  const finish = addSlowTool();
+  const errors: unknown[] = [];
+  const start = async () => {
+    const system = await nodes.start();
+    const stopping = new AbortController();
+    const options = { stopping: stopping.signal, onError: (error: unknown) => errors.push(error) };
+    const server = serveSessions(system, { host: "127.0.0.1", port: 0 }, options);
+    onTestFinished(() => server.close().closeAllConnections());
+    await Promise.all([once(server, "listening"), system.cluster.joined()]);
+    const stop = async () => {
+      stopping.abort();
+      await once(server, "close");
+      await system.shutdown();
+    };
+    return { system, stop, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/mcp` };
   };
-  const settled = { owned: expect.toSatisfy((owned: number) => owned > 0), changing: 0 };
-  await expect.poll(() => systems.map(shardsOf)).toMatchObject([settled, settled, settled]);
+  const servers = await Promise.all([start(), start(), start()]);
+  await nodes.pass(2_000);
+  const sessions = entities(servers[0].system).proxy("mcp", Session);
 
-  // A load balancer that sends each request to the next process.
-  let requests = 0;
-  const balanced = (url: string | URL, init?: RequestInit) => {
-    const next = new URL(url);
-    next.port = String(ports[requests++ % ports.length]);
-    return fetch(next, init);
+  /** A client behind a load balancer that sends each request to the next of `route.to`. */
+  const open = async () => {
+    const route: { to: readonly { url: string }[] } = { to: servers };
+    let requests = 0;
+    const balanced = (_: unknown, init?: RequestInit) => fetch(route.to[requests++ % route.to.length]?.url ?? "", init);
+    const transport = new StreamableHTTPClientTransport(new URL(servers[0].url), { fetch: balanced });
+    const client = new Client({ name: "test", version: "1.0.0" });
+    await client.connect(transport as Parameters<typeof client.connect>[0]);
+    onTestFinished(() => client.close());
+    const textOf = (result: object) => (result as { content: { text: string }[] }).content[0]?.text;
+    const add = (item: string) => client.callTool({ name: "add", arguments: { item } }).then(textOf);
+    /** Resolves when the tool runs. */
+    const search = () =>
+      new Promise<{ result: Promise<unknown> }>((resolve) => {
+        const call = client.callTool({ name: "search" }, undefined, { onprogress: () => resolve({ result }) });
+        const result = call.then(textOf, String);
+      });
+    const id = String(transport.sessionId);
+    const owns = ({ system }: { system: ClusterSystem }) => String(system.cluster.self) === sessions.ownerOf(id);
+    const [owner, ...others] = servers.toSorted((a, b) => Number(owns(b)) - Number(owns(a))) as typeof servers;
+    return { id, transport, route, add, search, owns, owner, others };
   };
-  const transport = new StreamableHTTPClientTransport(new URL("http://127.0.0.1/mcp"), { fetch: balanced });
-  const client = new Client({ name: "test", version: "1.0.0" });
-  await client.connect(transport as Parameters<typeof client.connect>[0]);
-  onTestFinished(() => client.close());
-  const add = async (item: string) => {
-    const { content } = await client.callTool({ name: "add", arguments: { item } });
-    return (content as { text: string }[])[0]?.text;
-  };
+  return { ...nodes, start, servers, sessions, open, finish, errors };
+}
 
+it("a client of an MCP server keeps its session whichever process its requests reach, until it ends it", async () => {
+  const { open, sessions, errors } = await deploy();
+  const { add, search, transport, id } = await open();
+  await search(); // a running tool delays no other
   const items = ["apples", "bread", "cheese", "dates"];
   for (const [at, item] of items.entries()) {
     expect(await add(item)).toBe(`In the cart: ${items.slice(0, at + 1).join(", ")}`);
   }
-  expect(requests).toBeGreaterThan(4);
+  await transport.terminateSession();
+  await expect.poll(() => sessions.has(id)).toBe(false);
+  expect(errors).toEqual([]);
+});
 
-  const owner = entities(systems[0] as ClusterSystem)
-    .proxy("mcp", Session)
-    .ownerOf(String(transport.sessionId));
-  const leaving = systems.findIndex(({ cluster }) => cluster.self.toString() === owner);
-  ports.splice(leaving, 1);
-  await systems[leaving]?.shutdown();
-  expect(await add("eggs")).toBe("In the cart: apples, bread, cheese, dates, eggs");
+it("running tools finish when a process joins, even if they outlast the time that a move waits for streams", async () => {
+  const { open, start, pass, finish, errors } = await deploy();
+  const clients = await Promise.all(Array.from({ length: 6 }, open));
+  for (const { add } of clients) await add("apples");
+  const searches = await Promise.all(clients.map(({ search }) => search()));
+  const joined = [await start()];
+  while (!clients.some(({ owns }) => joined.some(owns))) joined.push(await start());
+  await pass(130_000);
+  finish();
+  for (const { result } of searches) expect(await result).toBe("found");
+  for (const { add } of clients) expect(await add("bread")).toBe("In the cart: apples, bread");
+  expect(errors).toEqual([]);
+});
+
+it.each(["owns the session", "took the request"])(
+  "a running tool finishes, and its session continues, when the process restarts that %s",
+  async (role) => {
+    const { open, pass, finish, errors } = await deploy();
+    const { add, search, route, owner, others } = await open();
+    await add("apples");
+    route.to = [others[0]];
+    const { result } = await search();
+    route.to = [others[1]];
+    const stopped = (role === "owns the session" ? owner : others[0]).stop();
+    await pass(3_000);
+    finish();
+    expect(await result).toBe("found");
+    await stopped;
+    expect(await add("bread")).toBe("In the cart: apples, bread");
+    expect(errors).toEqual([]);
+  },
+);
+
+it("a crash fails the running tool for the client and in the log, and the next request gets 404", async () => {
+  const { open, world, errors } = await deploy();
+  const { add, search, route, owner, others } = await open();
+  route.to = others;
+  const { result } = await search();
+  world.kill(owner.system);
+  expect(await result).toContain("NODE_DOWN");
+  expect(errors).toContainEqual(expect.objectContaining({ code: "NODE_DOWN" }));
+  await expect(add("apples")).rejects.toMatchObject({ code: 404 });
+});
+
+it("large requests and results pass, and those above the size of a message fail for the client and in the log", async () => {
+  const { open, errors } = await deploy();
+  const { add, route, others } = await open();
+  route.to = others;
+  const item = "x".repeat(Math.round(MESSAGE_BYTES * 0.6));
+  await expect(add(item + item)).rejects.toMatchObject({ code: 413 });
+  expect(await add(item)).toHaveLength("In the cart: ".length + item.length);
+  await expect(add(item)).rejects.toThrow("TOO_LARGE");
+  expect(errors).toMatchObject([{ code: "TOO_LARGE" }, { remote: { code: "TOO_LARGE" } }]);
+});
+
+it("bad requests get the status that says why, and leave no session behind", async () => {
+  const { servers, sessions, errors } = await deploy();
+  const statusOf = async (method: string, body: string | null, id?: string) => {
+    const headers = new Headers({ accept: "application/json, text/event-stream", "content-type": "application/json" });
+    if (id !== undefined) headers.set("mcp-session-id", id);
+    const response = await fetch(servers[0].url, { method, headers, body });
+    await response.text();
+    return response.status;
+  };
+  const ping = JSON.stringify({ jsonrpc: "2.0", id: 1, method: "ping" });
+  expect(await statusOf("POST", "{")).toBe(400);
+  expect(await statusOf("POST", ping)).toBe(400);
+  expect(await statusOf("GET", null)).toBe(400);
+  expect(await statusOf("PUT", ping)).toBe(405);
+  expect(await statusOf("POST", " ".repeat(5 * 1024 * 1024))).toBe(413);
+  for (const id of ["", "i".repeat(2_000), randomUUID()]) expect(await statusOf("POST", ping, id)).toBe(404);
+  for await (const key of sessions.keys()) expect.unreachable(`${key} is left`);
+  expect(errors).toEqual([]);
 });
