@@ -1,89 +1,187 @@
-import { EventEmitter } from "node:events";
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
 import type { ClusterSystem } from "@rollcall/cluster";
-import { expect, it, onTestFinished } from "vitest";
+import { DistributedActor } from "@rollcall/cluster/actors";
+import { entities } from "@rollcall/entities";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { WebSocket, WebSocketServer } from "ws";
+import { WebsocketProvider } from "y-websocket";
 import * as Y from "yjs";
 import { exampleModule } from "./support/example-module.ts";
-import { startNode, startNodes } from "./support/start-nodes.ts";
-
-interface Store {
-  load(name: string): Promise<Uint8Array[]>;
-  append(name: string, change: Uint8Array): Promise<void>;
-}
-type Connect = (socket: unknown, name: string) => Promise<void>;
+import { MESSAGE_BYTES, simulatedNodes } from "./support/simulated-nodes.ts";
 
 const { shareDocuments } = (await import(exampleModule("documents-with-yjs", "class SharedDocument"))) as {
-  readonly shareDocuments: (system: ClusterSystem, store: Store) => Connect;
+  readonly shareDocuments: (
+    system: ClusterSystem,
+    store: object,
+    onError: (error: Error) => void,
+  ) => (socket: WebSocket, name: string) => void;
 };
 
-/** A browser with a document, and both ends of its WebSocket. It connects again like the script on the page. */
-class Editor extends EventEmitter {
-  readonly doc = new Y.Doc();
-  readonly #connect: Connect;
-  #hasLeft = false;
-
-  constructor(connect: Connect) {
-    super();
-    this.#connect = connect;
-    this.#open();
-    this.doc.on("update", (change: Uint8Array, origin: unknown) => {
-      if (origin !== "server") this.emit("message", change);
-    });
-  }
-
-  get text(): string {
-    return this.doc.getText().toString();
-  }
-
-  write(text: string): void {
-    this.doc.getText().insert(0, text);
-  }
-
-  send(change: Uint8Array): void {
-    Y.applyUpdate(this.doc, change, "server");
-  }
-
-  close(): void {
-    this.emit("close");
-    this.removeAllListeners();
-    if (!this.#hasLeft) this.#open();
-  }
-
-  leave(): void {
-    this.#hasLeft = true;
-    this.close();
-  }
-
-  #open(): void {
-    void this.#connect(this, "minutes");
-    this.emit("message", Y.encodeStateAsUpdate(this.doc));
-  }
+class SharedDocument extends DistributedActor.with("change") {
+  change(): void {}
 }
 
-it("people who edit a document through different processes see each other's changes, also while all processes restart", async () => {
-  const stored: Uint8Array[] = [];
-  const store = { load: async () => stored, append: async (_: string, change: Uint8Array) => void stored.push(change) };
-  const systems = await startNodes(3, onTestFinished);
-  const editors = systems.map((system) => new Editor(shareDocuments(system, store)));
-  onTestFinished(() => {
-    for (const editor of editors) editor.leave();
-  });
-  const allSee = async (letters: string) => {
-    for (const editor of editors.slice(-3)) await expect.poll(() => [...editor.text].sort().join("")).toBe(letters);
+/** Three processes. `owner` has the document "minutes". */
+async function deploy() {
+  const nodes = simulatedNodes(onTestFinished);
+  const rows: [string, Uint8Array][] = [];
+  const store = {
+    load: async (name: string) => rows.filter(([key]) => key === name).map(([, change]) => change),
+    append: async (name: string, change: Uint8Array) => void rows.push([name, change]),
   };
-  editors[0]?.write("a");
-  editors[1]?.write("b");
-  await allSee("ab");
+  const stored = async (name = "minutes") => {
+    const doc = new Y.Doc();
+    for (const change of await store.load(name)) Y.applyUpdate(doc, change);
+    return doc.getText().toString();
+  };
+  const errors: unknown[] = [];
+  const start = async () => {
+    const system = await nodes.start();
+    const connect = shareDocuments(system, store, ({ cause }) => errors.push(cause));
+    const server = new WebSocketServer({ host: "127.0.0.1", port: 0 });
+    server.on("connection", (socket, { url = "/" }) => connect(socket, url.slice(1)));
+    onTestFinished(() => server.close());
+    await Promise.all([once(server, "listening"), system.cluster.joined()]);
+    return { system, url: `ws://127.0.0.1:${(server.address() as AddressInfo).port}` };
+  };
+  const servers = await Promise.all([start(), start(), start()]);
+  await nodes.pass(2_000);
+  const documents = entities(servers[0].system).proxy("document", SharedDocument);
+  const owns = ({ system }: { system: ClusterSystem }) => String(system.cluster.self) === documents.ownerOf("minutes");
+  const [owner, left, right] = servers.toSorted((a, b) => Number(owns(b)) - Number(owns(a))) as typeof servers;
+  return { ...nodes, start, store, stored, errors, documents, owner, left, right };
+}
 
-  // Each node is replaced, and so the one with the document is.
-  for (const letter of "cde") {
-    const next = await startNode(systems.at(-1), onTestFinished);
-    const editor = new Editor(shareDocuments(next, store));
-    editors[systems.length - 3]?.leave();
-    const left = systems[systems.length - 3]?.shutdown();
-    systems.push(next);
-    editors.push(editor);
-    editor.write(letter);
-    await left;
-  }
-  await allSee("abcde");
+function edit({ url }: { url: string }, name = "minutes") {
+  const doc = new Y.Doc();
+  // With a BroadcastChannel, the editors of this process would not need the server.
+  const provider = new WebsocketProvider(url, name, doc, { disableBc: true, maxBackoffTime: 50 });
+  const closeCodes: number[] = [];
+  provider.on("closed", ({ code }) => closeCodes.push(code));
+  const leave = () => {
+    provider.destroy();
+    doc.destroy();
+  };
+  onTestFinished(leave);
+  const write = (text: string) => doc.getText().insert(doc.getText().length, text);
+  return { provider, closeCodes, leave, write, text: () => doc.getText().toString() };
+}
+
+async function allSee(editors: readonly { text(): string }[], text: string): Promise<void> {
+  for (const editor of editors) await expect.poll(editor.text).toBe(text);
+}
+
+it("y-websocket clients of different processes share text and cursors, and a cursor goes with its connection", async () => {
+  const { left, right, stored, errors } = await deploy();
+  const ada = edit(left);
+  ada.write("a"); // before it is connected
+  ada.provider.awareness.setLocalState({ name: "Ada" });
+  await expect.poll(() => stored()).toBe("a");
+  const bob = edit(right);
+  await expect.poll(() => bob.provider.synced).toBe(true);
+  bob.write("b");
+  await allSee([ada, bob], "ab");
+  const adaAtBob = () => bob.provider.awareness.getStates().get(ada.provider.doc.clientID);
+  await expect.poll(adaAtBob).toEqual({ name: "Ada" });
+
+  ada.provider.shouldConnect = false;
+  ada.provider.ws?.close(); // as when a tab closes: the client does not remove its cursor
+  await expect.poll(adaAtBob, { timeout: 20_000 }).toBeUndefined(); // clients forget a cursor after 30 s
+  expect(errors).toEqual([]);
+});
+
+it("no change is lost and nothing is reported when a document moves to a process that joins, and when that leaves", async () => {
+  const { left, right, start, pass, documents, stored, errors } = await deploy();
+  const names = Array.from({ length: 4 }, (_, at) => `minutes-${at}`);
+  const pairs = names.map((name) => [edit(left, name), edit(right, name)] as const);
+  const allWrite = async (letter: string, text: string) => {
+    for (const [writer] of pairs) writer.write(letter);
+    await allSee(pairs.flat(), text);
+  };
+  await allWrite("a", "a");
+  const joined = await Promise.all([start(), start(), start()]);
+  await allWrite("b", "ab");
+  await pass(2_000);
+  const owners = names.map((name) => documents.ownerOf(name));
+  expect(joined.some(({ system }) => owners.includes(String(system.cluster.self)))).toBe(true);
+  await allWrite("c", "abc");
+  await Promise.all([...joined.map(({ system }) => system.shutdown()), allWrite("d", "abcd")]);
+  await allWrite("e", "abcde");
+  for (const name of names) expect(await stored(name)).toBe("abcde");
+  expect(errors).toEqual([]);
+});
+
+it("a change that was sent to a process that crashed is stored by the next one, and the crash is reported", async () => {
+  const { world, owner, left, right, stored, errors } = await deploy();
+  const editors = [edit(left), edit(right)] as const;
+  editors[0].write("a");
+  await allSee(editors, "a");
+  world.kill(owner.system);
+  editors[1].write("b");
+  await allSee(editors, "ab");
+  expect(await stored()).toBe("ab");
+  expect(errors).toContainEqual(expect.objectContaining({ code: "NODE_DOWN" }));
+});
+
+it("a change that the database refuses is reported, and is stored when its browser sends it again", async () => {
+  const { left, right, store, stored, errors } = await deploy();
+  const editors = [edit(left), edit(right)] as const;
+  vi.spyOn(store, "append").mockRejectedValueOnce(new Error("The disk is full"));
+  editors[0].write("a");
+  await allSee(editors, "a");
+  expect(await stored()).toBe("a");
+  expect(String(errors)).toContain("The disk is full");
+});
+
+it("a malformed message or name closes its connection and is reported, and the document still loads", async () => {
+  const { owner, left, right, errors } = await deploy();
+  const author = edit(left);
+  author.write("hello");
+  await allSee([edit(right)], "hello");
+  const closeCodeAfter = async (message: string | number[], name = "minutes") => {
+    const socket = new WebSocket(`${right.url}/${name}`);
+    socket.on("open", () => socket.send(typeof message === "string" ? message : Uint8Array.from(message)));
+    return (await once(socket, "close"))[0];
+  };
+  const messages = [
+    "hello",
+    [],
+    [9],
+    [0, 2],
+    [0, 2, 200, 1],
+    [0, 2, 3, 1, 1, 1],
+    [0, 0, 1, 5],
+    [1, 5, 1, 7, 1, 1, 123],
+  ];
+  for (const message of messages) expect(await closeCodeAfter(message)).toBe(4400);
+  for (const name of ["", "n".repeat(2_000)]) expect(await closeCodeAfter([0, 0, 1, 0], name)).toBe(4400);
+  expect(errors).toHaveLength(messages.length + 2);
+
+  // This change is well-formed, but follows a character of its own client that does not exist.
+  const impossible = [1, 1, 7, 0, 132, 7, 9, 1, 120, 0];
+  expect([1011, 1012]).toContain(await closeCodeAfter([0, 2, impossible.length, ...impossible]));
+  await expect.poll(() => errors.length).toBe(messages.length + 3);
+
+  await owner.system.shutdown();
+  author.write("!");
+  await allSee([edit(right)], "hello!");
+});
+
+it("a large document opens, and one above the size of a message fails for the browser and in the log", async () => {
+  const { left, right, stored, errors } = await deploy();
+  const author = edit(left);
+  const paste = "x".repeat(Math.round(MESSAGE_BYTES * 0.6));
+  author.write(paste);
+  const reader = edit(right);
+  await expect.poll(() => reader.text().length).toBe(paste.length);
+  author.write(paste);
+  await expect.poll(() => reader.text().length).toBe(2 * paste.length);
+
+  const late = edit(right);
+  await expect.poll(() => late.closeCodes).toEqual([4413]);
+  author.write(paste + paste);
+  await expect.poll(() => author.closeCodes).toEqual([4413]);
+  expect(errors).toMatchObject([{ code: "TOO_LARGE" }, { code: "TOO_LARGE" }]);
+  expect((await stored()).length).toBe(2 * paste.length);
 });
