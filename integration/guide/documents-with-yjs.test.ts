@@ -100,11 +100,14 @@ it("no change is lost and nothing is reported when a document moves to a process
     await allSee(pairs.flat(), text);
   };
   await allWrite("a", "a");
-  const joined = await Promise.all([start(), start(), start()]);
+  const joined = [await start()];
   await allWrite("b", "ab");
   await pass(2_000);
-  const owners = names.map((name) => documents.ownerOf(name));
-  expect(joined.some(({ system }) => owners.includes(String(system.cluster.self)))).toBe(true);
+  const owners = () => names.map((name) => documents.ownerOf(name));
+  while (!joined.some(({ system }) => owners().includes(String(system.cluster.self)))) {
+    joined.push(await start());
+    await pass(2_000);
+  }
   await allWrite("c", "abc");
   await Promise.all([...joined.map(({ system }) => system.shutdown()), allWrite("d", "abcd")]);
   await allWrite("e", "abcde");

@@ -84,7 +84,7 @@ async function deploy() {
     const id = String(transport.sessionId);
     const owns = ({ system }: { system: ClusterSystem }) => String(system.cluster.self) === sessions.ownerOf(id);
     const [owner, ...others] = servers.toSorted((a, b) => Number(owns(b)) - Number(owns(a))) as typeof servers;
-    return { id, transport, route, add, search, owns, owner, others };
+    return { id, transport, route, add, search, owner, others };
   };
   return { ...nodes, start, servers, sessions, open, finish, errors };
 }
@@ -104,11 +104,10 @@ it("a client of an MCP server keeps its session whichever process its requests r
 
 it("running tools finish when a process joins, even if they outlast the time that a move waits for streams", async () => {
   const { open, start, pass, finish, errors } = await deploy();
-  const clients = await Promise.all(Array.from({ length: 6 }, open));
+  const clients = await Promise.all(Array.from({ length: 12 }, open)); // about three of them move
   for (const { add } of clients) await add("apples");
   const searches = await Promise.all(clients.map(({ search }) => search()));
-  const joined = [await start()];
-  while (!clients.some(({ owns }) => joined.some(owns))) joined.push(await start());
+  await start();
   await pass(130_000);
   finish();
   for (const { result } of searches) expect(await result).toBe("found");

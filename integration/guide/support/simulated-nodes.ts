@@ -10,7 +10,7 @@ export interface SimulatedNodes {
   readonly world: SimulatedCluster;
   /** Starts a node that joins the others. */
   start(): Promise<ClusterSystem>;
-  /** Resolves when that much virtual time has passed. */
+  /** Lets that much virtual time pass, as fast as possible. */
   pass(ms: number): Promise<void>;
 }
 

@@ -10,7 +10,7 @@ export async function startNodes(count: number, onEnd: Cleanup): Promise<Cluster
 }
 
 /** Starts one more node. @param contact a node of its cluster, if there is one */
-export async function startNode(contact: ClusterSystem | undefined, onEnd: Cleanup): Promise<ClusterSystem> {
+async function startNode(contact: ClusterSystem | undefined, onEnd: Cleanup): Promise<ClusterSystem> {
   const system = await ClusterSystem.start("guide", (settings) => {
     settings.node.port = 0;
     // On a busy machine, all nodes of this process can pause for seconds. No test here lets one crash.
