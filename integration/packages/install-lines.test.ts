@@ -7,6 +7,7 @@ import { examplesIn } from "../../scripts/lib/examples.ts";
 import { filesOf, REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { consul } from "../consul/program.ts";
 import { ConsulServer } from "../servers/consul.ts";
+import { freePort } from "../support/ports.ts";
 import { installManagers, MANAGERS, Terminal } from "./managers.ts";
 import { PACKED, specifiersOf } from "./packed-packages.ts";
 
@@ -94,7 +95,10 @@ describe.concurrent.each(MANAGERS)("after npm run registry, $name", (manager) =>
     terminal.write(commands[0]?.[0] ?? "", examplesIn(README)[0]?.code ?? "");
     const env = { ...terminal.env, CONSUL_HTTP_ADDR: `127.0.0.1:${server.port}` };
     let output = "";
-    for (const args of commands) {
+    for (const typed of commands) {
+      // The tests of two package managers run at the same time, so they cannot share the README's ports.
+      const port = String(await freePort());
+      const args = typed.map((arg) => (/^\d+$/.test(arg) ? port : arg));
       const child = spawn("sh", ["-c", `${node} ${args.join(" ")}`], { cwd: terminal.folder, env, detached: true });
       const closed = once(child, "close");
       test.onTestFinished(async () => {
