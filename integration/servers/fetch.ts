@@ -11,6 +11,7 @@ import { findEtcd } from "./etcd.ts";
 import { findKnot } from "./knot.ts";
 import { findKubeApiServer, findKubectl } from "./kube-apiserver.ts";
 import { findNats } from "./nats.ts";
+import { findNginx } from "./nginx.ts";
 import { findPgBouncer, findPostgres } from "./postgres.ts";
 import { findPrometheus } from "./prometheus.ts";
 import { findRedis, findValkey } from "./redis.ts";
@@ -33,6 +34,7 @@ const SERVERS = {
   postgres: { find: findPostgres, from: "Debian packages" },
   pgbouncer: { find: findPgBouncer, from: "Debian packages" },
   prometheus: { find: findPrometheus, from: "Debian packages" },
+  nginx: { find: findNginx, from: "Debian packages" },
   "nats-new": { find: () => findNats("new"), from: "Go modules", minutes: 1 },
   "etcd-new": { find: () => findEtcd("new"), from: "Go modules", minutes: 2 },
   coredns: { find: findCoreDns, from: "Go modules", minutes: 1 },
