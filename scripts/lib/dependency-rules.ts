@@ -44,10 +44,11 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
   },
   cluster: {
     packages: ["core", "join", "swim", "membership", "actors"],
-    builtins: ["node/composition.ts", "address/address-rules.ts", "address/machine.ts"],
+    builtins: ["node/composition.ts", "address/address-rules.ts", "address/machine.ts", "shutdown/"],
     // Settings let users register their own implementations in the container.
     external: CONTAINER("tokens.ts", "node/container-composition.ts", "settings.ts"),
-    nondeterminism: [],
+    // The grace period of a process passes in real time.
+    nondeterminism: ["shutdown/"],
   },
   opentelemetry: { packages: ["cluster"], external: { "@opentelemetry/api": EVERYWHERE }, nondeterminism: [] },
   // Between two moments of virtual time, the real event loop has to run.

@@ -19,7 +19,7 @@ import { describeValue, detached } from "@rollcall/core";
 import type { HeldLease } from "@rollcall/core/lease";
 import type { UniqueNode } from "@rollcall/membership";
 import { readPorts } from "../address/own-address.js";
-import { RunningNode, type Termination } from "../node/running-node.js";
+import { RunningNode, type Stopping, type Termination } from "../node/running-node.js";
 import { type ClusterSettings, defaultSettings } from "../settings.js";
 import { validateSettings } from "../validate-settings.js";
 import { ClusterControl } from "./cluster-control.js";
@@ -140,6 +140,16 @@ export class ClusterSystem implements AsyncDisposable {
       explain: () => this.#node.actors.running?.explain().singletons ?? [],
       stop: async (name) => await detached(() => this.#node.actors.running?.singletons.unhost(name)),
     };
+  }
+
+  /** Whether `gracefulShutdown` has begun to end the process. The node handles calls until it leaves. */
+  get isStopping(): boolean {
+    return this.#node.stopping.isStopping;
+  }
+
+  /** @internal See `gracefulShutdown()`. */
+  get stopping(): Stopping {
+    return this.#node.stopping;
   }
 
   /** @internal See `lease()`. */

@@ -44,6 +44,8 @@ import { RecentChanges } from "./recent-changes.js";
 const LONG_JOINING_MS = 5_000;
 /** A step of leaving that makes progress ends after so many times `stepTimeoutMs`, unless hooks may take longer. */
 const LONGEST_STEP = 60;
+/** The share of the time for leaving that one wait for the registry or for other nodes may take. */
+const SHARE_OF_A_WAIT = 0.2;
 const ALONE_ADVICE = "start another node, or set settings.leadership.minimumMembers = 1 to run this one alone";
 const LOOPBACK_ADVICE = 'other machines cannot reach the advertised loopback address: set settings.node.host = "auto"';
 
@@ -56,6 +58,17 @@ export interface Termination {
   readonly reason: "left" | "downed";
   /** Number of singletons and entities whose states the node could not hand over. Missing if there are none. */
   readonly lostStates?: number;
+}
+
+/** What `gracefulShutdown` needs of a node. */
+export interface Stopping {
+  readonly logger: Logger;
+  /** Whether the process is about to end. The node itself goes on as before. */
+  isStopping: boolean;
+  /** Whether another member is up. */
+  isSurvived(): boolean;
+  /** Like `shutdown`, with a deadline. */
+  leave(withinMs: number): Promise<void>;
 }
 
 /** The parts of one node. Connects them, starts them, and ends them in order. */
@@ -77,6 +90,7 @@ export class RunningNode {
   readonly #termination = Promise.withResolvers<Termination>();
   /** Resolves when the node has ended and released its resources. Never rejects. */
   readonly terminated: Promise<Termination> = this.#termination.promise;
+  readonly stopping: Stopping;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #listener: Listener;
@@ -136,6 +150,9 @@ export class RunningNode {
     this.#clock = clock;
     this.#logger = logger;
     this.#listener = listener;
+    const isSurvived = () =>
+      [...this.shell.core.table.members()].some((it) => it.status === "up" && it.node.id !== self.id);
+    this.stopping = { logger, isStopping: false, isSurvived, leave: (withinMs) => this.shutdown(withinMs) };
     const listensOn = formatEndpoint({ host: settings.node.bindHost ?? self.host, port: listener.port });
     this.addressOrigin = { ...parts.addressOrigin, listensOn };
     const turns = new TurnScheduler(clock);
@@ -234,9 +251,9 @@ export class RunningNode {
   }
 
   /** Leaves the cluster gracefully and releases all resources. Idempotent. */
-  shutdown(): Promise<void> {
+  shutdown(withinMs = Infinity): Promise<void> {
     // The reason stays `downed` if the program shuts down a downed node before its own delay has passed.
-    this.#ending ??= detached(() => this.#end(this.#expelled ? "downed" : "left"));
+    this.#ending ??= detached(() => this.#end(this.#expelled ? "downed" : "left", withinMs));
     return this.#ending;
   }
 
@@ -261,25 +278,32 @@ export class RunningNode {
     });
   }
 
-  async #end(reason: Termination["reason"]): Promise<void> {
+  async #end(reason: Termination["reason"], withinMs = Infinity): Promise<void> {
+    const { stepTimeoutMs } = this.settings.leave;
+    const waitMs = Math.min(stepTimeoutMs, SHARE_OF_A_WAIT * withinMs);
+    const endsAt = this.#clock.now() + withinMs;
     this.#onDown?.cancel();
     this.#reminder?.cancel();
     this.addressWatch?.stop();
     this.leases?.leave();
-    const withdrawn = this.#bounded("the announcement of settings.discovery", () => this.announcement.withdraw());
+    const withdrawn = this.#bounded("the announcement of settings.discovery", waitMs, () =>
+      this.announcement.withdraw(),
+    );
     await Promise.all([withdrawn, this.scheduler.stop()]);
     this.sharedAddress.stop();
     const leaveActors = async (onProgress: () => void) => this.actors.running?.leave(onProgress);
     const onStall = () => this.actors.running?.stalled?.() ?? false;
-    const windUp = () => this.#bounded("the last answers of actors", leaveActors, onStall);
-    await this.shell.leaving.leave(this.settings.leave.stepTimeoutMs, windUp);
+    const windUp = () =>
+      this.#bounded("the last answers of actors", stepTimeoutMs, leaveActors, onStall, endsAt - waitMs);
+    await this.shell.leaving.leave(waitMs, windUp);
     this.#stopped = true;
     this.actors.stop();
     const closed = this.#listener.close();
     this.shell.stop();
     this.events.end();
     await this.leases?.workEnded();
-    await this.#bounded("connections, or the release of leases", () => Promise.all([closed, this.leases?.stop()]));
+    const release = () => Promise.all([closed, this.leases?.stop()]);
+    await this.#bounded("connections, or the release of leases", waitMs, release);
     this.#logger.info({ node: this.self.toString(), reason }, "shut down");
     const lostStates = this.actors.running?.handover?.lostStates ?? 0;
     this.#termination.resolve(lostStates > 0 ? { reason, lostStates } : { reason });
@@ -317,19 +341,20 @@ export class RunningNode {
   }
 
   /**
-   * Waits for a step of leaving until it has made no progress for `stepTimeoutMs`.
+   * Waits for a step of leaving until it has made no progress for `withinMs`.
    *
    * @param onStall is called then, and returns whether to wait once more
    * @returns whether the step has ended
    */
   #bounded(
     waitedFor: string,
+    withinMs: number,
     work: (onProgress: () => void) => Promise<unknown>,
     onStall = () => false,
+    deadline = Infinity,
   ): Promise<boolean> {
-    const withinMs = this.settings.leave.stepTimeoutMs;
     const longestHookMs = this.actors.running?.handover?.longestHookMs ?? 0;
-    const latest = this.#clock.now() + Math.max(LONGEST_STEP * withinMs, longestHookMs);
+    const latest = Math.min(deadline, this.#clock.now() + Math.max(LONGEST_STEP * withinMs, longestHookMs));
     return new Promise((resolve) => {
       const alarm = new Alarm(this.#clock, (now) => {
         if (now < latest && onStall()) return onProgress();

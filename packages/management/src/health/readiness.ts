@@ -54,6 +54,9 @@ export class Readiness {
 
   #situation(detailed: boolean): ReadyReport {
     const { code, message } = this.#system.cluster.situation;
+    if (code === "UP" && this.#system.isStopping) {
+      return { ready: false, code: "LEAVING", message: "this process is shutting down", checks: {} };
+    }
     return { ready: code === "UP", code, message: detailed ? message : NODE_SITUATIONS[code], checks: {} };
   }
 

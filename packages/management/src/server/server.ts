@@ -42,6 +42,8 @@ export async function managementServer(
   const complete = readManagementOptions("managementServer", system, others);
   const server = detached(() => createServer({ headersTimeout: 10_000, requestTimeout: 10_000 }));
   server.maxConnections = 1_000;
+  // `gracefulShutdown` leaves it open for probes and metrics.
+  Object.assign(server, { [Symbol.for("rollcall.outlivesNode")]: true });
   await listen(server, host, port);
   const management = new Management(system, complete);
   server.on("request", handlerOf(management));

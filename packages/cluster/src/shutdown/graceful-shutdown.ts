@@ -1,0 +1,161 @@
+import { describeValue, detached } from "@rollcall/core";
+import type { ClusterSystem } from "../control/cluster-system.js";
+import type { Termination } from "../node/running-node.js";
+import { stderrLogger } from "../stderr-logger.js";
+import { type CompleteOptions, invalid, readShutdownOptions, type ShutdownOptions } from "./shutdown-options.js";
+import { type ShutdownReport, ShutdownSteps, type StoppingNode } from "./shutdown-steps.js";
+
+export type { ShutdownReport };
+
+/** Time for the process to end by itself after the last step, in milliseconds. */
+const EXIT_MS = 1_000;
+/** A Ctrl-C within this time is the same one, which `npm start` has passed on, in milliseconds. */
+const ECHO_MS = 500;
+/** As a shell reports a process that SIGINT has ended. */
+const INTERRUPTED = 130;
+
+/** The systems that have a shutdown. */
+const served = new WeakSet<object>();
+
+/** The shutdown of a process. Disposing it calls `stop`. */
+export interface GracefulShutdown extends AsyncDisposable {
+  /** Whether the shutdown has begun. A readiness route of your own has to answer 503 then. */
+  readonly isStopping: boolean;
+  /** Aborts when the servers stop accepting. End long polls and endless responses then. */
+  readonly closing: AbortSignal;
+  /** Resolves after the last step. Never rejects. */
+  readonly finished: Promise<ShutdownReport>;
+  /** Begins the shutdown as a signal does, unless it has begun. Returns `finished`. */
+  stop(): Promise<ShutdownReport>;
+}
+
+/**
+ * Ends the process on `SIGTERM` or `SIGINT` within `graceMs`: turns readiness off, waits for the load balancer, answers the
+ * last requests and closes WebSockets, leaves the cluster, calls `close`, and exits. Also does so, without the wait, when
+ * the node has ended for another reason. Call it before the servers get requests.
+ *
+ * The exit code is 1 if the node was downed or something was lost, and the log says what.
+ *
+ * @param system or the promise of `ClusterSystem.start`, so that a signal during the start is handled too
+ * @throws ClusterError `INVALID_SETTING`
+ */
+export function gracefulShutdown(
+  system: ClusterSystem | Promise<ClusterSystem>,
+  options: ShutdownOptions = {},
+): GracefulShutdown {
+  if (typeof Object(system).then !== "function" && typeof Object(system).stopping !== "object") {
+    throw invalid(`the first argument is ${describeValue(system)}. Pass the result of ClusterSystem.start(…).`);
+  }
+  const complete = readShutdownOptions(options);
+  if (served.has(system)) throw invalid("it was already called for this system. Name all servers in one call.");
+  served.add(system);
+  return detached(() => new ProcessShutdown(system, complete));
+}
+
+/** Decides when the steps run, and ends the process after them. */
+class ProcessShutdown implements GracefulShutdown {
+  readonly #options: CompleteOptions;
+  /** Resolves with undefined if the start fails. The program gets that error from its own `await`. */
+  readonly #started: Promise<ClusterSystem | undefined>;
+  readonly #steps: ShutdownSteps;
+  readonly #hurry = new AbortController();
+  readonly #finished = Promise.withResolvers<ShutdownReport>();
+  #system: ClusterSystem | undefined;
+  #stoppedAt: number | undefined;
+
+  constructor(system: ClusterSystem | Promise<ClusterSystem>, options: CompleteOptions) {
+    this.#options = options;
+    const logger = () => this.#system?.stopping.logger ?? stderrLogger;
+    const node: StoppingNode = {
+      get logger() {
+        return logger();
+      },
+      leave: (withinMs) => this.#leave(withinMs),
+    };
+    this.#steps = new ShutdownSteps(options, node);
+    if ("then" in system) {
+      this.#started = system.then(
+        (started) => this.#watch(started),
+        () => undefined,
+      );
+    } else this.#started = Promise.resolve(this.#watch(system));
+    for (const signal of options.signals) process.on(signal, this.#signalled);
+  }
+
+  get isStopping(): boolean {
+    return this.#stoppedAt !== undefined;
+  }
+
+  get closing(): AbortSignal {
+    return this.#steps.closing;
+  }
+
+  get finished(): Promise<ShutdownReport> {
+    return this.#finished.promise;
+  }
+
+  readonly stop = (): Promise<ShutdownReport> => {
+    if (!this.isStopping) this.#finished.resolve(detached(() => this.#run()));
+    return this.finished;
+  };
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop();
+  }
+
+  #watch(system: ClusterSystem): ClusterSystem {
+    this.#system = system;
+    system.stopping.isStopping = this.isStopping;
+    void system.terminated.then(() => {
+      // Requests that call the cluster fail from now on.
+      this.#hurry.abort();
+      void this.stop();
+    });
+    return system;
+  }
+
+  readonly #signalled = (signal: NodeJS.Signals): void => {
+    // On a developer's terminal, no load balancer waits: Ctrl-C, or a watcher that restarts the only process.
+    const isAlone = (this.#system?.cluster.membership.size ?? 0) <= 1;
+    const isWatched = process.stdout.isTTY && (signal === "SIGINT" || isAlone);
+    if (isWatched && this.#options.drainMs === undefined) this.#hurry.abort();
+    const isRepeated = this.#stoppedAt !== undefined && performance.now() - this.#stoppedAt > ECHO_MS;
+    if (isRepeated && signal === "SIGINT" && this.#options.exit) process.exit(INTERRUPTED);
+    void this.stop();
+  };
+
+  readonly #exited = (): void => {
+    const details = { waitedFor: this.#steps.step, requests: this.#steps.runningRequests.length };
+    (this.#system?.stopping.logger ?? stderrLogger).error(
+      details,
+      "the process exits before its shutdown has ended. Look for a second Ctrl-C, or another handler of the signal",
+    );
+  };
+
+  async #run(): Promise<ShutdownReport> {
+    this.#stoppedAt = performance.now();
+    if (this.#system !== undefined) this.#system.stopping.isStopping = true;
+    process.on("exit", this.#exited);
+    const report = await this.#steps.run(this.#hurry.signal);
+    process.off("exit", this.#exited);
+    const { exit, signals } = this.#options;
+    if (!exit) {
+      for (const signal of signals) process.off(signal, this.#signalled);
+      return report;
+    }
+    const { cutRequests, lostStates, reason, unfinished } = report;
+    // The last nodes of a cluster lose their states by design.
+    const hasLostStates = lostStates !== undefined && this.#system?.stopping.isSurvived();
+    if (reason === "downed" || hasLostStates || cutRequests + unfinished.length > 0) process.exitCode = 1;
+    // Code after `await finished` runs, and loggers flush. Handles that stay open do not keep the process.
+    setTimeout(() => process.exit(), Math.min(EXIT_MS, this.#steps.remainingMs)).unref();
+    return report;
+  }
+
+  async #leave(withinMs: () => number): Promise<Termination> {
+    const system = await this.#started;
+    if (system === undefined) return { reason: "left" };
+    void system.stopping.leave(withinMs());
+    return await system.terminated;
+  }
+}

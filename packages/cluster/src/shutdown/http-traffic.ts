@@ -1,0 +1,167 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import type { Server as HttpServer, ServerResponse } from "node:http";
+import type { ServerHttp2Session } from "node:http2";
+import { Server, type Socket } from "node:net";
+
+/** On a server that has to answer until the node has ended, as that of `@rollcall/management` does. */
+const OUTLIVES_NODE = Symbol.for("rollcall.outlivesNode");
+
+/** A server of HTTP/1, or one of HTTP/2, which may lack these methods. */
+type AnyServer = Server & Partial<Pick<HttpServer, "closeAllConnections" | "closeIdleConnections">>;
+
+/** The connections of one server. */
+class ServerTraffic {
+  /** Each with its latest response. With TLS, the connection and the socket of its responses are two entries. */
+  readonly sockets = new Map<Socket, ServerResponse | undefined>();
+  /** Each with the requests that it has not answered. */
+  readonly sessions = new Map<ServerHttp2Session, Set<{ readonly name: string }>>();
+  accepted = 0;
+
+  note(socket: Socket, response?: ServerResponse): void {
+    if (socket.destroyed) return;
+    if (!this.sockets.has(socket)) socket.once("close", () => this.sockets.delete(socket));
+    this.sockets.set(socket, response);
+  }
+
+  get responses(): ServerResponse[] {
+    return [...this.sockets.values()].filter((response) => response?.writableFinished === false) as ServerResponse[];
+  }
+}
+
+/**
+ * Watches the HTTP servers of the process, and closes them without failing a request.
+ *
+ * It reads the diagnostics channels of Node.js. They also show servers that a framework hides, such as Fastify's second
+ * one for `localhost`, and requests that Socket.IO keeps from other listeners.
+ */
+export class HttpTraffic {
+  readonly #traffic = new WeakMap<AnyServer, ServerTraffic>();
+  readonly #seen = new Set<AnyServer>();
+  /** Returns the servers to close. Set when draining begins. */
+  #chosen: () => readonly AnyServer[] = () => [];
+
+  constructor() {
+    subscribe("net.server.socket", this.#connected);
+    subscribe("http.server.request.start", this.#requested);
+  }
+
+  /** HTTP/2 has no such channels in Node.js 22. */
+  watchSessions(server: Server): void {
+    server.on("session", (session: ServerHttp2Session) => {
+      const { sessions } = this.#of(server);
+      const requests = new Set<{ readonly name: string }>();
+      sessions.set(session, requests);
+      session.once("close", () => sessions.delete(session));
+      session.on("stream", (stream, headers) => {
+        const request = { name: nameOf(headers[":method"], headers[":path"]) };
+        requests.add(request);
+        stream.once("close", () => requests.delete(request));
+      });
+    });
+  }
+
+  /**
+   * From now on, each response closes its connection. Load balancers that pass on connections, such as a Kubernetes
+   * service, would leave open ones where they are.
+   *
+   * @param others whether the servers that are not named are drained too
+   */
+  drain(named: () => readonly Server[], others: boolean): void {
+    this.#chosen = () => [...new Set([...named(), ...(others ? this.#seen : [])])];
+    for (const response of this.#responses) closeAfter(response);
+  }
+
+  /** Whether a load balancer may send requests. */
+  get isListening(): boolean {
+    return this.#chosen().some((server) => server.listening);
+  }
+
+  /** The number of connections so far. */
+  get accepted(): number {
+    return this.#chosenTraffic.reduce((sum, { accepted }) => sum + accepted, 0);
+  }
+
+  /** The requests without a complete response, each as method and path. */
+  get running(): string[] {
+    const streams = this.#chosenTraffic.flatMap(({ sessions }) => [...sessions.values()].flatMap((set) => [...set]));
+    return [...this.#responses.map(({ req }) => nameOf(req.method, req.url)), ...streams.map(({ name }) => name)];
+  }
+
+  get hasConnections(): boolean {
+    return this.#chosenTraffic.some(({ sessions, sockets }) => sockets.size + sessions.size > 0);
+  }
+
+  /** Accepts no more connections, and ends those that would stay. Call it again for those that have changed since. */
+  close(): void {
+    // `close()` of node:http takes a response that has ended for idle, and cuts off what the client has not read yet.
+    for (const server of this.#chosen()) if (server.listening) Server.prototype.close.call(server);
+    for (const { sessions } of this.#chosenTraffic) for (const session of sessions.keys()) session.close();
+    const responses = this.#responses;
+    for (const response of responses) {
+      // The client connects again. The program may still write until it notices.
+      if (isEventStream(response) && !response.writableEnded) response.on("error", () => {}).end();
+    }
+    if (responses.length === 0) for (const server of this.#chosen()) server.closeIdleConnections?.();
+  }
+
+  /** Cuts all connections, and stops watching. */
+  destroy(): void {
+    for (const server of this.#chosen()) server.closeAllConnections?.();
+    for (const { sessions, sockets } of this.#chosenTraffic) {
+      for (const connection of [...sessions.keys(), ...sockets.keys()]) connection.destroy();
+    }
+    unsubscribe("net.server.socket", this.#connected);
+    unsubscribe("http.server.request.start", this.#requested);
+  }
+
+  readonly #connected = (message: unknown): void => {
+    const { socket } = message as { readonly socket: Socket & { readonly server?: AnyServer } };
+    if (socket.server?.closeAllConnections === undefined) return;
+    const traffic = this.#of(socket.server);
+    traffic.accepted++;
+    if (!traffic.sockets.has(socket)) traffic.note(socket);
+  };
+
+  readonly #requested = (message: unknown): void => {
+    const { response, server, socket } = message as { response: ServerResponse; server: AnyServer; socket: Socket };
+    this.#of(server).note(socket, response);
+    if (this.#chosen().includes(server)) closeAfter(response);
+  };
+
+  #of(server: AnyServer): ServerTraffic {
+    let traffic = this.#traffic.get(server);
+    if (traffic !== undefined) return traffic;
+    traffic = new ServerTraffic();
+    this.#traffic.set(server, traffic);
+    if (!(OUTLIVES_NODE in server)) this.#seen.add(server);
+    server.once("close", () => {
+      this.#seen.delete(server);
+      this.#traffic.delete(server);
+    });
+    return traffic;
+  }
+
+  get #chosenTraffic(): ServerTraffic[] {
+    return this.#chosen().flatMap((server) => this.#traffic.get(server) ?? []);
+  }
+
+  get #responses(): ServerResponse[] {
+    return this.#chosenTraffic.flatMap(({ responses }) => responses);
+  }
+}
+
+function closeAfter(response: ServerResponse): void {
+  if (!response.headersSent) response.shouldKeepAlive = false;
+}
+
+/** Server-sent events in response to a POST, as of MCP and language models, are a result and end by themselves. */
+function isEventStream(response: ServerResponse): boolean {
+  // `getHeader` does not know the headers that were given to `writeHead`.
+  const { _header: head = "" } = response as { _header?: string };
+  return response.req.method === "GET" && /^content-type: *text\/event-stream/im.test(head);
+}
+
+/** Without the query, which may contain secrets. */
+function nameOf(method = "", url = ""): string {
+  return `${method} ${url.split("?", 1)[0]?.slice(0, 100)}`;
+}

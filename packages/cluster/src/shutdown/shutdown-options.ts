@@ -1,0 +1,105 @@
+import { constants } from "node:os";
+import { describeValue, type OptionRules, optionRule, readOptions } from "@rollcall/core";
+import { ClusterError } from "@rollcall/membership";
+import { isServer, type ShutdownServer } from "./servers.js";
+
+/** Options of `gracefulShutdown`. */
+export interface ShutdownOptions {
+  /** The platform's time between the signal and `SIGKILL`, in milliseconds. Default 10,000, as with Docker. */
+  readonly graceMs?: number | undefined;
+  /**
+   * What accepts work: servers of `node:http`, `node:https` and `node:http2`, Fastify instances, servers of Socket.IO
+   * and `ws`. A function stops anything else, such as the consumer of a queue, and resolves when its work has ended.
+   * Unless `exit` is false, the other HTTP/1 servers of the process are drained too.
+   */
+  readonly servers?: readonly ShutdownServer[] | undefined;
+  /** Closes what requests and actors need, such as database pools. Called after the node has left. */
+  readonly close?: (() => unknown) | undefined;
+  /**
+   * How long the servers go on accepting while the process is not ready, in milliseconds: the time that the load balancer
+   * needs to notice. Default: 30 % of `graceMs`, at most 10,000. At most 60 % of `graceMs`.
+   */
+  readonly drainMs?: number | undefined;
+  /** The signals that begin the shutdown. Default `SIGTERM` and `SIGINT`. */
+  readonly signals?: readonly NodeJS.Signals[] | undefined;
+  /** Whether the process ends afterwards. Default true. */
+  readonly exit?: boolean | undefined;
+}
+
+/** The defaults of `gracefulShutdown`. */
+export const SHUTDOWN_DEFAULTS: {
+  readonly graceMs: number;
+  readonly signals: readonly NodeJS.Signals[];
+  readonly exit: boolean;
+} = Object.freeze({ graceMs: 10_000, signals: Object.freeze(["SIGTERM", "SIGINT"] as const), exit: true });
+
+const MAX_DRAIN_SHARE = 0.6;
+const MAX_DEFAULT_DRAIN_MS = 10_000;
+
+/** When each step has to end, in milliseconds after the signal. A step that ends early leaves its time to the next. */
+export interface Deadlines {
+  readonly drain: number;
+  /** The node begins to leave then, even if requests are still running. */
+  readonly requests: number;
+  /** Requests that are still running are cut then. */
+  readonly leave: number;
+  readonly close: number;
+}
+
+/** The steps after the requests have a share of a short grace period, and a fixed time of a long one. */
+export function deadlinesOf(graceMs: number): Deadlines {
+  const before = (share: number, maxMs: number) => graceMs - Math.min(share * graceMs, maxMs);
+  return {
+    drain: Math.min(0.3 * graceMs, MAX_DEFAULT_DRAIN_MS),
+    requests: before(0.35, 30_000),
+    leave: before(0.12, 5_000),
+    close: before(0.04, 1_000),
+  };
+}
+
+const isCatchable = (name: unknown) =>
+  typeof name === "string" && Object.hasOwn(constants.signals, name) && name !== "SIGKILL" && name !== "SIGSTOP";
+
+const RULES: OptionRules<ShutdownOptions> = {
+  graceMs: optionRule.between(500, 86_400_000, "a number of milliseconds"),
+  servers: { what: "an array of servers", holds: Array.isArray },
+  close: optionRule.callable,
+  drainMs: optionRule.atLeast(0, "a number of milliseconds"),
+  signals: {
+    what: 'an array of signals that a process can handle, such as ["SIGTERM"]',
+    holds: (value) => Array.isArray(value) && value.every(isCatchable),
+  },
+  exit: optionRule.flag,
+};
+
+export type CompleteOptions = Omit<ShutdownOptions, keyof typeof SHUTDOWN_DEFAULTS> & typeof SHUTDOWN_DEFAULTS;
+
+/** @throws ClusterError `INVALID_SETTING` */
+export function readShutdownOptions(given: ShutdownOptions): CompleteOptions {
+  let options: CompleteOptions;
+  try {
+    options = readOptions("gracefulShutdown", given, RULES, SHUTDOWN_DEFAULTS) as CompleteOptions;
+  } catch (cause) {
+    throw new ClusterError("INVALID_SETTING", (cause as Error).message);
+  }
+  const { drainMs = 0, graceMs, servers = [] } = options;
+  if (drainMs > MAX_DRAIN_SHARE * graceMs) {
+    throw invalid(
+      `drainMs is ${drainMs}, which leaves too little of graceMs (${graceMs}) for requests and the cluster. ` +
+        `Lower it to ${MAX_DRAIN_SHARE * graceMs}, or raise the platform's grace period and graceMs.`,
+    );
+  }
+  for (const [at, server] of servers.entries()) {
+    if (isServer(server)) continue;
+    const isApplication = ["listen", "fetch"].some((name) => typeof Object(server)[name] === "function");
+    const advice = isApplication
+      ? "an application, not a server. Pass the server that its listen() or serve() returns."
+      : `${describeValue(server)}, which is not a known server. Pass a function that stops it: () => worker.close().`;
+    throw invalid(`servers[${at}] is ${advice}`);
+  }
+  return options;
+}
+
+export function invalid(message: string): ClusterError {
+  return new ClusterError("INVALID_SETTING", `gracefulShutdown: ${message}`);
+}
