@@ -13,10 +13,9 @@ const CUSTOMERS = Array.from({ length: 24 }, (_, at) => `customer ${at}`);
 
 async function deploy() {
   const nodes = simulatedNodes(onTestFinished);
-  vi.spyOn(Date, "now").mockImplementation(() => 1_700_000_000_000); // the buckets do not fill
-  onTestFinished(() => void vi.restoreAllMocks());
   const start = async () => {
     const system = await nodes.start();
+    vi.spyOn(nodes.world.clockOf(system), "wallTime").mockReturnValue(1_700_000_000_000); // the buckets do not fill
     const take = limitRequests(system);
     await system.cluster.joined();
     return { system, take };

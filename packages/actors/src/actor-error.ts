@@ -13,7 +13,7 @@ export const ACTOR_ERROR_CODES = Object.freeze({
     "the arguments, the result or the context of a call, or a message, are too large; the message names the limit",
   UNDECODABLE: "the receiving node could not decode the message; the error message says why",
   INVALID_ARGUMENTS: "the arguments do not match the schemas of the method; the message says why",
-  REMOTE_ERROR: "the method threw an error whose class is not registered; the message is that of the error",
+  REMOTE_ERROR: "the method threw an error whose class is not in settings.actors.types; error.remote describes it",
   SHUT_DOWN: "the system is shutting down, or has shut down",
   INVALID_OPTION: "an option or a reference is invalid; the message names it",
   INVALID_ACTOR: "a class cannot be used as an actor; the message says why",
@@ -33,6 +33,11 @@ export interface RemoteFailure {
   readonly stack: string | undefined;
   /** The `code` of the error, if it is a string or a number: `ECONNREFUSED`, `404`. */
   readonly code?: string | number | undefined;
+  /**
+   * The own fields of the error that are plain data, such as `status`, up to 16 kB in all. Missing if there are none, or
+   * if the other node runs an older release.
+   */
+  readonly fields?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** The call that failed. */
@@ -76,7 +81,41 @@ export function isActorError(value: unknown): value is ActorError {
   }
 }
 
+/** Codes that only a call can fail with whose method has not begun. */
+const REFUSED: ReadonlySet<ActorErrorCode> = new Set([
+  "UNKNOWN_ACTOR",
+  "UNKNOWN_METHOD",
+  "ACTOR_STOPPED",
+  "MAILBOX_FULL",
+  "TOO_MANY_CALLS",
+  "CONGESTED",
+  "INVALID_ARGUMENTS",
+]);
+
 const UNWRITTEN = Symbol.for("@rollcall/cluster.unwrittenCall");
+/** Overrides what the code of an error says about its call. */
+const MAY_HAVE_RUN = Symbol.for("@rollcall/cluster.mayHaveRun");
+
+/**
+ * Whether the method of a failed call has certainly not begun and never will, so that repeating the call cannot take
+ * effect twice. False for errors that the method threw, and whenever the outcome is unknown. It does not say whether
+ * another attempt can succeed.
+ */
+export function isSafeToRepeat(error: unknown): boolean {
+  if (!isActorError(error)) return false;
+  return MAY_HAVE_RUN in error ? error[MAY_HAVE_RUN] === false : REFUSED.has(error.code) || isUnwritten(error);
+}
+
+/** Marks the error of a call whose method has not begun, if its code does not say so. */
+export function notBegun(error: ActorError): ActorError {
+  return Object.defineProperty(error, MAY_HAVE_RUN, { value: false, configurable: true });
+}
+
+/** Marks an error that a method or a stream passes on from a call of its own. */
+export function begun<Thrown>(error: Thrown): Thrown {
+  if (isActorError(error)) Reflect.defineProperty(error, MAY_HAVE_RUN, { value: true });
+  return error;
+}
 
 /** Marks the error of a call that was never written to a connection, so that it can be repeated. */
 export function unwritten(error: ActorError): ActorError {

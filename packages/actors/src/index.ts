@@ -14,6 +14,7 @@ export {
   type ActorErrorCode,
   type ActorErrorDetails,
   isActorError,
+  isSafeToRepeat,
   type RemoteFailure,
 } from "./actor-error.js";
 export type { DeadLetter } from "./calls/dead-letters.js";
@@ -27,6 +28,7 @@ export type {
   AnyActor,
   MethodsOf,
   TerminationReason,
+  TimedActorContext,
   Watch,
 } from "./definition/distributed-actor.js";
 export { DistributedActor } from "./definition/distributed-actor.js";

@@ -3,12 +3,15 @@ import {
   ACTOR_ERROR_CODES,
   ActorError,
   type ActorErrorCode,
+  type ActorErrorDetails,
   isActorError,
+  notBegun,
   Refusal,
   unwritten,
 } from "../actor-error.js";
 import type { ActorId } from "../definition/reference.js";
 import type { WireTypes } from "../definition/wire-types.js";
+import { plainFields } from "./error-fields.js";
 
 /** What an error says about its call. */
 export interface CallDetails {
@@ -18,6 +21,8 @@ export interface CallDetails {
 
 /** Maximum length of an error's name and code, in characters. */
 const MAX_NAME = 200;
+/** Length of an encoded error that has only a code and a message. */
+const BASICS = 2;
 
 export function shutDown(call?: CallDetails): ActorError {
   const message = "The system is shutting down, or has shut down.";
@@ -38,7 +43,7 @@ export function nodeDownBefore({ method, to }: CallDetails): ActorError {
 /** For a call that a leaving node did not handle, and will not. */
 export function nodeLeft({ method, to }: CallDetails): ActorError {
   const message = `${to.node} is leaving the cluster and has not handled ${method}.`;
-  return new ActorError("SHUT_DOWN", message, { actor: to.toString(), method });
+  return notBegun(new ActorError("SHUT_DOWN", message, { actor: to.toString(), method }));
 }
 
 export function unknownActor({ method, to }: CallDetails): ActorError {
@@ -50,7 +55,7 @@ export function unknownActor({ method, to }: CallDetails): ActorError {
 export function unsent(error: unknown, { method, to }: CallDetails): unknown {
   if (!isActorError(error)) return error;
   const message = `${method} of ${to} was not called. ${error.message}`;
-  return new ActorError(error.code, message, { actor: to.toString(), method, cause: error.cause });
+  return notBegun(new ActorError(error.code, message, { actor: to.toString(), method, cause: error.cause }));
 }
 
 export function unsentResult(error: unknown, method: string): ActorError {
@@ -62,7 +67,26 @@ export function unsentResult(error: unknown, method: string): ActorError {
 export function toFailure(thrown: unknown, types: WireTypes, exposeStacks: boolean): unknown[] {
   if (thrown instanceof Refusal) return [thrown.code, thrown.message];
   if (typeof thrown === "object" && thrown !== null && types.of(thrown) !== undefined) return [thrown];
-  return toRemoteError(thrown, exposeStacks);
+  const described = toRemoteError(thrown, exposeStacks);
+  try {
+    if (typeof thrown !== "object" || thrown === null || described.length === BASICS) return described;
+    return [...described, plainFields(thrown), registrable(thrown)];
+  } catch {
+    // A proxy. The caller still gets the name and the message.
+    return described;
+  }
+}
+
+/** The name of an error's class, unless it is one of JavaScript or Rollcall. */
+function registrable(thrown: object): string | undefined {
+  const name: unknown = thrown instanceof Error && !isActorError(thrown) ? thrown.constructor.name : undefined;
+  return typeof name === "string" && name !== "" && !(name in globalThis) ? name.slice(0, MAX_NAME) : undefined;
+}
+
+/** The error that the caller gets for a refusal of the actor's node. */
+export function refused(code: ActorErrorCode, message: string, details: ActorErrorDetails): ActorError {
+  const error = new ActorError(code, message, details);
+  return code === "SHUT_DOWN" || code === "UNDECODABLE" ? notBegun(error) : error;
 }
 
 /** Encodes the text of an error that cannot be sent as an object. Never throws. */
@@ -82,20 +106,27 @@ export function toRemoteError(thrown: unknown, exposeStacks: boolean): unknown[]
 export function fromFailure(failure: unknown, call: CallDetails): unknown {
   if (!Array.isArray(failure) || failure.length === 0) return undecodable("the failure has an invalid format", call);
   if (failure.length === 1) return failure[0];
-  const [code, message, name, stack, own] = failure as unknown[];
+  const [code, message, name, stack, own, fields, className] = failure as unknown[];
   if (typeof code !== "string" || !Object.hasOwn(ACTOR_ERROR_CODES, code) || typeof message !== "string") {
     return undecodable("the failure is of an unknown kind", call);
   }
   const details = { actor: call.to.toString(), method: call.method };
-  if (code !== "REMOTE_ERROR") return new ActorError(code as ActorErrorCode, message, details);
+  if (code !== "REMOTE_ERROR") return refused(code as ActorErrorCode, message, details);
+  const hasFields = typeof fields === "object" && fields !== null && Object.keys(fields).length > 0;
   const remote = {
     name: typeof name === "string" ? name : "Error",
     message,
     stack: typeof stack === "string" ? stack : undefined,
     code: typeof own === "string" || typeof own === "number" ? own : undefined,
+    ...(hasFields && { fields: fields as Record<string, unknown> }),
   };
   const more = remote.code === undefined || message.includes(String(remote.code)) ? "" : ` (${remote.code})`;
-  return new ActorError(code, `${call.method} failed: ${remote.name}: ${message}${more}`, { ...details, remote });
+  const remedy =
+    typeof className === "string"
+      ? ` (to catch it as ${className}, add errorType(${className}) to settings.actors.types on all nodes)`
+      : "";
+  const text = `${call.method} failed: ${remote.name}: ${message}${more}${remedy}`;
+  return new ActorError(code, text, { ...details, remote });
 }
 
 export function undecodable(why: string, { method, to }: CallDetails): ActorError {

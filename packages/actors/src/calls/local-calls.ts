@@ -1,6 +1,6 @@
 import { detached } from "@rollcall/core";
 import { Queue, type Work } from "@rollcall/membership";
-import { ActorError, Refusal } from "../actor-error.js";
+import { begun, notBegun, Refusal } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { Behaviour, MethodTable } from "../definition/distributed-methods.js";
 import type { ActorId, CallOptions, Calls } from "../definition/reference.js";
@@ -10,7 +10,15 @@ import type { Interception } from "../interception/interception.js";
 import { checkSize } from "../values/check-size.js";
 import { copyValue } from "../values/value-codec.js";
 import { wholeBytes } from "../wire/outgoing.js";
-import { shutDown, unsentResult } from "./call-errors.js";
+import {
+  type CallDetails,
+  fromFailure,
+  refused,
+  shutDown,
+  toFailure,
+  toRemoteError,
+  unsentResult,
+} from "./call-errors.js";
 import { CallSignals } from "./call-signals.js";
 import type { CalledActors, Delivery } from "./delivery.js";
 import type { OutgoingTotals } from "./outgoing-totals.js";
@@ -54,7 +62,7 @@ export class LocalCalls implements Calls, CallSender, Work {
     context: CallContext | undefined,
   ): Promise<unknown> {
     const { maxFrameBytes, settings, totals } = this.#context;
-    if (this.#isStopped) return Promise.reject(totals.refused(shutDown()));
+    if (this.#isStopped) return Promise.reject(totals.refused(notBegun(shutDown())));
     return new Promise((resolve, reject) => {
       if (!this.pending.isInTurn) process.nextTick(this.pending.turned);
       const number = this.pending.add(to, method, options, resolve, reject);
@@ -78,6 +86,20 @@ export class LocalCalls implements Calls, CallSender, Work {
     if (settings.copyLocalCalls) return copyValue(wire, value, settings);
     checkSize(wire, value, settings.maxMessageBytes);
     return value;
+  }
+
+  /** The error that the caller gets. With `copyLocalCalls`, it is the one that a caller on another node would get. */
+  passError(thrown: unknown, call: CallDetails): unknown {
+    // If a method passes a Refusal on, the runtime did not refuse the outer call: the actor failed.
+    if (thrown instanceof Refusal) return refused(thrown.code, thrown.message, thrown);
+    const { settings, wire } = this.#context;
+    if (!settings.copyLocalCalls) return begun(thrown);
+    try {
+      return fromFailure(copyValue(wire, toFailure(thrown, wire.types, settings.exposeStacks), settings), call);
+    } catch {
+      // The error is of a registered class but contains something that cannot be sent, or it is too large.
+      return fromFailure(toRemoteError(thrown, false), call);
+    }
   }
 
   onCallGivenUp({ number, to }: PendingCall, isAborted: boolean): void {
@@ -173,11 +195,9 @@ class LocalCall extends CallerContext implements Delivery {
   }
 
   fail(thrown: unknown): void {
-    // If a method passes a Refusal on, the runtime did not refuse the outer call: the actor failed.
-    const error = thrown instanceof Refusal ? new ActorError(thrown.code, thrown.message, thrown) : thrown;
     const { pending, signals } = this.#calls;
     signals.end(this.#number);
     const call = pending.take(this.#number);
-    if (call !== undefined) pending.reject(call, error);
+    if (call !== undefined) pending.reject(call, this.#calls.passError(thrown, call));
   }
 }

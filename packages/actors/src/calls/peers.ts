@@ -1,5 +1,5 @@
 import type { UniqueNode } from "@rollcall/membership";
-import type { ActorError } from "../actor-error.js";
+import { type ActorError, notBegun } from "../actor-error.js";
 import type { TerminationReason } from "../definition/distributed-actor.js";
 import type { ActorId, CallOptions, Calls } from "../definition/reference.js";
 import type { CallContext } from "../interception/call-context.js";
@@ -70,7 +70,7 @@ export class Peers implements Calls {
     const channel = this.to(to.node);
     if (channel !== undefined) return channel.call(to, method, args, options, context);
     const refusal = this.#stopped ?? (this.#context.hasLeft(to.node.id) ? nodeLeft : nodeDownBefore);
-    return Promise.reject(this.#context.totals.refused(refusal({ to, method })));
+    return Promise.reject(this.#context.totals.refused(notBegun(refusal({ to, method }))));
   }
 
   /** Calls `listener` once when the actor terminates. @returns a function that ends the watch */

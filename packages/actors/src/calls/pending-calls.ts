@@ -1,6 +1,6 @@
 import type { Timer } from "@rollcall/core";
 import { limitWait } from "@rollcall/membership";
-import { ActorError } from "../actor-error.js";
+import { ActorError, notBegun } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ActorSettings } from "../definition/actor-settings.js";
 import type { ActorId, CallOptions } from "../definition/reference.js";
@@ -161,20 +161,21 @@ export class PendingCalls {
 
   #timeOut(call: PendingCall, timeoutMs: number): void {
     const { method, to } = call;
-    const message =
-      this.#sender.isUnwritten?.(call.number) === true
-        ? [
-            `${method} could not be sent to ${to} within ${timeoutMs} ms, so it was not handled.`,
-            "Its node is unreachable or busy.",
-          ]
-        : [
-            `${to} did not answer ${method} within ${timeoutMs} ms. It may still have handled the call.`,
-            this.#sender.delayOf?.(to),
-            "If the actor waits for itself, or for an actor that waits for it, make one of them reentrant.",
-          ];
+    const isUnwritten = this.#sender.isUnwritten?.(call.number) === true;
+    const message = isUnwritten
+      ? [
+          `${method} could not be sent to ${to} within ${timeoutMs} ms, so it was not handled.`,
+          "Its node is unreachable or busy.",
+        ]
+      : [
+          `${to} did not answer ${method} within ${timeoutMs} ms. It may still have handled the call.`,
+          this.#sender.delayOf?.(to),
+          "If the actor waits for itself, or for an actor that waits for it, make one of them reentrant.",
+        ];
     const text = message.filter((sentence) => sentence !== undefined).join(" ");
     this.#sender.onCallGivenUp(call, false);
-    this.reject(call, new ActorError("TIMED_OUT", text, { actor: to.toString(), method }));
+    const error = new ActorError("TIMED_OUT", text, { actor: to.toString(), method });
+    this.reject(call, isUnwritten ? notBegun(error) : error);
   }
 }
 

@@ -17,9 +17,9 @@ export interface ActorSettings {
   /** Maximum depth of nested arrays, maps and objects in a message. Default 256. */
   maxDepth: number;
   /**
-   * Whether calls within a node copy arguments and results, and refuse unsupported values, as calls between nodes do.
-   * Otherwise such calls pass them by reference. `@rollcall/testkit` turns this on, so that tests find values that
-   * cannot cross nodes. Default `false`.
+   * Whether calls within a node copy arguments, results and errors, and refuse unsupported values, as calls between nodes
+   * do. Otherwise such calls pass them by reference. Turn it on in development; `@rollcall/testkit` does so in tests.
+   * Default `false`.
    */
   copyLocalCalls?: boolean | undefined;
   /** Whether errors that cross nodes include their stack, which tells callers about this program. Default `false`. */

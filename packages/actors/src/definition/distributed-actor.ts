@@ -1,3 +1,4 @@
+import type { Clock } from "@rollcall/core";
 import { ActorError } from "../actor-error.js";
 import type { ActorId, AnyActorRef } from "./reference.js";
 
@@ -17,7 +18,7 @@ declare const METHODS: unique symbol;
 export abstract class DistributedActor<Methods extends string = never> {
   declare readonly [METHODS]?: Methods;
   /** @internal */
-  [CONTEXT]: ActorContext | undefined = undefined;
+  [CONTEXT]: TimedActorContext | undefined = undefined;
 
   /**
    * Creates a base class with these distributed methods, for programs without decorators.
@@ -32,11 +33,11 @@ export abstract class DistributedActor<Methods extends string = never> {
   }
 
   /**
-   * The actor's id and reference, and functions to watch other actors and to stop.
+   * The actor's id and reference, the node's clock, and functions to watch other actors and to stop.
    *
    * @throws ActorError `INVALID_ACTOR` in the constructor, and in an object that was not spawned
    */
-  protected get context(): ActorContext {
+  protected get context(): TimedActorContext {
     const context = this[CONTEXT];
     if (context !== undefined) return context;
     const message = `${this.constructor.name} has no context. It is available from onStart on, in spawned actors.`;
@@ -99,6 +100,14 @@ export interface ActorContext {
   watchTermination(actor: AnyActorRef): Watch;
   /** Stops the actor after its current call, and resolves then. Do not await it in a method of the actor. */
   stop(): Promise<void>;
+}
+
+/** `this.context`. Its time is that of the node: real time, or virtual time in `@rollcall/testkit`. */
+export interface TimedActorContext extends ActorContext {
+  /** For durations and timers. A timer runs outside the mailbox; cancel it in `onStop`. */
+  readonly clock: Clock;
+  /** Milliseconds since 1970, like `Date.now()`. */
+  now(): number;
 }
 
 /** Why an actor terminated. */

@@ -1,6 +1,6 @@
 import type { Clock } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/membership";
-import { ActorError, isActorError, isUnwritten } from "../actor-error.js";
+import { ActorError, begun, isActorError, isUnwritten } from "../actor-error.js";
 import { CallerContext } from "../interception/call-context.js";
 import { type LastPart, READ_MS, type StreamPart } from "./stream-part.js";
 
@@ -123,7 +123,7 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
       this.#values = [];
       this.#failure = undefined;
       this.#isDone = true;
-      throw this.#named(error);
+      throw this.#opened === undefined ? this.#named(error) : begun(this.#named(error));
     }
     return { done: false, value: this.#values[this.#at++] };
   }

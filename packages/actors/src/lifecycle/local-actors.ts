@@ -1,4 +1,4 @@
-import { detached } from "@rollcall/core";
+import { type Clock, detached, wallTime } from "@rollcall/core";
 import type { TurnScheduler, UniqueNode } from "@rollcall/membership";
 import { ActorError, Refusal } from "../actor-error.js";
 import { shutDown, unknownActor } from "../calls/call-errors.js";
@@ -6,10 +6,10 @@ import type { CalledActors, Delivery, TerminationListener } from "../calls/deliv
 import { adopt, scopeOf } from "../calls/received-calls.js";
 import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
 import {
-  type ActorContext,
   type ActorRef,
   type AnyActor,
   CONTEXT,
+  type TimedActorContext,
   type Watch,
 } from "../definition/distributed-actor.js";
 import { type MethodTable, methodTable } from "../definition/distributed-methods.js";
@@ -212,7 +212,7 @@ export class LocalActors implements CalledActors, CellOwner {
 const NEVER = new AbortController().signal;
 
 /** Without functions of its own, to take little memory for each actor. */
-class SpawnedContext implements ActorContext {
+class SpawnedContext implements TimedActorContext {
   readonly #runtime: ActorServices;
   readonly #cell: ActorCell;
 
@@ -227,6 +227,14 @@ class SpawnedContext implements ActorContext {
 
   get signal(): AbortSignal {
     return this.#cell.signal ?? NEVER;
+  }
+
+  get clock(): Clock {
+    return this.#runtime.node.clock;
+  }
+
+  now(): number {
+    return wallTime(this.clock);
   }
 
   get fence(): number {

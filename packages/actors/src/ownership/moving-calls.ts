@@ -1,5 +1,5 @@
 import { limitWait } from "@rollcall/membership";
-import { ActorError, type ActorErrorCode, isActorError, isUnwritten } from "../actor-error.js";
+import { ActorError, type ActorErrorCode, isActorError, isUnwritten, notBegun } from "../actor-error.js";
 import { type ActorId, type CallOptions, intercept, type Target } from "../definition/reference.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import { CallerContext } from "../interception/call-context.js";
@@ -209,7 +209,7 @@ export class MovingCalls {
 
   #shutDown({ name }: MovingTarget, method: string): ActorError {
     const message = `The system has shut down, so ${this.place.describe(name)} was not called.`;
-    return new ActorError("SHUT_DOWN", message, { actor: name, method });
+    return notBegun(new ActorError("SHUT_DOWN", message, { actor: name, method }));
   }
 }
 
@@ -256,7 +256,7 @@ export class MovingTarget implements Target {
 }
 
 function fail({ method, reject, to }: MovingCall, code: ActorErrorCode, message: string): void {
-  reject(new ActorError(code, message, { actor: to.name, method }));
+  reject(notBegun(new ActorError(code, message, { actor: to.name, method })));
 }
 
 /** Whether the instance itself did not handle the call, and not another actor that it called. */

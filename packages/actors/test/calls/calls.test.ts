@@ -241,7 +241,9 @@ describe("references", () => {
 
 describe("calls to an actor of the same node", () => {
   it("a local call returns the result, or fails with the thrown error itself", async () => {
-    await using world = await pair();
+    await using world = await pair((settings) => {
+      settings.actors.copyLocalCalls = false;
+    });
     expect(await world.settle(world.local.greet("me"))).toBe("Hello, me");
     expect(await world.failure(world.local.fail("error", "too far"))).toBeInstanceOf(RangeError);
   });

@@ -219,7 +219,11 @@ describe("a stream of a singleton that moves", () => {
   });
 
   it("is not opened again if its generator fails because another actor is unknown", async () => {
-    await using world = new Simulation();
+    await using world = new Simulation({
+      configure: (settings) => {
+        settings.actors.copyLocalCalls = false;
+      },
+    });
     const [a] = await world.form(2);
     let runs = 0;
     class Relay extends DistributedActor.with("relay") {

@@ -6,6 +6,22 @@ class Unsendable extends Error {
   readonly socket = () => {};
 }
 
+class NotFound extends Error {
+  readonly status = 404;
+  readonly response = { message: ["注文がありません"], at: new Date(0) };
+  readonly request = { headers: { authorization: "secret" }, adapter: () => {} };
+  readonly socket = new (class Socket {})();
+  readonly body = "x".repeat(100_000);
+  readonly half = "\ud83d";
+  readonly circle: unknown[] = [];
+  readonly last = true;
+
+  constructor() {
+    super("no such order");
+    this.circle.push(this.circle);
+  }
+}
+
 const THROWN: Readonly<Record<string, unknown>> = {
   object: { code: 404, message: "there is no order 17" },
   noPrototype: "part=17".match(/(?<part>\d+)/)?.groups,
@@ -14,6 +30,7 @@ const THROWN: Readonly<Record<string, unknown>> = {
     new Error("connect ECONNREFUSED 127.0.0.1:9"),
   ]),
   system: Object.assign(new Error("write"), { code: "EPIPE" }),
+  ownClass: new NotFound(),
   symbol: Symbol("no"),
   promise: Promise.resolve(1),
   large: new Error("x".repeat(2_000_000)),
@@ -43,6 +60,7 @@ describe("errors that methods throw", () => {
     ["noPrototype", 'order failed: Error: { part: "17" }', {}],
     ["aggregate", "AggregateError: connect ECONNREFUSED ::1:9; connect ECONNREFUSED 127.0.0.1:9", {}],
     ["system", "order failed: Error: write (EPIPE)", { message: "write", code: "EPIPE" }],
+    ["ownClass", "no such order (to catch it as NotFound, add errorType(NotFound) to settings.actors.types", {}],
     ["symbol", "Symbol(no)", {}],
     ["promise", "Promise", {}],
     ["large", "xxx", {}],
@@ -55,13 +73,41 @@ describe("errors that methods throw", () => {
     const before = world.simulation.clock.now();
     const shop = world.here.resolve(Shop, String(world.there.spawn(Shop)));
     const error = (await world.failure(shop.order(kind))) as ActorError;
+    const local = (await world.failure(world.here.spawn(Shop).order(kind))) as ActorError;
+    expect([local.message, local.remote], "a local call that copies").toEqual([error.message, error.remote]);
     expect(error).toMatchObject({ code: "REMOTE_ERROR", remote });
     expect(error.message).toContain(message);
     expect(world.simulation.clock.now() - before).toBeLessThan(1_000);
   });
 
-  it("a caller on the same node catches a thrown value that cannot be read", async () => {
+  it("the caller gets the fields of an error that are plain data and fit, and no others", async () => {
     await using world = await pair();
+    const shop = world.here.resolve(Shop, String(world.there.spawn(Shop)));
+    const { remote } = (await world.failure(shop.order("ownClass"))) as ActorError;
+    const response = { message: ["注文がありません"], at: new Date(0) };
+    expect(remote?.fields).toEqual({ status: 404, response, last: true });
+  });
+
+  it("a local call that copies throws a copy of an error whose class is registered", async () => {
+    class Declined extends Error {}
+    const thrown = new Declined("too low");
+    class Auction extends DistributedActor.with("bid") {
+      bid(): never {
+        throw thrown;
+      }
+    }
+    await using world = await pair((settings) => {
+      settings.actors.types = [errorType(Declined)];
+    });
+    const error = await world.failure(world.here.spawn(Auction).bid());
+    expect(error).toBeInstanceOf(Declined);
+    expect(error).not.toBe(thrown);
+  });
+
+  it("a caller on the same node catches a thrown value that cannot be read", async () => {
+    await using world = await pair((settings) => {
+      settings.actors.copyLocalCalls = false;
+    });
     const call = world.here.spawn(Shop).order("unreadable");
     // In a list, because a promise reads `then` of its value.
     const caught = call.catch((thrown: unknown) => Promise.reject([thrown]));

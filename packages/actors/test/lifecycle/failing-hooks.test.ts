@@ -129,7 +129,7 @@ describe("interceptors", () => {
         await next().catch(() => {});
       },
     });
-    expect(await world.failure(world.there.spawn(Till).fail())).toEqual(new Error("out of order"));
+    expect(await world.failure(world.there.spawn(Till).fail())).toMatchObject({ remote: { message: "out of order" } });
     await new Promise(setImmediate);
   });
 });
@@ -179,7 +179,7 @@ describe("a method that returns a thenable, as query builders are", () => {
   it("a result that throws when it is inspected fails its call, and the actor handles the next one", async () => {
     await using world = await pair();
     const orders = world.there.spawn(Orders);
-    expect(await world.failure(orders.strict())).toEqual(new Error("there is no then"));
+    expect(await world.failure(orders.strict())).toMatchObject({ remote: { message: "there is no then" } });
     expect(await world.settle(user.run("ann", () => orders.user()))).toBe("ann");
   });
 });
