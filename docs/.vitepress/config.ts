@@ -78,6 +78,14 @@ export default defineConfig({
         ],
       },
       {
+        text: "Frameworks",
+        items: [
+          { text: "Fastify", link: "/guide/fastify" },
+          { text: "Hono", link: "/guide/hono" },
+          { text: "Next.js", link: "/guide/nextjs" },
+        ],
+      },
+      {
         text: "Members",
         items: [
           { text: "Membership and events", link: "/guide/membership-and-events" },

@@ -17,7 +17,7 @@ spec:
         app: orders
     spec:
       serviceAccountName: orders
-      # 5 s until no client is sent here any more, the longest request, and up to 12 s to leave the cluster.
+      # The same as graceMs of gracefulShutdown in the program.
       terminationGracePeriodSeconds: 30
       containers:
         - name: orders

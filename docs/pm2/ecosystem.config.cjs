@@ -9,7 +9,7 @@ module.exports = {
       // A worker has started when it calls process.send("ready"), or after this time.
       wait_ready: true,
       listen_timeout: 15_000,
-      // 5 s until idle connections are closed, the longest request, and up to 12 s to leave the cluster.
+      // The same as graceMs of gracefulShutdown in the program.
       kill_timeout: 30_000,
     },
   ],

@@ -9,7 +9,7 @@ import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { Program } from "../cluster/support/program.ts";
 import { freePort } from "../support/ports.ts";
 
-/** Runs the first example of the page. @param more code that runs before the program waits for its end */
+/** Runs the first example of the page. @param more code that runs after it */
 async function start(more = ""): Promise<{ program: Program; http: number }> {
   const page = readFileSync(join(REPOSITORY, "docs/guide/leaving-and-rolling-restarts.md"), "utf8");
   const [port, http] = [await freePort(), await freePort()];
@@ -20,11 +20,10 @@ async function start(more = ""): Promise<{ program: Program; http: number }> {
       `start("orders", (settings) => { settings.node.port = ${port}; settings.onDown.delayMs = 0; })`,
     )
     .replace("listen(8080)", `listen(${http}, "127.0.0.1")`)
-    .replace("DRAIN_MS = 5_000", "DRAIN_MS = 100")
-    .replace("REQUEST_MS = 10_000", "REQUEST_MS = 100")
-    .replace("const { reason }", `${more}\nconsole.log("listens");\nconst { reason }`)
-    .replace("managementServer(system, {", "managementServer(system, { port: 0,");
-  for (const text of [port, http, "= 100;", "port: 0"]) expect(code).toContain(String(text));
+    .replace("graceMs: 30_000", "$&, drainMs: 100")
+    .replace("managementServer(system)", "managementServer(system, { port: 0 })")
+    .concat(`\n${more}\nconsole.log("listens");`);
+  for (const text of [port, http, "drainMs", "port: 0"]) expect(code).toContain(String(text));
   const folder = join(REPOSITORY, ".cache/guide");
   mkdirSync(folder, { recursive: true });
   const file = join(folder, "leaving.mts");

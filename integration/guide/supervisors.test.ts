@@ -34,9 +34,8 @@ it("the page on systemd and PM2 shows the settings of the files", () => {
   expect(read("pm2/ecosystem.config.cjs").replaceAll(/^ *\/\/.*\n/gm, "")).toBe(js);
 });
 
-it("all supervisors give a node enough time to stop", () => {
-  const needed = /const DRAIN_MS = ([\d_]+);/.exec(read("guide/kubernetes.md"))?.[1]?.replace("_", "");
-  const least = Number(needed) / 1_000 + 12;
+it("all supervisors give a node the time to stop that its program counts on", () => {
+  const needed = /graceMs: ([\d_]+)/.exec(read("guide/kubernetes.md"))?.[1]?.replace("_", "");
   const { apps } = createRequire(import.meta.url)("../../docs/pm2/ecosystem.config.cjs");
   const pods = ["deployment", "statefulset"].map((name) => parse(read(`kubernetes/${name}.yaml`)).spec.template.spec);
   const seconds = [
@@ -44,5 +43,5 @@ it("all supervisors give a node enough time to stop", () => {
     apps[0].kill_timeout / 1_000,
     ...pods.map(({ terminationGracePeriodSeconds }) => terminationGracePeriodSeconds),
   ];
-  for (const each of seconds) expect(each).toBeGreaterThan(least);
+  for (const each of seconds) expect(each).toBe(Number(needed) / 1_000);
 });

@@ -1,8 +1,5 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
-import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { eventually } from "../cluster/support/eventually.ts";
 import { Program } from "../cluster/support/program.ts";
 import { freePort } from "../support/ports.ts";
@@ -11,7 +8,7 @@ import type { ServiceSetup } from "./setup.ts";
 import { SteadyLoad } from "./steady-load.ts";
 
 const SERVICE = fileURLToPath(new URL("programs/service.ts", import.meta.url));
-const DRAIN_MS = 3_000;
+const GRACE_MS = 10_000;
 
 /** `ROLLCALL_FULL_RATE=1` sends 500 requests a second on a busy machine, too, and fails if they are not answered. */
 const FULL_RATE = process.env.ROLLCALL_FULL_RATE === "1";
@@ -21,7 +18,7 @@ async function plan(): Promise<ServiceSetup[]> {
   const contacts = ports.map((port) => `127.0.0.1:${port}`);
   const setup = async (port: number) => {
     const [http, management] = [await freePort(), await freePort()];
-    return { port, http, management, contacts, drainMs: DRAIN_MS };
+    return { port, http, management, contacts, graceMs: GRACE_MS };
   };
   return await Promise.all(ports.map(setup));
 }
@@ -58,10 +55,4 @@ it("no request fails and nothing is logged while three processes restart one aft
   const logged = programs.flatMap(({ stderr }) => stderr.split("\n").filter((line) => line !== ""));
   expect(logged.filter((line) => !line.includes("this node is not up yet"))).toEqual([]);
   if (FULL_RATE) expect(figures.perSecond).toBeGreaterThan(490);
-});
-
-it.each(["leaving-and-rolling-restarts", "kubernetes"])("the service ends in the order of the page %s", (page) => {
-  const [stop] = /^async function stop\(\)[\s\S]*?^}$/m.exec(readFileSync(SERVICE, "utf8")) ?? [];
-  expect(stop).toContain("shutdown");
-  expect(readFileSync(join(REPOSITORY, `docs/guide/${page}.md`), "utf8")).toContain(stop);
 });

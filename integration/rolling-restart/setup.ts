@@ -7,6 +7,6 @@ export interface ServiceSetup {
   readonly management: number;
   /** The addresses of all nodes. */
   readonly contacts: readonly string[];
-  /** How long it takes requests after `/ready` has begun to answer 503. */
-  readonly drainMs: number;
+  /** The time between SIGTERM and SIGKILL. */
+  readonly graceMs: number;
 }

@@ -1,18 +1,17 @@
 /**
  * One process of the service: `service.ts SETUP`, with {@link ServiceSetup} as JSON. Each request calls a singleton and
- * an actor of another node. Prints a line when it listens, and ends after SIGTERM in the order that the guide describes.
+ * an actor of another node. Prints a line when it listens, and ends after SIGTERM.
  */
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
-import { setTimeout } from "node:timers/promises";
 import { ClusterSystem, keepMajority } from "@rollcall/cluster";
 import { type ActorRef, DistributedActor, isActorError, receptionKey } from "@rollcall/cluster/actors";
+import { gracefulShutdown } from "@rollcall/cluster/shutdown";
 import { inMemoryDiscovery } from "@rollcall/core";
 import { managementServer } from "@rollcall/management";
 import type { ServiceSetup } from "../setup.ts";
 
 const setup = JSON.parse(process.argv[2] ?? "") as ServiceSetup;
-const DRAIN_MS = setup.drainMs;
 
 class Numbers extends DistributedActor.with("next") {
   #last = 0;
@@ -73,24 +72,9 @@ async function answer(response: ServerResponse): Promise<void> {
   }
 }
 
-let isDraining = false;
-
-const server = createServer((_, response) => {
-  // The client opens its next connection, which leads to another process.
-  if (isDraining) response.setHeader("Connection", "close");
-  void answer(response);
-}).listen(setup.http, "127.0.0.1");
+const server = createServer((_, response) => void answer(response)).listen(setup.http, "127.0.0.1");
+gracefulShutdown(system, { servers: [server], graceMs: setup.graceMs });
 await once(server, "listening");
-
-await managementServer(system, { port: setup.management, ready: { accepting: () => !isDraining } });
-
-// Part of the guide, word by word; see the test.
-async function stop(): Promise<void> {
-  isDraining = true; // 1. /ready answers 503, and requests are still answered
-  await setTimeout(DRAIN_MS); // 2. the load balancer notices it
-  await new Promise((closed) => server.close(closed)); // 3. the last requests are answered
-  await system.shutdown(); // 4. the node leaves the cluster
-}
-process.once("SIGTERM", () => void stop());
+await managementServer(system, { port: setup.management });
 
 console.log("listens");

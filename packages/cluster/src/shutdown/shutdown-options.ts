@@ -91,7 +91,7 @@ export function readShutdownOptions(given: ShutdownOptions): CompleteOptions {
   }
   for (const [at, server] of servers.entries()) {
     if (isServer(server)) continue;
-    const isApplication = ["listen", "fetch"].some((name) => typeof Object(server)[name] === "function");
+    const isApplication = ["use", "getHttpServer"].some((name) => typeof Object(server)[name] === "function");
     const advice = isApplication
       ? "an application, not a server. Pass the server that its listen() or serve() returns."
       : `${describeValue(server)}, which is not a known server. Pass a function that stops it: () => worker.close().`;

@@ -13,6 +13,7 @@ const SETTLE_MS = 500;
 const BACKLOG_MS = 250;
 /** Number of cut requests that the log names. */
 const NAMED_REQUESTS = 10;
+const MORE_TIME = "Raise the platform's grace period and graceMs";
 
 /** How a shutdown ended. */
 export interface ShutdownReport extends Termination {
@@ -75,6 +76,7 @@ export class ShutdownSteps {
     this.step = "requests";
     const cutting = this.#closeServers(deadlines.leave);
     await this.#within(deadlines.requests, cutting);
+    this.#report("warn", "the node leaves while requests are still running, so their calls to the cluster may fail");
 
     this.step = "the handover to other nodes";
     let termination: Termination = { reason: "left" };
@@ -107,15 +109,23 @@ export class ShutdownSteps {
       await sleep(clock, CHECK_MS);
       traffic.close();
     } while (isBusy() && this.#until(deadline) > 0);
-    const cut = traffic.running;
+    const cut = this.#report("error", "the shutdown has cut requests that took too long");
     traffic.destroy();
-    if (cut.length > 0) {
-      const details = { requests: cut.length, first: cut.slice(0, NAMED_REQUESTS), graceMs: this.#options.graceMs };
-      this.#node.logger.error(details, `the shutdown has cut requests that took too long. ${MORE_TIME}`);
-    }
     await stopped;
     await this.#each("afterRequests", deadline + CHECK_MS);
-    return cut.length;
+    return cut;
+  }
+
+  /** Logs the requests that are running, if there are any. @returns their number */
+  #report(level: "warn" | "error", message: string): number {
+    const { running } = this.#traffic;
+    const details = {
+      requests: running.length,
+      first: running.slice(0, NAMED_REQUESTS),
+      graceMs: this.#options.graceMs,
+    };
+    if (running.length > 0) this.#node.logger[level](details, `${message}. ${MORE_TIME}`);
+    return running.length;
   }
 
   /** Closing a server resets the connections that wait to be accepted. Node.js accepts one in each turn. */
@@ -164,5 +174,3 @@ export class ShutdownSteps {
     return this.#closings.flatMap(({ servers }) => servers?.() ?? []).filter((server) => server !== undefined);
   }
 }
-
-const MORE_TIME = "Raise the platform's grace period and graceMs";
