@@ -54,7 +54,9 @@ it("the application of the page on Next.js has one node in each process, and han
   const files = [...page.matchAll(/`([\w/[\]]+\.ts)`[^`]*(?:`next build`:)?\n\n```ts.*\n([\s\S]*?)```/g)];
   expect(files).toHaveLength(4);
   // The TypeScript of this repository has no compiler API, which Next.js needs to check types.
-  const config = ["", "next.config.mjs", "export default { typescript: { ignoreBuildErrors: true } };"];
+  // Without `agentUpgrade`, the build does not ask for newer versions.
+  const settings = { typescript: { ignoreBuildErrors: true }, experimental: { agentUpgrade: false } };
+  const config = ["", "next.config.mjs", `export default ${JSON.stringify(settings)};`];
   for (const [, name = "", code = ""] of [...files, config]) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), code);
