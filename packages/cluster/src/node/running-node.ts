@@ -210,7 +210,7 @@ export class RunningNode {
       listedAt: (nodeId) => this.sharedAddress.addressOf(nodeId),
       // Not in onChange: a listener of an earlier change may subscribe before that, and its snapshot has both changes.
       note: (change) => {
-        this.changes.note(change);
+        this.changes.note(change, this.shell);
         this.events.publish(change);
       },
       onChange: (change) => this.#changed(change),

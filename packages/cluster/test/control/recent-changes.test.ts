@@ -24,3 +24,18 @@ it("explain() keeps the latest 50 changes", async () => {
   expect(changes).toHaveLength(50);
   expect(changes.map(({ agoMs }) => agoMs)).toEqual(changes.map(({ agoMs }) => agoMs).sort((x, y) => x - y));
 });
+
+it("explain() tells whether a member that is down has left, has ended, fell silent or was downed", async () => {
+  await using world = new Simulation();
+  const [a, b, c, d, e] = await world.startMany(5);
+  await world.join([b, c, d, e], a);
+  await world.united([a, b, c, d, e]);
+  await world.clock.settle(b.shutdown());
+  world.kill(c);
+  world.powerOff(d);
+  a.cluster.down(e.cluster.self);
+  await world.clock.advance(60_000);
+  const downs = a.cluster.explain().changes.filter(({ change }) => change === "down");
+  const causes = [b, c, d, e].map(({ cluster }) => downs.find(({ node }) => node === String(cluster.self))?.cause);
+  expect(causes).toEqual(["left", "ended", "silent", "downed"]);
+});

@@ -50,6 +50,8 @@ export class FailureDetector {
   #made: Swim | undefined;
   /** What the state machine has to be told once it exists. */
   readonly #early: ((swim: Swim, now: number) => void)[] = [];
+  /** The members whose address has refused the latest connection, or has answered as another process. */
+  readonly #ended = new Set<string>();
   #startDelay: Timer | undefined;
   /** When probing starts, and when it starts at the latest. */
   #startAt = 0;
@@ -70,6 +72,7 @@ export class FailureDetector {
 
   watch(nodeId: string, watched: boolean): void {
     if (this.#stopped) return;
+    if (!watched) this.#ended.delete(nodeId);
     this.#tell((swim, now) => (watched ? swim.add(nodeId, now) : swim.remove(nodeId, now)));
     if (this.#made !== undefined || !watched) return;
     const now = this.#context.clock.now();
@@ -95,7 +98,9 @@ export class FailureDetector {
     // The state machine ignores evidence about non-members, too.
     if (this.#stopped || (this.#made === undefined && this.#early.length === 0)) return;
     const isEarly = this.#made === undefined && evidence === "connection-lost";
+    if (evidence === "refused" || evidence === "replaced") this.#ended.add(nodeId);
     this.#tell((swim, now) => swim.evidence(nodeId, evidence, now), evidence !== "connected" && !isEarly);
+    if (evidence === "connected" || this.#made?.reachability(nodeId) === undefined) this.#ended.delete(nodeId);
     // If the process has ended, its address refuses this connection, which is evidence.
     if (isEarly) this.#context.redial(nodeId);
   }
@@ -110,6 +115,11 @@ export class FailureDetector {
   /** Whether a member is suspect or unreachable. */
   doubts(nodeId: string): boolean {
     return (this.#made?.reachability(nodeId) ?? "reachable") !== "reachable";
+  }
+
+  /** Whether connections show that the process of a member has ended. For explanations, not for decisions. */
+  hasEnded(nodeId: string): boolean {
+    return this.#ended.has(nodeId);
   }
 
   stop(): void {
