@@ -118,6 +118,8 @@ export type EventReport = { readonly at: number } & (
       /** Absent if the member is new to this node. */
       readonly from?: MemberStatus;
       readonly to: MemberStatus;
+      /** Why the member is `down`, as in `explain().changes`. `left` is a graceful leave. */
+      readonly cause?: NonNullable<ClusterExplanation["changes"][number]["cause"]>;
     }
   | { readonly kind: "reachability"; readonly member: MemberReport }
   | { readonly kind: "leadership"; readonly from?: string; readonly to?: string }
@@ -135,7 +137,7 @@ export interface LeaveReport {
 /** `POST /down` */
 export interface DownReport {
   readonly node: string;
-  /** False if it is no member, or was down already. */
+  /** False if it was down already. */
   readonly downed: boolean;
 }
 

@@ -97,17 +97,46 @@ describe("the routes that change", () => {
     },
   );
 
-  it("POST /down removes a member, once", async () => {
+  it("POST /down refuses a reachable member unless it is forced", async () => {
     await using world = new ManagedCluster();
     const [a, b] = await world.form(3);
     world.manage([a]);
     const node = b.cluster.self.address;
-    expect((await world.ask(a, "/down", change({ node }))).report).toEqual({
-      node: String(b.cluster.self),
-      downed: true,
-    });
+    for (const path of ["/down", "/down?force=false"]) {
+      const { report, status } = await world.ask(a, path, change({ node }));
+      expect([status, report.error.code]).toEqual([409, "NODE_REACHABLE"]);
+    }
+    expect(a.cluster.membership.at(b.cluster.self)?.status).toBe("up");
+    const { report } = await world.ask(a, "/down?force=true", change({ node }));
+    expect(report).toEqual({ node: String(b.cluster.self), downed: true });
     expect(await world.clock.settle(b.terminated)).toEqual({ reason: "downed" });
-    expect((await world.ask(a, "/down", change({ node }))).report).toEqual({ node, downed: false });
+  });
+
+  it("POST /down removes an unreachable member, and then responds with 404", async () => {
+    await using world = new ManagedCluster();
+    const [a, b] = await world.form(3);
+    world.manage([a]);
+    const node = b.cluster.self.address;
+    world.kill(b);
+    await world.clock.until(() => a.cluster.membership.at(b.cluster.self)?.reachability === "unreachable");
+    expect((await world.ask(a, "/down", change({ node }))).report.downed).toBe(true);
+    await world.clock.until(() => a.cluster.membership.size === 2);
+    const { report, status } = await world.ask(a, "/down", change({ node }));
+    expect([status, report.error.code]).toEqual([404, "UNKNOWN_NODE"]);
+  });
+
+  it("a wrong token gets another message and challenge than a missing one, with the same code", async () => {
+    await using world = new ManagedCluster();
+    const a = await world.start();
+    world.manage([a]);
+    const missing = await world.ask(a, "/down", { method: "POST" });
+    const wrong = await world.ask(a, "/down", { method: "POST", headers: { authorization: "Bearer another-token" } });
+    for (const { report, status } of [missing, wrong])
+      expect([status, report.error.code]).toEqual([401, "UNAUTHORIZED"]);
+    expect(missing.report.error.message).toContain('needs the header "Authorization');
+    expect(missing.headers.get("www-authenticate")).not.toContain("invalid_token");
+    expect(wrong.report.error.message).toContain("does not accept the token");
+    expect(wrong.headers.get("www-authenticate")).toContain('error="invalid_token"');
   });
 
   it("POST /down does not remove the next incarnation at the address of the one that is named", async () => {
@@ -116,8 +145,9 @@ describe("the routes that change", () => {
     world.manage([a]);
     const next = await world.restart(b);
     await world.clock.settle(next.cluster.joined());
-    const { report } = await world.ask(a, "/down", change({ node: String(b.cluster.self) }));
-    expect(report.downed).toBe(false);
+    await world.clock.until(() => a.cluster.membership.get(b.cluster.self.id) === undefined);
+    const { status } = await world.ask(a, "/down?force=true", change({ node: String(b.cluster.self) }));
+    expect(status).toBe(404);
     expect(next.cluster.situation.code).toBe("UP");
   });
 
@@ -149,12 +179,12 @@ describe("the routes that change", () => {
 
   it("each change that a client requests is logged, in one line", async () => {
     await using world = new ManagedCluster();
-    const [a] = await world.form(3);
+    const [a, b] = await world.form(3);
     const lines: object[] = [];
     const log = (details: object) => void lines.push(details);
     world.manage([a], { logger: { debug: log, info: log, warn: log, error: log } });
-    await world.ask(a, "/down", change({ node: "10.0.0.99:7337" }));
-    expect(lines).toEqual([{ node: "10.0.0.99:7337", downed: false, client: "127.0.0.1" }]);
+    await world.ask(a, "/down?force=true", change({ node: b.cluster.self.address }));
+    expect(lines).toEqual([{ node: String(b.cluster.self), downed: true, client: "127.0.0.1" }]);
   });
 });
 

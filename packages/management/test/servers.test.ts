@@ -86,7 +86,9 @@ describe.each(Object.entries(SERVERS))("the management in %s", (_, start) => {
         body: JSON.stringify({ node: "10.0.0.99:7337" }),
       });
     expect((await down({})).status).toBe(401);
-    expect(await (await down(WITH_TOKEN)).json()).toEqual({ node: "10.0.0.99:7337", downed: false });
+    expect(await (await down(WITH_TOKEN)).json()).toEqual({
+      error: { code: "UNKNOWN_NODE", message: expect.stringContaining("10.0.0.99:7337") },
+    });
   });
 
   it("sends browsers to the page with a slash at its end, where relative addresses work", async () => {

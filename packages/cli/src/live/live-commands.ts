@@ -10,14 +10,14 @@ const YES = { yes: { type: "boolean", short: "y", help: "Do not ask." } } satisf
 /** The options of each command, besides {@link LIVE_OPTIONS}. */
 export const OWN_OPTIONS = {
   members: {
-    wait: { type: "string", short: "w", value: "N", help: "Wait until N members are up, and nothing is wrong." },
+    wait: { type: "string", short: "w", value: "N", help: "Wait until N members are up, and all are reachable." },
     timeout: { type: "string", short: "t", value: "SECONDS", help: "How long to wait. Default 60." },
   },
   explain: { all: { type: "boolean", short: "a", help: "Print the whole state, too." } },
   events: {},
   top: { every: { type: "string", short: "n", value: "SECONDS", help: "How often to refresh. Default 2." } },
   leave: YES,
-  down: YES,
+  down: { ...YES, force: { type: "boolean", help: "Remove it even if it is reachable." } },
 } satisfies Readonly<Record<string, OptionSpecs>>;
 
 /** What differs between the commands. Each loads its code on demand. */
@@ -28,8 +28,8 @@ const DEFINITIONS: readonly (Pick<Command, "summary" | "description" | "argument
   {
     name: "members",
     summary: "List the members of a running cluster, and check it.",
-    description: `Prints the members as one node sees them. Something is wrong if that node is not
-up, no member leads, or a member is unreachable or down.
+    description: `Prints the members as one node sees them. It reports the same problems as
+rollcall explain. With --wait, the exit code depends on the members alone.
 
   rollcall members --url 10.0.0.5
   rollcall members --wait 3 --timeout 120
@@ -83,10 +83,10 @@ answered.`,
     summary: "Remove a node that does not answer from its cluster.",
     description: `The other members give the node up: its calls fail, and its singletons start
 elsewhere. This cannot be undone; the process has to be restarted. Needs the
-token.
+token. A reachable member is refused without --force: use rollcall leave.
 
-Exit codes: 0 it is down, 1 it is no member, 2 invalid arguments, 3 no node
-answered.`,
+Exit codes: 0 it is down, 1 it is no member or is reachable, 2 invalid
+arguments, 3 no node answered.`,
     argument: "node",
     load: async () => (await import("./run-removal.js")).down,
   },

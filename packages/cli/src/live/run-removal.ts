@@ -27,15 +27,17 @@ export async function leave(session: LiveSession, { node, yes }: OptionValues): 
   return hasLeft ? EXIT_CODES.fine : EXIT_CODES.wrong;
 }
 
-export async function down(session: LiveSession, { node, yes }: OptionValues): Promise<number> {
+export async function down(session: LiveSession, { force, node, yes }: OptionValues): Promise<number> {
   const { client, member, report } = await find(session, node);
-  const answers =
-    member.reachability === "reachable" && member.status !== "down"
-      ? " It answers: rollcall leave would let it finish its calls."
-      : "";
+  const isReachable = member.reachability === "reachable" && member.status !== "down";
+  if (isReachable && force !== true) {
+    const advice = "rollcall leave lets it finish its calls. To remove it at once, add --force.";
+    throw new LiveFailure("failed", `${member.address} is reachable. ${advice}`);
+  }
+  const answers = isReachable ? " It answers: rollcall leave would let it finish its calls." : "";
   const what = `${member.address} will be removed from ${systemOf(report.self)}. This cannot be undone: its calls fail, and its process has to be restarted.${answers}`;
   if (!(await agreed(session, yes, what))) return EXIT_CODES.wrong;
-  const answer = await client.post<DownReport>("down", { node: member.node });
+  const answer = await client.post<DownReport>(force === true ? "down?force=true" : "down", { node: member.node });
   session.print(answer, ({ downed }) => `${member.address} is down${downed ? "" : " already"}.`);
   return EXIT_CODES.fine;
 }

@@ -44,11 +44,14 @@ describe("rollcall leave", () => {
 });
 
 describe("rollcall down", () => {
-  it("removes a member, and warns if it answers", async () => {
+  it("removes a reachable member only with --force, and warns", async () => {
     const { systems, urls } = await startCluster(2);
     const [, other] = systems;
     const address = String(other?.cluster.self.address);
-    const { code, err, out } = await answer(["down", address, "--url", urls[0]], "yes\n");
+    const refused = await rollcall(["down", address, "--yes", "--url", urls[0]], withToken());
+    expect(refused).toMatchObject({ code: 1, err: expect.stringMatching(/is reachable\. .* add --force/) });
+    expect(other?.cluster.explain().status).toBe("up");
+    const { code, err, out } = await answer(["down", address, "--force", "--url", urls[0]], "yes\n");
     expect([code, out]).toEqual([0, `${address} is down.\n`]);
     expect(err.replaceAll("\n", " ")).toContain("It answers: rollcall leave would let it finish its calls.");
     expect(await other?.terminated).toEqual({ reason: "downed" });

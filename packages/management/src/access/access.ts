@@ -1,6 +1,6 @@
 import type { ManagementRequest } from "../http/exchange.js";
 import { ManagementError } from "../management-error.js";
-import { hasToken, TOKEN_VARIABLE, type Token } from "./token.js";
+import { bearerOf, hasToken, TOKEN_VARIABLE, type Token } from "./token.js";
 
 /** Also as an IPv6 address, which is what a server that listens on `::` sees. */
 const LOOPBACK_ADDRESS = /^(::1|(::ffff:)?127(\.\d{1,3}){3})$/i;
@@ -21,6 +21,11 @@ const FORWARDING = /^(forwarded|via|x-forwarded.*|x-(real|client|cluster-client)
 /** @throws ManagementError `UNAUTHORIZED` */
 export async function requireAccess(access: Access, request: ManagementRequest, rules: AccessRules): Promise<void> {
   if (await hasAccess(access, request, rules)) return;
+  if (bearerOf(request.headers.authorization) !== undefined) {
+    const message = `This node does not accept the token. Send that of its option token, or of its ${TOKEN_VARIABLE}. A node without either accepts none.`;
+    const challenge = 'Bearer realm="rollcall", error="invalid_token"';
+    throw new ManagementError("UNAUTHORIZED", message, { "www-authenticate": challenge });
+  }
   const what = access === "change" ? "This request changes the cluster, so it needs" : "This request needs";
   const message = `${what} the header "Authorization: Bearer <token>". The token is that of the option token, or of ${TOKEN_VARIABLE}.`;
   throw new ManagementError("UNAUTHORIZED", message, { "www-authenticate": 'Bearer realm="rollcall"' });

@@ -18,10 +18,15 @@ export function isToken(text: unknown): text is string {
  * @throws what the function throws that returns the token
  */
 export async function hasToken(header: string | undefined, token: Token | undefined): Promise<boolean> {
-  const [, given] = /^Bearer +(\S+) *$/i.exec(header ?? "") ?? [];
+  const given = bearerOf(header);
   if (given === undefined) return false;
   const expected = typeof token === "function" ? await token() : token;
   return isToken(expected) && timingSafeEqual(digest(given), digest(secretText(expected)));
+}
+
+/** The token in an `Authorization` header, right or wrong. */
+export function bearerOf(header: string | undefined): string | undefined {
+  return /^Bearer +(\S+) *$/i.exec(header ?? "")?.[1];
 }
 
 /** Hashes have the same length, which the comparison needs. */

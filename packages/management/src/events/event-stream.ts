@@ -48,7 +48,10 @@ function eventReport(system: ClusterSystem, event: ClusterEvent): EventReport {
       return { at, kind: "reachability", member: memberReport(event.member, self.id, leader?.node.id) };
     case "membership": {
       const member = memberReport(event.member, self.id, leader?.node.id);
-      return { at, kind: "membership", member, ...(event.from && { from: event.from }), to: event.to };
+      const { from, to } = event;
+      const changes = to === "down" ? system.cluster.explain().changes : [];
+      const cause = changes.find(({ node, change }) => node === member.node && change === to)?.cause;
+      return { at, kind: "membership", member, ...(from && { from }), to, ...(cause && { cause }) };
     }
   }
 }

@@ -6,7 +6,7 @@ import { pageAnswer } from "../http/page-answer.js";
 import { ManagementError } from "../management-error.js";
 import type { ClusterMetrics } from "../metrics/index.js";
 import type { ClusterNodes } from "../nodes/cluster-nodes.js";
-import { findMember, requireMember } from "../nodes/find-member.js";
+import { requireMember } from "../nodes/find-member.js";
 import { membersReport } from "../nodes/members-report.js";
 import type { DownReport, LeaveReport, RouteReport, RoutesReport } from "../reports.js";
 import type { CompleteOptions } from "./options.js";
@@ -90,7 +90,11 @@ const ROUTES: readonly Route[] = [
     path: "/events",
     answers: "a snapshot and then each change, as server-sent events",
     access: "read",
-    run: (context) => ({ headers: { "content-type": "text/event-stream" }, body: context.events() }),
+    // Without the second header, nginx holds events back until its buffer is full.
+    run: (context) => ({
+      headers: { "content-type": "text/event-stream", "x-accel-buffering": "no" },
+      body: context.events(),
+    }),
   },
   {
     method: "GET",
@@ -116,15 +120,18 @@ const ROUTES: readonly Route[] = [
   {
     method: "POST",
     path: "/down",
-    answers: 'removes { "node": "host:port" }, which cannot be undone',
+    answers: 'removes { "node": "host:port" }, which cannot be undone; a reachable member only with ?force=true',
     access: "change",
     async run({ options, system }, request) {
       const { node } = await readBody(request);
-      const member = findMember(system, node);
-      const report: DownReport = {
-        node: member?.node.toString() ?? String(node),
-        downed: member !== undefined && system.cluster.down(member),
-      };
+      const member = requireMember(system, node);
+      // In the query, because older nodes refuse other fields in the body.
+      const isForced = request.query.get("force") === "true";
+      if (!isForced && member.reachability === "reachable" && member.status !== "down") {
+        const message = `${member.node.address} is reachable. POST /leave lets it finish its calls. To remove it at once, use POST /down?force=true.`;
+        throw new ManagementError("NODE_REACHABLE", message);
+      }
+      const report: DownReport = { node: member.node.toString(), downed: system.cluster.down(member) };
       options.log("info", { ...report, client: request.address }, "a client downs a node");
       return { report };
     },
