@@ -11,7 +11,7 @@ export const REFUSAL_ADVICE: Readonly<Record<RejectionCode, readonly [why: strin
   ],
   CERTIFICATE_REFUSED: [
     "one side does not accept the certificate of the other",
-    "Check the certificates, and the authorities that both sides trust (settings.tls).",
+    "Check the certificates, and the CAs that both sides trust (settings.tls).",
   ],
   INCOMPATIBLE_PROTOCOL: [
     "its version of Rollcall is too old or too new",
@@ -25,8 +25,8 @@ export const REFUSAL_ADVICE: Readonly<Record<RejectionCode, readonly [why: strin
   ],
   DUPLICATE_NODE_ID: ["its node id is that of a member", "Restart it."],
   NOT_ADMITTED: ["an admission hook refuses it", "See the reason that the hook gives."],
-  TOMBSTONED: ["the cluster has removed this process for good", "Restart it."],
-  NODE_DOWN: ["the node that refuses it has been removed", "Restart the node that refuses."],
+  TOMBSTONED: ["it belongs to another cluster after a partition", "Restart the nodes of the smaller cluster."],
+  NODE_DOWN: ["it was removed from the cluster", "Restart it, unless it has left."],
   TOO_MANY_HANDSHAKES: ["too many nodes connect at once", "If it lasts, find out where they come from."],
   TOO_MANY_ASSOCIATIONS: [
     "a member has no connections left",

@@ -1,5 +1,6 @@
 import type { NodeReport } from "../reports.js";
 import type { ClusterReport, Finding } from "./cluster-report.js";
+import { isUnsettled } from "./history.js";
 import { addressOf, count, enumerate } from "./text.js";
 
 /** What a node reports on one type of entities, as far as it is used here. The package may not be in use. */
@@ -50,10 +51,15 @@ export function entitiesOf({ explanation }: NodeReport): (ReportedType & { reado
 }
 
 export function entityFindings(clusterReport: ClusterReport): Finding[] {
+  const failing = clusterReport.reports
+    .flatMap(entitiesOf)
+    .filter(({ problem, host }) => problem || host?.problems?.length);
+  // A wait for members follows from a change or a loss, which has its own finding.
+  const onlyWaits = (type: string) => isUnsettled(clusterReport) && !failing.some((each) => each.type === type);
   return findEntities(clusterReport)
     .filter(({ problem, waitingCalls }) => problem !== undefined && waitingCalls > 0)
     .map(({ type, problem, waitingCalls }) => ({
-      severity: "warning",
+      severity: onlyWaits(type) ? "notice" : "warning",
       what: `Some entities of the type ${type} are not available: ${problem}.`,
       todo: "Bring back the awaited members, or down them. Otherwise read the log of the nodes that host the type.",
       more: `${count(waitingCalls, "call waits", "calls wait")} for them.`,

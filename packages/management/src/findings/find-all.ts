@@ -1,22 +1,24 @@
 import { type ClusterReport, type Finding, SEVERITIES } from "./cluster-report.js";
 import { entityFindings } from "./entities.js";
-import { historyFindings } from "./history.js";
-import { joinFindings } from "./join-findings.js";
+import { joinFindings, ownEnd } from "./join-findings.js";
 import { loadFindings } from "./load-findings.js";
+import { lossFindings } from "./losses.js";
 import { reachabilityFindings } from "./reachability-findings.js";
 import { singletonFindings } from "./singletons.js";
 import { addressOf, enumerate } from "./text.js";
 
 /** Everything that needs attention. The first one is the answer to "what is wrong". */
 export function findAll(clusterReport: ClusterReport): Finding[] {
+  const ended = ownEnd(clusterReport);
+  if (ended !== undefined) return [ended];
   const found = [
     ...addressFindings(clusterReport),
     ...joinFindings(clusterReport),
     ...reachabilityFindings(clusterReport),
+    ...lossFindings(clusterReport),
     ...singletonFindings(clusterReport),
     ...entityFindings(clusterReport),
     ...loadFindings(clusterReport),
-    ...historyFindings(clusterReport),
   ];
   const rank = ({ severity }: Finding) => SEVERITIES.indexOf(severity);
   return found.sort((a, b) => rank(a) - rank(b));

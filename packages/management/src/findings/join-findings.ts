@@ -1,27 +1,42 @@
-import type { NodeReport } from "../reports.js";
+import type { MemberReport, NodeReport } from "../reports.js";
 import { JOIN_ADVICE } from "./advice.js";
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
-import { findOutsiders } from "./outsiders.js";
-import { addressOf, count, enumerate } from "./text.js";
+import { causeOf, changesOf } from "./history.js";
+import { findRefused } from "./outsiders.js";
+import { addressOf, enumerate } from "./text.js";
 
-/** How long a refused node counts as one that still tries. Nodes try again at least every 30 s. */
-const RECENT_MS = 120_000;
 /** A node that starts needs no attention before this time has passed. */
 const START_MS = 30_000;
+
+/** If the node that reports is no member any more, its view of the others is outdated, and this is the only finding. */
+export function ownEnd(clusterReport: ClusterReport): Finding | undefined {
+  const { members, self } = clusterReport.cluster;
+  const code = reportOf(clusterReport, self)?.explanation?.situation.code;
+  if (code !== "DOWN" && code !== "STOPPED" && members.some(({ node }) => node === self)) return undefined;
+  const what = causeOf(clusterReport, self) === "left" ? "has left" : "was removed from";
+  const todo = "Restart its process: only a new process can join. Ask another node for the state of the cluster.";
+  return { severity: "critical", what: `${addressOf(self)} ${what} the cluster.`, todo };
+}
 
 /** Nodes that are not in the cluster, beginning with the one that reports. */
 export function joinFindings(clusterReport: ClusterReport): Finding[] {
   const self = reportOf(clusterReport, clusterReport.cluster.self);
   const others = clusterReport.reports.filter((report) => report !== self);
+  const own = self === undefined ? [] : [...notUp(self, "critical"), ...alone(self)];
+  // The finding on a node that has found no other members names the cause already.
+  const cause = own.length > 0 ? self?.explanation?.join.situation.code : undefined;
   return [
-    ...(self === undefined ? [] : notUp(self, "critical")),
-    ...(self === undefined ? [] : alone(self)),
+    ...own,
     ...leaderless(clusterReport),
-    ...others.flatMap((report) => notUp(report, (report.uptimeMs ?? 0) < START_MS ? "notice" : "warning")),
-    ...refused(clusterReport),
-    ...discoveryFailures(clusterReport),
-    ...unregistered(clusterReport),
+    ...others.flatMap((report) => notUp(report, isStarting(report) ? "notice" : "warning")),
+    ...(cause === "REJECTED" ? [] : refused(clusterReport)),
+    ...(cause === "DISCOVERY_FAILING" ? [] : registryFailures(clusterReport)),
   ];
+}
+
+/** A program can take long to load before its node joins, so the age of the process says too little. */
+function isStarting(report: NodeReport): boolean {
+  return (report.uptimeMs ?? 0) < START_MS || changesOf(report).every(({ agoMs }) => agoMs < START_MS);
 }
 
 function notUp({ node, explanation }: NodeReport, severity: Finding["severity"]): Finding[] {
@@ -29,11 +44,10 @@ function notUp({ node, explanation }: NodeReport, severity: Finding["severity"])
   const { situation, join } = explanation;
   const address = addressOf(node);
   switch (situation.code) {
+    // A member that is down has left, or is reported as a loss.
     case "DOWN":
-    case "STOPPED": {
-      const what = `The cluster has removed ${address}.`;
-      return [{ severity, what, todo: "Restart its process. Only a new process can join." }];
-    }
+    case "STOPPED":
+      return [];
     case "LEAVING":
       return [{ severity: "notice", what: `${address} is leaving the cluster.`, todo: "Nothing, if this is planned." }];
     case "NOBODY_FOUND": {
@@ -48,7 +62,10 @@ function notUp({ node, explanation }: NodeReport, severity: Finding["severity"])
 }
 
 /** A node that formed a cluster of its own, although it knows other addresses. */
-function alone({ node, explanation }: NodeReport): Finding[] {
+function alone(report: NodeReport): Finding[] {
+  const { node, explanation } = report;
+  // The last member of a larger cluster has not formed one.
+  if (changesOf(report).some((change) => change.node !== undefined && change.node !== node)) return [];
   if (explanation?.situation.code !== "UP" || explanation.members.length > 1) return [];
   const { code, message } = explanation.join.situation;
   if (code !== "REJECTED" && code !== "UNREACHABLE" && code !== "DISCOVERY_FAILING") return [];
@@ -59,34 +76,41 @@ function alone({ node, explanation }: NodeReport): Finding[] {
 
 function leaderless({ cluster: { leader, members, self } }: ClusterReport): Finding[] {
   const isUp = members.some(({ node, status }) => node === self && status === "up");
-  if (leader !== undefined || !isUp) return [];
+  // The finding on unreachable members says that none leads.
+  if (leader !== undefined || !isUp || members.some(isMissed)) return [];
   const todo = "Bring back the missing members. Until then, no node can join, and none is removed.";
   return [{ severity: "critical", what: "No member leads, because too few are reachable.", todo }];
 }
 
+function isMissed({ reachability, status }: MemberReport): boolean {
+  return reachability === "unreachable" && status !== "down";
+}
+
 function refused(clusterReport: ClusterReport): Finding[] {
-  const recent = findOutsiders(clusterReport).filter(({ isRefused, agoMs = 0 }) => isRefused && agoMs < RECENT_MS);
-  return [...Map.groupBy(recent, ({ why }) => why)].map(([why, outsiders]) => {
+  return [...Map.groupBy(findRefused(clusterReport), ({ why }) => why)].map(([why, outsiders]) => {
     const addresses = enumerate(outsiders.map(({ address }) => address));
     const what = `${outsiders.length === 1 ? "A node" : "Nodes"} at ${addresses} cannot join: ${why}.`;
     return { severity: "warning", what, todo: outsiders[0]?.todo ?? "" };
   });
 }
 
-function discoveryFailures({ reports }: ClusterReport): Finding[] {
-  const failing = reports.filter(({ explanation }) => explanation?.join.discovery?.state === "retrying");
-  const discovery = failing[0]?.explanation?.join.discovery;
-  if (discovery?.lastError === undefined) return [];
-  const what = `Discovery (${discovery.name}) fails on ${count(failing.length, "member")}: ${discovery.lastError.message}`;
-  const todo = "Check the registry. The members stay connected, but new nodes may not find them.";
-  return [{ severity: "warning", what, todo }];
-}
-
-/** Nodes that are not in the registry. Their members know them, but new nodes may not find them. */
-function unregistered({ reports }: ClusterReport): Finding[] {
-  const failing = reports.filter(({ explanation }) => explanation?.announcement.lastError !== undefined);
-  const message = failing[0]?.explanation?.announcement.lastError;
-  if (message === undefined) return [];
-  const what = `${enumerate(failing.map(({ node }) => addressOf(node)))} cannot be registered: ${message}`;
-  return [{ severity: "warning", what, todo: "Check the registry, and the credentials for it." }];
+/** Members that cannot read the registry, or register in it. An outage causes both, and is one finding. */
+function registryFailures({ reports }: ClusterReport): Finding[] {
+  const unlisted = reports.filter(({ explanation }) => {
+    const { state, failures = 0 } = explanation?.join.discovery ?? {};
+    // A further attempt is no recovery yet.
+    return state === "retrying" || (state === "opening" && failures > 0);
+  });
+  const unregistered = reports.filter(({ explanation }) => explanation?.announcement.lastError !== undefined);
+  const namesOf = (failing: readonly NodeReport[]) => enumerate(failing.map(({ node }) => addressOf(node)).sort());
+  const discovery = unlisted[0]?.explanation?.join.discovery;
+  const todo =
+    "Check the registry, and the credentials for it. The members stay connected, but new nodes may not find them.";
+  if (discovery?.lastError !== undefined) {
+    const what = `Discovery (${discovery.name}) fails on ${namesOf(unlisted)}.`;
+    return [{ severity: "warning", what, todo, more: discovery.lastError.message }];
+  }
+  const more = unregistered[0]?.explanation?.announcement.lastError;
+  if (more === undefined) return [];
+  return [{ severity: "warning", what: `${namesOf(unregistered)} cannot register in the registry.`, todo, more }];
 }

@@ -1,4 +1,5 @@
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
+import { causeOf } from "./history.js";
 import { type ReachabilityMatrix, reachabilityMatrix } from "./reachability.js";
 import { addressOf, enumerate, idOf, withShortTimes } from "./text.js";
 
@@ -7,15 +8,21 @@ export function reachabilityFindings(clusterReport: ClusterReport): Finding[] {
   const matrix = reachabilityMatrix(clusterReport);
   const { nodes, rows } = matrix;
   const seenAs = (sight: string) => nodes.filter((_, column) => rows.some((row) => row[column] === sight));
-  const unreachable = seenAs("unreachable");
+  // Members that are down have left, or are reported as a loss. Some observers may not know that yet.
+  const down = seenAs("down");
+  const unreachable = seenAs("unreachable").filter((node) => !down.includes(node));
   // Members that still answer this node are not lost, whatever others see.
   const lost = unreachable.filter((node) => reportOf(clusterReport, node)?.explanation === undefined);
   const partly = unreachable.filter((node) => !lost.includes(node));
-  const suspects = seenAs("suspect").filter((node) => !unreachable.includes(node));
+  // A member that has only missed the request for its report may be paused, which is no fault of a link.
+  const indirect = clusterReport.reports.flatMap(({ explanation }) => explanation?.failureDetector.indirect ?? []);
+  const late = seenAs("unanswered").filter((node) => !indirect.includes(idOf(node)));
+  const doubted = new Set([...seenAs("suspect"), ...late]);
+  const suspects = nodes.filter((node) => doubted.has(node) && !unreachable.includes(node) && !down.includes(node));
   return [
     ...(lost.length > 0 ? lostMembers(clusterReport, lost) : []),
     ...(partly.length > 0 ? [partlyReachable(clusterReport, matrix, partly)] : []),
-    ...(unreachable.length === 0 ? brokenLinks(matrix) : []),
+    ...(unreachable.length === 0 ? brokenLinks(matrix, [...late, ...down]) : []),
     ...(suspects.length > 0 ? [suspected(suspects)] : []),
   ];
 }
@@ -23,29 +30,30 @@ export function reachabilityFindings(clusterReport: ClusterReport): Finding[] {
 function lostMembers(clusterReport: ClusterReport, lost: readonly string[]): Finding[] {
   const { members, self } = clusterReport.cluster;
   const more = nextStep(clusterReport);
-  if (lost.length > 1 && lost.length === members.length - 1) {
-    const what = `${addressOf(self)} reaches none of the other ${lost.length} members.`;
-    const todo = "Look from another member. If that one is well, this node is cut off from the network.";
-    return [{ severity: "critical", what, todo, more }];
-  }
   const doubts = clusterReport.reports.flatMap(({ explanation }) => explanation?.failureDetector.doubts ?? []);
   // An address that refuses connections belongs to a machine that runs.
   const refusing = new Set(doubts.filter(({ because }) => because === "refused").map(({ id }) => id));
-  const [ended, silent] = [true, false].map((isEnded) => lost.filter((node) => refusing.has(idOf(node)) === isEnded));
+  const ended = lost.filter((node) => refusing.has(idOf(node)) || causeOf(clusterReport, node) === "ended");
+  const silent = lost.filter((node) => !ended.includes(node));
+  if (silent.length > 1 && silent.length === members.length - 1) {
+    const what = `${addressOf(self)} reaches none of the other members: ${enumerate(silent.map(addressOf))}.`;
+    const todo = "Look from another member. If that one is well, this node is cut off from the network.";
+    return [{ severity: "critical", what, todo, more }];
+  }
   return [
-    ...(silent?.length ? [{ ...silentMembers(silent.map(addressOf), members.length), more }] : []),
-    ...(ended?.length ? [{ ...endedProcesses(ended.map(addressOf)), more }] : []),
+    ...(silent.length > 0 ? [{ ...silentMembers(silent.map(addressOf), members.length), more }] : []),
+    ...(ended.length > 0 ? [{ ...endedProcesses(ended.map(addressOf)), more }] : []),
   ];
 }
 
 function silentMembers(addresses: readonly string[], members: number): Finding {
   const names = enumerate(addresses);
   if (addresses.length === 1) {
-    const todo = "Check whether its machine and its process run. If they do, the network to it is broken.";
+    const todo = "Check whether its process is paused or its machine is off. If it runs, the network to it is broken.";
     return { severity: "critical", what: `No member reaches ${names}.`, todo };
   }
   const todo =
-    "Check whether their machines run. If they do, the network is split: find out what lies between the two sides.";
+    "Check whether their machines run. If they do, the network is partitioned: find out what lies between the two sides.";
   return { severity: "critical", what: `${addresses.length} of ${members} members cannot be reached: ${names}.`, todo };
 }
 
@@ -77,10 +85,10 @@ function partlyReachable(
 }
 
 /** Links that are broken although both nodes are reachable. The failure detector goes around them, but calls do not. */
-function brokenLinks({ nodes, rows }: ReachabilityMatrix): Finding[] {
+function brokenLinks({ nodes, rows }: ReachabilityMatrix, ignored: readonly string[]): Finding[] {
   const links = nodes.flatMap((observer, row) =>
     nodes
-      .filter((_, column) => rows[row]?.[column] === "unanswered")
+      .filter((node, column) => rows[row]?.[column] === "unanswered" && !ignored.includes(node))
       .map((node) => ({ from: addressOf(observer), to: addressOf(node) })),
   );
   if (links.length === 0) return [];
@@ -97,8 +105,8 @@ function brokenLinks({ nodes, rows }: ReachabilityMatrix): Finding[] {
 
 function suspected(suspects: readonly string[]): Finding {
   const names = enumerate(suspects.map(addressOf));
-  const what = `${names} ${suspects.length === 1 ? "has" : "have"} not answered for a moment.`;
-  return { severity: "notice", what, todo: "Wait. Within seconds it is clear whether it is lost." };
+  const what = `${names} ${suspects.length === 1 ? "has" : "have"} not responded for a moment.`;
+  return { severity: "notice", what, todo: "Wait. The failure detector decides within seconds." };
 }
 
 /** What the downing strategy is about to do: the leader decides, so its report counts. */
@@ -106,5 +114,6 @@ function nextStep(clusterReport: ClusterReport): string | undefined {
   const { leader, self } = clusterReport.cluster;
   const report = (leader === undefined ? undefined : reportOf(clusterReport, leader)) ?? reportOf(clusterReport, self);
   const because = report?.explanation?.downing.because;
-  return because === undefined ? undefined : `What the cluster does: ${withShortTimes(because)}`;
+  const leaderless = leader === undefined ? "No member leads, so no node can join. " : "";
+  return because === undefined ? undefined : `${leaderless}What the cluster does: ${withShortTimes(because)}`;
 }

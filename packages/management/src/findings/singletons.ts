@@ -1,4 +1,5 @@
 import type { ClusterReport, Finding } from "./cluster-report.js";
+import { isUnsettled } from "./history.js";
 import { addressOf, count, enumerate } from "./text.js";
 
 /** A singleton as all members report it. */
@@ -12,6 +13,8 @@ export interface SingletonSummary {
   readonly waitingCalls: number;
   /** Why there is no instance, or why it cannot move. */
   readonly problem: string | undefined;
+  /** Whether a host reports a failure. Otherwise the singleton only waits for members. */
+  readonly hasFailed: boolean;
 }
 
 export function findSingletons({ reports }: ClusterReport): SingletonSummary[] {
@@ -33,6 +36,7 @@ export function findSingletons({ reports }: ClusterReport): SingletonSummary[] {
         runsOn: instanceOn === undefined ? undefined : addressOf(instanceOn),
         hosts: hosting.map(({ node }) => node),
         waitingCalls: known.reduce((sum, { waitingCalls }) => sum + waitingCalls, 0),
+        hasFailed: problem !== undefined,
         problem: problem ?? (awaited.length > 0 ? `waits for ${enumerate(awaited)}` : undefined),
       };
     });
@@ -41,13 +45,15 @@ export function findSingletons({ reports }: ClusterReport): SingletonSummary[] {
 export function singletonFindings(clusterReport: ClusterReport): Finding[] {
   return findSingletons(clusterReport)
     .filter(({ runsOn }) => runsOn === undefined)
-    .map(({ name, hosts, problem, waitingCalls }) => {
+    .map(({ name, hasFailed, hosts, problem, waitingCalls }) => {
       const why = hosts.length === 0 ? "no member hosts it" : (problem ?? "it is about to start");
       const more = waitingCalls === 0 ? undefined : `${count(waitingCalls, "call waits", "calls wait")} for it.`;
       const todo =
         hosts.length === 0
           ? "Start a node whose program hosts it (system.singleton.host)."
           : "It starts when every member has agreed, or is down. Bring back the awaited members, or down them.";
-      return { severity: "warning", what: `The singleton ${name} does not run: ${why}.`, todo, more };
+      // The wait follows from a change or a loss, which has its own finding.
+      const severity = hosts.length > 0 && !hasFailed && isUnsettled(clusterReport) ? "notice" : "warning";
+      return { severity, what: `The singleton ${name} does not run: ${why}.`, todo, more };
     });
 }

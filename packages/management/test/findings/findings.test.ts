@@ -119,7 +119,7 @@ describe("the findings on a cluster", () => {
     await world.clock.until(() => first.cluster.membership.size === 3);
     const findings = findAll(pictureFrom(world, first));
     expect(findings).toEqual([expect.objectContaining({ severity: "warning" })]);
-    expect(findings[0]?.what).toMatch(/^The cluster lost 10\.0\.0\.3:7337 at \d\d:\d\d:\d\d, and no node/);
+    expect(findings[0]?.what).toMatch(/^The process of 10\.0\.0\.3:7337 ended at \d\d:\d\d:\d\d without leaving/);
   });
 
   it("warn of a second cluster when both sides of a partition continue", async () => {
@@ -128,7 +128,7 @@ describe("the findings on a cluster", () => {
     world.network.partition(hosts(1, 2, 3), hosts(4, 5));
     await world.clock.until(() => first.cluster.membership.size === 3);
     const [finding] = findAll(pictureFrom(world, first));
-    expect(finding?.what).toMatch(/^The cluster lost 10\.0\.0\.[45]:7337 and 10\.0\.0\.[45]:7337 at/);
+    expect(finding?.what).toMatch(/^10\.0\.0\.4:7337 and 10\.0\.0\.5:7337 stopped responding at/);
     expect(finding?.todo).toContain("second cluster");
   });
 
