@@ -44,3 +44,19 @@ it("the log tells a restarted process from its former one at the same address", 
     "10.0.0.2:7337 joins",
   ]);
 });
+
+it("the log shows a leave as such, and only a loss as bad", () => {
+  const log = new EventLog();
+  log.fill(
+    [
+      { at: 4_000, node: B, change: "down", cause: "ended" },
+      { at: 2_000, node: A, change: "removed" },
+      { at: 1_000, node: A, change: "down", cause: "left" },
+    ],
+    true,
+  );
+  expect(log.entries).toMatchObject([
+    { text: "10.0.0.2:7337 is down", isBad: true },
+    { text: "10.0.0.1:7337 has left", isBad: false },
+  ]);
+});

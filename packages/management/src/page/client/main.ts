@@ -33,6 +33,7 @@ const feed = new EventFeed({
     show();
   },
   onLost: () => timer.runWithin(AFTER_EVENT_MS),
+  onSilence: () => timer.runWithin(AFTER_EVENT_MS),
 });
 const signIn = new SignIn(access, () => {
   timer.isPaused = false;
@@ -47,7 +48,7 @@ async function ask(): Promise<void> {
     ]);
     noteReturn(cluster);
     clusterReport = { cluster, reports, leftOut };
-    log.fill(historyOf(clusterReport));
+    log.fill(historyOf(clusterReport), feed.isSilent);
     answeredAt = Date.now();
     failure = undefined;
     signIn.hide();
@@ -76,6 +77,7 @@ function noteReturn({ self }: MembersReport): void {
 function show(): void {
   cancelAnimationFrame(frame);
   frame = requestAnimationFrame(() => {
+    byId("silence").hidden = !feed.isSilent || failure !== undefined;
     if (!timer.isPaused) showPicture({ clusterReport, failure, log, answeredAt });
   });
 }
@@ -86,5 +88,5 @@ pause.addEventListener("click", () => {
   pause.textContent = timer.isPaused ? "Continue" : "Pause";
   show();
 });
-setInterval(() => showFreshness({ answeredAt, failure, isPaused: timer.isPaused }), 1_000);
+setInterval(() => showFreshness({ answeredAt, failure, isPaused: timer.isPaused, isSilent: feed.isSilent }), 1_000);
 timer.runWithin(0);

@@ -32,6 +32,8 @@ const CHANGES: Readonly<Record<PastChange["change"], Line>> = {
   leading: ["leads"],
 };
 
+const LEFT: Line = ["has left"];
+
 /** What has happened: events as they come, and from the history what happened while there was no connection. */
 export class EventLog {
   /** Newest first. */
@@ -50,13 +52,18 @@ export class EventLog {
       this.#change({ at, node: event.member.node, change: event.member.reachability });
     } else if (event.from !== event.to) {
       // Otherwise, only the position among the members has changed.
-      this.#change({ at, node: event.member.node, change: event.to });
+      const cause = event.cause ?? (event.from === "leaving" ? "left" : undefined);
+      this.#change({ at, node: event.member.node, change: event.to, cause });
     }
   }
 
-  /** Adds what happened before the latest connection, unless it is known. */
-  fill(history: readonly PastChange[]): void {
-    const until = this.#connectedAt;
+  /**
+   * Adds what happened before the latest connection, unless it is known.
+   *
+   * @param isSilent whether no events arrive, so that the history is the only source
+   */
+  fill(history: readonly PastChange[], isSilent = false): void {
+    const until = isSilent ? Number.POSITIVE_INFINITY : this.#connectedAt;
     if (until === undefined) return;
     this.#connectedAt = undefined;
     const isKnown = ({ at, node, change }: PastChange) =>
@@ -86,7 +93,11 @@ export class EventLog {
       this.note(at, "No member leads", true, change);
       return;
     }
-    const [text, isBad] = CHANGES[change.change];
+    const earlier = this.entries.flatMap((entry) => (entry.change?.node === node ? entry.change : []));
+    const hasLeft = [change, ...earlier].some((each) => each.cause === "left" || each.change === "leaving");
+    // For a reader, a leave is complete with `down`.
+    if (hasLeft && change.change === "removed") return;
+    const [text, isBad] = hasLeft && change.change === "down" ? LEFT : CHANGES[change.change];
     const address = addressOf(node);
     const joined = this.entries.find(
       (entry) => entry.at <= at && entry.change?.change === "joining" && addressOf(entry.change.node ?? "") === address,

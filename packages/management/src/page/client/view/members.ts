@@ -1,5 +1,6 @@
 import { type ClusterReport, reportOf } from "../../../findings/cluster-report.js";
 import { entitiesOf } from "../../../findings/entities.js";
+import { causeOf } from "../../../findings/history.js";
 import { isTrouble, type ReachabilityMatrix } from "../../../findings/reachability.js";
 import { findSingletons } from "../../../findings/singletons.js";
 import { clockTime, count, duration, grouped, latency, megabytes } from "../../../findings/text.js";
@@ -17,6 +18,7 @@ interface Row {
   readonly observers: number;
   readonly reachedBy: number;
   readonly singletons: readonly string[];
+  readonly hasLeft: boolean;
   /** Undefined if it does not lead, or has led since before the page was opened. */
   readonly leaderSince: number | undefined;
 }
@@ -36,6 +38,7 @@ export function membersView(
       observers: seen.length,
       reachedBy: seen.filter((sight) => !isTrouble(sight)).length,
       singletons: (singletons.get(member.address) ?? []).map(({ name }) => name),
+      hasLeft: member.status === "down" && causeOf(clusterReport, member.node) === "left",
       leaderSince: member.isLeader ? leaderSince : undefined,
     };
   });
@@ -78,7 +81,7 @@ const COLUMNS: readonly Column<Row>[] = [
       ...attributesOf(member).map((text) => element("span", { class: "tag quiet" }, text)),
     ],
   },
-  { title: "Status", cell: ({ member }) => status(member) },
+  { title: "Status", cell: ({ hasLeft, member }) => (hasLeft ? "left" : status(member)) },
   {
     title: "Reached by",
     cell: ({ observers, reachedBy }) =>

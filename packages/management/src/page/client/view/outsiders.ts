@@ -11,7 +11,7 @@ export function outsidersView(clusterReport: ClusterReport): Child[] {
   const caption = "Nodes that are not in the cluster";
   return [
     outsiders.length === 0
-      ? element("p", {}, "No node tries to get in, or is refused.")
+      ? element("p", {}, "No node is trying to join.")
       : table({ caption, columns: COLUMNS, rows: outsiders, keyOf }),
     element("p", { class: "quiet" }, discoveryState(clusterReport)),
   ];
@@ -38,7 +38,8 @@ function discoveryState({ reports }: ClusterReport): string {
   const [first] = known;
   if (first === undefined) return known.length === 0 ? "" : "No discovery: nodes join by cluster.join.";
   const live = known.filter((discovery) => discovery?.state === "live").length;
-  const listed = first.listed === undefined ? "has listed nothing yet" : `lists ${count(first.listed, "node")}`;
+  const verb = first.state === "live" ? "lists" : "last listed";
+  const listed = first.listed === undefined ? "has listed nothing yet" : `${verb} ${count(first.listed, "node")}`;
   const working = live === known.length ? "works on all members" : `works on ${live} of ${known.length} members`;
   return `Discovery (${first.name}) ${working} and ${listed}.`;
 }

@@ -72,12 +72,14 @@ export interface Freshness {
   readonly answeredAt: number | undefined;
   readonly failure: Failure | undefined;
   readonly isPaused: boolean;
+  /** Whether the stream of events carries nothing. */
+  readonly isSilent: boolean;
 }
 
 /** Says how old the shown state is. Runs every second. */
-export function showFreshness({ answeredAt, failure, isPaused }: Freshness): void {
+export function showFreshness({ answeredAt, failure, isPaused, isSilent }: Freshness): void {
   if (answeredAt === undefined) return;
-  const state = isPaused ? "Paused" : failure === undefined ? "Live" : "No answer";
+  const state = isPaused ? "Paused" : failure !== undefined ? "No answer" : isSilent ? "No events" : "Live";
   const text = `${state}, updated ${duration(Date.now() - answeredAt)} ago`;
   const target = byId("freshness");
   if (target.textContent !== text) target.textContent = text;
