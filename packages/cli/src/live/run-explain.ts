@@ -6,14 +6,14 @@ import { formatExplanation } from "../explain/format-explanation.js";
 import type { Palette } from "../terminal/terminal.js";
 import { addressOf, count, indent, wrap } from "../terminal/text.js";
 import { EXIT_CODES } from "./connection/live-failure.js";
+import type { ManagementClient } from "./connection/management-client.js";
 import type { LiveSession } from "./live-session.js";
 
 export async function explain(session: LiveSession, { all, node }: OptionValues): Promise<number> {
   const client = await session.connect();
   const route = node === undefined ? "explain" : `explain?node=${encodeURIComponent(String(node))}`;
   const explanation = await client.get<ClusterExplanation>(route);
-  const { leftOut, nodes } = await client.get<NodesReport>("nodes");
-  const findings = findAll({ cluster: membersOf(explanation), reports: nodes, leftOut });
+  const findings = await fetchFindings(client, membersOf(explanation));
   const { columns, paint } = session;
   session.print({ findings, explanation }, (shown) => {
     const text = findingsText(shown.explanation, shown.findings, columns, paint);
@@ -22,8 +22,15 @@ export async function explain(session: LiveSession, { all, node }: OptionValues)
   return findings.some(isProblem) ? EXIT_CODES.wrong : EXIT_CODES.fine;
 }
 
+/** The findings of the management page, for the members as one node sees them. */
+export async function fetchFindings(client: ManagementClient, cluster: MembersReport): Promise<Finding[]> {
+  const { leftOut, nodes } = await client.get<NodesReport>("nodes");
+  return findAll({ cluster, reports: nodes, leftOut });
+}
+
 /** The members as the explained node sees them, which may not be the one that answers. */
-function membersOf({ converged, leader, members, self }: ClusterExplanation): MembersReport {
+function membersOf({ converged, leader: address, members, self }: ClusterExplanation): MembersReport {
+  const leader = members.find(({ node, status }) => addressOf(node) === address && status !== "down")?.node ?? address;
   const report = members.map((member) => ({
     ...member,
     address: addressOf(member.node),
@@ -34,7 +41,7 @@ function membersOf({ converged, leader, members, self }: ClusterExplanation): Me
 }
 
 /** Notices pass by themselves, or are planned. */
-function isProblem({ severity }: Finding): boolean {
+export function isProblem({ severity }: Finding): boolean {
   return severity !== "notice";
 }
 

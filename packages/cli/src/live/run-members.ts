@@ -1,11 +1,12 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { MembersReport } from "@rollcall/management";
 import { type OptionValues, UsageError } from "../command-line/command.js";
-import type { Palette } from "../terminal/terminal.js";
-import { columns, count, indent, systemOf } from "../terminal/text.js";
+import { columns, count, indent, systemOf, wrap } from "../terminal/text.js";
 import { EXIT_CODES, LiveFailure } from "./connection/live-failure.js";
+import type { ManagementClient } from "./connection/management-client.js";
 import { readNumber } from "./live-options.js";
 import type { LiveSession } from "./live-session.js";
+import { fetchFindings, isProblem } from "./run-explain.js";
 
 const ASK_EVERY_MS = 500;
 
@@ -13,22 +14,29 @@ export async function showMembers(session: LiveSession, values: OptionValues): P
   const wanted = values.wait === undefined ? undefined : readNumber(values, "wait", 1, 1);
   if (wanted === undefined && values.timeout !== undefined) throw new UsageError("--timeout belongs to --wait");
   const timeoutMs = readNumber(values, "timeout", 60, 0) * 1_000;
-  const { problems, report } =
+  const view =
     wanted === undefined ? await fetchView(session) : await waitFor(session, wanted, performance.now() + timeoutMs);
-  session.print({ ...report, problems }, (shown) => membersText(shown, shown.problems, session.paint));
-  return problems.length === 0 ? EXIT_CODES.fine : EXIT_CODES.wrong;
+  const { client, report } = view;
+  const found = (await fetchFindings(client, report)).filter(isProblem).map(({ what }) => what);
+  // A deployment that waits for its members must not fail on other problems: it may be their repair.
+  const hasFailed = wanted === undefined ? found.length > 0 : view.problems.length > 0;
+  const problems = wanted === undefined ? found : [...view.problems, ...found];
+  session.print({ ...report, problems }, (shown) => membersText(shown, shown.problems, session));
+  return hasFailed ? EXIT_CODES.wrong : EXIT_CODES.fine;
 }
 
 interface View {
+  readonly client: ManagementClient;
   readonly report: MembersReport;
   readonly problems: readonly string[];
 }
 
 async function fetchView(session: LiveSession, atLeast = 0): Promise<View> {
-  const report = await (await session.connect()).get<MembersReport>("members");
+  const client = await session.connect();
+  const report = await client.get<MembersReport>("members");
   const up = report.members.filter(({ status }) => status === "up").length;
   const missing = up < atLeast ? [`Only ${up} of ${atLeast} members are up.`] : [];
-  return { report, problems: [...missing, ...problemsOf(report)] };
+  return { client, report, problems: [...missing, ...problemsOf(report)] };
 }
 
 /** Returns the last view at the end of the time. The node may have to start first. */
@@ -47,7 +55,7 @@ async function waitFor(session: LiveSession, atLeast: number, until: number): Pr
   }
 }
 
-/** What is wrong with a cluster as one node sees it, as sentences. */
+/** What `--wait` still waits for, as sentences. */
 function problemsOf({ leader, members }: MembersReport): string[] {
   const self = members.find(({ isSelf }) => isSelf);
   const named = (wanted: (member: MembersReport["members"][number]) => boolean, what: string) =>
@@ -61,7 +69,8 @@ function problemsOf({ leader, members }: MembersReport): string[] {
   ];
 }
 
-function membersText(report: MembersReport, problems: readonly string[], paint: Palette): string {
+function membersText(report: MembersReport, problems: readonly string[], session: LiveSession): string {
+  const { paint } = session;
   const { members, self } = report;
   const rows = members.map(({ address, attributes, isLeader, isSelf, reachability, status }) => {
     const { roles = [], zone, version } = attributes ?? {};
@@ -75,7 +84,7 @@ function membersText(report: MembersReport, problems: readonly string[], paint: 
     "",
     indent(columns([heading, ...rows]).join("\n"), "  "),
     "",
-    ...problems.map((problem) => `${paint("red", "!")} ${problem}`),
+    ...problems.map((problem) => `${paint("red", "!")} ${wrap(problem, session.columns - 2).join("\n  ")}`),
     problems.length === 0 ? "Nothing is wrong." : "rollcall explain says why, and what to do.",
   ].join("\n");
 }

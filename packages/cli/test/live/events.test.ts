@@ -13,7 +13,7 @@ describe("rollcall events", () => {
     await expect.poll(() => terminal.out).toMatch(/^\d\d:\d\d:\d\d {2}orders has 2 members; \S+ leads\n/);
     await systems[1]?.shutdown();
     const { address } = (systems[1] ?? systems[0]).cluster.self;
-    for (const change of ["is leaving", "is down", "has been removed"])
+    for (const change of ["is leaving", "has left", "has been removed"])
       await expect.poll(() => terminal.out).toContain(`  ${address} ${change}\n`);
     process.emit("SIGINT");
     expect(await running).toMatchObject({ code: 0, err: "" });

@@ -17,7 +17,13 @@ function report(changes: Partial<MembersReport["members"][number]> = {}): Member
   };
 }
 
-const serve = (members: object) => startServer((_, response) => response.end(JSON.stringify(members)));
+/** A management with these members, and without reports of nodes. */
+function serve(...members: object[]): Promise<string> {
+  const next = () => (members.length > 1 ? members.shift() : members[0]);
+  return startServer(({ url }, response) =>
+    response.end(JSON.stringify(url === "/nodes" ? { nodes: [], leftOut: 0 } : next())),
+  );
+}
 
 describe("rollcall members", () => {
   it("prints the members of a cluster in 80 columns, and exits with 0", async () => {
@@ -47,16 +53,28 @@ describe("rollcall members", () => {
     [report({ status: "down", reachability: "unreachable" }), "10.0.0.8:7337 is down."],
     [{ ...report(), leader: undefined }, "No member leads."],
     [{ ...report(), members: [] }, "This node is no longer a member."],
-  ])("says what is wrong, and exits with 1", async (members, problem) => {
-    const { code, out } = await rollcall(["members", "--url", await serve(members)]);
-    expect([code, out]).toEqual([1, expect.stringContaining(`\n! ${problem}\nrollcall explain says why`)]);
+  ])("says what --wait has waited for in vain, and exits with 1", async (members, problem) => {
+    const { code, out } = await rollcall(["members", "--wait", "1", "--timeout", "0", "--url", await serve(members)]);
+    expect([code, out]).toEqual([1, expect.stringContaining(`\n! ${problem}\n`)]);
+    expect(out).toMatch(/\nrollcall explain says why, and what to do\.\n$/);
+  });
+
+  it("reports a lost member as rollcall explain does, which does not fail --wait", async () => {
+    const { systems, urls } = await startCluster(2);
+    const { self } = (systems[1] ?? systems[0]).cluster;
+    systems[0].cluster.down(self);
+    await expect.poll(() => systems[0].cluster.membership.size).toBe(1);
+    const ask = (...args: string[]) => rollcall([...args, "--url", urls[0]]);
+    const out = expect.stringContaining(`! ${self.address} was downed at`);
+    expect(await ask("members")).toMatchObject({ code: 1, out });
+    expect(await ask("explain")).toMatchObject({ code: 1, out });
+    expect(await ask("members", "--wait", "1")).toMatchObject({ code: 0, out });
   });
 
   it("waits until enough members are up, or the time is over", async () => {
-    const members = [report({ status: "joining" }), report({ status: "joining" }), report()];
-    const url = await startServer((_, response) => response.end(JSON.stringify(members.shift() ?? report())));
-    expect(await rollcall(["members", "--wait", "2", "--url", url])).toMatchObject({ code: 0 });
-    expect(members).toEqual([]);
+    const url = await serve(report({ status: "joining" }), report({ status: "joining" }), report());
+    const { code, out } = await rollcall(["members", "--wait", "2", "--url", url]);
+    expect([code, out]).toEqual([0, expect.not.stringContaining("joining")]);
     const late = await rollcall(["members", "--wait", "3", "--timeout", "0", "--url", url]);
     expect(late).toMatchObject({ code: 1, out: expect.stringContaining("! Only 2 of 3 members are up.") });
   });

@@ -38,6 +38,11 @@ export function explainConnection({ host }: URL, error: unknown): string {
   return advice.replace("HOST", host);
 }
 
+/** Why a stream of events carries nothing. A proxy that buffers can hold back even the head of the response. */
+export function explainSilence({ host }: URL, ms: number): string {
+  return `${host} has sent nothing for ${ms / 1_000} s. If it is a proxy, turn off its buffering for /events. Otherwise check the node and the network.`;
+}
+
 /** What another server than a management answers, and what to do. */
 export function explainForeign(url: URL, { headers, status, statusText }: Response, body: string): string {
   const location = headers.get("location");

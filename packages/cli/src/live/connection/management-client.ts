@@ -1,11 +1,13 @@
 import type { ErrorReport, EventReport } from "@rollcall/management";
-import { explainConnection, explainForeign, explainReported } from "./explain-failure.js";
+import { explainConnection, explainForeign, explainReported, explainSilence } from "./explain-failure.js";
 import { LiveFailure } from "./live-failure.js";
 
 /** Time limit for an answer. Reports of other nodes take up to 2 s. */
 const ANSWER_MS = 10_000;
 /** The management sends something every 15 s. */
 const SILENCE_MS = 40_000;
+/** It sends a snapshot at once. */
+const FIRST_EVENT_MS = 5_000;
 
 /** The token for the management, and where it is from. */
 export interface Token {
@@ -41,14 +43,17 @@ export class ManagementClient {
   /** The events of the node, until it ends them. */
   async *events(): AsyncGenerator<EventReport, void, undefined> {
     const silence = new AbortController();
-    const timer = setTimeout(() => silence.abort(new DOMException("no events", "TimeoutError")), SILENCE_MS);
+    const giveUpAfter = (ms: number) =>
+      setTimeout(() => silence.abort(new LiveFailure("no-answer", explainSilence(this.url, ms))), ms);
+    let timer = giveUpAfter(FIRST_EVENT_MS);
     try {
       const response = await this.#send("events", silence.signal);
       if (!response.headers.get("content-type")?.startsWith("text/event-stream")) await this.#report(response);
       let rest = "";
       const decoder = new TextDecoder();
       for await (const part of response.body ?? []) {
-        timer.refresh();
+        clearTimeout(timer);
+        timer = giveUpAfter(SILENCE_MS);
         const blocks = (rest + decoder.decode(part, { stream: true })).split("\n\n");
         rest = blocks.pop() ?? "";
         for (const block of blocks) {
