@@ -98,8 +98,12 @@ export class SimulatedConnection implements Connection {
     this.#limit = bytes;
   }
 
+  get isClosed(): boolean {
+    return !this.#open || this.attachment.state !== "alive";
+  }
+
   send(frame: Uint8Array): boolean {
-    if (!this.#open || this.attachment.state !== "alive") return false;
+    if (this.isClosed) return false;
     if (this.#unsentBytes + frame.length > this.#context.maxUnsentBytes) return false;
     this.#unsentBytes += frame.length;
     this.#dispatch(frame);

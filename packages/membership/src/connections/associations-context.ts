@@ -41,6 +41,8 @@ export interface AssociationCounters {
   receivedBytes: number;
   /** Frames dropped because a buffer or a socket was full. */
   droppedFrames: number;
+  /** Frames dropped because their peer had gone or had no connection. A few are normal when a member leaves. */
+  undeliveredFrames?: number;
   /** Incoming connections refused because of the limits on handshakes. */
   refusedConnections: number;
 }

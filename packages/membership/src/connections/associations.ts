@@ -18,12 +18,13 @@ import { Reconnector } from "./reconnector.js";
  * message, both choose the one that the node with the lower address dialled. Frames are sent only after that, in order.
  */
 export class Associations {
-  readonly counters: AssociationCounters = {
+  readonly counters: Required<AssociationCounters> = {
     sentFrames: 0,
     sentBytes: 0,
     receivedFrames: 0,
     receivedBytes: 0,
     droppedFrames: 0,
+    undeliveredFrames: 0,
     refusedConnections: 0,
   };
   readonly acceptor: Acceptor;
@@ -156,7 +157,7 @@ export class Associations {
       const peer = find(nodeId);
       if (peer !== undefined) this.send(peer, frame);
     } else {
-      this.counters.droppedFrames++;
+      this.counters.undeliveredFrames++;
       this.#reconnector.reach(association);
     }
   }
@@ -279,7 +280,7 @@ export class Associations {
     association.endPause();
     association.endRenewal();
     association.endDoubt();
-    this.counters.droppedFrames += association.buffer.drain().length;
+    this.counters.undeliveredFrames += association.buffer.drain().length;
   }
 
   #association(peer: UniqueNode): Association {
@@ -299,9 +300,8 @@ export class Associations {
     if (isSent) {
       this.counters.sentFrames++;
       this.counters.sentBytes += frame.length;
-    } else {
-      this.counters.droppedFrames++;
-    }
+    } else if (connection.isClosed) this.counters.undeliveredFrames++;
+    else this.counters.droppedFrames++;
     return isSent;
   }
 }

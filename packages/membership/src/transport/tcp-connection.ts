@@ -98,6 +98,10 @@ export class TcpConnection implements Connection {
     if (isFirst && this.#state !== "waiting") this.#listen();
   }
 
+  get isClosed(): boolean {
+    return this.#state !== "open";
+  }
+
   send(frame: Uint8Array, isUrgent = false, isLast = false): boolean {
     if (this.#state !== "open") return false;
     if (!isUrgent) {

@@ -31,6 +31,8 @@ export interface Connection {
   readonly contradiction?: ((claimed: UniqueNode) => string | undefined) | undefined;
   /** The number of received bytes, including those of an incomplete frame. Absent if unknown. */
   readonly received?: number;
+  /** Whether it accepts no more frames. Tells a closed connection from a full one when `send` returns false. */
+  readonly isClosed?: boolean;
   handle(handler: ConnectionHandler): void;
   /**
    * Sends a frame.

@@ -38,7 +38,7 @@ describe("frames sent before there is a connection", () => {
     expect(b.associations.counters).toMatchObject({ receivedFrames: 4, receivedBytes: 5 });
   });
 
-  it("waiting frames are dropped and counted when the peer is no longer wanted", async () => {
+  it("waiting frames count as undelivered, not as a full buffer, when the peer is no longer wanted", async () => {
     const talkers = new Talkers();
     const a = await talkers.add(1);
     const b = await talkers.add(2, 0, false);
@@ -46,12 +46,30 @@ describe("frames sent before there is a connection", () => {
     await talkers.clock.advance(500);
     a.isWanted = () => false;
     await talkers.clock.advance(10_000);
-    expect(a.associations.counters.droppedFrames).toBe(3);
+    expect(a.associations.counters).toMatchObject({ droppedFrames: 0, undeliveredFrames: 3 });
     expect(await talkers.end(a)).toEqual(NOTHING_LEFT);
+  });
+
+  it("urgent frames that find no connection count as undelivered, not as a full buffer", async () => {
+    const talkers = new Talkers();
+    const a = await talkers.add(1);
+    const b = await talkers.add(2, 0, false);
+    for (const text of count(1, 3)) a.associations.sendNow(b.self.id, Buffer.from(text), () => b.self);
+    expect(a.associations.counters).toMatchObject({ droppedFrames: 0, undeliveredFrames: 2 });
   });
 });
 
 describe("a lost connection", () => {
+  it("a frame for a connection that is closing counts as undelivered, not as a full buffer", async () => {
+    const talkers = new Talkers();
+    const [a, b] = await talkers.pair();
+    a.say(b, "1");
+    await talkers.clock.advance(100);
+    a.associations.find(b.self.id)?.connection?.close();
+    a.say(b, "2");
+    expect(a.associations.counters).toMatchObject({ droppedFrames: 0, undeliveredFrames: 1 });
+  });
+
   it("a lost connection is reopened at once while the peer is wanted", async () => {
     const talkers = new Talkers();
     const [a, b] = await talkers.pair();
