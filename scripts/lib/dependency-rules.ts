@@ -64,7 +64,7 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
     external: { "socket.io": ["rollcall-adapter.ts"], "socket.io-adapter": EVERYWHERE },
     nondeterminism: [],
   },
-  schedule: { packages: ["core", "cluster"], external: { croner: ["cron-times.ts"] }, nondeterminism: [] },
+  schedule: { packages: ["core", "join", "cluster"], external: { croner: ["cron-times.ts"] }, nondeterminism: [] },
   management: {
     packages: ["core", "join", "cluster"],
     external: { "prom-client": ["metrics/"] },

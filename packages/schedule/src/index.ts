@@ -6,5 +6,6 @@
 
 export type { ScheduledRun } from "./job-runner.js";
 export type { ScheduleExplanation } from "./node-schedule.js";
+export type { RunOutcome } from "./progress.js";
 export { type RunningSchedule, type Schedule, schedule } from "./schedule.js";
 export type { ScheduleOptions } from "./schedule-options.js";

@@ -1,6 +1,7 @@
 import { type Clock, detached, sleep, type Timer, wallTime } from "@rollcall/core";
 import type { CronTimes } from "./cron-times.js";
-import { MAX_AHEAD_MS, MAX_UNFINISHED, type Progress } from "./progress.js";
+import { MAX_AHEAD_MS, MAX_UNFINISHED, type Progress, type RunOutcome } from "./progress.js";
+import type { RunHistory } from "./run-history.js";
 import type { ResolvedOptions } from "./schedule-options.js";
 
 /** What a run of a job gets. */
@@ -28,6 +29,7 @@ export interface Definition {
 export interface JobRunnerContext extends Omit<Definition, "expression"> {
   readonly clock: Clock;
   readonly fence: () => number;
+  readonly history: RunHistory;
   readonly logger: Record<"info" | "warn" | "error", (details: object, message: string) => void>;
   /** Tells the other nodes. */
   readonly publish: (progress: Progress) => void;
@@ -48,10 +50,14 @@ const MAX_RUNS = 100;
 const WAIT_STEP_MS = 100;
 /** An announcement that takes longer waits for an unreachable member, in milliseconds. */
 const SLOW_ANNOUNCEMENT_MS = 5_000;
+/** The range of the default of `overdueMs`. */
+const OVERDUE_MS = { least: 10_000, most: 3_600_000 };
 
 interface Run {
   readonly at: number;
   readonly startedAt: number;
+  /** By the monotonic clock. */
+  readonly since: number;
   readonly controller: AbortController;
 }
 
@@ -79,6 +85,19 @@ export class JobRunner {
     return this.#running.size;
   }
 
+  /** The oldest run in progress. */
+  get oldest(): { readonly runningMs: number; readonly isOverdue: boolean } | undefined {
+    const { clock, options, times } = this.#context;
+    const [run] = this.#running;
+    if (run === undefined) return undefined;
+    // A late or additional run can begin just before the next time, so it gets the whole interval that follows.
+    const next = options.overlap ? undefined : times.after(run.at);
+    const interval = next === undefined ? Infinity : Math.max(next - run.at, (times.after(next) ?? Infinity) - next);
+    const { overdueMs = Math.min(Math.max(interval, OVERDUE_MS.least), OVERDUE_MS.most) } = options;
+    const runningMs = Math.round(clock.now() - run.since);
+    return { runningMs, isOverdue: runningMs > overdueMs };
+  }
+
   start({ after, last, again = [], of, unfinished = [] }: Progress): void {
     const { clock, logger, name, options, times } = this.#context;
     // Earlier times of a changed expression were never due.
@@ -91,6 +110,7 @@ export class JobRunner {
     for (const at of unfinished) {
       const details = { schedule: name, scheduledAt: new Date(at), runsAgain };
       logger.warn(details, "the node of a scheduled job is gone, and did not report the end of a run");
+      this.#record("lost");
     }
     this.#publish();
     this.#tick();
@@ -122,6 +142,7 @@ export class JobRunner {
     }
     for (const { at } of this.#running) {
       const details = { schedule: name, scheduledAt: new Date(at) };
+      this.#record("lost");
       if (options.guarantee === "at-least-once") {
         this.#again.push(at);
         logger.error(details, "a scheduled job did not end after its signal aborted. The next node runs it again");
@@ -142,7 +163,9 @@ export class JobRunner {
     const of = this.#context.times.fingerprint;
     const isRepeated = this.#context.options.guarantee === "at-least-once";
     const unfinished = [...new Set([...[...this.#running].map(({ at }) => at), ...(isRepeated ? this.#again : [])])];
-    return { after: this.#after, of, unfinished, ...(this.#last !== undefined && { last: this.#last }), ...again };
+    const { last: result } = this.#context.history;
+    const last = this.#last !== undefined && { last: this.#last };
+    return { after: this.#after, of, unfinished, ...last, ...again, ...(result && { result }) };
   }
 
   /** Handles one time, so that many late ones do not block the process. */
@@ -221,19 +244,23 @@ export class JobRunner {
   }
 
   #run(at: number, now: number): void {
-    const { fence, job, logger, name } = this.#context;
-    const run = { at, startedAt: now, controller: new AbortController() };
+    const { clock, fence, job, logger, name } = this.#context;
+    const run = { at, startedAt: now, since: clock.now(), controller: new AbortController() };
     const { signal } = run.controller;
     this.#after = Math.max(this.#after, at);
     this.#last = at;
     this.#running.add(run);
     this.#hasFailed = false;
     this.#publish();
+    // A run that `stop` has given up counts as lost, however it ends.
+    const record = (outcome: RunOutcome, err?: unknown) => this.#running.has(run) && this.#record(outcome, err);
     const failed = (err: unknown) => {
       this.#hasFailed = true;
       const details = { schedule: name, scheduledAt: new Date(at), err };
-      if (!signal.aborted) logger.error(details, "a scheduled job failed");
-      else {
+      if (!signal.aborted) {
+        record("failed", err);
+        logger.error(details, "a scheduled job failed");
+      } else {
         this.#again.push(at);
         logger.info(details, "a scheduled job was interrupted. The next node runs it again");
       }
@@ -250,7 +277,12 @@ export class JobRunner {
       this.#tick();
     };
     // The run outlives a request that calls `runNow`, and its end may start the next one.
-    detached(() => new Promise((resolve) => resolve(job(given))).catch(failed).then(ended));
+    const succeeded = () => record("succeeded");
+    detached(() => new Promise((resolve) => resolve(job(given))).then(succeeded, failed).then(ended));
+  }
+
+  #record(outcome: RunOutcome, thrown?: unknown): void {
+    this.#context.history.record(outcome, wallTime(this.#context.clock), thrown);
   }
 
   #publish(): void {

@@ -2,7 +2,8 @@ import type { ActorRuntime } from "@rollcall/cluster/actors";
 import { DistributedActor } from "@rollcall/cluster/extension";
 import { wallTime } from "@rollcall/core";
 import { type Definition, JobRunner } from "./job-runner.js";
-import { fromText, MAX_AHEAD_MS, type Progress, toText } from "./progress.js";
+import { fromText, MAX_AHEAD_MS, type Progress, type RunOutcome, type RunResult, toNote, toText } from "./progress.js";
+import { RunHistory } from "./run-history.js";
 
 /** A job whose fence may be outdated gets a new one before a run, but at most once in this time. In milliseconds. */
 const NEW_FENCE_MS = 5_000;
@@ -15,12 +16,28 @@ export interface ScheduleExplanation {
   /** The time of the last run, as an ISO date. Undefined before the first one. */
   readonly lastRun: string | undefined;
   readonly nextRun: string | undefined;
+  /** How the last run ended, on any node. Absent before that, and while a node of an older release runs the job. */
+  readonly lastResult?: {
+    readonly outcome: RunOutcome;
+    /** As an ISO date. For a lost run, when the next node took over. */
+    readonly endedAt: string;
+    /** Number of runs that have failed or were lost since the last one that succeeded. */
+    readonly failures: number;
+    /** The message of the error. A node that has joined since may not know it. */
+    readonly error?: string;
+  };
+  /** Number of runs that have ended on this node. A lost run counts on the node that noticed it. */
+  readonly totals?: Readonly<Record<RunOutcome, number>>;
   /** Set on the node that runs the job. */
   readonly here?: {
     /** Number of runs that are in progress. */
     readonly running: number;
     /** Number of times that passed while an earlier run was in progress. */
     readonly skipped: number;
+    /** Age of the oldest run in progress. */
+    readonly runningMs?: number;
+    /** Whether that is more than `overdueMs`. */
+    readonly isOverdue?: boolean;
   };
 }
 
@@ -28,6 +45,7 @@ export interface ScheduleExplanation {
 export class NodeSchedule {
   readonly #services: ActorRuntime;
   readonly #definition: Definition;
+  readonly #history = new RunHistory();
   /** The latest progress that any node has told. */
   #known: Progress | undefined;
   #runner: JobRunner | undefined;
@@ -65,10 +83,12 @@ export class NodeSchedule {
   activate(handedOver: Progress | undefined, fence: () => number): void {
     const { clock, logger } = this.#services.node;
     const { lastRun } = this.#definition.options;
+    this.#history.learn(handedOver?.result, false);
     this.#runner = new JobRunner({
       ...this.#definition,
       clock,
       fence,
+      history: this.#history,
       logger,
       publish: (progress) => this.#publish(progress),
       announce: (progress, { hasFailed, isUnused }) => {
@@ -77,7 +97,7 @@ export class NodeSchedule {
         const isInDoubt = fences !== undefined && (hasFailed || (fences.downs?.() ?? 0) > 0);
         const needsFence = isInDoubt && isUnused && clock.now() >= this.#fencedAt + NEW_FENCE_MS;
         if (needsFence) this.#fencedAt = clock.now();
-        return this.#services.singletons.confirm(this.singleton, toText(progress), needsFence);
+        return this.#services.singletons.confirm(this.singleton, toNote(progress), needsFence);
       },
       onWait: () => this.#services.progressed(),
     });
@@ -120,6 +140,7 @@ export class NodeSchedule {
     if (this.#runner !== undefined) return;
     const now = wallTime(this.#services.node.clock);
     for (const progress of [...texts].map(fromText)) {
+      this.#history.learn(progress.result, progress.after > (this.#after(now) ?? Infinity));
       if (progress.after >= (this.#after(now) ?? 0)) this.#known = progress;
     }
   }
@@ -132,14 +153,17 @@ export class NodeSchedule {
 
   explain(): ScheduleExplanation {
     const { expression, name, options } = this.#definition;
-    const { running = 0, skipped = 0 } = this.#runner ?? {};
+    const { running = 0, skipped = 0, oldest } = this.#runner ?? {};
+    const { last, totals } = this.#history;
     return {
       name,
       expression,
       timezone: options.timezone,
       lastRun: this.lastRun?.toISOString(),
       nextRun: this.nextRun?.toISOString(),
-      ...(this.#runner && { here: { running, skipped } }),
+      ...(last && { lastResult: explainResult(last) }),
+      totals: { ...totals },
+      ...(this.#runner && { here: { running, skipped, ...oldest } }),
     };
   }
 
@@ -149,8 +173,17 @@ export class NodeSchedule {
     this.#withdraw = this.#services.advertise(progressKey(this.#definition.name), toText(progress));
     before();
     // Nodes that do not have the job keep it, too. All that have it may crash before the next one starts.
-    this.#services.singletons.tell(this.singleton, toText(progress));
+    this.#services.singletons.tell(this.singleton, toNote(progress));
   }
+}
+
+function explainResult({
+  endedAt,
+  error,
+  failures,
+  outcome,
+}: RunResult): NonNullable<ScheduleExplanation["lastResult"]> {
+  return { outcome, endedAt: new Date(endedAt).toISOString(), failures, ...(error !== undefined && { error }) };
 }
 
 /** The key under which the node that runs a job advertises its progress. */

@@ -3,6 +3,26 @@ export const MAX_UNFINISHED = 20;
 /** If the last run was later than now by more than this, the clock was wrong then, and not now. */
 export const MAX_AHEAD_MS = 3_600_000;
 
+/** Keeps what a node advertises within its 256 characters. */
+const MAX_COUNT = 36 ** 6 - 1;
+
+export const OUTCOMES = ["succeeded", "failed", "lost"] as const;
+
+/** `failed`: the function threw. `lost`: its node crashed, or left before the function had ended. */
+export type RunOutcome = (typeof OUTCOMES)[number];
+
+/** How the last run ended. */
+export interface RunResult {
+  /** Number of results so far, which orders them. */
+  readonly number: number;
+  readonly outcome: RunOutcome;
+  readonly endedAt: number;
+  /** Number of runs that have failed or were lost since the last one that succeeded. */
+  readonly failures: number;
+  /** What the function threw. */
+  readonly error?: string;
+}
+
 /** How far a schedule has come, in milliseconds since 1970. */
 export interface Progress {
   /** All times up to this one have been run or skipped. */
@@ -15,17 +35,38 @@ export interface Progress {
   readonly unfinished?: readonly number[];
   /** The `fingerprint` of the times that `after` refers to. Older nodes leave it out. */
   readonly of?: number;
+  /** Older nodes leave it out. */
+  readonly result?: RunResult;
 }
 
 /** For other nodes. Older ones read the first two fields. */
-export function toText({ after, last, of, unfinished = [] }: Progress): string {
+export function toText({ after, last, of, result, unfinished = [] }: Progress): string {
   const times = unfinished.slice(0, MAX_UNFINISHED).map((at) => at.toString(36));
-  return `${after}:${last ?? ""}:${of ?? ""}:${times.join(".")}`;
+  return `${after}:${last ?? ""}:${of ?? ""}:${times.join(".")}${result ? `:${resultToText(result)}` : ""}`;
+}
+
+/** Like {@link toText}, with the error. A note can have any characters, and what a node advertises cannot. */
+export function toNote(progress: Progress): string {
+  const error = progress.result?.error;
+  return error === undefined ? toText(progress) : `${toText(progress)}:${error}`;
 }
 
 export function fromText(text: string): Progress {
   const fields = text.split(":");
   const [after = Number.NaN, last, of] = fields.map(Number);
   const unfinished = fields[3] ? fields[3].split(".").map((at) => Number.parseInt(at, 36)) : [];
-  return { after, unfinished, ...(last && { last }), ...(of && { of }) };
+  const result = fields[4] && resultFromText(fields[4], fields.slice(5).join(":"));
+  return { after, unfinished, ...(last && { last }), ...(of && { of }), ...(result && { result }) };
+}
+
+function resultToText({ endedAt, failures, number, outcome }: RunResult): string {
+  const numbers = [OUTCOMES.indexOf(outcome), number % MAX_COUNT, Math.min(failures, MAX_COUNT), Math.floor(endedAt)];
+  return numbers.map((each) => each.toString(36)).join(".");
+}
+
+/** @returns undefined for an outcome that only a newer node knows */
+function resultFromText(text: string, error: string): RunResult | undefined {
+  const [index = -1, number = 0, failures = 0, endedAt = 0] = text.split(".").map((each) => Number.parseInt(each, 36));
+  const outcome = OUTCOMES[index];
+  return outcome && { number, outcome, endedAt, failures, ...(error && { error }) };
 }

@@ -22,6 +22,11 @@ export interface ScheduleOptions {
   /** How long a node that leaves waits for a run to end after it has aborted the run's signal. Default 5,000. */
   readonly stopWithinMs?: number | undefined;
   /**
+   * A run that takes longer is reported as overdue, in `explain()` and in the metrics. It is not aborted. Default: the
+   * interval between two runs, but 10 seconds to one hour; with `overlap`, one hour.
+   */
+  readonly overdueMs?: number | undefined;
+  /**
    * The last run that your program has stored. When a whole cluster starts again, later times count as missed. Default:
    * none, and the schedule begins when the cluster starts.
    */
@@ -36,6 +41,7 @@ export interface ResolvedOptions {
   readonly overlap: boolean;
   readonly guarantee: "at-most-once" | "at-least-once";
   readonly stopWithinMs: number;
+  readonly overdueMs: number | undefined;
   readonly lastRun: Date | undefined;
 }
 
@@ -50,6 +56,7 @@ const RULES: OptionRules<ScheduleOptions> = {
   overlap: optionRule.flag,
   guarantee: optionRule.oneOf("at-most-once", "at-least-once"),
   stopWithinMs: optionRule.atLeast(0, "a number of milliseconds"),
+  overdueMs: optionRule.atLeast(1, "a number of milliseconds"),
   lastRun: {
     what: "a valid Date",
     holds: (value) => value instanceof Date && !Number.isNaN(value.getTime()),
@@ -75,5 +82,6 @@ export function resolveOptions(name: string, given: ScheduleOptions): ResolvedOp
   if (unknown !== undefined) throw refuse(`there is no option ${unknown}: ${listNames(unknown, Object.keys(RULES))}`);
   checkValues(given, RULES, (option, what, shown) => refuse(`${option} is ${shown}; it has to be ${what}.`));
   const { timezone = "UTC", missed = "skip", lateMs = 60_000, overlap = false, stopWithinMs = 5_000, lastRun } = given;
-  return { timezone, missed, lateMs, overlap, guarantee: given.guarantee ?? "at-most-once", stopWithinMs, lastRun };
+  const { guarantee = "at-most-once", overdueMs } = given;
+  return { timezone, missed, lateMs, overlap, guarantee, stopWithinMs, overdueMs, lastRun };
 }

@@ -3,7 +3,7 @@ import { ActorError, type ActorSystem, actorsOf, OWNERSHIP_LIMITS } from "@rollc
 import { describeValue, wallTime } from "@rollcall/core";
 import { CronTimes } from "./cron-times.js";
 import type { ScheduledRun } from "./job-runner.js";
-import { NodeSchedule, progressKey, ScheduleActor } from "./node-schedule.js";
+import { NodeSchedule, progressKey, ScheduleActor, type ScheduleExplanation } from "./node-schedule.js";
 import { resolveOptions, type ScheduleOptions } from "./schedule-options.js";
 
 /** A schedule as this node sees it. */
@@ -37,7 +37,7 @@ const known = new WeakMap<ActorRuntime, Map<string, NodeSchedule | undefined>>()
  *
  * @param name the same on all nodes: letters, digits and `_ - .`
  * @param expression five fields from minute to day of the week, or six with seconds first
- * @param job may throw: that is logged, and the next run takes place as usual
+ * @param job may throw: that is logged and reported, and the next run takes place as usual
  * @throws ActorError `INVALID_OPTION`, `NAME_TAKEN` if this node has a schedule of that name, or `SHUT_DOWN`
  */
 export function schedule(
@@ -94,10 +94,18 @@ function schedulesOf(services: ActorRuntime): Map<string, NodeSchedule | undefin
   const existing = known.get(services);
   if (existing !== undefined) return existing;
   const schedules = new Map<string, NodeSchedule | undefined>();
-  services.explainWith("schedule", () => [...schedules.values()].flatMap((each) => each?.explain() ?? []));
+  services.explainWith("schedule", () => {
+    const jobs = [...schedules.values()].flatMap((each) => each?.explain() ?? []);
+    // Reports and metrics cut long lists.
+    return jobs.sort((a, b) => Number(hasTrouble(b)) - Number(hasTrouble(a)));
+  });
   services.onStop(() => {
     for (const each of schedules.values()) each?.end();
   });
   known.set(services, schedules);
   return schedules;
+}
+
+function hasTrouble({ here, lastResult }: ScheduleExplanation): boolean {
+  return here?.isOverdue === true || (lastResult?.failures ?? 0) > 0;
 }

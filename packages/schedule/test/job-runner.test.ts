@@ -4,6 +4,7 @@ import { VirtualClock } from "@rollcall/testkit";
 import { expect, it } from "vitest";
 import { CronTimes } from "../src/cron-times.js";
 import { JobRunner } from "../src/job-runner.js";
+import { RunHistory } from "../src/run-history.js";
 import { resolveOptions } from "../src/schedule-options.js";
 
 /** A runner of a job for every minute, on a clock that can be set. */
@@ -19,6 +20,7 @@ function everyMinute(onRun = () => {}) {
   const ignore = () => {};
   const runner = new JobRunner({
     ...{ name: "job", clock, times: new CronTimes("job", "* * * * *", "UTC", virtual.wallTime()) },
+    history: new RunHistory(),
     options: resolveOptions("job", {}),
     job: ({ scheduledAt }) => {
       runs.push(scheduledAt.toISOString().slice(0, 16));

@@ -81,7 +81,12 @@ describe("a schedule", () => {
     const common = { name: "job", expression: "0 * * * *", timezone: "Europe/Berlin" };
     const known = { ...common, lastRun: "2027-06-01T09:00:00.000Z", nextRun: "2027-06-01T10:00:00.000Z" };
     const explained = nodes.map(({ cluster }) => cluster.explain().actors?.extensions?.schedule);
-    expect(explained).toEqual([[{ ...known, here: { running: 0, skipped: 0 } }], [known]]);
+    const lastResult = { outcome: "succeeded", endedAt: expect.stringMatching(/^2027-06-01T09:00:00/), failures: 0 };
+    const totals = { succeeded: 0, failed: 0, lost: 0 };
+    expect(explained).toEqual([
+      [{ ...known, lastResult, totals: { ...totals, succeeded: 1 }, here: { running: 0, skipped: 0 } }],
+      [{ ...known, lastResult, totals }],
+    ]);
   });
 
   it("refuses what it cannot run", async () => {

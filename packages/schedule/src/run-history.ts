@@ -1,0 +1,44 @@
+import { describeThrown } from "@rollcall/core";
+import { withoutSecrets } from "@rollcall/join/scheduler";
+import type { RunOutcome, RunResult } from "./progress.js";
+
+/** All members receive the error with each run. */
+const MAX_ERROR_LENGTH = 300;
+
+/** How the runs of a job have ended: the last one on any node, and the totals of this node. */
+export class RunHistory {
+  readonly totals: Record<RunOutcome, number> = { succeeded: 0, failed: 0, lost: 0 };
+  last: RunResult | undefined;
+
+  /** A run has ended on this node, or this node has found that one was lost. */
+  record(outcome: RunOutcome, endedAt: number, thrown?: unknown): void {
+    const { number = 0, failures = 0 } = this.last ?? {};
+    this.totals[outcome]++;
+    this.last = {
+      number: number + 1,
+      outcome,
+      endedAt,
+      failures: outcome === "succeeded" ? 0 : failures + 1,
+      ...(outcome === "failed" && { error: describe(thrown) }),
+    };
+  }
+
+  /**
+   * Takes the result that another node reports, unless it is outdated.
+   *
+   * @param isAhead whether that node has come further in the schedule. A node of an older release reports no result then
+   */
+  learn(result: RunResult | undefined, isAhead: boolean): void {
+    const known = this.last;
+    if (result !== undefined && result.number === known?.number) this.last = { ...known, ...result };
+    else if (isAhead || (result?.number ?? 0) > (known?.number ?? 0)) this.last = result;
+  }
+}
+
+function describe(thrown: unknown): string {
+  const text = withoutSecrets(describeThrown(thrown));
+  return (text.length > MAX_ERROR_LENGTH ? `${text.slice(0, MAX_ERROR_LENGTH)}…` : text).replace(
+    /\p{Surrogate}/gu,
+    "\ufffd",
+  );
+}
