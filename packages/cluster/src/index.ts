@@ -83,6 +83,7 @@ export type { HostChoice } from "./host-choice.js";
 export { type LeaseOptions, lease } from "./lease/lease.js";
 export type { LeaseCheckState } from "./lease/lease-check.js";
 export type { LeaseExplanation } from "./lease/node-leases.js";
+export type { ProgramLeases } from "./lease/user-leases.js";
 export type { ClusterEvent, LaggedEvent, SnapshotEvent } from "./node/cluster-events.js";
 export type { Termination } from "./node/running-node.js";
 export { type ClusterSettings, defaultSettings } from "./settings.js";

@@ -1,6 +1,7 @@
 import type { FenceFloor, FenceSource } from "@rollcall/actors";
-import { Alarm, type Clock, exponentialBackoff, type Random, sleep } from "@rollcall/core";
+import { Alarm, type Clock, describeThrown, exponentialBackoff, type Random, sleep } from "@rollcall/core";
 import type { Lease } from "@rollcall/core/lease";
+import { withoutSecrets } from "@rollcall/join/scheduler";
 import { type ClusterChange, guardedAcquire, guardedRelease, type Logger } from "@rollcall/membership";
 
 /** How many owners can follow each other between two tokens. */
@@ -23,6 +24,8 @@ export interface FencesContext {
  * partition.
  */
 export class Fences implements FenceSource {
+  /** Why the last request failed, as long as a token is needed. */
+  problem: string | undefined;
   readonly #context: FencesContext;
   readonly #listeners: (() => void)[] = [];
   readonly #stopping = new AbortController();
@@ -107,11 +110,13 @@ export class Fences implements FenceSource {
           continue;
         }
       } catch (err) {
+        if (!signal.aborted) this.problem = withoutSecrets(describeThrown(err));
         if (!signal.aborted && failures === 0)
           logger.warn({ lease: lease.name, err }, "new singletons and entities get no fence");
       }
       await sleep(clock, RETRY.delayMs(++failures, random), signal);
     }
+    this.problem = undefined;
     this.#isAsking = false;
   }
 

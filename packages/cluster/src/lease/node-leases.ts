@@ -5,7 +5,7 @@ import type { ClusterSettings } from "../settings.js";
 import { Fences } from "./fences.js";
 import { noLease } from "./lease.js";
 import { LeaseCheck, type LeaseCheckState } from "./lease-check.js";
-import { UserLeases } from "./user-leases.js";
+import { type ProgramLeases, UserLeases } from "./user-leases.js";
 
 /** A registry that gives leases, for `explain()`. */
 export interface LeaseExplanation {
@@ -17,6 +17,10 @@ export interface LeaseExplanation {
   readonly problem: string | undefined;
   /** The keys that this node holds or asks for. */
   readonly keys: readonly { readonly key: string; readonly state: LeaseState }[];
+  /** Why requests for a lease of the program or for a fence fail at present. */
+  readonly requestProblem?: string;
+  /** Absent until the program calls `lease()`. */
+  readonly program?: ProgramLeases;
 }
 
 export interface NodeLeasesContext {
@@ -106,7 +110,10 @@ export class NodeLeases {
         ...(user?.held ?? []).map((key) => ({ key, state: "held" as const })),
         ...(user?.waiting ?? []).map((key) => ({ key, state: "asking" as const })),
       ];
-      return { name: checked.name, check: state, problem, keys };
+      const program = user?.explain();
+      const requestProblem = user && (user.problem ?? this.fences?.problem);
+      const optional = { ...(requestProblem && { requestProblem }), ...(program && { program }) };
+      return { name: checked.name, check: state, problem, keys, ...optional };
     });
   }
 }

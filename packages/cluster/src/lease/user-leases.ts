@@ -1,5 +1,6 @@
-import { exponentialBackoff, isDiscoveryError, sleep } from "@rollcall/core";
+import { describeThrown, exponentialBackoff, isDiscoveryError, sleep } from "@rollcall/core";
 import type { HeldLease } from "@rollcall/core/lease";
+import { withoutSecrets } from "@rollcall/join/scheduler";
 import { ClusterError, guardedAcquire, guardedRelease, requireArgument } from "@rollcall/membership";
 import type { FencesContext } from "./fences.js";
 
@@ -11,6 +12,18 @@ const WHILE_TAKEN_MS = 500;
 const MAX_REQUESTS = 64;
 /** The share of `ttlMs` that a holder has to end its work after `lost` has aborted. */
 const GRACE = 0.2;
+/** Number of lost leases that are remembered. */
+const MAX_LOSSES = 10;
+
+/** The leases of the program on one node, for `explain()`. */
+export interface ProgramLeases {
+  readonly held: number;
+  readonly waiting: number;
+  /** Number of leases that were lost while the program held them. A leave loses none. */
+  readonly lost: number;
+  /** The last ten of them, newest first, and each key once. */
+  readonly losses: readonly { readonly key: string; readonly reason: string; readonly agoMs: number }[];
+}
 
 export interface UserLeasesContext extends Omit<FencesContext, "key"> {
   /** The key in the registry for a name of the program. */
@@ -36,6 +49,10 @@ export class UserLeases {
   #requests = 0;
   /** The number of waits whose last request has failed. */
   #failing = 0;
+  #lastProblem = "";
+  #lost = 0;
+  /** Newest first. */
+  #losses: readonly { readonly key: string; readonly reason: string; readonly at: number }[] = [];
   #ending: ClusterError | undefined;
   #releaseAt = Infinity;
 
@@ -49,6 +66,19 @@ export class UserLeases {
 
   get waiting(): string[] {
     return [...this.#waiting.values()];
+  }
+
+  /** Why requests fail, as long as the program waits for one that has failed. */
+  get problem(): string | undefined {
+    return this.#failing > 0 ? this.#lastProblem : undefined;
+  }
+
+  /** @returns undefined if the program has never asked for a lease */
+  explain(): ProgramLeases | undefined {
+    if (this.#requests === 0) return undefined;
+    const now = this.#context.clock.now();
+    const losses = this.#losses.map(({ at, key, reason }) => ({ key, reason, agoMs: Math.round(now - at) }));
+    return { held: this.#held.size, waiting: this.#waiting.size, lost: this.#lost, losses };
   }
 
   /** Waits until the key is free, however long the registry does not answer. */
@@ -120,6 +150,7 @@ export class UserLeases {
           signal.throwIfAborted();
           // Waiting does not mend these.
           if (isDiscoveryError(err) && (err.code === "INVALID_OPTION" || err.code === "DISPOSED")) throw err;
+          this.#lastProblem = withoutSecrets(describeThrown(err));
           if (failures++ === 0 && this.#failing++ === 0)
             logger.warn({ lease: lease.name, key, err }, "a registry did not give a lease");
           pauseMs = AFTER_FAILURE.delayMs(failures, random);
@@ -182,12 +213,19 @@ export class UserLeases {
     this.#held.set(kept, (reason) => losing.abort(reason));
     // A lost lease expires by itself, which leaves the work the rest of its time.
     const onLost = () => {
+      if (this.#ending === undefined && released === undefined) this.#noteLoss(key, held.lost.reason);
       forget();
       losing.abort(held.lost.reason);
     };
     if (held.lost.aborted) onLost();
     else held.lost.addEventListener("abort", onLost, { once: true });
     return kept;
+  }
+
+  #noteLoss(key: string, thrown: unknown): void {
+    const loss = { key, reason: withoutSecrets(describeThrown(thrown)), at: this.#context.clock.now() };
+    this.#lost++;
+    this.#losses = [loss, ...this.#losses.filter((each) => each.key !== key)].slice(0, MAX_LOSSES);
   }
 }
 
