@@ -1,4 +1,5 @@
 import { type ActorServices, Queue, Unreadable } from "@rollcall/cluster/extension";
+import type { OnDrop } from "./dropped-messages.js";
 import type { Messages } from "./messages.js";
 import type { Subscriber } from "./receiver.js";
 
@@ -26,6 +27,7 @@ export interface QueueOptions<T> {
   readonly overflow: Overflow;
   /** @throws if the value is not valid, which is reported as a gap */
   readonly validate: (value: unknown) => T;
+  readonly onDrop?: OnDrop | undefined;
 }
 
 /** Maximum size of the messages in one queue, in bytes. A single message can be larger. */
@@ -92,8 +94,10 @@ export class EventQueue<T> implements AsyncIterator<TopicEvent<T>, undefined>, S
       this.#bytes += messages.bytes;
     }
     if (messages.size > room) {
+      const accepted = this.length;
       if (overflow === "drop-oldest") this.#dropOldest();
       else this.miss(messages.size - end);
+      this.#options.onDrop?.("overflow", overflow === "drop-oldest" ? accepted - this.length : messages.size - end);
       if (overflow === "end") this.end();
     }
     this.#serve();
@@ -204,12 +208,17 @@ export class EventQueue<T> implements AsyncIterator<TopicEvent<T>, undefined>, S
       this.#shift();
     }
     this.#taken++;
-    if (value instanceof Unreadable) return { kind: "gap", missed: 1, from };
+    if (value instanceof Unreadable) return this.#invalid(from);
     try {
       return { kind: "message", value: this.#options.validate(value), from };
     } catch {
-      return { kind: "gap", missed: 1, from };
+      return this.#invalid(from);
     }
+  }
+
+  #invalid(from: string): Gap {
+    this.#options.onDrop?.("invalid", 1);
+    return { kind: "gap", missed: 1, from };
   }
 
   #dropOldest(): void {

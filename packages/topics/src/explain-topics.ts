@@ -18,7 +18,12 @@ export function explainTopics(
     const subscribedBy = [...(publishers.get(name)?.subscribers ?? [])].map((id) => nameOf(services, id));
     return [name, { subscribedBy, subscribersHere: subscribers?.size ?? 0, received, missed, waiting }];
   });
-  return { topics: Object.fromEntries(topics), more: Math.max(0, names.length - EXPLAINED) };
+  const totals = { subscribers: 0, waiting: 0 };
+  for (const { subscribers } of receivers.values()) {
+    totals.subscribers += subscribers.size;
+    for (const { length } of subscribers) totals.waiting += length;
+  }
+  return { topics: Object.fromEntries(topics), more: Math.max(0, names.length - EXPLAINED), ...totals };
 }
 
 /** The node with an id, as text. */

@@ -8,6 +8,7 @@ import {
 } from "@rollcall/cluster/extension";
 import { Alarm } from "@rollcall/core";
 import { Dispatcher } from "./dispatcher.js";
+import { DroppedMessages, type OnDrop } from "./dropped-messages.js";
 import { explainTopics, nameOf } from "./explain-topics.js";
 import { HeldPublishes } from "./held-publishes.js";
 import { StampClock, type TopicState } from "./last-value.js";
@@ -47,6 +48,7 @@ export class NodeTopics {
   readonly #held: HeldPublishes;
   readonly #stamps: StampClock;
   readonly #dispatcher: Dispatcher;
+  readonly #dropped: DroppedMessages;
   #published = 0;
   #isReviewing = false;
   #isStopped = false;
@@ -57,6 +59,7 @@ export class NodeTopics {
     this.services = services;
     this.#context = context;
     this.#peers = peers;
+    this.#dropped = new DroppedMessages(clock);
     this.#publishers = new Publishers({ services, peers });
     this.#stamps = new StampClock(services);
     this.#dispatcher = new Dispatcher({
@@ -95,7 +98,11 @@ export class NodeTopics {
       stop: () => this.#stop(),
       explain: () => {
         const unconfirmed = this.#subscriptions.unconfirmed().map((id) => nameOf(services, id));
-        return { ...explainTopics(services, this.#publishers, this.#receivers), unconfirmed };
+        return {
+          ...explainTopics(services, this.#publishers, this.#receivers),
+          unconfirmed,
+          ...this.#dropped.explain(),
+        };
       },
       earlier: { topic: "$topics", greeting: () => toWire(subscribe(this.#subscriptions.log.after(0))) },
     });
@@ -192,6 +199,10 @@ export class NodeTopics {
     receiver.isReady = true;
   }
 
+  dropsOf(name: string): OnDrop {
+    return (reason, messages) => this.#dropped.add(name, reason, messages);
+  }
+
   /** Asks all members again what they keep of a topic. */
   refresh(name: string): void {
     this.#subscriptions.log.add(name);
@@ -222,7 +233,7 @@ export class NodeTopics {
     if (this.#isStopped) throw stopped();
     let receiver = this.#receivers.get(name);
     if (receiver === undefined) {
-      receiver = new Receiver(this.services, () => this.refresh(name));
+      receiver = new Receiver(this.services, () => this.refresh(name), this.dropsOf(name));
       this.#receivers.set(name, receiver);
       this.#publishers.patterns.count(name, 1);
       this.refresh(name);

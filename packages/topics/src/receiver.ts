@@ -1,4 +1,5 @@
 import { type ActorServices, type BatchReader, Unreadable } from "@rollcall/cluster/extension";
+import type { OnDrop } from "./dropped-messages.js";
 import { LastValue } from "./last-value.js";
 import { EncodedMessages, type Messages, ownMessage } from "./messages.js";
 import type { Batch } from "./topic-message.js";
@@ -27,6 +28,7 @@ export class Receiver {
   readonly subscribers = new Set<Subscriber>();
   readonly #services: ActorServices;
   readonly #onStale: () => void;
+  readonly #onDrop: OnDrop;
   readonly #sources = new Map<string, Source>();
   /** Number of messages that this node has received, and that it has missed. */
   received = 0;
@@ -37,9 +39,10 @@ export class Receiver {
   last: LastValue | undefined;
 
   /** @param onStale called if the last value may be among messages that were missed */
-  constructor(services: ActorServices, onStale: () => void) {
+  constructor(services: ActorServices, onStale: () => void, onDrop: OnDrop) {
     this.#services = services;
     this.#onStale = onStale;
+    this.#onDrop = onDrop;
   }
 
   get isUnused(): boolean {
@@ -131,6 +134,7 @@ export class Receiver {
 
   #miss(missed: number, from: string): void {
     this.missed += missed;
+    this.#onDrop("missed", missed);
     for (const subscriber of this.subscribers) subscriber.miss(missed, from);
   }
 }

@@ -1,5 +1,6 @@
 import type { ActorServices } from "@rollcall/cluster/extension";
 import { type OptionRule, optionRule } from "@rollcall/core";
+import type { OnDrop } from "./dropped-messages.js";
 import { EventQueue, type Overflow, type TopicEvent } from "./event-queue.js";
 import { checkOptions, refuseListener, signalRule } from "./topic-options.js";
 
@@ -31,6 +32,7 @@ const RULES = Object.freeze({
 export interface EventSource<T> {
   readonly services: ActorServices;
   readonly validate: (value: unknown) => T;
+  readonly onDrop?: OnDrop;
   /** Resolves when the subscription is ready. */
   readonly begin: (queue: EventQueue<T>) => Promise<void>;
   readonly end: (queue: EventQueue<T>) => void;
@@ -47,10 +49,14 @@ export function subscription<T>(
   const { capacity = 100_000, overflow = "drop-oldest", signal } = options;
   const close = () => queue.close();
   const { turns } = source.services.node;
-  const queue = new EventQueue<T>(turns, { capacity, overflow, validate: source.validate }, () => {
-    signal?.removeEventListener("abort", close);
-    source.end(queue);
-  });
+  const queue = new EventQueue<T>(
+    turns,
+    { capacity, overflow, validate: source.validate, onDrop: source.onDrop },
+    () => {
+      signal?.removeEventListener("abort", close);
+      source.end(queue);
+    },
+  );
   const ready = source.begin(queue);
   // A program that only reads events does not handle the rejection.
   ready.catch(() => {});

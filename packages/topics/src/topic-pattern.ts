@@ -46,6 +46,7 @@ export function topicPattern<T = unknown>(
       const [name, value] = list(carried);
       return { topic: text(name), value: validate(value) };
     },
+    onDrop: topics.dropsOf(carrier),
     begin: topics.subscribe.bind(topics, carrier),
     end: topics.unsubscribe.bind(topics, carrier),
   };

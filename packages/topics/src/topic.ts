@@ -63,6 +63,7 @@ export function topic<T = unknown>(system: ActorSystem, name: string, options: T
   const source = {
     services: topics.services,
     validate,
+    onDrop: topics.dropsOf(name),
     begin(subscriber: Subscriber) {
       if (!literal && looksLikePattern(name)) warnOfPattern(topics, name);
       if (keepLast) topics.keepLast(name);
