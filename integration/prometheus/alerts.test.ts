@@ -1,4 +1,3 @@
-import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findPrometheus, PrometheusServer } from "../servers/prometheus.ts";
@@ -6,17 +5,11 @@ import { findServer } from "../servers/report.ts";
 import { run } from "../servers/run.ts";
 import { dashboardExpressions } from "./dashboard.ts";
 import { MeteredCluster } from "./metered-cluster.ts";
+import { hastyRules, RULES } from "./rules.ts";
 
 const prometheus = await findServer("prometheus", findPrometheus);
 
-const RULES = fileURLToPath(new URL("../../packages/management/prometheus/rollcall.rules.yaml", import.meta.url));
 const CASES = fileURLToPath(new URL("rules.test.yaml", import.meta.url));
-
-/** The rules with seconds in place of minutes. */
-async function hastyRules(): Promise<string> {
-  const rules = await readFile(RULES, "utf8");
-  return rules.replaceAll(/for: \d+m/g, "for: 1s").replaceAll(/\[\d+m\]/g, "[10s]");
-}
 
 describe.skipIf(prometheus === undefined)("the alert rules", () => {
   const { programs, env } = prometheus ?? { programs: { promtool: "" }, env: {} };
@@ -32,10 +25,11 @@ describe.skipIf(prometheus === undefined)("the alert rules", () => {
 });
 
 describe.skipIf(prometheus === undefined)("a Prometheus server that scrapes a cluster", () => {
-  it("has data for the whole dashboard, and an alert when a node is killed", async () => {
+  it("has data for the whole dashboard, and alerts for a failing method, a failing job and a killed node", async () => {
     if (prometheus === undefined) return;
-    const cluster = await MeteredCluster.start(3);
+    const cluster = new MeteredCluster();
     onTestFinished(() => cluster[Symbol.asyncDispose]());
+    await cluster.start(3, { isBroken: true });
     const targets = cluster.nodes.map(({ target }) => target);
     const server = await PrometheusServer.start(prometheus, {
       targets,
@@ -50,6 +44,11 @@ describe.skipIf(prometheus === undefined)("a Prometheus server that scrapes a cl
     }
     const firing = async (name: string) =>
       (await server.alerts()).filter(({ labels, state }) => labels.alertname === name && state === "firing");
+    const summaries = async (name: string) => (await firing(name)).map(({ annotations }) => annotations.summary);
+    await expect.poll(() => summaries("RollcallCallsFailing")).toEqual(["100% of the calls to Clerk.refuse fail."]);
+    await expect
+      .poll(() => summaries("RollcallJobFailing"))
+      .toEqual([expect.stringContaining("The job report of shop")]);
     expect(await firing("RollcallMemberUnreachable")).toEqual([]);
 
     await third?.process.kill();

@@ -10,34 +10,51 @@ export interface NodeOptions {
   /** Of all nodes. */
   readonly ports: readonly number[];
   readonly token: string;
+  readonly managementPort: number;
+  /** Whether a method and a job fail. Otherwise there are only errors of the domain. */
+  readonly isBroken: boolean;
 }
+
+interface MeteredNode {
+  readonly address: string;
+  /** The address of its management server. */
+  readonly target: string;
+  readonly process: Child;
+  readonly options: NodeOptions;
+}
+
+const TOKEN = "token-of-the-test";
 
 /** Processes that form a cluster, call each other and have metrics. */
 export class MeteredCluster implements AsyncDisposable {
-  readonly token = "token-of-the-test";
-  /** The address of each node, and that of its management server. */
-  readonly nodes: readonly { readonly address: string; readonly target: string; readonly process: Child }[];
-
-  private constructor(nodes: MeteredCluster["nodes"]) {
-    this.nodes = nodes;
-  }
+  readonly token = TOKEN;
+  readonly nodes: MeteredNode[] = [];
+  readonly #processes: Child[] = [];
 
   /** Resolves when all nodes are up. */
-  static async start(size: number): Promise<MeteredCluster> {
+  async start(size: number, { isBroken }: Pick<NodeOptions, "isBroken">): Promise<void> {
     const ports = await Promise.all(Array.from({ length: size }, freePort));
-    const token = "token-of-the-test";
-    const started = ports.map((port) => {
-      const options: NodeOptions = { port, ports, token };
-      return { port, process: new Child([process.execPath, PROGRAM, JSON.stringify(options)]) };
-    });
-    const nodes = started.map(async ({ port, process }) => {
-      const target = await process.line((line) => /^127\.0\.0\.1:\d+$/.test(line));
-      return { address: `127.0.0.1:${port}`, target, process };
-    });
-    return new MeteredCluster(await Promise.all(nodes));
+    const started = ports.map(async (port) =>
+      this.#startNode({ port, ports, token: TOKEN, managementPort: await freePort(), isBroken }),
+    );
+    this.nodes.push(...(await Promise.all(started)));
+  }
+
+  /** Lets a node leave, and resolves when its successor at the same addresses is up. */
+  async restart(index: number): Promise<void> {
+    const { options, process } = this.nodes[index] as MeteredNode;
+    await process.kill("SIGTERM");
+    this.nodes[index] = await this.#startNode(options);
+  }
+
+  async #startNode(options: NodeOptions): Promise<MeteredNode> {
+    const child = new Child([process.execPath, PROGRAM, JSON.stringify(options)]);
+    this.#processes.push(child);
+    const target = await child.line((line) => /^127\.0\.0\.1:\d+$/.test(line));
+    return { address: `127.0.0.1:${options.port}`, target, process: child, options };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.nodes.map(({ process }) => process.kill("SIGKILL")));
+    await Promise.all(this.#processes.map((child) => child.kill("SIGKILL")));
   }
 }

@@ -113,7 +113,7 @@ tests:
           - exp_labels: { system: shop, actor_class: Clerk, method: place, severity: warning }
             exp_annotations:
               summary: 10% of the calls to Clerk.place fail.
-              description: "The label `code` of rollcall_call_errors_total says why. REMOTE_ERROR: the method throws."
+              description: "The label `code` of rollcall_call_errors_total says why. REMOTE_ERROR: the method throws. Give errors of the domain `expected: true`."
               runbook_url: docs/guide/metrics.md#rollcallcallsfailing
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -135,6 +135,8 @@ tests:
         values: 0.2x20
       - series: rollcall_event_loop_delay_seconds{system="shop", address="a:1", quantile="1", job="shop", instance="a:2"}
         values: 0.3x20
+      - series: rollcall_node_up{system="shop", address="a:1", job="shop", instance="a:2"}
+        values: 1x20
       - series: rollcall_node_up{system="shop", address="b:1", job="shop", instance="b:2"}
         values: 1x20
       - series: nodejs_eventloop_lag_p99_seconds{job="shop", instance="b:2"}
@@ -163,3 +165,78 @@ tests:
         exp_samples:
           - labels: '{address="a:1"}'
             value: 1
+
+  - name: a rolling restart, whose passing states the scrapes happen to see
+    interval: 30s
+    input_series:
+      - series: rollcall_node_up{system="shop", address="a:1", job="shop", instance="a:2"}
+        values: 1 1 1 0 stale _ _ _
+      - series: rollcall_node_up{system="shop", address="b:1", job="shop", instance="b:2"}
+        values: _ _ _ 0 1 1 1 1
+      - series: rollcall_node_leader{system="shop", address="a:1"}
+        values: 1 1 1 0 stale _ _ _
+      - series: rollcall_node_leader{system="shop", address="b:1"}
+        values: _ _ _ 0 1 1 1 1
+      - series: rollcall_node_leader{system="shop", address="c:1"}
+        values: 0 0 1 0 0 1 0 0
+      - series: rollcall_singletons_without_instance{system="shop", address="b:1"}
+        values: _ _ _ 1 0 1 0 0
+      - series: nodejs_eventloop_lag_p99_seconds{job="shop", instance="b:2"}
+        values: _ _ _ 0.5 0 0 0 0
+      - series: rollcall_dropped_total{system="shop", address="c:1", kind="undelivered_frames"}
+        values: 0+1x7
+      - series: rollcall_call_duration_seconds_count{system="shop", address="c:1", actor_class="Auction", method="bid"}
+        values: 0+100x7
+      - series: rollcall_call_expected_errors_total{system="shop", address="c:1", actor_class="Auction", method="bid"}
+        values: 0+90x7
+    promql_expr_test:
+      - expr: count_over_time(ALERTS[10m])
+        eval_time: 3m30s
+
+  - name: a job that goes on failing after it has moved, one that failed once, and one that hangs
+    interval: 30s
+    input_series:
+      - series: rollcall_job_consecutive_failures{system="shop", address="a:1", schedule="backup"}
+        values: 1x5 stale
+      - series: rollcall_job_consecutive_failures{system="shop", address="b:1", schedule="backup"}
+        values: _x4 1x10 0x10
+      - series: rollcall_job_consecutive_failures{system="shop", address="b:1", schedule="mail"}
+        values: 0 1 0x20
+      - series: rollcall_job_overdue{system="shop", address="b:1", schedule="report"}
+        values: 1x20
+      - series: rollcall_job_overdue{system="shop", address="b:1", schedule="mail"}
+        values: 0x20
+    promql_expr_test:
+      - expr: count by (alertname, schedule) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - labels: '{alertname="RollcallJobFailing", schedule="backup"}'
+            value: 1
+          - labels: '{alertname="RollcallJobOverdue", schedule="report"}'
+            value: 1
+      - expr: ALERTS{alertname="RollcallJobFailing"}
+        eval_time: 9m
+
+  - name: one lost lease, a registry that gives none, and one burst of dropped messages
+    interval: 30s
+    input_series:
+      - series: rollcall_leases_lost_total{system="shop", address="a:1"}
+        values: 0 0 1x60
+      - series: rollcall_lease_registry_failing{system="shop", address="b:1", registry="etcd(shop)"}
+        values: 1x14 0x50
+      - series: rollcall_topic_dropped_messages_total{system="shop", address="c:1", reason="overflow"}
+        values: 0 0 70x60
+      - series: rollcall_topic_dropped_messages_total{system="shop", address="c:1", reason="missed"}
+        values: 0x60
+    promql_expr_test:
+      - expr: count by (alertname, address) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - labels: '{alertname="RollcallLeaseLost", address="a:1"}'
+            value: 1
+          - labels: '{alertname="RollcallLeaseRegistryFailing", address="b:1"}'
+            value: 1
+          - labels: '{alertname="RollcallTopicMessagesDropped", address="c:1"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 20m

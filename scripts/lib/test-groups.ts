@@ -98,6 +98,7 @@ export const NIGHTLY_TESTS: readonly string[] = [
   "packages/conformance/test/broken-adapters.test.ts",
   // Many nodes, or a long time under load.
   "integration/cluster/fifty-systems.test.ts",
+  "integration/prometheus/rolling-restarts.test.ts",
   "integration/soak/",
   "packages/cluster/test/scenarios/scale.test.ts",
   "packages/management/test/nodes/scale.test.ts",

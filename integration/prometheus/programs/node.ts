@@ -1,11 +1,15 @@
 /**
- * A node with metrics that calls actors of all nodes. The argument is its options as JSON. It prints the address of its
+ * A node with metrics that calls actors, and has a job, a lease and a topic. The argument is its options as JSON. It prints the address of its
  * management server when it is up.
  */
-import { ClusterSystem, noDowning } from "@rollcall/cluster";
+import { ClusterSystem, lease, noDowning } from "@rollcall/cluster";
 import { type ActorRef, DistributedActor, receptionKey } from "@rollcall/cluster/actors";
+import { inMemoryLease } from "@rollcall/core/lease";
+import { entities } from "@rollcall/entities";
 import { managementServer } from "@rollcall/management";
+import { schedule } from "@rollcall/schedule";
 import { staticDiscovery } from "@rollcall/static";
+import { topic } from "@rollcall/topics";
 import type { NodeOptions } from "../metered-cluster.ts";
 
 /** Interval between the calls, in milliseconds. */
@@ -21,22 +25,49 @@ class Clerk extends DistributedActor.with("place", "refuse") {
   }
 }
 
-const { port, ports, token } = JSON.parse(process.argv[2] ?? "") as NodeOptions;
+class BidTooLow extends Error {
+  readonly expected = true;
+}
+
+class Auction extends DistributedActor.with("bid") {
+  bid(amount: number): void {
+    if (amount % 3 === 0) throw new BidTooLow("the bid is too low");
+    if (amount % 3 === 1) throw Object.assign(new Error("no such auction"), { status: 404 });
+  }
+}
+
+const { isBroken, managementPort, port, ports, token } = JSON.parse(process.argv[2] ?? "") as NodeOptions;
 const system = await ClusterSystem.start("shop", (settings) => {
   settings.node.port = port;
   settings.discovery = staticDiscovery(ports.map((other) => `127.0.0.1:${other}`));
   settings.downing = noDowning();
+  settings.lease = inMemoryLease();
 });
-const server = await managementServer(system, { port: 0, token, requireToken: true });
+const server = await managementServer(system, { port: managementPort, token, requireToken: true });
 const clerks = receptionKey<Clerk>("clerks");
 system.receptionist.register(clerks, system.spawn(Clerk));
+const auctions = entities(system).host("auction", Auction);
+const bids = topic<number>(system, "bids");
+schedule(system, "report", "* * * * * *", () => {
+  if (isBroken) throw new Error("the disk is full");
+});
 await system.cluster.joined();
+const held = await lease(system, "billing");
+held.lost.addEventListener("abort", () => void held.release());
 console.log(new URL(server.url).host);
 
-setInterval(() => {
+let amount = 0;
+const calling = setInterval(() => {
   for (const clerk of system.receptionist.lookup(clerks)) void call(clerk);
+  const placed = Array.from({ length: 5 }, () => auctions.get(`lot-${++amount % 50}`).bid(amount));
+  void Promise.allSettled([...placed, bids.publish(amount)]);
 }, CALL_EVERY_MS);
+process.once("SIGTERM", () => {
+  clearInterval(calling);
+  void system.shutdown().then(() => process.exit());
+});
+for await (const _ of bids.subscribe());
 
 async function call(clerk: ActorRef<Clerk>): Promise<void> {
-  await Promise.allSettled([clerk.place(), clerk.refuse()]);
+  await Promise.allSettled([clerk.place(), isBroken && clerk.refuse()]);
 }

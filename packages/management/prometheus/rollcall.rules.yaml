@@ -1,11 +1,14 @@
 # Alerts for clusters of Rollcall. Load this file with `rule_files`, and adapt it to your cluster.
 # Each alert has a section in the documentation, which `runbook_url` names.
+#
+# A node that starts, a new leader and a singleton that moves are normal for a moment. Their rules look back one minute
+# in the expression, and not only with `for`, so that a rolling restart does not even make them pending.
 groups:
   - name: rollcall
     rules:
       - alert: RollcallNodeNotUp
-        expr: rollcall_node_up == 0
-        for: 2m
+        expr: rollcall_node_up == 0 and max_over_time(rollcall_node_up[1m]) == 0 and rollcall_node_up offset 1m == 0
+        for: 1m
         labels:
           severity: critical
         annotations:
@@ -24,8 +27,10 @@ groups:
           runbook_url: docs/guide/metrics.md#rollcallmemberunreachable
 
       - alert: RollcallSplit
-        expr: sum by (system) (rollcall_node_leader) > 1
-        for: 1m
+        expr: >-
+          sum by (system) (
+            rollcall_node_leader and min_over_time(rollcall_node_leader[1m]) == 1 and rollcall_node_leader offset 1m == 1
+          ) > 1
         labels:
           severity: critical
         annotations:
@@ -34,8 +39,11 @@ groups:
           runbook_url: docs/guide/metrics.md#rollcallsplit
 
       - alert: RollcallNoLeader
-        expr: sum by (system) (rollcall_node_leader) == 0
-        for: 2m
+        expr: >-
+          sum by (system) (rollcall_node_leader) == 0
+          and sum by (system) (max_over_time(rollcall_node_leader[1m])) == 0
+          and sum by (system) (rollcall_node_leader offset 1m) == 0
+        for: 1m
         labels:
           severity: critical
         annotations:
@@ -66,8 +74,13 @@ groups:
           runbook_url: docs/guide/metrics.md#rollcalldiscoveryfailing
 
       - alert: RollcallSingletonMissing
-        expr: max by (system) (rollcall_singletons_without_instance) > 0
-        for: 2m
+        expr: >-
+          max by (system) (
+            rollcall_singletons_without_instance > 0
+            and min_over_time(rollcall_singletons_without_instance[1m]) > 0
+            and rollcall_singletons_without_instance offset 1m > 0
+          )
+        for: 1m
         labels:
           severity: critical
         annotations:
@@ -85,7 +98,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value | humanizePercentage }} of the calls to {{ $labels.actor_class }}.{{ $labels.method }} fail."
-          description: "The label `code` of rollcall_call_errors_total says why. REMOTE_ERROR: the method throws."
+          description: "The label `code` of rollcall_call_errors_total says why. REMOTE_ERROR: the method throws. Give errors of the domain `expected: true`."
           runbook_url: docs/guide/metrics.md#rollcallcallsfailing
 
       - alert: RollcallCallsTimingOut
@@ -108,6 +121,56 @@ groups:
           description: "The actors are slower than their callers. A full mailbox refuses calls with MAILBOX_FULL."
           runbook_url: docs/guide/metrics.md#rollcallcallswaiting
 
+      - alert: RollcallJobFailing
+        expr: max by (system, schedule) (rollcall_job_consecutive_failures) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The job {{ $labels.schedule }} of {{ $labels.system }} fails, or its last run was cut short."
+          description: "`rollcall explain` has the error. The alert ends with the next run that succeeds."
+          runbook_url: docs/guide/metrics.md#rollcalljobfailing
+
+      - alert: RollcallJobOverdue
+        expr: rollcall_job_overdue == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A run of the job {{ $labels.schedule }} on {{ $labels.address }} does not end."
+          description: "Find what it waits for, or restart the node. If the job needs this long, raise its option overdueMs."
+          runbook_url: docs/guide/metrics.md#rollcalljoboverdue
+
+      - alert: RollcallLeaseLost
+        expr: sum by (system, address) (increase(rollcall_leases_lost_total[10m])) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.address }} lost a lease while it worked under it."
+          description: "`rollcall explain {{ $labels.address }}` names the lease. Look for an outage of the registry, or a pause of the process."
+          runbook_url: docs/guide/metrics.md#rollcallleaselost
+
+      - alert: RollcallLeaseRegistryFailing
+        expr: rollcall_lease_registry_failing == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.registry }} gives no leases to {{ $labels.address }}."
+          description: "`rollcall explain {{ $labels.address }}` has the error. Check the registry, and the rights of the node."
+          runbook_url: docs/guide/metrics.md#rollcallleaseregistryfailing
+
+      - alert: RollcallTopicMessagesDropped
+        expr: sum by (system, address, reason) (increase(rollcall_topic_dropped_messages_total[10m])) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Subscribers on {{ $labels.address }} did not get all messages: {{ $labels.reason }}."
+          description: "`rollcall explain {{ $labels.address }}` names the topics."
+          runbook_url: docs/guide/metrics.md#rollcalltopicmessagesdropped
+
       - alert: RollcallFramesDropped
         expr: rate(rollcall_dropped_total{kind="frames"}[5m]) > 0
         for: 5m
@@ -120,9 +183,12 @@ groups:
 
       - alert: RollcallEventLoopBlocked
         expr: >-
-          rollcall_event_loop_delay_seconds{quantile="0.99"} > 0.1
-          or (nodejs_eventloop_lag_p99_seconds > 0.1 and on (job, instance) rollcall_node_up)
-        for: 5m
+          (
+            min_over_time(rollcall_event_loop_delay_seconds{quantile="0.99"}[1m]) > 0.1
+            or min_over_time(nodejs_eventloop_lag_p99_seconds[1m]) > 0.1
+          )
+          and on (job, instance) rollcall_node_up and on (job, instance) rollcall_node_up offset 1m
+        for: 4m
         labels:
           severity: warning
         annotations:

@@ -97,7 +97,10 @@ export interface MethodFigures {
   readonly actorClass: string;
   readonly method: string;
   readonly calls: number;
+  /** Failed calls, without `expectedErrors`. */
   readonly errors: number;
+  /** Errors of the domain: with `expected: true`, or an HTTP status from 400 to 499. Absent if there are none. */
+  readonly expectedErrors?: number;
   readonly meanMs: number;
   readonly maxMs: number;
 }

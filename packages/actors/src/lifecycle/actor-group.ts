@@ -12,8 +12,11 @@ export interface CallObserver {
 
 /** Receives the calls of one method. */
 export interface ObservedMethod {
-  /** @param code why the call failed; `REMOTE_ERROR` if the method threw an error; undefined if it succeeded */
-  ended(startedAt: number, code: ActorErrorCode | undefined): void;
+  /**
+   * @param code why the call failed; `REMOTE_ERROR` if the method threw an error; undefined if it succeeded
+   * @param thrown what the method threw
+   */
+  ended(startedAt: number, code: ActorErrorCode | undefined, thrown?: unknown): void;
 }
 
 /** The actors of one class on this node. */
@@ -66,7 +69,7 @@ class ObservedCall implements CallEnd {
   }
 
   fail(thrown: unknown): void {
-    this.#method.ended(this.#startedAt, thrown instanceof Refusal ? thrown.code : "REMOTE_ERROR");
+    this.#method.ended(this.#startedAt, thrown instanceof Refusal ? thrown.code : "REMOTE_ERROR", thrown);
     this.#end.fail(thrown);
   }
 }

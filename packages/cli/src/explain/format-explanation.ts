@@ -2,6 +2,7 @@ import type { ClusterExplanation } from "@rollcall/cluster";
 import { type Palette, plainPalette } from "../terminal/terminal.js";
 import { addressOf, columns, count, enumerate, indent, seconds } from "../terminal/text.js";
 import { optionalFacts } from "./optional-facts.js";
+import { workFacts } from "./work-facts.js";
 
 type Detector = ClusterExplanation["failureDetector"];
 type Doubt = Detector["doubts"][number];
@@ -56,6 +57,7 @@ export function formatExplanation(explanation: ClusterExplanation, options: Form
     ["announced", announcementState(announcement)],
     ["rejections", tally(rejections), columns(refusals.map(refusalRow))],
     ...optionalFacts(explanation, called, addressOf),
+    ...workFacts(explanation),
     ["traffic", traffic(explanation.associations)],
     ["dropped", tally({ ...explanation.dropped, ...losses(explanation.associations) })],
   ];

@@ -85,8 +85,9 @@ export class CallRecorder implements CallObserver {
     const busiest = [...totals].sort(([, a], [, b]) => b.calls - a.calls).slice(0, LISTED_METHODS);
     return {
       sinceMs: Math.round(now - Math.max(this.#startedAt, this.#startOf(first))),
-      methods: busiest.map(([{ actorClass, method }, { calls, errors, totalMs, maxMs }]) => {
-        return { actorClass, method, calls, errors, meanMs: totalMs / calls, maxMs };
+      methods: busiest.map(([{ actorClass, method }, { calls, errors, expectedErrors, totalMs, maxMs }]) => {
+        const expected = expectedErrors > 0 && { expectedErrors };
+        return { actorClass, method, calls, errors, ...expected, meanMs: totalMs / calls, maxMs };
       }),
       minutes: Array.from({ length: this.#minute - first + 1 }, (_, index) => {
         const methods = minutes.find(({ number }) => number === first + index)?.methods.values() ?? [];
@@ -117,13 +118,14 @@ export class CallRecorder implements CallObserver {
   }
 }
 
-const NONE: CallTotals = { calls: 0, errors: 0, totalMs: 0, maxMs: 0 };
+const NONE: CallTotals = { calls: 0, errors: 0, expectedErrors: 0, totalMs: 0, maxMs: 0 };
 
 function sum(all: readonly CallTotals[]): CallTotals {
   return all.reduce(
     (a, b) => ({
       calls: a.calls + b.calls,
       errors: a.errors + b.errors,
+      expectedErrors: a.expectedErrors + b.expectedErrors,
       totalMs: a.totalMs + b.totalMs,
       maxMs: Math.max(a.maxMs, b.maxMs),
     }),

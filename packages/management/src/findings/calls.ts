@@ -52,6 +52,7 @@ function sumMethod(same: readonly MethodFigures[]): MethodFigures {
     method,
     calls,
     errors: sum(same, ({ errors }) => errors),
+    expectedErrors: sum(same, ({ expectedErrors = 0 }) => expectedErrors),
     meanMs: calls === 0 ? 0 : sum(same, (each) => each.meanMs * each.calls) / calls,
     maxMs: Math.max(...same.map(({ maxMs }) => maxMs)),
   };

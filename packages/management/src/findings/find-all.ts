@@ -1,11 +1,14 @@
 import { type ClusterReport, type Finding, SEVERITIES } from "./cluster-report.js";
 import { entityFindings } from "./entities.js";
+import { jobFindings } from "./jobs.js";
 import { joinFindings, ownEnd } from "./join-findings.js";
+import { leaseFindings } from "./leases.js";
 import { loadFindings } from "./load-findings.js";
 import { lossFindings } from "./losses.js";
 import { reachabilityFindings } from "./reachability-findings.js";
 import { singletonFindings } from "./singletons.js";
 import { addressOf, enumerate } from "./text.js";
+import { topicFindings } from "./topics.js";
 
 /** Everything that needs attention. The first one is the answer to "what is wrong". */
 export function findAll(clusterReport: ClusterReport): Finding[] {
@@ -18,6 +21,9 @@ export function findAll(clusterReport: ClusterReport): Finding[] {
     ...lossFindings(clusterReport),
     ...singletonFindings(clusterReport),
     ...entityFindings(clusterReport),
+    ...leaseFindings(clusterReport),
+    ...jobFindings(clusterReport),
+    ...topicFindings(clusterReport),
     ...loadFindings(clusterReport),
   ];
   const rank = ({ severity }: Finding) => SEVERITIES.indexOf(severity);

@@ -48,7 +48,8 @@ function failingCalls(clusterReport: ClusterReport): Finding[] {
     .map(({ actorClass, method }) => `${actorClass}.${method}`);
   const what = `Many calls fail, most of them to ${enumerate(worst.slice(0, 2))}.`;
   const more = `${percent(errors, calls)} of the latest calls: ${grouped(errors)} of ${grouped(calls)}.`;
-  return [{ severity: "warning", what, todo: "Read the log of the nodes that run these actors.", more }];
+  const todo = "Read the log of the nodes that run these actors. Give errors of the domain the field expected: true.";
+  return [{ severity: "warning", what, todo, more }];
 }
 
 function certificates({ reports }: ClusterReport): Finding[] {

@@ -39,12 +39,19 @@ export const ACTOR_METRICS: readonly MetricDefinition[] = [
   {
     name: "rollcall_call_errors_total",
     type: "counter",
-    help: "Calls to actors on this node that failed, by error code. REMOTE_ERROR: the method threw an error.",
+    help: "Calls to actors on this node that failed, by error code. REMOTE_ERROR: the method threw an error that is not expected.",
     labels: ["actor_class", "method", "code"],
     read: ({ methods }) =>
       methods.flatMap((record) =>
         byLabel("code", counts(["REMOTE_ERROR"], Object.fromEntries(record.failures)), labelsOf(record)),
       ),
+  },
+  {
+    name: "rollcall_call_expected_errors_total",
+    type: "counter",
+    help: "Calls to actors on this node that ended with an error of the domain, such as an HTTP status 404.",
+    labels: ["actor_class", "method"],
+    read: ({ methods }) => methods.map((record) => ({ value: record.expectedErrors, shared: labelsOf(record) })),
   },
   {
     name: "rollcall_outgoing_calls_total",

@@ -6,8 +6,14 @@ import type { Labels, MetricDefinition, Reading } from "./definition.js";
 import { EventLoopDelay } from "./event-loop-delay.js";
 import { NODE_METRICS } from "./node-metrics.js";
 import { TRAFFIC_METRICS } from "./traffic-metrics.js";
+import { WORK_METRICS } from "./work-metrics.js";
 
-export const METRICS: readonly MetricDefinition[] = [...NODE_METRICS, ...ACTOR_METRICS, ...TRAFFIC_METRICS];
+export const METRICS: readonly MetricDefinition[] = [
+  ...NODE_METRICS,
+  ...ACTOR_METRICS,
+  ...WORK_METRICS,
+  ...TRAFFIC_METRICS,
+];
 
 /** The default metrics of prom-client contain this one. */
 const DEFAULT_EVENT_LOOP_METRIC = "nodejs_eventloop_lag_seconds";

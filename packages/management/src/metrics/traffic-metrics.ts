@@ -35,7 +35,7 @@ export const TRAFFIC_METRICS: readonly MetricDefinition[] = [
   {
     name: "rollcall_dropped_total",
     type: "counter",
-    help: "What this node dropped because it was invalid or a limit was reached.",
+    help: "What this node dropped because it was invalid, a limit was reached, or its receiver had gone.",
     labels: ["kind"],
     read: ({ explanation: { actors, associations, dropped } }) =>
       byLabel("kind", [
@@ -47,6 +47,7 @@ export const TRAFFIC_METRICS: readonly MetricDefinition[] = [
         ["tombstones", dropped.forgottenTombstones],
         ["undecodable_frames", dropped.undecodableFrames],
         ["undecodable_messages", actors?.undecodable ?? 0],
+        ["undelivered_frames", associations.undeliveredFrames ?? 0],
       ]),
   },
   {

@@ -48,13 +48,21 @@ const COLUMNS: readonly Column<MethodFigures>[] = [
     isNumber: true,
     cell: ({ calls, errors }) => element("span", { class: errors > BAD_SHARE * calls && "bad" }, grouped(errors)),
   },
+  {
+    title: "Expected errors",
+    isNumber: true,
+    cell: ({ expectedErrors = 0 }) => expectedErrors > 0 && grouped(expectedErrors),
+  },
   { title: "Mean", isNumber: true, cell: ({ meanMs }) => latency(meanMs) },
   { title: "Longest", isNumber: true, cell: ({ maxMs }) => latency(maxMs) },
 ];
 
-function period({ calls, errors, minutes }: CallSummary): string {
+function period({ calls, errors, methods, minutes }: CallSummary): string {
   const since = minutes[0] === undefined ? "" : ` since ${clockTime(minutes[0].at).slice(0, -3)}`;
-  return `${count(calls, "call")} and ${count(errors, "error")}${since}.`;
+  const expected = methods.reduce((sum, { expectedErrors = 0 }) => sum + expectedErrors, 0);
+  const apart =
+    expected === 0 ? "" : ` Not counted as errors: ${count(expected, "expected one")}, such as a status 404.`;
+  return `${count(calls, "call")} and ${count(errors, "error")}${since}.${apart}`;
 }
 
 const SVG = "http://www.w3.org/2000/svg";

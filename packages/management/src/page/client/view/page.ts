@@ -10,6 +10,7 @@ import { membersView } from "./members.js";
 import { outsidersView } from "./outsiders.js";
 import { ownedView } from "./owned.js";
 import { verdictView } from "./verdict.js";
+import { workView } from "./work.js";
 
 /** Why the node that serves the page does not answer. */
 export interface Failure {
@@ -47,6 +48,7 @@ export function showPicture({ clusterReport, failure, log, answeredAt }: Shown):
   update(byId("reachability"), ...matrixView(matrix));
   update(byId("outsiders"), ...outsidersView(clusterReport));
   update(byId("owned"), ...ownedView(clusterReport));
+  update(byId("work"), ...workView(clusterReport));
   update(byId("calls"), ...callsView(clusterReport));
   update(byId("events"), ...eventsView(log.entries));
 }

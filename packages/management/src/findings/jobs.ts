@@ -1,0 +1,87 @@
+import type { ClusterExplanation } from "@rollcall/cluster";
+import type { ClusterReport, Finding } from "./cluster-report.js";
+import { excerpt, firstFindings, MAX_MESSAGE } from "./excerpts.js";
+import { addressOf, clockTime, count, duration } from "./text.js";
+
+/** What a node reports on a scheduled job, as far as it is used here. Nodes of older releases report no results. */
+export interface ReportedJob {
+  readonly name: string;
+  readonly expression: string;
+  readonly lastRun?: string | undefined;
+  readonly nextRun?: string | undefined;
+  readonly lastResult?: {
+    readonly outcome: string;
+    readonly endedAt: string;
+    readonly failures: number;
+    readonly error?: string;
+  };
+  readonly totals?: Readonly<Record<string, number>>;
+  readonly here?: { readonly skipped: number; readonly runningMs?: number; readonly isOverdue?: boolean };
+}
+
+/** A job as all members report it. */
+export interface JobSummary extends ReportedJob {
+  /** Address of the node that has the job. */
+  readonly runsOn: string | undefined;
+}
+
+/** What one node reports. Jobs with trouble come first. */
+export function jobsOf(explanation: ClusterExplanation | undefined): readonly ReportedJob[] {
+  const jobs = explanation?.actors?.extensions?.schedule;
+  return Array.isArray(jobs) ? jobs : [];
+}
+
+/** Jobs with trouble first, then by name. */
+export function findJobs({ reports }: ClusterReport): JobSummary[] {
+  const entries = reports.flatMap(({ node, explanation }) =>
+    jobsOf(explanation).map((job) => ({ ...job, runsOn: job.here && addressOf(node) })),
+  );
+  const jobs = [...Map.groupBy(entries, ({ name }) => name).values()].flatMap((known) => {
+    // The node that has the job knows best. Without it, the one that has heard the latest result does.
+    const endedAt = ({ lastResult }: JobSummary) => Date.parse(lastResult?.endedAt ?? "") || 0;
+    return known.find(({ here }) => here !== undefined) ?? known.sort((a, b) => endedAt(b) - endedAt(a)).slice(0, 1);
+  });
+  return jobs.sort((a, b) => Number(hasTrouble(b)) - Number(hasTrouble(a)) || (a.name < b.name ? -1 : 1));
+}
+
+function hasTrouble({ here, lastResult }: JobSummary): boolean {
+  return here?.isOverdue === true || (lastResult?.failures ?? 0) > 0;
+}
+
+export function jobFindings(clusterReport: ClusterReport): Finding[] {
+  const troubled = findJobs(clusterReport).filter(hasTrouble);
+  const findings = troubled.map((job) => (job.here?.isOverdue ? overdue(job) : failing(job)));
+  return firstFindings(findings, "More jobs fail or are overdue.", "The metrics rollcall_job_* name them.");
+}
+
+function overdue({ here, name, runsOn }: JobSummary): Finding {
+  const skipped = here?.skipped ? ` This node has skipped ${count(here.skipped, "run")} of the job.` : "";
+  return {
+    severity: "warning",
+    what: `A run of the job ${excerpt(name)} on ${runsOn} does not end.`,
+    todo: "Find what it waits for, or restart that node. If the job needs this long, raise its option overdueMs.",
+    more: `It began ${duration(here?.runningMs ?? 0)} ago.${skipped}`,
+  };
+}
+
+function failing({ lastResult, name, nextRun, runsOn }: JobSummary): Finding {
+  const { endedAt = "", error, failures = 0, outcome } = lastResult ?? {};
+  const inRow = failures > 1 ? `${count(failures, "run")} in a row have not succeeded. ` : "";
+  const next =
+    nextRun === undefined ? "No further run is due." : `The next run is at ${clockTime(Date.parse(nextRun))}.`;
+  if (outcome === "lost") {
+    return {
+      severity: "warning",
+      what: `The last run of the job ${excerpt(name)} was cut short: its node crashed, or left before the run ended.`,
+      todo: 'Check how far the run came. runNow() starts another one, and guarantee: "at-least-once" does so by itself.',
+      more: `Noticed at ${clockTime(Date.parse(endedAt))}. ${inRow}${next}`,
+    };
+  }
+  const why = error === undefined ? "" : `Error: ${excerpt(error, MAX_MESSAGE).replace(/[^.…。]$/u, "$&.")} `;
+  return {
+    severity: "warning",
+    what: `The job ${excerpt(name)} fails.`,
+    todo: `Correct the cause; the log says where the error was thrown.${runsOn ? ` The job is on ${runsOn} now.` : ""}`,
+    more: `${why}${inRow}${next}`,
+  };
+}

@@ -1,0 +1,120 @@
+import type { ClusterReport } from "../../../findings/cluster-report.js";
+import { excerpt, MAX_MESSAGE } from "../../../findings/excerpts.js";
+import { findJobs, type JobSummary } from "../../../findings/jobs.js";
+import { findLeases, isRecent, type LeaseSummary } from "../../../findings/leases.js";
+import { clockTime, count, duration, enumerate, grouped } from "../../../findings/text.js";
+import { findTopics, type TopicSummary } from "../../../findings/topics.js";
+import { type Child, element } from "./dom.js";
+import { type Column, type TableOptions, table } from "./table.js";
+
+/** Rows beyond these are hidden until the reader asks for them. */
+const SHOWN = 8;
+const MAX_ROWS = 100;
+/** A node's report has at most this many jobs or keys. */
+const REPORTED = 20;
+
+/** A section each for jobs, leases and topics, if the members use them. */
+export function workView(clusterReport: ClusterReport): Child[] {
+  return [
+    section({ caption: "Jobs", columns: JOBS, rows: findJobs(clusterReport), keyOf: ({ name }) => name }),
+    section({ caption: "Leases", columns: LEASES, rows: findLeases(clusterReport), keyOf: ({ key }) => key }),
+    section({ caption: "Topics", columns: TOPICS, rows: findTopics(clusterReport), keyOf: ({ name }) => name }),
+  ];
+}
+
+function section<Row>(options: TableOptions<Row>): Child {
+  const { caption, rows } = options;
+  if (rows.length === 0) return undefined;
+  const rest = rows.slice(SHOWN, MAX_ROWS);
+  return element(
+    "section",
+    { "data-key": caption },
+    element("h2", {}, caption),
+    table({ ...options, rows: rows.slice(0, SHOWN) }),
+    rest.length > 0 &&
+      element(
+        "details",
+        {},
+        element("summary", {}, `${grouped(rest.length)} more`),
+        table({ ...options, caption: `More ${caption.toLowerCase()}`, rows: rest }),
+        rows.length >= REPORTED &&
+          element("p", { class: "quiet" }, "Long lists are cut. Entries with trouble come first."),
+      ),
+  );
+}
+
+const JOBS: readonly Column<JobSummary>[] = [
+  { title: "Job", cell: ({ name }) => given(name) },
+  { title: "Times", cell: ({ expression }) => element("span", { class: "times" }, excerpt(expression, 30)) },
+  { title: "Runs on", cell: ({ runsOn }) => (runsOn === undefined ? bad("no node") : addresses([runsOn])) },
+  { title: "Last run", cell: ({ lastRun }) => time(lastRun) ?? "none yet" },
+  { title: "Result", cell: result },
+  { title: "Next run", cell: ({ nextRun }) => time(nextRun) },
+];
+
+function result({ here, lastResult }: JobSummary): Child[] {
+  const running = here?.runningMs === undefined ? undefined : `running for ${duration(here.runningMs)}`;
+  if (here?.isOverdue) return [bad("overdue"), `, ${running}`];
+  if (lastResult === undefined) return [running];
+  const { error, failures, outcome } = lastResult;
+  if (failures === 0) return [running ?? outcome];
+  return [
+    bad(outcome === "lost" ? "cut short" : outcome),
+    failures > 1 && `, ${count(failures, "failure")} in a row`,
+    running !== undefined && `; ${running}`,
+    error !== undefined && detail(error),
+  ];
+}
+
+const LEASES: readonly Column<LeaseSummary>[] = [
+  { title: "Lease", cell: ({ key }) => given(key) },
+  { title: "Held by", cell: ({ heldBy }) => addresses(heldBy) ?? "no member" },
+  { title: "Waiting", cell: ({ waiting }) => addresses(waiting) },
+  {
+    title: "Last loss",
+    cell: ({ loss }) =>
+      loss && [
+        element("span", { class: isRecent(loss) && "bad" }, `${duration(loss.agoMs)} ago`),
+        " by ",
+        addresses([loss.node]),
+        detail(loss.reason),
+      ],
+  },
+];
+
+const TOPICS: readonly Column<TopicSummary>[] = [
+  { title: "Topic", cell: ({ name }) => given(name) },
+  { title: "Subscribers", isNumber: true, cell: ({ subscribers }) => figure(subscribers) },
+  { title: "From other nodes", isNumber: true, cell: ({ received }) => figure(received) },
+  { title: "Waiting", isNumber: true, cell: ({ waiting }) => figure(waiting) },
+  {
+    title: "Dropped",
+    isNumber: true,
+    cell: ({ dropped, isDropping }) => element("span", { class: isDropping && "bad" }, grouped(dropped)),
+  },
+];
+
+/** A name that the application has chosen. */
+function given(name: string): HTMLElement {
+  return element("bdi", { class: "given" }, excerpt(name));
+}
+
+function detail(message: string): HTMLElement {
+  return element("p", { class: "given quiet" }, excerpt(message, MAX_MESSAGE));
+}
+
+function figure(number: number | undefined): Child {
+  return number === undefined ? undefined : grouped(number);
+}
+
+function bad(text: string): HTMLElement {
+  return element("span", { class: "bad" }, text);
+}
+
+function addresses(nodes: readonly string[]): Child {
+  return nodes.length === 0 ? undefined : element("span", { class: "address" }, enumerate(nodes));
+}
+
+function time(iso: string | undefined): Child {
+  return iso && element("time", { datetime: iso, title: iso }, clockTime(Date.parse(iso)));
+}
