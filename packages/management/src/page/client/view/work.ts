@@ -46,7 +46,7 @@ function section<Row>(options: TableOptions<Row>): Child {
 const JOBS: readonly Column<JobSummary>[] = [
   { title: "Job", cell: ({ name }) => given(name) },
   { title: "Times", cell: ({ expression }) => element("span", { class: "times" }, excerpt(expression, 30)) },
-  { title: "Runs on", cell: ({ runsOn }) => (runsOn === undefined ? bad("no node") : addresses([runsOn])) },
+  { title: "Runs on", cell: ({ runsOn }) => (runsOn === undefined ? "no known node" : addresses([runsOn])) },
   { title: "Last run", cell: ({ lastRun }) => time(lastRun) ?? "none yet" },
   { title: "Result", cell: result },
   { title: "Next run", cell: ({ nextRun }) => time(nextRun) },
