@@ -87,5 +87,5 @@ export type { ProgramLeases } from "./lease/user-leases.js";
 export type { ClusterEvent, LaggedEvent, SnapshotEvent } from "./node/cluster-events.js";
 export type { Termination } from "./node/running-node.js";
 export { type ClusterSettings, defaultSettings } from "./settings.js";
-export { stderrLogger } from "./stderr-logger.js";
+export { formatLogLine, stderrLogger } from "./stderr-logger.js";
 export { CLUSTER_TOKENS, type ClusterCollaborators } from "./tokens.js";

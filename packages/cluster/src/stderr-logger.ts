@@ -18,14 +18,22 @@ export const stderrLogger: Logger = Object.freeze({
 });
 
 function write(level: string, details: object, message: string): void {
+  const time = new Date(wallTime(systemClock)).toISOString();
+  // Unlike `process.stderr`, the console does not end the process if the reader of a pipe has gone.
+  console.error("%s", `${time} rollcall ${level}: ${formatLogLine(details, message)}`);
+}
+
+/**
+ * A message and its details as one line, for loggers that take strings. Shortens long details, escapes control
+ * characters, and omits the secrets in errors.
+ */
+export function formatLogLine(details: object, message: string): string {
   const shown = Object.entries(details).flatMap(([name, value]) => {
     if (value === undefined) return [];
     const text = describe(name, value);
     return `${name}: ${text.length > MAX_DETAIL ? `${text.slice(0, MAX_DETAIL)}…` : text}`;
   });
-  const line = [`${new Date(wallTime(systemClock)).toISOString()} rollcall ${level}: ${message}`, ...shown].join(" | ");
-  // Unlike `process.stderr`, the console does not end the process if the reader of a pipe has gone.
-  console.error("%s", line.replaceAll(CONTROL, escaped));
+  return [message, ...shown].join(" | ").replaceAll(CONTROL, escaped);
 }
 
 function describe(name: string, value: unknown): string {
