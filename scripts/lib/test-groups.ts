@@ -50,6 +50,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "integration/platforms/": ["redis"],
   "integration/postgres/": ["postgres", "pgbouncer"],
   "integration/prometheus/": ["prometheus"],
+  "integration/prometheus/rolling-restarts.test.ts": ["prometheus"],
   "integration/redis/": ["redis", "valkey"],
   "integration/released/": ["consul", "etcd-old", "nats-old", "postgres", "redis"],
   "integration/rolling-restart/": [],
