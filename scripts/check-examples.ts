@@ -4,10 +4,19 @@ import { checkExamples, markdownFiles } from "./lib/example-check.ts";
 import { REPOSITORY } from "./lib/workspace.ts";
 
 const files = markdownFiles(REPOSITORY);
-// Node.js runs the examples as they are.
-const { examples, problems } = checkExamples(REPOSITORY, files, join(REPOSITORY, ".cache/examples"), {
-  erasableSyntaxOnly: true,
-});
+const forNest = files.filter((file) => file.includes("nestjs"));
+const others = files.filter((file) => !forNest.includes(file));
+const reports = [
+  // Node.js runs the examples as they are.
+  checkExamples(REPOSITORY, others, join(REPOSITORY, ".cache/examples"), { erasableSyntaxOnly: true }),
+  checkExamples(REPOSITORY, forNest, join(REPOSITORY, ".cache/examples-nestjs"), {
+    emitDecoratorMetadata: true,
+    experimentalDecorators: true,
+    isolatedModules: true,
+  }),
+];
+const examples = reports.reduce((sum, report) => sum + report.examples, 0);
+const problems = reports.flatMap((report) => report.problems);
 for (const problem of problems) console.error(problem);
 if (problems.length > 0) {
   console.error(

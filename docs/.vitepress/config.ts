@@ -48,6 +48,7 @@ export default defineConfig({
           { text: "Getting started", link: "/guide/getting-started" },
           { text: "Installing", link: "/guide/installing" },
           { text: "Projects", link: "/guide/projects" },
+          { text: "NestJS", link: "/guide/nestjs" },
           { text: "Forming clusters", link: "/guide/forming-clusters" },
           { text: "Addresses", link: "/guide/addresses" },
         ],

@@ -9,7 +9,7 @@ import { consul } from "../consul/program.ts";
 import { ConsulServer } from "../servers/consul.ts";
 import { freePort } from "../support/ports.ts";
 import { installManagers, MANAGERS, Terminal } from "./managers.ts";
-import { PACKED, specifiersOf } from "./packed-packages.ts";
+import { NEST_APPLICATION, PACKED, specifiersOf } from "./packed-packages.ts";
 
 const read = (page: string) => readFileSync(join(REPOSITORY, page), "utf8");
 const README = read("README.md");
@@ -53,7 +53,7 @@ describe.concurrent.each(MANAGERS)("after npm run registry, $name", (manager) =>
 
   it("installs all packages that the docs name, and they load one copy of core", async () => {
     const terminal = new Terminal(manager);
-    await terminal.type(`${add} ${ADDED.join(" ")}`);
+    await terminal.type(`${add} ${[...ADDED, ...Object.keys(NEST_APPLICATION)].join(" ")}`);
     terminal.write(
       "load.mjs",
       countingCore(specifiersOf(PACKED.filter(({ manifest }) => ADDED.includes(manifest.name)))),

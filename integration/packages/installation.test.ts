@@ -17,7 +17,9 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 describe("npm install of this repository's Git URL", () => {
   beforeAll(async () => {
     mkdirSync(folder);
-    write("package.json", JSON.stringify({ private: true, type: "module" }));
+    // `rollcall/nestjs` uses the Nest of the application.
+    const dependencies = { "@nestjs/common": "12", "@nestjs/core": "12" };
+    write("package.json", JSON.stringify({ private: true, type: "module", dependencies }));
     const started = performance.now();
     const url = `git+${pathToFileURL(REPOSITORY)}`;
     await run(folder, "npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", "--loglevel=error", url]);

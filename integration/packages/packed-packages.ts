@@ -16,6 +16,16 @@ export const PACKED: readonly PackedPackage[] = workspacePackages()
   .filter(({ manifest }) => manifest.private !== true)
   .map((pkg) => ({ ...pkg, tarball: join(TARBALLS, `rollcall-${pkg.shortName}-${pkg.manifest.version}.tgz`) }));
 
+/** What all entry points of `@rollcall/nestjs` need of an application, as `nest new` and a gateway install it. */
+export const NEST_APPLICATION: Readonly<Record<string, string>> = {
+  "@nestjs/common": "12",
+  "@nestjs/core": "12",
+  "@nestjs/platform-socket.io": "12",
+  "@nestjs/websockets": "12",
+  "reflect-metadata": "0.2",
+  rxjs: "7",
+};
+
 /** What programs can import of these packages: `@rollcall/core`, `@rollcall/core/lease`. */
 export function specifiersOf(packages: readonly WorkspacePackage[]): string[] {
   return packages.flatMap(entryPoints).map(([specifier]) => specifier);

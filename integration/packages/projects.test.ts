@@ -40,9 +40,11 @@ const nodes = inject("nodes");
 
 let project: Consumer;
 beforeAll(async () => {
-  project = await Consumer.installing(PACKED, { type: "commonjs", jest: NEST.jest }, TOOLS);
+  // The module for NestJS needs an application, which nestjs.test.ts has.
+  const packages = PACKED.filter(({ shortName }) => shortName !== "nestjs");
+  project = await Consumer.installing(packages, { type: "commonjs", jest: NEST.jest }, TOOLS);
   mkdirSync(join(project.folder, "src"));
-  const parts = specifiersOf(PACKED).filter((name) => !/\/(cli|create-discovery)$/.test(name));
+  const parts = specifiersOf(packages).filter((name) => !/\/(cli|create-discovery)$/.test(name));
   const main = 'import { exercise } from "./service";\nexport const all = [PARTS];\n';
   const imports = parts.map((name, i) => `import * as part${i} from "${name}";\n`).join("");
   const loadsAll = imports + main.replace("PARTS", parts.map((_, i) => `part${i}`).join(", "));

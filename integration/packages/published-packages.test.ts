@@ -6,7 +6,7 @@ import { describe, expect, inject, it } from "vitest";
 import { entryPoints, REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { Consumer } from "./consumer.ts";
 import { run } from "./npm.ts";
-import { filesIn, PACKED, TARBALLS } from "./packed-packages.ts";
+import { filesIn, NEST_APPLICATION, PACKED, TARBALLS } from "./packed-packages.ts";
 
 const nodes = inject("nodes");
 
@@ -38,7 +38,11 @@ describe.concurrent.each(PACKED)("$manifest.name, packed", (pkg) => {
   });
 
   it("type-checks and runs with import and require if no other package is installed", async () => {
-    await using consumer = await Consumer.installing([pkg]);
+    // The further entry points of the module for NestJS have optional peers.
+    const peers = PACKED.filter((other) => other.manifest.name in (manifest.peerDependencies ?? {}));
+    await using consumer = await (pkg.shortName === "nestjs"
+      ? Consumer.installing([pkg, ...peers], {}, NEST_APPLICATION)
+      : Consumer.installing([pkg]));
     const specifiers = entryPoints(pkg).map(([specifier]) => specifier);
     consumer.write("imports.mts", specifiers.map((name, i) => `export * as part${i} from "${name}";`).join("\n"));
     consumer.write(

@@ -14,10 +14,11 @@ import {
 import { type Found, SourceFile } from "./source-file.ts";
 import { type Manifest, readJson, SCOPE, type WorkspacePackage, workspacePackages } from "./workspace.ts";
 
-/** TypeScript projects that are no packages: code for browsers, and tests. */
+/** TypeScript projects that are no packages: code for browsers, examples, and tests. */
 const OTHER_PROJECTS = [
   "packages/management/src/page/client",
   "packages/cli/src/demo/rooms/page",
+  "examples/nestjs",
   "tsconfig.tests.json",
 ];
 

@@ -65,6 +65,15 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
     nondeterminism: [],
   },
   schedule: { packages: ["core", "join", "cluster"], external: { croner: ["cron-times.ts"] }, nondeterminism: [] },
+  nestjs: {
+    packages: ["core", "cluster", "entities", "topics", "socket.io"],
+    external: {
+      "@nestjs/common": EVERYWHERE,
+      "@nestjs/core": EVERYWHERE,
+      "@nestjs/platform-socket.io": ["socket.io/"],
+    },
+    nondeterminism: [],
+  },
   management: {
     packages: ["core", "join", "cluster"],
     external: { "prom-client": ["metrics/"] },

@@ -47,6 +47,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "integration/management/proxy.test.ts": ["nginx"],
   "integration/mdns/": ["avahi"],
   "integration/nats/": ["nats-old", "nats-new"],
+  "integration/nestjs/": ["nginx"],
   "integration/platforms/": ["redis"],
   "integration/postgres/": ["postgres", "pgbouncer"],
   "integration/prometheus/": ["prometheus"],
@@ -100,6 +101,7 @@ export const NIGHTLY_TESTS: readonly string[] = [
   // Many nodes, or a long time under load.
   "integration/cluster/fifty-systems.test.ts",
   "integration/prometheus/rolling-restarts.test.ts",
+  "integration/nestjs/without-pauses.test.ts",
   "integration/soak/",
   "packages/cluster/test/scenarios/scale.test.ts",
   "packages/management/test/nodes/scale.test.ts",

@@ -50,6 +50,10 @@ export const MAY_RUN_AGAIN: Readonly<Record<string, readonly string[]>> = {
     "integration/failure/pauses.test.ts",
     "integration/soak/soak.test.ts",
   ],
+  "Three processes have to keep up with a fixed rate of requests, and to stop within a real grace period.": [
+    "integration/nestjs/example.test.ts",
+    "integration/nestjs/without-pauses.test.ts",
+  ],
   "A browser starts and renders within a deadline.": ["integration/management/page.test.ts"],
 };
 

@@ -1,0 +1,47 @@
+/**
+ * Entities with injected providers. Needs `@rollcall/entities`.
+ *
+ * @packageDocumentation
+ */
+import { Inject, type Provider } from "@nestjs/common";
+import { ModuleRef } from "@nestjs/core";
+import { ClusterSystem } from "@rollcall/cluster";
+import type { Sound } from "@rollcall/cluster/actors";
+import { type EntityClass, type EntitySpec, entities } from "@rollcall/entities";
+import { type CheckedClass, type HostOption, InjectedActor } from "../injected-actor.js";
+import { Lifecycle } from "../lifecycle.js";
+
+/** The token of what {@link provideEntities} provides, for `exports` and `overrideProvider`. */
+export function entitiesToken(type: string): string {
+  return `RollcallEntities(${type})`;
+}
+
+/** Injects the `EntityRefs` of a type. */
+export function InjectEntities(type: string): PropertyDecorator & ParameterDecorator {
+  return Inject(entitiesToken(type));
+}
+
+/**
+ * Providers for a type of entities. Spread them into the `providers` of one module. The node hosts the type when every
+ * `onModuleInit` has finished.
+ *
+ * @param actor a class whose constructor takes the key and then providers, or such a class with the options of `host`
+ * @throws ActorError `INVALID_ACTOR`
+ */
+export function provideEntities<Class extends EntityClass>(
+  type: string,
+  actor: (Class & Sound<Class>) | (EntitySpec<Class & Sound<Class>> & HostOption),
+): Provider[] {
+  const given: EntitySpec<EntityClass> & HostOption = typeof actor === "object" ? actor : { actor };
+  const { host = true, ...spec } = given;
+  const injected = host ? new InjectedActor(spec.actor, true) : undefined;
+  // The references do not depend on the providers of the entity, so these can inject the references.
+  const useFactory = (system: ClusterSystem, lifecycle: Lifecycle, module: ModuleRef) => {
+    if (injected !== undefined) {
+      lifecycle.whenInitialized(type, () => entities(system).host(type, { ...spec, actor: injected.bind(module) }));
+    }
+    return entities(system).proxy(type, spec.actor as CheckedClass, { placement: spec.placement });
+  };
+  const references = { provide: entitiesToken(type), inject: [ClusterSystem, Lifecycle, ModuleRef], useFactory };
+  return injected === undefined ? [references] : [injected.provider, references];
+}

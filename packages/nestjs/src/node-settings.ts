@@ -1,0 +1,86 @@
+import { Logger as NestLogger } from "@nestjs/common";
+import {
+  ClusterError,
+  type ClusterSettings,
+  ClusterSystem,
+  type Configure,
+  formatLogLine,
+  type Logger,
+} from "@rollcall/cluster";
+import { checkValues, listNames, optionRule } from "@rollcall/core";
+import { type HttpExceptionClass, httpExceptionType, isHttpExceptionClass } from "./http-exceptions.js";
+
+const LEVELS = ["debug", "info", "warn", "error"] as const;
+
+/** Options of `RollcallModule`. */
+export interface RollcallOptions {
+  /** The name of the system. Only nodes with the same name form a cluster. Default `rollcall`. */
+  readonly name?: string | undefined;
+  /** Changes the settings of the node, as for `ClusterSystem.start`. */
+  readonly configure?: Configure | undefined;
+  /**
+   * For development and tests: the node forms a cluster alone, on a free port of 127.0.0.1 and without discovery,
+   * whatever `configure` sets. Local calls copy their values, and a shutdown waits for no load balancer. Default false.
+   */
+  readonly singleProcess?: boolean | undefined;
+  /** Subclasses of `HttpException` that keep their class and their fields on other nodes. Default: none. */
+  readonly exceptions?: readonly HttpExceptionClass[] | undefined;
+  /** The lowest level that goes to Nest's logger. Default `warn`. */
+  readonly logLevel?: (typeof LEVELS)[number] | undefined;
+}
+
+const RULES = Object.freeze({
+  name: { what: "a string", holds: (value: unknown) => typeof value === "string" },
+  configure: { what: "a function", holds: (value: unknown) => typeof value === "function" },
+  singleProcess: optionRule.flag,
+  exceptions: {
+    what: "a list of classes that extend HttpException",
+    holds: (value: unknown) => Array.isArray(value) && value.every(isHttpExceptionClass),
+  },
+  logLevel: {
+    what: `one of ${LEVELS.join(", ")}`,
+    holds: (value: unknown) => LEVELS.some((level) => level === value),
+  },
+});
+
+/** @throws ClusterError `INVALID_SETTING`, and what `ClusterSystem.start` throws */
+export async function startSystem(options: RollcallOptions): Promise<ClusterSystem> {
+  checkOptions(options);
+  const { configure, exceptions = [], logLevel = "warn", name, singleProcess = false } = options;
+  return await ClusterSystem.start(name, async (settings) => {
+    settings.logger = nestLogger(logLevel);
+    await configure?.(settings);
+    const { types } = settings.actors;
+    const type = httpExceptionType(exceptions);
+    if (!types.some((given) => given.class === type.class)) settings.actors.types = [...types, type];
+    if (singleProcess) runAlone(settings);
+  });
+}
+
+function checkOptions(options: RollcallOptions): void {
+  const invalid = (message: string) => new ClusterError("INVALID_SETTING", `RollcallModule: ${message}`);
+  if (typeof options !== "object" || options === null) throw invalid("the options have to be an object.");
+  const names = Object.keys(RULES);
+  const unknown = Object.keys(options).find((name) => !names.includes(name));
+  if (unknown !== undefined) throw invalid(`there is no option ${unknown}: ${listNames(unknown, names)}`);
+  checkValues(options, RULES, (name, what, shown) => invalid(`${name} is ${shown}; it has to be ${what}.`));
+}
+
+function runAlone(settings: ClusterSettings): void {
+  // A free port, because watch mode and parallel tests start a process while another one still listens.
+  Object.assign(settings.node, { host: "127.0.0.1", port: 0, bindHost: undefined, bindPort: undefined });
+  settings.discovery = undefined;
+  settings.leadership.minimumMembers = 1;
+  settings.formation = { minimumMembers: 1, stableMs: 0 };
+  settings.actors.copyLocalCalls = true;
+}
+
+/** Nest prints all levels by default, so the lower ones are left out here. */
+function nestLogger(lowest: (typeof LEVELS)[number]): Logger {
+  const logger = new NestLogger("Rollcall");
+  const writer = (level: (typeof LEVELS)[number]) =>
+    LEVELS.indexOf(level) < LEVELS.indexOf(lowest)
+      ? () => {}
+      : (details: object, message: string) => logger[level === "info" ? "log" : level](formatLogLine(details, message));
+  return { debug: writer("debug"), info: writer("info"), warn: writer("warn"), error: writer("error") };
+}

@@ -1,0 +1,94 @@
+import { type DynamicModule, type FactoryProvider, Inject, Module, type ModuleMetadata } from "@nestjs/common";
+import { HttpAdapterHost, ModulesContainer } from "@nestjs/core";
+import { ClusterSystem } from "@rollcall/cluster";
+import { RollcallHealthIndicator } from "./health-indicator.js";
+import { Lifecycle } from "./lifecycle.js";
+import { type RollcallOptions, startSystem } from "./node-settings.js";
+
+/** Options that come from other providers, such as a `ConfigService`. */
+export interface RollcallAsyncOptions
+  extends Pick<ModuleMetadata, "imports">,
+    Pick<FactoryProvider<RollcallOptions>, "inject" | "useFactory"> {}
+
+const OPTIONS = Symbol("RollcallOptions");
+
+/**
+ * Starts a node with the application, and leaves the cluster with it. Import it once. All modules can then inject
+ * `ClusterSystem` and `RollcallHealthIndicator`.
+ */
+// biome-ignore lint/complexity/noStaticOnlyClass: Nest identifies a module by its class
+export class RollcallModule {
+  static forRoot(options: RollcallOptions = {}): DynamicModule {
+    return RollcallModule.forRootAsync({ useFactory: () => options });
+  }
+
+  static forRootAsync({ imports = [], inject = [], useFactory }: RollcallAsyncOptions): DynamicModule {
+    return {
+      module: RollcallModule,
+      global: true,
+      imports: [...imports, RollcallFirstHooks, RollcallLastHooks],
+      providers: [
+        { provide: OPTIONS, inject, useFactory },
+        { provide: ClusterSystem as never, inject: [OPTIONS], useFactory: startSystem },
+        {
+          provide: Lifecycle,
+          inject: [ClusterSystem as never, HttpAdapterHost, OPTIONS],
+          useFactory: (system: ClusterSystem, http: HttpAdapterHost, { singleProcess = false }: RollcallOptions) =>
+            new Lifecycle(system, http, singleProcess),
+        },
+        {
+          provide: RollcallHealthIndicator,
+          inject: [ClusterSystem as never, ModulesContainer],
+          useFactory: (system: ClusterSystem, modules: ModulesContainer) =>
+            new RollcallHealthIndicator(system, modules),
+        },
+      ],
+      exports: [ClusterSystem, Lifecycle, RollcallHealthIndicator],
+    };
+  }
+}
+Module({})(RollcallModule);
+
+/**
+ * Nest calls each hook module by module, ordered by their distance from the root: in one direction in Nest 10, and for
+ * some hooks in the other since Nest 11. With a module at each end, one of the two precedes all modules of the
+ * application, and the other follows them.
+ */
+abstract class OuterHooks {
+  readonly #lifecycle: Lifecycle;
+
+  constructor(lifecycle: Lifecycle, modules: ModulesContainer, distance: number) {
+    this.#lifecycle = lifecycle;
+    for (const module of modules.values()) if (module.metatype === this.constructor) module.distance = distance;
+  }
+
+  onApplicationBootstrap(): Promise<void> {
+    return this.#lifecycle.initialized();
+  }
+
+  onModuleDestroy(): Promise<void> {
+    return this.#lifecycle.beforeDestroy();
+  }
+
+  onApplicationShutdown(): Promise<void> {
+    return this.#lifecycle.shutdownHookCalled();
+  }
+}
+
+class RollcallFirstHooks extends OuterHooks {
+  constructor(lifecycle: Lifecycle, modules: ModulesContainer) {
+    super(lifecycle, modules, Number.POSITIVE_INFINITY);
+  }
+}
+
+class RollcallLastHooks extends OuterHooks {
+  constructor(lifecycle: Lifecycle, modules: ModulesContainer) {
+    super(lifecycle, modules, Number.NEGATIVE_INFINITY);
+  }
+}
+
+for (const hooks of [RollcallFirstHooks, RollcallLastHooks]) {
+  Module({})(hooks);
+  Inject(Lifecycle)(hooks, undefined, 0);
+  Inject(ModulesContainer)(hooks, undefined, 1);
+}
