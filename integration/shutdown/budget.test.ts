@@ -60,7 +60,7 @@ describe("when the time runs out", () => {
     await system.singleton.host("stuck", Stuck).ping();
     await shutdownOf(system, { graceMs: 2_000 }).stop();
     expect(await system.terminated).toEqual({ reason: "left", lostStates: 1 });
-    expect(errors).toContainEqual(expect.objectContaining({ states: 1 }));
+    expect(errors).toContainEqual(expect.objectContaining({ actor: "$singleton.stuck" }));
   });
 
   it("a registry that does not answer takes only a part of the time for leaving", async () => {

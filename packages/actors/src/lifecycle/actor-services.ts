@@ -45,6 +45,8 @@ export interface VirtualActors {
 
 /** How far a node that leaves has come with its singletons and entities. */
 class HandoverTally {
+  /** When the handover of a leaving node has to be over, by the node's clock. */
+  deadline = Infinity;
   /** Whether the node leaves. States that are lost before do not count. */
   hasBegun = false;
   /** Number of handovers in progress. */

@@ -15,6 +15,8 @@ import { Takeovers } from "./takeovers.js";
 
 /** A node that leaves lets the next owners take its slots one after the other for so many times `claimRetryMs`. */
 const RETRIES_OF_LEAVING = 4;
+/** The same as a share of the time until a deadline. */
+const SHARE_OF_LEAVING = 0.15;
 
 /** The slots of one type on a node that hosts it. */
 export class SlotGroup implements SlotHost, ResidentHost {
@@ -189,8 +191,9 @@ export class SlotGroup implements SlotHost, ResidentHost {
       this.#isUnclaimed = true;
       this.reviewSlots(this.slots);
     });
-    const latest = clock.now() + RETRIES_OF_LEAVING * singletons.claimRetryMs;
-    alarm.ringAt(clock.now() + singletons.claimRetryMs);
+    const shareMs = SHARE_OF_LEAVING * (this.services.handover.deadline - clock.now());
+    const latest = clock.now() + Math.min(RETRIES_OF_LEAVING * singletons.claimRetryMs, shareMs);
+    alarm.ringAt(Math.min(clock.now() + singletons.claimRetryMs, latest));
     let left = 0;
     await new Promise<void>((resolve) => {
       this.#onSettled = (slots) => {

@@ -311,9 +311,11 @@ export class ActorRuntime extends ActorServices {
    * Called by the node when it leaves. Lets the actors handle waiting calls, and stops them.
    *
    * @param onProgress see {@link progressed}. A system of the first release passes none
+   * @param deadline when the node stops waiting, by its clock
    */
-  async leave(onProgress = () => {}): Promise<void> {
+  async leave(onProgress = () => {}, deadline = Infinity): Promise<void> {
     if (this.#state !== "running") return;
+    this.handover.deadline = deadline;
     this.#drain = new Drain({ node: this.node, actors: this.#actors, handover: this.handover, onProgress });
     await this.#drain.handOver(this.prepareToLeave(this.#drain.progressed));
     if (this.#state === "running") this.#state = "leaving";

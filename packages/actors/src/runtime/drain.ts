@@ -1,3 +1,4 @@
+import type { Timer } from "@rollcall/core";
 import { Refusal } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
@@ -14,11 +15,13 @@ const MAX_STALLS = 2 * STALLS_OF_HANDOVER;
 const STALLS_OF_RECIPIENTS = 4;
 /** While other actors make progress, the busy ones are noted this often, in milliseconds. */
 const NOTE_EVERY_MS = 500;
+/** With a deadline, a call or a hook hangs if it lasts for this part of the time. */
+const HANGS = { from: 0.4, until: 0.75 };
 
 export interface DrainContext {
   readonly node: ActorRuntimeContext;
   readonly actors: LocalActors;
-  readonly handover: { readonly pending: number };
+  readonly handover: { readonly pending: number; readonly deadline: number };
   /** Starts the time limit of the step again. */
   readonly onProgress: () => void;
 }
@@ -62,6 +65,7 @@ export class Drain {
     let total = 0;
     let forRecipients = 0;
     this.#waitsSince = node.clock.now();
+    const timers = handover.deadline === Infinity ? [] : this.#abandonBefore(handover.deadline);
     await this.#step(hooks, (skip) => {
       const now = node.clock.now();
       const limitMs = STALLS_OF_HANDOVER * (now - this.#waitsSince);
@@ -78,7 +82,25 @@ export class Drain {
       const waitedFor = "a node that takes a state, or onLeave of an extension";
       node.logger.warn({ waitedFor }, "a step of leaving took too long; the node goes on with the next");
       skip();
+    }).finally(() => {
+      for (const timer of timers) timer.cancel();
     });
+  }
+
+  /** Gives up the calls and hooks that hang early enough for the other states of their slots to move. */
+  #abandonBefore(deadline: number): Timer[] {
+    const { clock } = this.#context.node;
+    const leftMs = Math.max(0, deadline - clock.now());
+    let notedAt = 0;
+    const note = () => {
+      this.#noteBusy();
+      notedAt = this.#notedAt;
+    };
+    const abandon = () => {
+      this.#noteBusy();
+      for (const [cell, { since }] of [...this.#busy]) if (since <= notedAt) this.#abandon(cell);
+    };
+    return [clock.schedule(HANGS.from * leftMs, note), clock.schedule(HANGS.until * leftMs, abandon)];
   }
 
   async drain(): Promise<void> {

@@ -281,7 +281,8 @@ export class RunningNode {
   async #end(reason: Termination["reason"], withinMs = Infinity): Promise<void> {
     const { stepTimeoutMs } = this.settings.leave;
     const waitMs = Math.min(stepTimeoutMs, SHARE_OF_A_WAIT * withinMs);
-    const endsAt = this.#clock.now() + withinMs;
+    // States matter more than the last steps, which only spare the other nodes the detection of a failure.
+    const actorsEndAt = this.#clock.now() + withinMs - waitMs / 4;
     this.#onDown?.cancel();
     this.#reminder?.cancel();
     this.addressWatch?.stop();
@@ -291,10 +292,9 @@ export class RunningNode {
     );
     await Promise.all([withdrawn, this.scheduler.stop()]);
     this.sharedAddress.stop();
-    const leaveActors = async (onProgress: () => void) => this.actors.running?.leave(onProgress);
+    const leaveActors = async (onProgress: () => void) => this.actors.running?.leave(onProgress, actorsEndAt);
     const onStall = () => this.actors.running?.stalled?.() ?? false;
-    const windUp = () =>
-      this.#bounded("the last answers of actors", stepTimeoutMs, leaveActors, onStall, endsAt - waitMs);
+    const windUp = () => this.#bounded("the last answers of actors", stepTimeoutMs, leaveActors, onStall, actorsEndAt);
     await this.shell.leaving.leave(waitMs, windUp);
     this.#stopped = true;
     this.actors.stop();

@@ -9,8 +9,8 @@ import { type CompleteOptions, deadlinesOf } from "./shutdown-options.js";
 const CHECK_MS = 10;
 /** Time for WebSockets to close, and for a client that has just connected to send its request, in milliseconds. */
 const SETTLE_MS = 500;
-/** Maximum time to accept the connections that wait in the kernel, in milliseconds. */
-const BACKLOG_MS = 250;
+/** Maximum time to accept the connections that wait in the kernel, as a share of the time that is left. */
+const BACKLOG_SHARE = 0.25;
 /** Number of cut requests that the log names. */
 const NAMED_REQUESTS = 10;
 const MORE_TIME = "Raise the platform's grace period and graceMs";
@@ -98,7 +98,7 @@ export class ShutdownSteps {
   /** @returns the number of requests that were cut at the deadline */
   async #closeServers(deadline: number): Promise<number> {
     const traffic = this.#traffic;
-    await this.#acceptBacklog();
+    await this.#acceptBacklog(deadline);
     traffic.close();
     this.#closing.abort();
     const stopped = this.#each("stop", deadline);
@@ -129,14 +129,20 @@ export class ShutdownSteps {
   }
 
   /** Closing a server resets the connections that wait to be accepted. Node.js accepts one in each turn. */
-  async #acceptBacklog(): Promise<void> {
-    const latest = clock.now() + BACKLOG_MS;
+  async #acceptBacklog(deadline: number): Promise<void> {
+    const latest = clock.now() + BACKLOG_SHARE * this.#until(deadline);
     let accepted: number;
     await sleep(clock, 0);
     do {
       accepted = this.#traffic.accepted;
       await sleep(clock, 0);
     } while (this.#traffic.accepted > accepted && clock.now() < latest);
+    if (this.#traffic.accepted === accepted) return;
+    const advice = "Let the load balancer check readiness, and raise drainMs";
+    this.#node.logger.warn(
+      {},
+      `connections arrive faster than the closing servers accept them, so some may be reset. ${advice}`,
+    );
   }
 
   #each(step: Exclude<keyof Closing, "servers">, deadline: number): Promise<unknown> {
