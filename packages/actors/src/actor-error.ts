@@ -111,7 +111,7 @@ export function notBegun(error: ActorError): ActorError {
   return Object.defineProperty(error, MAY_HAVE_RUN, { value: false, configurable: true });
 }
 
-/** Marks an error that a method or a stream passes on from a call of its own. */
+/** Marks an error that a method or a stream passes on from a call of its own, or that aborts another call. */
 export function begun<Thrown>(error: Thrown): Thrown {
   if (isActorError(error)) Reflect.defineProperty(error, MAY_HAVE_RUN, { value: true });
   return error;

@@ -10,7 +10,8 @@ import {
   unwritten,
 } from "../actor-error.js";
 import type { ActorId } from "../definition/reference.js";
-import type { WireTypes } from "../definition/wire-types.js";
+import { Encoded, type WireTypes } from "../definition/wire-types.js";
+import type { Unreadable } from "../values/value-codec.js";
 import { plainFields } from "./error-fields.js";
 
 /** What an error says about its call. */
@@ -67,20 +68,32 @@ export function unsentResult(error: unknown, method: string): ActorError {
 export function toFailure(thrown: unknown, types: WireTypes, exposeStacks: boolean): unknown[] {
   if (thrown instanceof Refusal) return [thrown.code, thrown.message];
   if (typeof thrown === "object" && thrown !== null && types.of(thrown) !== undefined) return [thrown];
-  const described = toRemoteError(thrown, exposeStacks);
+  return withFields(toRemoteError(thrown, exposeStacks), () => [plainFields(Object(thrown)), remedyFor(thrown)]);
+}
+
+/** Encodes an error that could not be sent as it is. Never throws. @param cause why not */
+export function toUnsentFailure(thrown: unknown, cause: unknown): unknown[] {
+  const described = toRemoteError(thrown, false);
+  if (!isActorError(cause) || cause.code !== "NOT_SENDABLE") return described;
+  const note = `the error has lost its class: ${cause.message.slice(0, MAX_NAME * 2).replace(/\.$/, "")}`;
+  return withFields(described, () => [plainFields(Object(thrown)), note.replaceAll(/\p{Surrogate}/gu, "")]);
+}
+
+/** @param more returns the plain fields, and a note for the end of the message */
+function withFields(described: unknown[], more: () => unknown[]): unknown[] {
   try {
-    if (typeof thrown !== "object" || thrown === null || described.length === BASICS) return described;
-    return [...described, plainFields(thrown), registrable(thrown)];
+    return described.length === BASICS ? described : [...described, ...more()];
   } catch {
     // A proxy. The caller still gets the name and the message.
     return described;
   }
 }
 
-/** The name of an error's class, unless it is one of JavaScript or Rollcall. */
-function registrable(thrown: object): string | undefined {
+/** Undefined for the classes of JavaScript and Rollcall. */
+function remedyFor(thrown: unknown): string | undefined {
   const name: unknown = thrown instanceof Error && !isActorError(thrown) ? thrown.constructor.name : undefined;
-  return typeof name === "string" && name !== "" && !(name in globalThis) ? name.slice(0, MAX_NAME) : undefined;
+  if (typeof name !== "string" || name === "" || name.length > MAX_NAME || name in globalThis) return undefined;
+  return `to catch it as ${name}, add errorType(${name}) to settings.actors.types on all nodes`;
 }
 
 /** The error that the caller gets for a refusal of the actor's node. */
@@ -90,7 +103,7 @@ export function refused(code: ActorErrorCode, message: string, details: ActorErr
 }
 
 /** Encodes the text of an error that cannot be sent as an object. Never throws. */
-export function toRemoteError(thrown: unknown, exposeStacks: boolean): unknown[] {
+function toRemoteError(thrown: unknown, exposeStacks: boolean): unknown[] {
   const basics = ["REMOTE_ERROR" satisfies ActorErrorCode, describeThrown(thrown)];
   const text = (value: unknown) => (typeof value === "string" ? value.slice(0, MAX_NAME) : undefined);
   try {
@@ -106,7 +119,7 @@ export function toRemoteError(thrown: unknown, exposeStacks: boolean): unknown[]
 export function fromFailure(failure: unknown, call: CallDetails): unknown {
   if (!Array.isArray(failure) || failure.length === 0) return undecodable("the failure has an invalid format", call);
   if (failure.length === 1) return failure[0];
-  const [code, message, name, stack, own, fields, className] = failure as unknown[];
+  const [code, message, name, stack, own, fields, note] = failure as unknown[];
   if (typeof code !== "string" || !Object.hasOwn(ACTOR_ERROR_CODES, code) || typeof message !== "string") {
     return undecodable("the failure is of an unknown kind", call);
   }
@@ -121,15 +134,20 @@ export function fromFailure(failure: unknown, call: CallDetails): unknown {
     ...(hasFields && { fields: fields as Record<string, unknown> }),
   };
   const more = remote.code === undefined || message.includes(String(remote.code)) ? "" : ` (${remote.code})`;
-  const remedy =
-    typeof className === "string"
-      ? ` (to catch it as ${className}, add errorType(${className}) to settings.actors.types on all nodes)`
-      : "";
-  const text = `${call.method} failed: ${remote.name}: ${message}${more}${remedy}`;
+  const text = `${call.method} failed: ${remote.name}: ${message}${more}${typeof note === "string" ? ` (${note})` : ""}`;
   return new ActorError(code, text, { ...details, remote });
 }
 
-export function undecodable(why: string, { method, to }: CallDetails): ActorError {
+/** The error for a response that this node cannot decode. */
+export function fromUnreadable({ encoded, why }: Unreadable, call: CallDetails): unknown {
+  const [thrown] = Array.isArray(encoded) ? encoded : [];
+  if (!(thrown instanceof Encoded)) return undecodable(why, call);
+  const described = { name: thrown.type.name, message: "", ...Object(thrown.wire) };
+  const note = `the error has lost its class: ${why}`;
+  return fromFailure([...toRemoteError(described, false), plainFields(described), note], call);
+}
+
+function undecodable(why: string, { method, to }: CallDetails): ActorError {
   const message = `The answer to ${method} cannot be decoded: ${why}.`;
   return new ActorError("UNDECODABLE", message, { actor: to.toString(), method });
 }

@@ -13,7 +13,7 @@ const NOT_FIELDS: ReadonlySet<string> = new Set(["name", "message", "stack", "ca
 export function plainFields(error: object): Record<string, unknown> {
   const fields: [string, unknown][] = [];
   let room = MAX_SIZE;
-  if (Array.isArray(error) || ArrayBuffer.isView(error)) return {};
+  if (Array.isArray(error) || ArrayBuffer.isView(error) || error instanceof String) return {};
   for (const key of Object.keys(error)) {
     const { value } = Object.getOwnPropertyDescriptor(error, key) ?? {};
     if (value === undefined || NOT_FIELDS.has(key)) continue;

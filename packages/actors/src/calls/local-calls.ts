@@ -16,7 +16,7 @@ import {
   refused,
   shutDown,
   toFailure,
-  toRemoteError,
+  toUnsentFailure,
   unsentResult,
 } from "./call-errors.js";
 import { CallSignals } from "./call-signals.js";
@@ -96,9 +96,9 @@ export class LocalCalls implements Calls, CallSender, Work {
     if (!settings.copyLocalCalls) return begun(thrown);
     try {
       return fromFailure(copyValue(wire, toFailure(thrown, wire.types, settings.exposeStacks), settings), call);
-    } catch {
+    } catch (error) {
       // The error is of a registered class but contains something that cannot be sent, or it is too large.
-      return fromFailure(toRemoteError(thrown, false), call);
+      return fromFailure(toUnsentFailure(thrown, error), call);
     }
   }
 

@@ -12,7 +12,7 @@ import { Inbox, type InboxListener } from "../wire/inbox.js";
 import { Outbox } from "../wire/outbox.js";
 import { Outgoing, type OutgoingListener } from "../wire/outgoing.js";
 import { FRAME_HEADER_BYTES, type Position, positionOf } from "../wire/records.js";
-import { type CallDetails, fromFailure, undecodable } from "./call-errors.js";
+import { type CallDetails, fromFailure, fromUnreadable } from "./call-errors.js";
 import type { CalledActors, Delivery } from "./delivery.js";
 import type { OutgoingTotals } from "./outgoing-totals.js";
 import { type CallSender, type PendingCall, PendingCalls } from "./pending-calls.js";
@@ -171,7 +171,7 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
     const call = this.pending.take(number);
     if (typeof value === "object" && value instanceof Unreadable) {
       this.#context.onUndecodable(this.peer, value.why);
-      if (call !== undefined) this.pending.reject(call, undecodable(value.why, call));
+      if (call !== undefined) this.pending.reject(call, fromUnreadable(value, call));
     } else if (call === undefined) this.#context.onLateAnswer(this.peer, number);
     else if (isFailure) this.pending.reject(call, fromFailure(value, call));
     else call.resolve(value);

@@ -1,6 +1,6 @@
 import type { Timer } from "@rollcall/core";
 import { limitWait } from "@rollcall/membership";
-import { ActorError, notBegun } from "../actor-error.js";
+import { ActorError, begun, notBegun } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ActorSettings } from "../definition/actor-settings.js";
 import type { ActorId, CallOptions } from "../definition/reference.js";
@@ -132,7 +132,8 @@ export class PendingCalls {
     return limitWait(clock, timeoutMs, timeOut, signal, () => {
       if (this.take(call.number) === undefined) return;
       this.#sender.onCallGivenUp(call, true);
-      turns.each([call], () => this.reject(call, signal?.reason, "ABORTED"));
+      // The reason can be the error of another call.
+      turns.each([call], () => this.reject(call, begun(signal?.reason), "ABORTED"));
     });
   }
 

@@ -9,7 +9,7 @@ import type { Interception } from "../interception/interception.js";
 import type { Outbox } from "../wire/outbox.js";
 import type { Outgoing } from "../wire/outgoing.js";
 import { Backpressure } from "./backpressure.js";
-import { toFailure, toRemoteError, unsentResult } from "./call-errors.js";
+import { toFailure, toUnsentFailure, unsentResult } from "./call-errors.js";
 import { CallSignals } from "./call-signals.js";
 import type { Delivery } from "./delivery.js";
 import { NumberedCalls } from "./numbered-calls.js";
@@ -155,7 +155,7 @@ export class Answers {
       } catch (error) {
         if (isActorError(error) && error.code === "CONGESTED") this.#late.push(number);
         // The error is of a registered class but contains something that cannot be sent, or it is too large.
-        else this.#outgoing.failure(number, toRemoteError(thrown, false));
+        else this.#outgoing.failure(number, toUnsentFailure(thrown, error));
       }
     });
   }

@@ -20,7 +20,7 @@ export function wireType<T extends object, Wire>(type: WireType<T, Wire>): WireT
 
 /**
  * A wire type for a class of errors. Sends the message and all own fields, but not the cause. Creates the object
- * without calling its constructor.
+ * without calling its constructor, so a class with private fields (`#name`) needs a {@link wireType} instead.
  *
  * @param name default: the name of the class. Set it if the program is minified.
  */
@@ -31,7 +31,11 @@ export function errorType<T extends Error>(
   return {
     name,
     class: errorClass,
-    encode: (error) => ({ ...(error as object), message: error.message, name: error.name }),
+    encode(error) {
+      const fields = { ...(error as object), message: error.message, name: error.name };
+      // That of an `AggregateError` is not enumerable.
+      return Object.hasOwn(error, "errors") ? { errors: Reflect.get(error, "errors"), ...fields } : fields;
+    },
     decode: (fields) => {
       const error: T = Object.create(errorClass.prototype);
       for (const key of Object.keys(fields)) {
@@ -67,7 +71,7 @@ function synchronous(type: WireType): WireType {
 }
 
 /** An object of a registered type in its encoded form. A node that lacks the type can send it on unchanged. */
-class Encoded {
+export class Encoded {
   readonly type: WireType;
   readonly wire: unknown;
 
@@ -80,6 +84,7 @@ class Encoded {
 export class WireTypes {
   readonly #byName: ReadonlyMap<string, WireType>;
   readonly #byClass: ReadonlyMap<unknown, WireType>;
+  #isEncoded = false;
 
   constructor(given: readonly WireType[]) {
     const types = given.map(synchronous);
@@ -88,7 +93,17 @@ export class WireTypes {
   }
 
   named(name: string): WireType | undefined {
-    return this.#byName.get(name);
+    return this.#isEncoded ? encodedType(name) : this.#byName.get(name);
+  }
+
+  /** While `read` runs, every type exists, and its objects stay {@link Encoded}. */
+  encoded<T>(read: () => T): T {
+    this.#isEncoded = true;
+    try {
+      return read();
+    } finally {
+      this.#isEncoded = false;
+    }
   }
 
   /** The type registered for the object's class, or for its nearest superclass. */
@@ -103,17 +118,14 @@ export class WireTypes {
   }
 }
 
-/** Has every type, and decodes none. */
-export class EncodedTypes extends WireTypes {
-  override named(name: string): WireType {
-    const type: WireType<Encoded> = {
-      name,
-      class: Encoded,
-      encode: ({ wire }) => wire,
-      decode: (wire) => new Encoded(type as WireType, wire),
-    };
-    return type as WireType;
-  }
+function encodedType(name: string): WireType {
+  const type: WireType<Encoded> = {
+    name,
+    class: Encoded,
+    encode: ({ wire }) => wire,
+    decode: (wire) => new Encoded(type as WireType, wire),
+  };
+  return type as WireType;
 }
 
 // Checks of the fields in messages between the runtimes of two nodes. Each throws an Error for other values.

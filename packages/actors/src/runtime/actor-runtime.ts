@@ -22,7 +22,7 @@ import {
   type Target,
   targetOf,
 } from "../definition/reference.js";
-import { EncodedTypes, type WireContext, WireTypes } from "../definition/wire-types.js";
+import { type WireContext, WireTypes } from "../definition/wire-types.js";
 import { Interception } from "../interception/interception.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { CallObserver } from "../lifecycle/actor-group.js";
@@ -255,8 +255,8 @@ export class ActorRuntime extends ActorServices {
 
   /** @internal */
   unpackState(bytes: Uint8Array, isEncoded = false): unknown {
-    const wire = isEncoded ? { ...this.#wire, types: new EncodedTypes([]) } : this.#wire;
-    return unpackValue(wire, bytes, Number.POSITIVE_INFINITY);
+    const unpack = () => unpackValue(this.#wire, bytes, Number.POSITIVE_INFINITY);
+    return isEncoded ? this.#wire.types.encoded(unpack) : unpack();
   }
 
   /** @internal */

@@ -27,9 +27,12 @@ const RESOLVED = Promise.resolve();
 /** Takes the place of a value that cannot be decoded. */
 export class Unreadable {
   readonly why: string;
+  /** @internal For the error of a call: the value with its registered types still encoded. */
+  readonly encoded: unknown;
 
-  constructor(why: string) {
+  constructor(why: string, encoded?: unknown) {
     this.why = why;
+    this.encoded = encoded;
   }
 }
 

@@ -119,7 +119,8 @@ export class Incoming {
       case RECORD.result:
       case RECORD.failure: {
         const number = reader.number();
-        handler.onAnswer(number, this.#value(reader), kind === RECORD.failure);
+        const isFailure = kind === RECORD.failure;
+        handler.onAnswer(number, isFailure ? this.#failure(reader) : this.#value(reader), isFailure);
         break;
       }
       case RECORD.done:
@@ -187,6 +188,16 @@ export class Incoming {
     const name = this.#names[reader.number()];
     if (name === undefined) throw new Error("a record refers to an unknown name");
     return name;
+  }
+
+  /** An error of a class that only the other node has registered is read in its encoded form. */
+  #failure(reader: RecordReader): unknown {
+    const { at } = reader;
+    const failure = this.#value(reader);
+    if (!(failure instanceof Unreadable)) return failure;
+    reader.at = at;
+    const encoded = this.#context.wire.types.encoded(() => this.#value(reader));
+    return encoded instanceof Unreadable ? failure : new Unreadable(failure.why, encoded);
   }
 
   /** The next records can be read even if this value cannot be decoded. */

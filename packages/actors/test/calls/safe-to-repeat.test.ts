@@ -21,6 +21,18 @@ type Case = readonly [
 const ANYWHERE: readonly Case[] = [
   ["the method throws", "", false, (_, to) => to.fail("error", "no")],
   ["the method passes on a refusal", "", false, (world, to) => to.ask(missing(world), "me")],
+  [
+    "the error of another call aborts it",
+    "UNKNOWN_ACTOR",
+    false,
+    (world, to) => {
+      const controller = new AbortController();
+      missing(world)
+        .greet("me")
+        .catch((error) => controller.abort(error));
+      return withOptions(to, { signal: controller.signal }).hold("me");
+    },
+  ],
   ["the method takes too long", "TIMED_OUT", false, (_, to) => withOptions(to, { timeoutMs: 500 }).hold("me")],
   ["the arguments are too large", "TOO_LARGE", true, (_, to) => to.greet("x".repeat(3_000_000))],
   [

@@ -64,7 +64,7 @@ describe("errors that methods throw", () => {
     ["symbol", "Symbol(no)", {}],
     ["promise", "Promise", {}],
     ["large", "xxx", {}],
-    ["registered", "the socket is closed", {}],
+    ["registered", "the socket is closed (the error has lost its class: ", {}],
     ["unreadable", "something that cannot be read", {}],
   ])("a call fails at once with the thrown value if that is %s", async (kind, message, remote) => {
     await using world = await pair((settings) => {
@@ -86,6 +86,38 @@ describe("errors that methods throw", () => {
     const { remote } = (await world.failure(shop.order("ownClass"))) as ActorError;
     const response = { message: ["注文がありません"], at: new Date(0) };
     expect(remote?.fields).toEqual({ status: 404, response, last: true });
+  });
+
+  it("an error whose class only the actor's node has registered keeps its message and its fields", async () => {
+    class TooLow extends Error {
+      readonly status = 409;
+    }
+    class Auction extends DistributedActor.with("bid") {
+      bid(): never {
+        throw new TooLow("bid more");
+      }
+    }
+    let nodes = 0;
+    await using world = await pair((settings) => {
+      if (nodes++ === 0) settings.actors.types = [errorType(TooLow)];
+    });
+    const error = await world.failure(world.here.resolve(Auction, String(world.there.spawn(Auction))).bid());
+    const remote = { message: "bid more", fields: { status: 409 } };
+    expect(error).toMatchObject({
+      code: "REMOTE_ERROR",
+      remote,
+      message: expect.stringContaining('"TooLow" is missing'),
+    });
+    expect(await world.settle(world.remote.greet("me"))).toBe("Hello, me");
+  });
+
+  it("a registered AggregateError keeps its errors", async () => {
+    await using world = await pair((settings) => {
+      settings.actors.types = [errorType(AggregateError)];
+    });
+    const shop = world.here.resolve(Shop, String(world.there.spawn(Shop)));
+    const { errors } = (await world.failure(shop.order("aggregate"))) as AggregateError;
+    expect(errors).toEqual((THROWN.aggregate as AggregateError).errors);
   });
 
   it("a local call that copies throws a copy of an error whose class is registered", async () => {
