@@ -98,6 +98,18 @@ it("an HTTP/2 client is told to go away, and gets the response that it waits for
   expect(await shutdown.finished).toEqual(CLEAN);
 });
 
+it("an endless event stream is ended over HTTP/2, too", async () => {
+  const { system } = await node();
+  const server = createHttp2Server((_, response) => {
+    response.writeHead(200, { "Content-Type": "text/event-stream" }).write("data: 1\n\n");
+    shutdown.closing.onabort = () => response.write("data: late\n\n");
+  });
+  const shutdown = shutdownOf(system, { servers: [server] });
+  const request = connectHttp2(`http://${await listen(server)}`).request({ ":path": "/" });
+  await once(request, "response");
+  expect(await Promise.all([text(request), shutdown.stop()])).toEqual(["data: 1\n\n", CLEAN]);
+});
+
 it("the clients of a WebSocketServer with a port of its own get the close code 1001", async () => {
   const { system } = await node();
   const server = new WebSocketServer({ host: "127.0.0.1", port: 0 });

@@ -1,6 +1,6 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Server as HttpServer, ServerResponse } from "node:http";
-import type { ServerHttp2Session } from "node:http2";
+import type { ServerHttp2Session, ServerHttp2Stream } from "node:http2";
 import { Server, type Socket } from "node:net";
 
 /** On a server that has to answer until the node has ended, as that of `@rollcall/management` does. */
@@ -13,8 +13,8 @@ type AnyServer = Server & Partial<Pick<HttpServer, "closeAllConnections" | "clos
 class ServerTraffic {
   /** Each with its latest response. With TLS, the connection and the socket of its responses are two entries. */
   readonly sockets = new Map<Socket, ServerResponse | undefined>();
-  /** Each with the requests that it has not answered. */
-  readonly sessions = new Map<ServerHttp2Session, Set<{ readonly name: string }>>();
+  /** Each with the requests that it has not answered, as method and path. */
+  readonly sessions = new Map<ServerHttp2Session, Map<ServerHttp2Stream, string>>();
   accepted = 0;
 
   note(socket: Socket, response?: ServerResponse): void {
@@ -49,13 +49,12 @@ export class HttpTraffic {
   watchSessions(server: Server): void {
     server.on("session", (session: ServerHttp2Session) => {
       const { sessions } = this.#of(server);
-      const requests = new Set<{ readonly name: string }>();
+      const requests = new Map<ServerHttp2Stream, string>();
       sessions.set(session, requests);
       session.once("close", () => sessions.delete(session));
       session.on("stream", (stream, headers) => {
-        const request = { name: nameOf(headers[":method"], headers[":path"]) };
-        requests.add(request);
-        stream.once("close", () => requests.delete(request));
+        requests.set(stream, nameOf(headers[":method"], headers[":path"]));
+        stream.once("close", () => requests.delete(stream));
       });
     });
   }
@@ -83,8 +82,7 @@ export class HttpTraffic {
 
   /** The requests without a complete response, each as method and path. */
   get running(): string[] {
-    const streams = this.#chosenTraffic.flatMap(({ sessions }) => [...sessions.values()].flatMap((set) => [...set]));
-    return [...this.#responses.map(({ req }) => nameOf(req.method, req.url)), ...streams.map(({ name }) => name)];
+    return [...this.#responses.map(({ req }) => nameOf(req.method, req.url)), ...this.#streams.map(([, name]) => name)];
   }
 
   get hasConnections(): boolean {
@@ -100,6 +98,11 @@ export class HttpTraffic {
     for (const response of responses) {
       // The client connects again. The program may still write until it notices.
       if (isEventStream(response) && !response.writableEnded) response.on("error", () => {}).end();
+    }
+    for (const [stream, name] of this.#streams) {
+      const isEndless =
+        name.startsWith("GET ") && /^text\/event-stream/i.test(`${stream.sentHeaders?.["content-type"]}`);
+      if (isEndless && !stream.writableEnded) stream.on("error", () => {}).end();
     }
     if (responses.length === 0) for (const server of this.#chosen()) server.closeIdleConnections?.();
   }
@@ -143,6 +146,10 @@ export class HttpTraffic {
 
   get #chosenTraffic(): ServerTraffic[] {
     return this.#chosen().flatMap((server) => this.#traffic.get(server) ?? []);
+  }
+
+  get #streams(): [ServerHttp2Stream, string][] {
+    return this.#chosenTraffic.flatMap(({ sessions }) => [...sessions.values()].flatMap((streams) => [...streams]));
   }
 
   get #responses(): ServerResponse[] {
