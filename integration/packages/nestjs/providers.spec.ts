@@ -7,6 +7,7 @@ import type { EntityRefs } from "@rollcall/entities";
 import {
   type Actors,
   actorsToken,
+  closeFailedStart,
   InjectSingleton,
   provideActors,
   provideSingleton,
@@ -171,4 +172,21 @@ describe("the start fails with advice", () => {
       /no option singleprocess.*singleProcess/,
     );
   });
+});
+
+it("the node of an application whose start has failed can be closed", async () => {
+  let system: ClusterSystem | undefined;
+  const useFactory = (started: ClusterSystem) => {
+    system = started;
+    throw new Error("no database");
+  };
+  @Module({
+    imports: [RollcallModule.forRoot({ singleProcess: true })],
+    providers: [{ provide: "pool", inject: [ClusterSystem as never], useFactory }],
+  })
+  class Broken {}
+  const starting = NestFactory.createApplicationContext(Broken, { abortOnError: false, logger: false });
+  await expect(starting).rejects.toThrow("no database");
+  await closeFailedStart();
+  expect(system?.cluster.situation.code).toBe("STOPPED");
 });

@@ -14,6 +14,6 @@ export {
 } from "./actor-providers.js";
 export { type RollcallHealth, RollcallHealthIndicator } from "./health-indicator.js";
 export type { HostOption } from "./injected-actor.js";
-export { enableGracefulShutdown, type NestShutdownOptions } from "./lifecycle.js";
+export { closeFailedStart, enableGracefulShutdown, type NestShutdownOptions } from "./lifecycle.js";
 export type { RollcallOptions } from "./node-settings.js";
 export { type RollcallAsyncOptions, RollcallModule } from "./rollcall-module.js";

@@ -23,6 +23,31 @@ export function enableGracefulShutdown(app: INestApplicationContext, options: Ne
   app.get(Lifecycle).enable(app, options);
 }
 
+/** The nodes of applications that have not finished their start. */
+const unstarted = new Set<ClusterSystem>();
+const starting = new Set<Promise<unknown>>();
+
+/** Nest calls no hook after a provider has failed, so {@link closeFailedStart} has to find the node. */
+export async function untilStarted(start: Promise<ClusterSystem>): Promise<ClusterSystem> {
+  const noted = start.then((system) => {
+    unstarted.add(system);
+    void system.terminated.then(() => unstarted.delete(system));
+    return system;
+  });
+  starting.add(noted);
+  return await noted.finally(() => starting.delete(noted));
+}
+
+/**
+ * Shuts down the nodes of all applications of this process that have not finished their start. Call it if you catch an
+ * error of `NestFactory` or of `compile()`: there is no application to close then, and the node would keep its port and
+ * the process.
+ */
+export async function closeFailedStart(): Promise<void> {
+  await Promise.allSettled(starting);
+  await Promise.all([...unstarted].map((system) => system.shutdown()));
+}
+
 /** The number of modules that call the hooks of {@link Lifecycle}: one before all others, and one after them. */
 const OUTER_MODULES = 2;
 
@@ -79,6 +104,7 @@ export class Lifecycle {
   async initialized(): Promise<void> {
     if (this.#isInitialized) return;
     this.#isInitialized = true;
+    unstarted.delete(this.#system);
     try {
       for (const start of this.#starts) start();
       if (this.#enabled !== undefined || this.#http.httpAdapter) this.#watch();
@@ -92,6 +118,7 @@ export class Lifecycle {
   /** Holds back the `onModuleDestroy` of all providers until no request and no actor needs them. */
   async beforeDestroy(): Promise<void> {
     this.#closedBy ??= "nest";
+    unstarted.delete(this.#system);
     if (this.#shutdown === undefined) return await this.#system.shutdown();
     await Promise.race([this.#shutdown.stop(), this.#left.promise]);
   }

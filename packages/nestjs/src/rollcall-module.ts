@@ -2,7 +2,7 @@ import { type DynamicModule, type FactoryProvider, Inject, Module, type ModuleMe
 import { HttpAdapterHost, ModulesContainer } from "@nestjs/core";
 import { ClusterSystem } from "@rollcall/cluster";
 import { RollcallHealthIndicator } from "./health-indicator.js";
-import { Lifecycle } from "./lifecycle.js";
+import { Lifecycle, untilStarted } from "./lifecycle.js";
 import { type RollcallOptions, startSystem } from "./node-settings.js";
 
 /** Options that come from other providers, such as a `ConfigService`. */
@@ -29,7 +29,11 @@ export class RollcallModule {
       imports: [...imports, RollcallFirstHooks, RollcallLastHooks],
       providers: [
         { provide: OPTIONS, inject, useFactory },
-        { provide: ClusterSystem as never, inject: [OPTIONS], useFactory: startSystem },
+        {
+          provide: ClusterSystem as never,
+          inject: [OPTIONS],
+          useFactory: (options: RollcallOptions) => untilStarted(startSystem(options)),
+        },
         {
           provide: Lifecycle,
           inject: [ClusterSystem as never, HttpAdapterHost, OPTIONS],
