@@ -217,6 +217,18 @@ tests:
       - expr: ALERTS{alertname="RollcallJobFailing"}
         eval_time: 9m
 
+  - name: a job that has missed its time
+    interval: 30s
+    input_series:
+      - series: rollcall_job_missed{system="shop", address="a:1", schedule="report"}
+        values: 0 1x60
+    promql_expr_test:
+      - expr: count by (alertname, schedule) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - labels: '{alertname="RollcallJobMissed", schedule="report"}'
+            value: 1
+
   - name: one lost lease, a registry that gives none, and one burst of dropped messages
     interval: 30s
     input_series:

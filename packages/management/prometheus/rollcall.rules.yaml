@@ -141,6 +141,16 @@ groups:
           description: "Find what it waits for, or restart the node. If the job needs this long, raise its option overdueMs."
           runbook_url: docs/guide/metrics.md#rollcalljoboverdue
 
+      - alert: RollcallJobMissed
+        expr: rollcall_job_missed == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The job {{ $labels.schedule }} has missed a run."
+          description: "No node could run it in time. Start it with runNow(), or set its option missed."
+          runbook_url: docs/guide/metrics.md#rollcalljobmissed
+
       - alert: RollcallLeaseLost
         expr: sum by (system, address) (increase(rollcall_leases_lost_total[10m])) > 0
         for: 1m

@@ -65,6 +65,8 @@ interface Run {
 export class JobRunner {
   /** Times that passed while a run was in progress. */
   skipped = 0;
+  /** The first of the times that were missed since the last run began. */
+  missedSince: number | undefined;
   readonly #context: JobRunnerContext;
   readonly #running = new Set<Run>();
   readonly #again: number[] = [];
@@ -98,7 +100,8 @@ export class JobRunner {
     return { runningMs, isOverdue: runningMs > overdueMs };
   }
 
-  start({ after, last, again = [], of, unfinished = [] }: Progress): void {
+  start({ after, last, again = [], lost = 0, of, unfinished = [] }: Progress): void {
+    this.#context.history.totals.lost += lost;
     const { clock, logger, name, options, times } = this.#context;
     // Earlier times of a changed expression were never due.
     const isChanged = of !== undefined && of !== times.fingerprint;
@@ -146,11 +149,14 @@ export class JobRunner {
       if (options.guarantee === "at-least-once") {
         this.#again.push(at);
         logger.error(details, "a scheduled job did not end after its signal aborted. The next node runs it again");
-      } else logger.error(details, "a scheduled job did not end after its signal aborted. It counts as done");
+      } else logger.error(details, "a scheduled job did not end after its signal aborted. It does not run again");
     }
+    // This process may end before the next scrape.
+    const lost = this.#running.size;
+    this.#context.history.totals.lost -= lost;
     this.#running.clear();
     this.#publish();
-    return { ...this.#progress, unfinished: [] };
+    return { ...this.#progress, unfinished: [], ...(lost > 0 && { lost }) };
   }
 
   get #isBusy(): boolean {
@@ -238,6 +244,7 @@ export class JobRunner {
     const isLateRunDue = (times.after(until) ?? Number.POSITIVE_INFINITY) <= now;
     const latest = options.missed === "run-once" && !isLateRunDue ? times.before(until) : undefined;
     logger.warn({ schedule: name, since: new Date(first), runs: latest !== undefined }, "a scheduled job was missed");
+    this.missedSince ??= first;
     this.#after = Math.max(first, until);
     if (latest !== undefined) this.#again.push(latest);
     this.#publish();
@@ -250,6 +257,7 @@ export class JobRunner {
     this.#after = Math.max(this.#after, at);
     this.#last = at;
     this.#running.add(run);
+    this.missedSince = undefined;
     this.#hasFailed = false;
     this.#publish();
     // A run that `stop` has given up counts as lost, however it ends.

@@ -34,6 +34,8 @@ export interface ScheduleExplanation {
     readonly running: number;
     /** Number of times that passed while an earlier run was in progress. */
     readonly skipped: number;
+    /** The first time that no node ran within `lateMs`, as an ISO date. Absent once a later run has begun. */
+    readonly missedSince?: string;
     /** Age of the oldest run in progress. */
     readonly runningMs?: number;
     /** Whether that is more than `overdueMs`. */
@@ -153,7 +155,8 @@ export class NodeSchedule {
 
   explain(): ScheduleExplanation {
     const { expression, name, options } = this.#definition;
-    const { running = 0, skipped = 0, oldest } = this.#runner ?? {};
+    const { running = 0, skipped = 0, missedSince, oldest } = this.#runner ?? {};
+    const missed = missedSince !== undefined && { missedSince: new Date(missedSince).toISOString() };
     const { last, totals } = this.#history;
     return {
       name,
@@ -163,7 +166,7 @@ export class NodeSchedule {
       nextRun: this.nextRun?.toISOString(),
       ...(last && { lastResult: explainResult(last) }),
       totals: { ...totals },
-      ...(this.#runner && { here: { running, skipped, ...oldest } }),
+      ...(this.#runner && { here: { running, skipped, ...missed, ...oldest } }),
     };
   }
 

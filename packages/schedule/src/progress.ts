@@ -33,6 +33,8 @@ export interface Progress {
   readonly again?: readonly number[];
   /** Times whose runs have begun, or are about to, and have not ended. Only in what a running node tells the others. */
   readonly unfinished?: readonly number[];
+  /** Number of runs that outlasted a leave. Only in a handover: the metrics of the next node count them. */
+  readonly lost?: number;
   /** The `fingerprint` of the times that `after` refers to. Older nodes leave it out. */
   readonly of?: number;
   /** Older nodes leave it out. */

@@ -59,6 +59,6 @@ describe("a schedule in a cluster whose nodes restart", () => {
     expect(world.clock.now() - from).toBeLessThan(6_000);
     await world.clock.advance(60_000);
     expect(world.times).toEqual(["08:01:00", "08:02:00"]);
-    expect(world.logged).toContain("a scheduled job did not end after its signal aborted. It counts as done");
+    expect(world.logged).toContain("a scheduled job did not end after its signal aborted. It does not run again");
   });
 });

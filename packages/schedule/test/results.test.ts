@@ -73,6 +73,7 @@ describe("the result of a job", () => {
     await world.leave(first);
     await world.clock.advance(2_000);
     expect(jobOn(second).lastResult).toMatchObject({ outcome: "lost", failures: 1 });
+    expect(jobOn(second).totals?.lost).toBe(1);
   });
 
   it("is no failure if a leave interrupts the run and the next node repeats it", async () => {

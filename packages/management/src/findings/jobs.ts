@@ -16,7 +16,12 @@ export interface ReportedJob {
     readonly error?: string;
   };
   readonly totals?: Readonly<Record<string, number>>;
-  readonly here?: { readonly skipped: number; readonly runningMs?: number; readonly isOverdue?: boolean };
+  readonly here?: {
+    readonly skipped: number;
+    readonly runningMs?: number;
+    readonly isOverdue?: boolean;
+    readonly missedSince?: string;
+  };
 }
 
 /** A job as all members report it. */
@@ -45,12 +50,14 @@ export function findJobs({ reports }: ClusterReport): JobSummary[] {
 }
 
 function hasTrouble({ here, lastResult }: JobSummary): boolean {
-  return here?.isOverdue === true || (lastResult?.failures ?? 0) > 0;
+  return here?.isOverdue === true || here?.missedSince !== undefined || (lastResult?.failures ?? 0) > 0;
 }
 
 export function jobFindings(clusterReport: ClusterReport): Finding[] {
   const troubled = findJobs(clusterReport).filter(hasTrouble);
-  const findings = troubled.map((job) => (job.here?.isOverdue ? overdue(job) : failing(job)));
+  const findings = troubled.map((job) =>
+    job.here?.isOverdue ? overdue(job) : job.here?.missedSince ? missed(job) : failing(job),
+  );
   return firstFindings(findings, "More jobs fail or are overdue.", "The metrics rollcall_job_* name them.");
 }
 
@@ -61,6 +68,14 @@ function overdue({ here, name, runsOn }: JobSummary): Finding {
     what: `A run of the job ${excerpt(name)} on ${runsOn} does not end.`,
     todo: "Find what it waits for, or restart that node. If the job needs this long, raise its option overdueMs.",
     more: `It began ${duration(here?.runningMs ?? 0)} ago.${skipped}`,
+  };
+}
+
+function missed({ here, name }: JobSummary): Finding {
+  return {
+    severity: "warning",
+    what: `The job ${excerpt(name)} has missed its run of ${here?.missedSince}.`,
+    todo: 'No node could run it in time. runNow() starts a run, and missed: "run-once" does so by itself.',
   };
 }
 

@@ -39,6 +39,13 @@ export const WORK_METRICS: readonly MetricDefinition[] = [
     read: byJob(({ here }) => Number(here?.isOverdue ?? false)),
   },
   {
+    name: "rollcall_job_missed",
+    type: "gauge",
+    help: "1 if this node has found that a time was missed, until the next run begins, else 0.",
+    labels: ["schedule"],
+    read: byJob(({ here }) => Number(here?.missedSince !== undefined)),
+  },
+  {
     name: "rollcall_job_last_run_timestamp_seconds",
     type: "gauge",
     help: "The scheduled time of the last run on any node, whatever its outcome, in seconds since 1970.",

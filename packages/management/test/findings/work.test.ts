@@ -81,6 +81,18 @@ describe("a job", () => {
     expect(await metric(second, "rollcall_job_runs_total", "outcome")).toEqual({ succeeded: 0, failed: 0, lost: 1 });
   });
 
+  it("that has missed a time is a finding and a metric until its next run", async () => {
+    await using world = new Shop();
+    const [node] = await world.form();
+    const job = schedule(node, "backup", "0 0 29 2 *", () => {}, { lastRun: new Date(0) });
+    await world.clock.advance(2_000);
+    const what = "The job backup has missed its run of 1972-02-29T00:00:00.000Z.";
+    expect(world.findings(node)).toMatchObject([{ what }]);
+    expect(await metric(node, "rollcall_job_missed", "schedule")).toEqual({ backup: 1 });
+    await world.clock.settle(job.runNow());
+    expect(world.findings(node)).toEqual([]);
+  });
+
   it("that fails is reported among many others, in few findings and series", async () => {
     await using world = new Shop();
     const [node] = await world.form();
