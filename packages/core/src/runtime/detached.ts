@@ -1,7 +1,8 @@
 const { AsyncResource } = process.getBuiltinModule("node:async_hooks");
 
+const outside = new AsyncResource("ROLLCALL");
 // It holds nothing open, and Jest reports each resource that is not destroyed as an open handle.
-const outside = new AsyncResource("ROLLCALL").emitDestroy();
+outside.emitDestroy();
 // This module can be loaded during a request, and would then keep the `AsyncLocalStorage` stores of that request.
 // Node.js has no public way to clear them. An AsyncResource stores them as symbol properties beside its two ids.
 for (const key of Object.getOwnPropertySymbols(outside)) {
