@@ -74,7 +74,8 @@ export function toFailure(thrown: unknown, types: WireTypes, exposeStacks: boole
 /** Encodes an error that could not be sent as it is. Never throws. @param cause why not */
 export function toUnsentFailure(thrown: unknown, cause: unknown): unknown[] {
   const described = toRemoteError(thrown, false);
-  if (!isActorError(cause) || cause.code !== "NOT_SENDABLE") return described;
+  if (!isActorError(cause)) return described;
+  if (cause.code === "TOO_LARGE") return withFields(described, () => [{}, "the error was too large to be sent whole"]);
   const note = `the error has lost its class: ${cause.message.slice(0, MAX_NAME * 2).replace(/\.$/, "")}`;
   return withFields(described, () => [plainFields(Object(thrown)), note.replaceAll(/\p{Surrogate}/gu, "")]);
 }

@@ -111,6 +111,14 @@ describe("errors that methods throw", () => {
     expect(await world.settle(world.remote.greet("me"))).toBe("Hello, me");
   });
 
+  it("an error of a registered class that is too large says so", async () => {
+    await using world = await pair((settings) => {
+      Object.assign(settings.actors, { types: [errorType(Error)], maxMessageBytes: 1_000_000 });
+    });
+    const error = await world.failure(world.here.resolve(Shop, String(world.there.spawn(Shop))).order("large"));
+    expect((error as ActorError).message).toContain("too large to be sent whole");
+  });
+
   it("a registered AggregateError keeps its errors", async () => {
     await using world = await pair((settings) => {
       settings.actors.types = [errorType(AggregateError)];
