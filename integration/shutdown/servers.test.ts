@@ -83,6 +83,17 @@ it("an endless event stream is ended, although the program writes on, and one th
   expect(await shutdown.finished).toEqual(CLEAN);
 });
 
+it("the client of an event stream that has stopped reading does not hold the shutdown up", async () => {
+  const { system } = await node();
+  const server = createServer((_, response) => {
+    response.writeHead(200, { "Content-Type": "text/event-stream" }).write(`data: ${"x".repeat(30_000_000)}\n\n`);
+  });
+  const shutdown = shutdownOf(system, { servers: [server] });
+  const [response] = (await once(get(`http://${await listen(server)}`), "response")) as [IncomingMessage];
+  onTestFinished(() => void response.destroy());
+  expect(await shutdown.stop()).toEqual(CLEAN);
+});
+
 it("an HTTP/2 client is told to go away, and gets the response that it waits for", async () => {
   const { system } = await node();
   const server = createHttp2Server();

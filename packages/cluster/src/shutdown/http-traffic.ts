@@ -80,9 +80,13 @@ export class HttpTraffic {
     return this.#chosenTraffic.reduce((sum, { accepted }) => sum + accepted, 0);
   }
 
-  /** The requests without a complete response, each as method and path. */
+  /** The requests without a complete response, each as method and path. An ended event stream awaits no reader. */
   get running(): string[] {
-    return [...this.#responses.map(({ req }) => nameOf(req.method, req.url)), ...this.#streams.map(([, name]) => name)];
+    const responses = this.#responses.filter((response) => !(response.writableEnded && isEventStream(response)));
+    const streams = this.#streams.filter(
+      ([stream, name]) => !(stream.writableEnded && isHttp2EventStream(stream, name)),
+    );
+    return [...responses.map(({ req }) => nameOf(req.method, req.url)), ...streams.map(([, name]) => name)];
   }
 
   get hasConnections(): boolean {
@@ -100,9 +104,7 @@ export class HttpTraffic {
       if (isEventStream(response) && !response.writableEnded) response.on("error", () => {}).end();
     }
     for (const [stream, name] of this.#streams) {
-      const isEndless =
-        name.startsWith("GET ") && /^text\/event-stream/i.test(`${stream.sentHeaders?.["content-type"]}`);
-      if (isEndless && !stream.writableEnded) stream.on("error", () => {}).end();
+      if (isHttp2EventStream(stream, name) && !stream.writableEnded) stream.on("error", () => {}).end();
     }
     if (responses.length === 0) for (const server of this.#chosen()) server.closeIdleConnections?.();
   }
@@ -166,6 +168,10 @@ function isEventStream(response: ServerResponse): boolean {
   // `getHeader` does not know the headers that were given to `writeHead`.
   const { _header: head = "" } = response as { _header?: string };
   return response.req.method === "GET" && /^content-type: *text\/event-stream/im.test(head);
+}
+
+function isHttp2EventStream({ sentHeaders }: ServerHttp2Stream, name: string): boolean {
+  return name.startsWith("GET ") && /^text\/event-stream/i.test(`${sentHeaders?.["content-type"]}`);
 }
 
 /** Without the query, which may contain secrets. */
