@@ -190,3 +190,8 @@ it("the node of an application whose start has failed can be closed", async () =
   await closeFailedStart();
   expect(system?.cluster.situation.code).toBe("STOPPED");
 });
+
+it("a second forRoot is refused before a node starts", async () => {
+  const second = RollcallModule.forRoot({ singleProcess: true, name: "second" });
+  await expect(alone({ imports: [second] }).compile()).rejects.toThrow("RollcallModule is imported 2 times");
+});

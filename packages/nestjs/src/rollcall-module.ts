@@ -1,6 +1,6 @@
 import { type DynamicModule, type FactoryProvider, Inject, Module, type ModuleMetadata } from "@nestjs/common";
 import { HttpAdapterHost, ModulesContainer } from "@nestjs/core";
-import { ClusterSystem } from "@rollcall/cluster";
+import { ClusterError, ClusterSystem } from "@rollcall/cluster";
 import { RollcallHealthIndicator } from "./health-indicator.js";
 import { Lifecycle, untilStarted } from "./lifecycle.js";
 import { type RollcallOptions, startSystem } from "./node-settings.js";
@@ -31,8 +31,8 @@ export class RollcallModule {
         { provide: OPTIONS, inject, useFactory },
         {
           provide: ClusterSystem as never,
-          inject: [OPTIONS],
-          useFactory: (options: RollcallOptions) => untilStarted(startSystem(options)),
+          inject: [OPTIONS, ModulesContainer],
+          useFactory: startOnce,
         },
         {
           provide: Lifecycle,
@@ -52,6 +52,13 @@ export class RollcallModule {
   }
 }
 Module({})(RollcallModule);
+
+function startOnce(options: RollcallOptions, modules: ModulesContainer): Promise<ClusterSystem> {
+  const roots = [...modules.values()].filter((module) => module.providers.has(OPTIONS));
+  if (roots.length === 1) return untilStarted(startSystem(options));
+  const advice = "Call forRoot or forRootAsync once, in the root module: all other modules see its providers";
+  throw new ClusterError("INVALID_SETTING", `RollcallModule is imported ${roots.length} times. ${advice}.`);
+}
 
 /**
  * Nest calls each hook module by module, ordered by their distance from the root: in one direction in Nest 10, and for
