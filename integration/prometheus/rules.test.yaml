@@ -229,6 +229,22 @@ tests:
           - labels: '{alertname="RollcallJobMissed", schedule="report"}'
             value: 1
 
+  - name: a job that no node has any more, and one that has moved
+    interval: 30s
+    input_series:
+      - series: rollcall_job_consecutive_failures{system="shop", address="a:1", schedule="backup"}
+        values: 0x5 stale
+      - series: rollcall_job_consecutive_failures{system="shop", address="a:1", schedule="mail"}
+        values: 0x5 stale
+      - series: rollcall_job_consecutive_failures{system="shop", address="b:1", schedule="mail"}
+        values: _x8 0x40
+    promql_expr_test:
+      - expr: count by (alertname, schedule) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - labels: '{alertname="RollcallJobGone", schedule="backup"}'
+            value: 1
+
   - name: one lost lease, a registry that gives none, and one burst of dropped messages
     interval: 30s
     input_series:

@@ -151,6 +151,18 @@ groups:
           description: "No node could run it in time. Start it with runNow(), or set its option missed."
           runbook_url: docs/guide/metrics.md#rollcalljobmissed
 
+      - alert: RollcallJobGone
+        expr: |
+          max by (system, schedule) (max_over_time(rollcall_job_consecutive_failures[1h]))
+          unless max by (system, schedule) (max_over_time(rollcall_job_consecutive_failures[5m]))
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "No node has the job {{ $labels.schedule }} any more."
+          description: "Start a node that schedules it, unless you have removed the job."
+          runbook_url: docs/guide/metrics.md#rollcalljobgone
+
       - alert: RollcallLeaseLost
         expr: sum by (system, address) (increase(rollcall_leases_lost_total[10m])) > 0
         for: 1m
