@@ -1,4 +1,4 @@
-import { disown } from "@rollcall/core";
+import { callSafely, disown } from "@rollcall/core";
 import type { AnyActorRef } from "./reference.js";
 
 /** Defines how objects of a class are sent to other nodes. */
@@ -20,7 +20,8 @@ export function wireType<T extends object, Wire>(type: WireType<T, Wire>): WireT
 
 /**
  * A wire type for a class of errors. Sends the message and all own fields, but not the cause. Creates the object
- * without calling its constructor, so a class with private fields (`#name`) needs a {@link wireType} instead.
+ * without calling its constructor: getters of private fields (`#name`) become fields, and methods that use such fields
+ * need a {@link wireType} instead.
  *
  * @param name default: the name of the class. Set it if the program is minified.
  */
@@ -32,7 +33,12 @@ export function errorType<T extends Error>(
     name,
     class: errorClass,
     encode(error) {
-      const fields = { ...(error as object), message: error.message, name: error.name };
+      const fields = {
+        ...privateState(error, errorClass.prototype),
+        ...(error as object),
+        message: error.message,
+        name: error.name,
+      };
       // That of an `AggregateError` is not enumerable.
       return Object.hasOwn(error, "errors") ? { errors: Reflect.get(error, "errors"), ...fields } : fields;
     },
@@ -46,6 +52,26 @@ export function errorType<T extends Error>(
       return error;
     },
   };
+}
+
+/** The values of the getters that throw on an object whose constructor has not run, as those of `DOMException` do. */
+function privateState(error: Error, prototype: object): Record<string, unknown> {
+  const blank = Object.assign(Object.create(prototype), { ...error });
+  const state: Record<string, unknown> = {};
+  for (let at = prototype; at !== null && at !== Error.prototype; at = Object.getPrototypeOf(at)) {
+    for (const [key, { get }] of Object.entries(Object.getOwnPropertyDescriptors(at))) {
+      try {
+        get?.call(blank);
+      } catch {
+        // A getter that also throws on the error itself has no value to keep.
+        callSafely(
+          () => Object.assign(state, { [key]: Reflect.get(error, key) }),
+          () => {},
+        );
+      }
+    }
+  }
+  return state;
 }
 
 /** Resolves references and registered types while values are encoded and decoded. */

@@ -31,6 +31,7 @@ const THROWN: Readonly<Record<string, unknown>> = {
   ]),
   system: Object.assign(new Error("write"), { code: "EPIPE" }),
   ownClass: new NotFound(),
+  halved: new Error(`a${"😀".repeat(10_000)}`),
   symbol: Symbol("no"),
   promise: Promise.resolve(1),
   large: new Error("x".repeat(2_000_000)),
@@ -61,6 +62,7 @@ describe("errors that methods throw", () => {
     ["aggregate", "AggregateError: connect ECONNREFUSED ::1:9; connect ECONNREFUSED 127.0.0.1:9", {}],
     ["system", "order failed: Error: write (EPIPE)", { message: "write", code: "EPIPE" }],
     ["ownClass", "no such order (to catch it as NotFound, add errorType(NotFound) to settings.actors.types", {}],
+    ["halved", "order failed: Error: a😀", {}],
     ["symbol", "Symbol(no)", {}],
     ["promise", "Promise", {}],
     ["large", "xxx", {}],
@@ -117,6 +119,26 @@ describe("errors that methods throw", () => {
     });
     const error = await world.failure(world.here.resolve(Shop, String(world.there.spawn(Shop))).order("large"));
     expect((error as ActorError).message).toContain("too large to be sent whole");
+  });
+
+  it("the getters of a registered error work on the caller's node, also those of private fields", async () => {
+    class Expired extends DOMException {
+      readonly #retries = 3;
+      get retries(): number {
+        return this.#retries;
+      }
+    }
+    class Auction extends DistributedActor.with("bid") {
+      bid(): never {
+        throw new Expired("too late", "TimeoutError");
+      }
+    }
+    await using world = await pair((settings) => {
+      settings.actors.types = [errorType(Expired)];
+    });
+    const bid = world.here.resolve(Auction, String(world.there.spawn(Auction))).bid();
+    const { code, message, name, retries } = (await world.failure(bid)) as Expired;
+    expect([code, message, name, retries]).toEqual([DOMException.TIMEOUT_ERR, "too late", "TimeoutError", 3]);
   });
 
   it("a registered AggregateError keeps its errors", async () => {
