@@ -65,8 +65,6 @@ interface Run {
 export class JobRunner {
   /** Times that passed while a run was in progress. */
   skipped = 0;
-  /** The first of the times that were missed since the last run began. */
-  missedSince: number | undefined;
   readonly #context: JobRunnerContext;
   readonly #running = new Set<Run>();
   readonly #again: number[] = [];
@@ -75,6 +73,9 @@ export class JobRunner {
   #timer: Timer | undefined;
   #isStopped = false;
   #isAnnouncing = false;
+  /** The time that is being announced. */
+  #announced = 0;
+  #missedSince: number | undefined;
   #hasFailed = false;
   /** Whether late times have been waiting for a run since the job was last on time. */
   #isBehind = false;
@@ -85,6 +86,14 @@ export class JobRunner {
 
   get running(): number {
     return this.#running.size;
+  }
+
+  /** The first time that was missed since the last run began. Also one that waits too long for an unreachable member. */
+  get missedSince(): number | undefined {
+    const { clock, options } = this.#context;
+    const isTooLate = wallTime(clock) - this.#announced > options.lateMs + SLOW_ANNOUNCEMENT_MS;
+    const isBlocked = this.#isAnnouncing && isTooLate && this.#again[0] !== this.#announced;
+    return this.#missedSince ?? (isBlocked ? this.#announced : undefined);
   }
 
   /** The oldest run in progress. */
@@ -214,6 +223,7 @@ export class JobRunner {
     const { after, unfinished = [], ...rest } = this.#progress;
     const progress = { ...rest, after: Math.max(after, at), last: at, unfinished: [...new Set([...unfinished, at])] };
     this.#isAnnouncing = true;
+    this.#announced = at;
     this.#timer = clock.schedule(SLOW_ANNOUNCEMENT_MS, () => {
       const why = "a scheduled job waits until all members respond, or are down";
       logger.warn({ schedule: name, scheduledAt: new Date(at) }, why);
@@ -244,7 +254,7 @@ export class JobRunner {
     const isLateRunDue = (times.after(until) ?? Number.POSITIVE_INFINITY) <= now;
     const latest = options.missed === "run-once" && !isLateRunDue ? times.before(until) : undefined;
     logger.warn({ schedule: name, since: new Date(first), runs: latest !== undefined }, "a scheduled job was missed");
-    this.missedSince ??= first;
+    this.#missedSince ??= first;
     this.#after = Math.max(first, until);
     if (latest !== undefined) this.#again.push(latest);
     this.#publish();
@@ -257,7 +267,7 @@ export class JobRunner {
     this.#after = Math.max(this.#after, at);
     this.#last = at;
     this.#running.add(run);
-    this.missedSince = undefined;
+    this.#missedSince = undefined;
     this.#hasFailed = false;
     this.#publish();
     // A run that `stop` has given up counts as lost, however it ends.

@@ -37,8 +37,7 @@ export class RunHistory {
 
 function describe(thrown: unknown): string {
   const text = withoutSecrets(describeThrown(thrown));
-  return (text.length > MAX_ERROR_LENGTH ? `${text.slice(0, MAX_ERROR_LENGTH)}…` : text).replace(
-    /\p{Surrogate}/gu,
-    "\ufffd",
-  );
+  return (
+    text.length > MAX_ERROR_LENGTH ? `${text.slice(0, MAX_ERROR_LENGTH).replace(/\p{Surrogate}$/u, "")}…` : text
+  ).replace(/\p{Surrogate}/gu, "\ufffd");
 }

@@ -75,7 +75,7 @@ function missed({ here, name }: JobSummary): Finding {
   return {
     severity: "warning",
     what: `The job ${excerpt(name)} has missed its run of ${here?.missedSince}.`,
-    todo: 'No node could run it in time. runNow() starts a run, and missed: "run-once" does so by itself.',
+    todo: 'No node could run it in time, or a member is unreachable. runNow() starts a run, and missed: "run-once" does so by itself.',
   };
 }
 

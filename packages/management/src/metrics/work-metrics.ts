@@ -48,7 +48,7 @@ export const WORK_METRICS: readonly MetricDefinition[] = [
   {
     name: "rollcall_job_last_run_timestamp_seconds",
     type: "gauge",
-    help: "The scheduled time of the last run on any node, whatever its outcome, in seconds since 1970.",
+    help: "The scheduled time of the last run that any node has begun or is about to begin, in seconds since 1970.",
     labels: ["schedule"],
     read: byJob(({ lastRun }) => secondsOf(lastRun)),
   },

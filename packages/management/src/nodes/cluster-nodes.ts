@@ -215,7 +215,8 @@ function cut<Value>(value: Value): Value {
 }
 
 function cutPart(value: unknown): unknown {
-  if (typeof value === "string") return value.length > MAX_TEXT ? `${value.slice(0, MAX_TEXT)}…` : value;
+  if (typeof value === "string")
+    return value.length > MAX_TEXT ? `${value.slice(0, MAX_TEXT).replace(/\p{Surrogate}$/u, "")}…` : value;
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.slice(0, MAX_ENTRIES).map(cutPart);
   const entries = Object.entries(value).slice(0, MAX_FIELDS);

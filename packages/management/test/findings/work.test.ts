@@ -1,8 +1,8 @@
-import { type ClusterSystem, lease } from "@rollcall/cluster";
+import { type ClusterSystem, lease, noDowning } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { clusterMetrics, managementHandler, type NodesReport } from "@rollcall/management";
 import { schedule } from "@rollcall/schedule";
-import { SimulatedCluster } from "@rollcall/testkit";
+import { SimulatedCluster, type SimulatedClusterOptions } from "@rollcall/testkit";
 import { topic } from "@rollcall/topics";
 import { Registry } from "prom-client";
 import { describe, expect, it } from "vitest";
@@ -14,8 +14,8 @@ import { pictureFrom } from "../support/picture.js";
 
 /** Three members, and what the engineer on call sees of them. */
 class Shop extends SimulatedCluster {
-  constructor() {
-    super({ discovery: true, leases: true });
+  constructor(options: SimulatedClusterOptions = {}) {
+    super({ discovery: true, leases: true, ...options });
   }
 
   async form() {
@@ -91,6 +91,16 @@ describe("a job", () => {
     expect(await metric(node, "rollcall_job_missed", "schedule")).toEqual({ backup: 1 });
     await world.clock.settle(job.runNow());
     expect(world.findings(node)).toEqual([]);
+  });
+
+  it("that waits for an unreachable member for longer than lateMs counts as missed", async () => {
+    await using world = new Shop({ configure: (settings) => void Object.assign(settings, { downing: noDowning() }) });
+    const [first, , third] = await world.form();
+    schedule(first, "backup", "*/10 * * * * *", () => {}, { lateMs: 5_000 });
+    await world.clock.advance(20_000);
+    world.kill(third);
+    await world.clock.advance(30_000);
+    expect(await metric(first, "rollcall_job_missed", "schedule")).toEqual({ backup: 1 });
   });
 
   it("that fails is reported among many others, in few findings and series", async () => {
