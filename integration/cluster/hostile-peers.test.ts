@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { describe, expect, it } from "vitest";
-import { allUp, startNode, startNodeThatKnows } from "./support/node.ts";
+import { allUp, IN_TIME, startNode, startNodeThatKnows } from "./support/node.ts";
 import { expectUnaffected, type Pair } from "./support/pair.ts";
 import { frame, header, offerFrom, QUESTION, WirePeer } from "./support/wire-peer.ts";
 
@@ -11,6 +11,8 @@ async function startFixture() {
   const first = await startNode(({ association }) => {
     association.maxFrameBytes = MAX_FRAME_BYTES;
     association.maxUnsentBytes = 4_096;
+    // A peer that does not become a member is disconnected after this time, and filling the buffers can take longer.
+    association.handshakeTimeoutMs = IN_TIME.withinMs;
   });
   const second = await startNodeThatKnows([first.cluster.self.address]);
   const systems: Pair = [first, second];

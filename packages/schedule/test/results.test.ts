@@ -76,13 +76,6 @@ describe("the result of a job", () => {
     expect(jobOn(second).totals?.lost).toBe(1);
   });
 
-  it("is cut between two characters", async () => {
-    await using world = new JobWorld("1 8 * * *");
-    world.work = fail(`a${"😀".repeat(500)}`);
-    const [first] = await afterFirstRun(world);
-    expect(jobOn(first).lastResult?.error).toMatch(/😀…$/u);
-  });
-
   it("is no failure if a leave interrupts the run and the next node repeats it", async () => {
     await using world = new JobWorld("1 8 * * *");
     world.work = ({ signal }) => new Promise((_, reject) => signal.addEventListener("abort", reject));
@@ -97,7 +90,7 @@ describe("the result of a job", () => {
     world.work = fail(`x${"😀".repeat(100_000)}`);
     const [, second] = await afterFirstRun(world);
     const error = jobOn(second).lastResult?.error ?? "";
-    expect([error.length, /\p{Surrogate}/u.test(error)]).toEqual([300, false]);
+    expect(error).toBe(`x${"😀".repeat(149)}…`);
   });
 
   it("fits into what a node advertises, beside the most unfinished runs", () => {
