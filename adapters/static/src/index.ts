@@ -69,7 +69,7 @@ function fromEnv({ env, ...options }: StaticEnvOptions): DefinedDiscovery {
       throw new DiscoveryError("MISCONFIGURED", message, { adapter: name });
     }
     try {
-      return someReadable(parseWords(text), { ...options, name }, report);
+      return someReadable(parseWords(text, options.defaultPort), { ...options, name }, report);
     } catch (cause) {
       const message = `${name}: the environment variable is not usable: ${(cause as Error).message}`;
       throw new DiscoveryError("MISCONFIGURED", message, { adapter: name, cause });
@@ -90,7 +90,8 @@ function fromFile(given: StaticFileOptions): DefinedDiscovery {
     format === "json" || (format === "auto" && (/\.json$/i.test(file) || looksLikeJson(text)));
   const parse = (text: string, report: SessionRequest["report"]) => {
     try {
-      return someReadable(isJson(text) ? parseJson(text) : parseLines(text), { ...options, name }, report);
+      const entries = isJson(text) ? parseJson(text, options.defaultPort) : parseLines(text);
+      return someReadable(entries, { ...options, name }, report);
     } catch (cause) {
       const message = `${name}: ${file} is not usable: ${(cause as Error).message}`;
       throw new DiscoveryError("MISCONFIGURED", message, { adapter: name, retryable: true, cause });

@@ -1,4 +1,5 @@
 import { DiscoveryError, type InstanceLike, isIPv6, normalizeListing } from "@rollcall/core";
+import { targetsOf } from "@rollcall/core/adapter";
 
 /** An entry with its position, such as `line 3` or `instances[2]`. */
 export interface WrittenEntry {
@@ -13,6 +14,7 @@ const INVISIBLE = /[\p{Cf}\0]/gu;
 
 /** Parses `host:port` texts, one per line or separated by commas or semicolons. `#` starts a comment. */
 export function parseLines(text: string): WrittenEntry[] {
+  if (/^[ \t-]*targets:(\s|\[|$)/m.test(text)) throw new TypeError("it is file_sd in YAML, and only JSON can be read");
   return text.split(/\r\n|\n|\r/).flatMap((line, index) => {
     const parts = cleaned(line.replace(/#.*/, "").split(/[,;]/));
     // Split at blanks only if each word is an endpoint, so that a sentence is reported as one invalid entry.
@@ -22,9 +24,9 @@ export function parseLines(text: string): WrittenEntry[] {
 }
 
 /** Parses texts separated by commas, semicolons or white space; or JSON, see {@link parseJson}. */
-export function parseWords(text: string): WrittenEntry[] {
+export function parseWords(text: string, defaultPort?: number): WrittenEntry[] {
   const [bare = ""] = cleaned([text]);
-  if (looksLikeJson(bare)) return parseJson(bare);
+  if (looksLikeJson(bare)) return parseJson(bare, defaultPort);
   return withPorts(cleaned(bare.split(/[\s,;]+/))).map((entry, index) => ({ entry, where: `entry ${index + 1}` }));
 }
 
@@ -46,18 +48,20 @@ function withPorts(words: readonly string[]): InstanceLike[] {
 }
 
 /**
- * Parses an array of texts and instances, or an object with such an array under `instances`.
+ * Parses an array of texts, instances and target groups of Prometheus, or an object with such an array under `instances`.
  *
  * @throws SyntaxError if the text is not JSON, TypeError if it has no such array; the message completes "is not
  * usable: "
  */
-export function parseJson(text: string): WrittenEntry[] {
+export function parseJson(text: string, defaultPort?: number): WrittenEntry[] {
   const parsed = readJson(text) as InstanceLike[] | { instances?: InstanceLike[] } | null;
   const entries = Array.isArray(parsed) ? parsed : parsed?.instances;
   if (!Array.isArray(entries)) {
     throw new TypeError('it must be an array of instances, or an object with such an array under "instances"');
   }
-  return entries.map((entry, index) => ({ entry, where: `instances[${index}]` }));
+  return entries.flatMap((group, index) => {
+    return targetsOf(group, defaultPort).map((entry) => ({ entry, where: `instances[${index}]` }));
+  });
 }
 
 /** Accepts non-breaking and other blanks as white space, unlike JSON.parse. @throws SyntaxError */

@@ -20,8 +20,8 @@ export interface StaticFileOptions extends StaticListOptions {
   /** Path of the file. A relative path counts from the working directory at the time of the call. */
   readonly file: string;
   /**
-   * `lines`: `host:port` strings, one per line or between commas; `#` begins a comment. `json`: an array of strings and
-   * instances, or an object with such an array under `instances`. `auto`: `json` if the file name ends so or the
+   * `lines`: `host:port` strings, one per line or between commas; `#` begins a comment. `json`: an array of strings,
+   * instances and target groups of Prometheus, or an object with such an array under `instances`. `auto`: `json` if the file name ends so or the
    * content begins so, otherwise `lines`. Default `auto`.
    */
   readonly format?: "auto" | "json" | "lines";

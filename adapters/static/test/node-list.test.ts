@@ -124,3 +124,18 @@ describe("invalid entries", () => {
     expect(read("a", 7337)).toEqual({ instances: [{ host: "a", port: 7337 }], problems: [] });
   });
 });
+
+// The format is that of <file_sd_config> in Prometheus' configuration reference.
+describe("a file_sd file of Prometheus", () => {
+  it("gives an instance for each target, with the labels as metadata", () => {
+    const text = '[{"targets":["10.0.0.7:1","orders-2"],"labels":{"zone":"b"}},{"targets":[]}]';
+    expect(parseJson(text, 7337).map(({ entry }) => entry)).toEqual([
+      { host: "10.0.0.7", port: 1, metadata: { zone: "b" } },
+      { host: "orders-2", port: 7337, metadata: { zone: "b" } },
+    ]);
+  });
+
+  it("is refused in YAML, whose words would be taken for hosts", () => {
+    expect(() => parseLines("- targets:\n  - 10.0.0.7:7337\n")).toThrow("only JSON");
+  });
+});

@@ -1,7 +1,8 @@
 /**
- * Options that adapters share.
+ * Options and formats that adapters share.
  *
  * @packageDocumentation
  */
 export { aliasedDefaults, readAliasedOptions } from "./aliases.js";
 export * from "./shared-options.js";
+export { targetsOf } from "./target-groups.js";
