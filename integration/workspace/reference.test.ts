@@ -3,6 +3,8 @@ import { defaultSettings } from "@rollcall/cluster";
 import { CONSUL_DEFAULTS, CONSUL_LEASE_DEFAULTS } from "@rollcall/consul";
 import { DNS_DEFAULTS } from "@rollcall/dns";
 import { ETCD_DEFAULTS, ETCD_LEASE_DEFAULTS } from "@rollcall/etcd";
+import { EXEC_DEFAULTS } from "@rollcall/exec";
+import { HTTP_DEFAULTS } from "@rollcall/http";
 import { KUBERNETES_DEFAULTS, KUBERNETES_LEASE_DEFAULTS } from "@rollcall/kubernetes";
 import { MDNS_DEFAULTS } from "@rollcall/mdns";
 import { NATS_DEFAULTS } from "@rollcall/nats";
@@ -141,6 +143,8 @@ describe("the defaults in docstrings", () => {
     const defaults = {
       ...{ consul: CONSUL_DEFAULTS, dns: DNS_DEFAULTS, etcd: ETCD_DEFAULTS, kubernetes: KUBERNETES_DEFAULTS },
       ...{
+        exec: EXEC_DEFAULTS,
+        http: HTTP_DEFAULTS,
         mdns: MDNS_DEFAULTS,
         nats: NATS_DEFAULTS,
         postgres: POSTGRES_DEFAULTS,

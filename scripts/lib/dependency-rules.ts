@@ -88,6 +88,8 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
       "entities",
       "management",
       "static",
+      "http",
+      "exec",
       "mdns",
       "dns",
       "consul",
@@ -115,6 +117,8 @@ export const ADAPTER_RULE: DependencyRule = {
 /** The backend clients, by adapter. */
 export const ADAPTER_CLIENTS: Readonly<Record<string, readonly string[]>> = {
   static: [],
+  http: [],
+  exec: [],
   mdns: ["multicast-dns"],
   dns: ["dns2"],
   consul: ["consul"],

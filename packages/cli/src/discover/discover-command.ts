@@ -28,6 +28,10 @@ Options of the adapter follow as ?name=value&name=value, with @FILE for the cont
 
   rollcall discover 'consul://10.0.0.7:8501/orders?datacenter=dc2&token=@token.txt&tls.ca=@ca.pem'
 
+After an HTTP URL, they follow a #:
+
+  rollcall discover 'https://registry.example/targets?service=orders#headers.x-token=@token.txt&defaultPort=7337'
+
 The URL of an application works with the service added to it:
 
   rollcall discover 'postgres://app@10.0.0.7/shop?sslmode=require&service=orders'

@@ -21,13 +21,18 @@ const LOCATOR = /^([a-z][a-z\d+.-]*):(?:\/\/([^/?]*)\/?)?([^?]*)(?:\?(.*))?$/is;
 /** Ends in something other than a number where a port would be, as `user:password` does. */
 const NO_PORT = /:\d*[^\d,:@\]][^,:@\]]*$/;
 /** Options of adapters that are numbers, and those that are lists even if they have one entry. */
-const NUMBER = /Ms$|^(defaultPort|maxInstances|ndots|port)$/;
+const NUMBER = /Ms$|^(defaultPort|maxBytes|maxInstances|ndots|port)$/;
 const LIST = /^(interfaces|searchDomains|servers|urls)$/;
 /** Options that are objects of a program. */
 const OBJECT = /^(client|clock|random)$/;
 
 /** Returns undefined for a text without a scheme. @throws UsageError that contains no secret */
 export function parseLocator(written: string): Locator | undefined {
+  // The query of an HTTP URL is for its server, so the options follow a #.
+  const [, url, protocol = "", fragment = ""] = /^((https?):\/\/[^#]*)#?(.*)$/is.exec(written) ?? [];
+  if (url !== undefined && !hasUnencodedPassword(`${url}?${fragment}`)) {
+    return { scheme: protocol.toLowerCase(), servers: [], path: url, options: parseOptions(fragment) };
+  }
   // As in `NATS_URL`, each server of a list may have the scheme.
   const text = written.replace(/^[^?]*/, (servers) => servers.replaceAll(",nats://", ","));
   const [, scheme, authority = "", path = "", query = ""] = LOCATOR.exec(text) ?? [];

@@ -1,4 +1,5 @@
 import type { Announcer, ServiceDiscovery } from "@rollcall/core";
+import { UsageError } from "../command-line/command.js";
 import { applicationUrl, type Options, partsOf, serviceMissing, splitPath } from "./application-url.js";
 import { pathOf, type Source, serversOf, sourceOf } from "./listing-output.js";
 import { endpointsOf, type Locator, urlsOf } from "./locator.js";
@@ -129,6 +130,20 @@ const kubernetes: Mechanism = {
   },
 };
 
+const http: Mechanism = {
+  example: "https://registry.example/targets?service=orders",
+  whenEmpty: "The server responded with an empty list.",
+  async open({ path }, options) {
+    if (!/^\w+:\/\/[^/]*\//.test(path)) {
+      throw new UsageError(
+        "an HTTP URL needs the path of its listing; for a registry write consul:SERVICE?url=URL or etcd:SERVICE?url=URL",
+      );
+    }
+    const { httpDiscovery } = await import("@rollcall/http");
+    return { discovery: httpDiscovery({ url: path, ...options }) };
+  },
+};
+
 /** By scheme. A further mechanism is one more entry here. */
 export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
   consul: {
@@ -187,6 +202,18 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
   },
   k8s: kubernetes,
   kubernetes,
+  http,
+  https: http,
+  exec: {
+    example: "'exec:discover -q addrs provider=gce tag_value=orders?defaultPort=7337'",
+    whenEmpty: "The program exited with code 0, and printed no address.",
+    async open({ path }, options) {
+      const { execDiscovery } = await import("@rollcall/exec");
+      const words = path.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
+      const command = words.map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+      return { discovery: execDiscovery({ command, ...options }) };
+    },
+  },
   static: {
     example: "static:10.0.0.7:7000,10.0.0.8:7000 or static:?file=nodes.txt",
     whenEmpty: "The list can be read, and has no entries.",

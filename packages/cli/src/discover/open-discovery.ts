@@ -50,8 +50,6 @@ function unknownMechanism(locator: Locator | undefined, mechanisms: Readonly<Rec
   const names = Object.keys(mechanisms);
   if (locator === undefined) return `<where> begins with a mechanism (${names.join(", ")}) or is the path of a module`;
   const { scheme, path } = locator;
-  if (/^https?$/.test(scheme))
-    return "an HTTP URL does not name its registry; write consul:SERVICE?url=URL or etcd:SERVICE?url=URL";
   const [nearest] = nearestNames(scheme, names);
   if (nearest !== undefined) return `unknown mechanism ${scheme}; did you mean ${nearest}?`;
   const advice = /^\d+(,|$)/.test(path) ? "; for a list of nodes, write static: before it" : "";

@@ -1,0 +1,105 @@
+/**
+ * Rollcall discovery from the output of a program: go-discover, the command line of a cloud, Tailscale, or a script.
+ *
+ * @packageDocumentation
+ */
+import { basename } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import {
+  type DefinedDiscovery,
+  DiscoveryError,
+  type DiscoveryErrorCode,
+  decodeText,
+  defineDiscovery,
+  describeThrown,
+  type InstanceLike,
+} from "@rollcall/core";
+import { targetsOf } from "@rollcall/core/adapter";
+import { type CompleteOptions, type ExecDiscoveryOptions, readExecOptions } from "./options.js";
+import { parseOutput, USAGE } from "./output.js";
+import { run } from "./run.js";
+
+export { EXEC_DEFAULTS, type ExecDiscoveryOptions } from "./options.js";
+
+/** Time for the end of a killed program, and for `parse`, in milliseconds. */
+const AFTER_RUN_MS = 3_000;
+/** Maximum length of the output in a message, in characters. */
+const EXCERPT = 400;
+/** The value of an argument or a variable whose name says that it is secret. */
+const SECRET = /(?:(?:key|pass|secret|token)[\w-]*(?:[=\n]|: *)|bearer )["']?([^\s"']{6,})/gi;
+
+/**
+ * Runs a program at intervals, without a shell, and lists what it prints. It cannot announce.
+ *
+ * @throws DiscoveryError `INVALID_OPTION` naming the option
+ */
+export function execDiscovery(given: ExecDiscoveryOptions): DefinedDiscovery {
+  const options = readExecOptions(given);
+  const { clock, command, defaultPort, pollMs, random, timeoutMs } = options;
+  // Without the arguments, which can be secret.
+  const name = `exec(${basename(command[0]?.split(/\s-|\s\w+=/)[0] ?? "")})`;
+  return defineDiscovery({
+    name,
+    pollMs,
+    timeoutMs: timeoutMs + AFTER_RUN_MS,
+    ...(defaultPort && { defaultPort }),
+    ...(clock && { clock }),
+    ...(random && { random }),
+    lookup: ({ signal }) => list(name, options, signal),
+  });
+}
+
+async function list(name: string, options: CompleteOptions, signal: AbortSignal): Promise<InstanceLike[]> {
+  const { command, cwd, defaultPort, env, maxBytes, parse, timeoutMs } = options;
+  const variables = Object.entries({ ...process.env, ...env }).map((entry) => entry.join("="));
+  const secrets = [command.join("\n"), ...variables].flatMap((text) => [...text.matchAll(SECRET)]);
+  const hide = (text: string) => secrets.reduce((rest, [, secret = ""]) => rest.replaceAll(secret, "***"), text);
+  const fail = (code: DiscoveryErrorCode, what: string) =>
+    new DiscoveryError(code, `${name}: ${hide(what)}`, { adapter: name });
+  const quote = (text: string, part: "start" | "end") => {
+    const line = hide(stripVTControlCharacters(text)).replaceAll(/\s+/g, " ").trim();
+    return line === "" ? "nothing" : JSON.stringify(part === "start" ? line.slice(0, EXCERPT) : line.slice(-EXCERPT));
+  };
+
+  const { outcome, status, stderr, stdout } = await run(options, signal).catch(({ code }: NodeJS.ErrnoException) => {
+    if (code === "EACCES" || code === "EPERM") throw fail("FORBIDDEN", "the program is not executable for this user.");
+    if (!["ENOENT", "ENOTDIR", "ENOEXEC", "EINVAL"].includes(String(code))) {
+      throw fail("UNAVAILABLE", `the program cannot be started (${code}).`);
+    }
+    const advice = /\s/.test(command[0] ?? "")
+      ? "Give each argument an element of its own in command."
+      : `Install it, or give its whole path. Check the first line of a script${cwd === undefined ? "" : ", and cwd"}.`;
+    throw fail("MISCONFIGURED", `the program was not found (${code}). ${advice}`);
+  });
+  const output = stripVTControlCharacters(decodeText(stdout));
+  const said = () => `It printed ${quote(stderr.trim() || output.slice(-10 * EXCERPT), "end")}.`;
+  const usage = [output, stderr].find((text) => USAGE.test(text))?.slice(0, 10 * EXCERPT);
+  const misused = (text: string) =>
+    fail("MISCONFIGURED", `the program printed its usage. Correct the arguments in command: ${quote(text, "start")}`);
+  if (outcome === "too-large") throw fail("INVALID_RESPONSE", `the program printed more than maxBytes (${maxBytes}).`);
+  if (outcome === "late") {
+    const what = status === 0 ? "a process that the program started kept its output open" : "the program did not end";
+    throw fail("TIMED_OUT", `${what} within timeoutMs (${timeoutMs}), and was killed. ${said()}`);
+  }
+  if (outcome !== "exited") {
+    if (usage !== undefined) throw misused(usage);
+    const how = typeof status === "number" ? `exited with code ${status}` : `was ended by ${status}`;
+    throw fail("UNAVAILABLE", `the program ${how}. ${said()}`);
+  }
+  // A function that picks addresses from the lines of a usage text finds none, or its examples.
+  if (USAGE.test(output)) throw misused(output.slice(0, 10 * EXCERPT));
+
+  let instances: InstanceLike[];
+  try {
+    const entries: unknown = parse === undefined ? parseOutput(output, options) : await parse(output);
+    if (typeof entries !== "object" || !(Symbol.iterator in Object(entries))) throw new Error("it is not a list");
+    instances = [...(entries as Iterable<unknown>)].flatMap((entry) => targetsOf(entry, defaultPort));
+  } catch (error) {
+    if (usage !== undefined) throw misused(usage);
+    const why = describeThrown(error).replace(/\.$/, "");
+    const what = parse === undefined ? `the output cannot be read without parse` : "the function parse gave no list";
+    throw fail("INVALID_RESPONSE", `${what}: ${why}. The output is ${quote(output.slice(0, 10 * EXCERPT), "start")}.`);
+  }
+  if (instances.length === 0 && usage !== undefined) throw misused(usage);
+  return instances;
+}

@@ -1,0 +1,71 @@
+import { type InstanceLike, type OptionRules, optionRule, readOptions } from "@rollcall/core";
+import { ADAPTER_RULES, type AdapterOptions, isVisibleText, millisecondsRule } from "@rollcall/core/adapter";
+
+/** Options of `execDiscovery`. */
+export interface ExecDiscoveryOptions extends AdapterOptions {
+  /** The program and its arguments, one element each. No shell reads them, so they need no quotes. */
+  readonly command: readonly string[];
+  /**
+   * Turns the standard output into instances or `host:port` strings. It should throw for output that it does not
+   * understand. Default: reads addresses between white space or commas, a JSON array of instances and strings, or
+   * Prometheus' `file_sd` format.
+   */
+  readonly parse?: ((output: string) => Iterable<InstanceLike> | PromiseLike<Iterable<InstanceLike>>) | undefined;
+  /**
+   * `json` refuses other output, also none at all, which `curl` can leave after a cut connection with exit code 0. Has no
+   * effect with `parse`. Default `auto`.
+   */
+  readonly format?: "auto" | "json" | undefined;
+  /** Port of the strings that name none. Default: none, and every entry needs a port. */
+  readonly defaultPort?: number | undefined;
+  /** Environment variables beside those of this process. `undefined` removes one. Default: none. */
+  readonly env?: Readonly<Record<string, string | undefined>> | undefined;
+  /** The working directory of the program. Default: that of this process. */
+  readonly cwd?: string | undefined;
+  /** Time between the end of one run and the next, in milliseconds. Default 15,000. */
+  readonly pollMs?: number | undefined;
+  /** Time after which the program is killed, in milliseconds. Default 20,000. */
+  readonly timeoutMs?: number | undefined;
+  /** The program is killed if its standard output is larger, in bytes. Default 16,777,216. */
+  readonly maxBytes?: number | undefined;
+}
+
+/** The defaults of `execDiscovery`. */
+export const EXEC_DEFAULTS = Object.freeze({
+  format: "auto" as const,
+  pollMs: 15_000,
+  timeoutMs: 20_000,
+  maxBytes: 16 * 2 ** 20,
+});
+
+export type CompleteOptions = ExecDiscoveryOptions & Readonly<Record<"maxBytes" | "pollMs" | "timeoutMs", number>>;
+
+const isArgument = (value: unknown) => typeof value === "string" && !value.includes("\0");
+
+const RULES: OptionRules<ExecDiscoveryOptions> = {
+  ...ADAPTER_RULES,
+  command: {
+    what: 'an array of strings, the program and its arguments, such as ["tailscale", "status", "--json"]',
+    holds: (value) => Array.isArray(value) && isVisibleText(value[0]) && value.every(isArgument),
+    isRequired: true,
+    isSecret: true,
+  },
+  parse: optionRule.callable,
+  format: optionRule.oneOf("auto", "json"),
+  defaultPort: optionRule.port,
+  env: {
+    what: "an object of strings",
+    holds: (env) => Object(env) === env && Object.values(Object(env)).every((value) => isArgument(value ?? "")),
+    isSecret: true,
+  },
+  cwd: { what: "a path", holds: (path) => isVisibleText(path) && isArgument(path) },
+  pollMs: millisecondsRule(10),
+  timeoutMs: millisecondsRule(1),
+  maxBytes: optionRule.whole(1, 2 ** 28),
+};
+
+/** @throws DiscoveryError `INVALID_OPTION` */
+export function readExecOptions(given: ExecDiscoveryOptions): CompleteOptions {
+  const options = readOptions("execDiscovery", given, RULES, EXEC_DEFAULTS);
+  return { ...options, command: [...options.command] } as CompleteOptions;
+}

@@ -1,0 +1,29 @@
+import { isIPv6, parseEndpoint } from "@rollcall/core";
+import type { CompleteOptions } from "./options.js";
+
+/** The beginning of the help of most programs. */
+export const USAGE = /^ ?(usage( of \S+)?:(\s|$)|(usage|synopsis)\s*$)/im;
+
+/** Quotation marks around a word, as `jq` prints them. */
+const QUOTED = /^(["'])(.*)\1$/;
+
+/**
+ * Reads JSON, or addresses between white space, commas and semicolons.
+ *
+ * A program prints messages where it prints addresses, and most words are valid host names. So one word that does not
+ * look like an address makes the whole output unreadable.
+ *
+ * @throws Error that says what is wrong
+ */
+export function parseOutput(output: string, { defaultPort, format }: CompleteOptions): unknown {
+  // `[` is not enough, because the output may begin with an IPv6 address in brackets.
+  if (format === "json" || /^\s*(\{|\[\s*["{\]])/.test(output)) return JSON.parse(output);
+  const words = output.split(/[\s,;]+/).filter((word) => word !== "");
+  return words.map((written) => {
+    const word = written.replace(QUOTED, "$2");
+    if (!/\w\.\w|:\d+$|^\[/.test(word) && !isIPv6(word)) {
+      throw new Error(`${JSON.stringify(word.slice(0, 50))} is no IP address, no name with a dot, and has no port`);
+    }
+    return parseEndpoint(word, defaultPort);
+  });
+}

@@ -1,0 +1,43 @@
+import { once } from "node:events";
+import { get as getHttp, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import { get as getHttps, type RequestOptions } from "node:https";
+import { pipeline, type Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
+
+/** A response of any status. */
+export interface Reply {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  /** Decompressed. Incomplete if it is longer than the limit. */
+  readonly body: Buffer;
+}
+
+/** Enough of the body of an error for a message, in bytes. */
+const ERROR_BYTES = 1_000;
+
+/**
+ * Makes one request on a connection of its own, so that no poll meets a connection that the server has just closed.
+ *
+ * @param maxBytes reading stops beyond it
+ */
+export async function get(url: URL, options: RequestOptions, maxBytes: number): Promise<Reply> {
+  const request = (url.protocol === "https:" ? getHttps : getHttp)(url, { ...options, agent: false });
+  // An error after the response has begun also fails its body.
+  request.on("error", () => {});
+  try {
+    const [response] = (await once(request, "response")) as [IncomingMessage];
+    const { headers, statusCode: status = 0 } = response;
+    const isCompressed = /^(x-)?gzip$/i.test(headers["content-encoding"] ?? "") && status !== 304;
+    const stream: Readable = isCompressed ? pipeline(response, createGunzip(), () => {}) : response;
+    const chunks: Buffer[] = [];
+    let left = status === 200 ? maxBytes : ERROR_BYTES;
+    for await (const chunk of stream as AsyncIterable<Buffer>) {
+      chunks.push(chunk);
+      left -= chunk.length;
+      if (left < 0) break;
+    }
+    return { status, headers, body: Buffer.concat(chunks) };
+  } finally {
+    request.destroy();
+  }
+}
