@@ -33,8 +33,8 @@ export interface Alert {
 }
 
 export interface PrometheusTargets {
-  /** Each as `host:port`. */
-  readonly targets: readonly string[];
+  /** Each as `host:port`, or the whole `scrape_configs`. */
+  readonly targets: readonly string[] | { readonly jobs: readonly object[] };
   /** The token for all targets. */
   readonly token: string;
   /** The content of a file with alert rules. */
@@ -57,9 +57,10 @@ export class PrometheusServer implements AsyncDisposable {
       const config = {
         global: { scrape_interval: "500ms", scrape_timeout: "500ms", evaluation_interval: "500ms" },
         rule_files: ["rules.yaml"],
-        scrape_configs: [
-          { job_name: "rollcall", authorization: { credentials_file: "token" }, static_configs: [{ targets }] },
-        ],
+        scrape_configs:
+          "jobs" in targets
+            ? targets.jobs
+            : [{ job_name: "rollcall", authorization: { credentials_file: "token" }, static_configs: [{ targets }] }],
       };
       // JSON is YAML.
       await writeFile(join(folder, "prometheus.yaml"), JSON.stringify(config));

@@ -10,6 +10,7 @@ export const MANAGEMENT_ERROR_CODES = Object.freeze({
   NO_MANAGEMENT: "the program of the other node does not use this package",
   NODE_DOWN: "the other node is down, or has left",
   NO_ANSWER: "the other node did not answer in time",
+  NOT_UP: "this node is not up, so it may not know all members",
   TOO_MANY_STREAMS: "too many clients receive events",
   FAILED: "the node could not answer; its log has the reason",
 } as const);
@@ -27,6 +28,7 @@ const STATUS: Readonly<Record<ManagementErrorCode, number>> = {
   NO_MANAGEMENT: 502,
   NODE_DOWN: 502,
   NO_ANSWER: 504,
+  NOT_UP: 503,
   TOO_MANY_STREAMS: 503,
   FAILED: 500,
 };

@@ -80,7 +80,22 @@ export interface NodeReport {
   /** `cluster.explain()` of that node. Long lists are cut, and contain the unusual entries first. */
   readonly explanation?: ClusterExplanation;
   readonly calls?: CallFigures;
+  /** Absent if the node does not know its port. */
+  readonly place?: ManagementPlace;
   readonly error?: ReportedError;
+}
+
+/** Where other machines reach the management of a node, at the node's host. */
+export interface ManagementPlace {
+  readonly port: number;
+  /** Without a slash at the end. Absent if a framework decides it. */
+  readonly path?: string;
+}
+
+/** One member in `GET /targets`, in Prometheus' format `http_sd`. */
+export interface TargetGroup {
+  readonly targets: readonly string[];
+  readonly labels: Readonly<Record<string, string>>;
 }
 
 /** Calls that the actors of a node handled during the last minutes. */

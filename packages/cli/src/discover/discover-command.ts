@@ -1,11 +1,18 @@
-import { isDiscoveryError, parseEndpoint } from "@rollcall/core";
+import { isDiscoveryError, isPort, parseEndpoint } from "@rollcall/core";
 import { type Command, type OptionSpecs, UsageError } from "../command-line/command.js";
 import { columns, indent } from "../terminal/text.js";
+import type { FileSd } from "./file-sd.js";
 import { MECHANISMS } from "./mechanisms.js";
 
 export const DISCOVER_OPTIONS = {
   watch: { type: "boolean", short: "w", help: "Follow the listing until Ctrl-C: what is added and removed." },
   announce: { type: "string", short: "a", value: "HOST:PORT", help: "Register this address until Ctrl-C." },
+  "file-sd": {
+    type: "string",
+    value: "FILE",
+    help: "Write each listing to this file, for Prometheus' file_sd_configs.",
+  },
+  port: { type: "string", value: "PORT", help: "With --file-sd: write this port instead of the listed ones." },
   json: { type: "boolean", help: "Print one JSON object per line." },
 } satisfies OptionSpecs;
 
@@ -43,12 +50,23 @@ with code 1 if it cannot be read or the address cannot be registered, and with c
   async run(values, terminal) {
     const { where, announce, watch, json } = values;
     const self = announce === undefined ? undefined : readEndpoint(String(announce));
+    const fileSd = readFileSd(values["file-sd"], values.port);
+    if (fileSd && self && !watch) throw new UsageError("--file-sd with --announce needs --watch");
     // Loaded on demand: other commands need no signal handlers and no adapters.
     const { runDiscover } = await import("./run-discover.js");
-    const options = { where: String(where), self, watch: watch === true, json: json === true };
+    const options = { where: String(where), self, watch: watch === true, json: json === true, fileSd };
     return runDiscover(options, terminal);
   },
 };
+
+function readFileSd(file: unknown, port: unknown): FileSd | undefined {
+  if (file === undefined && port !== undefined) throw new UsageError("--port needs --file-sd");
+  if (file === undefined) return undefined;
+  if (!/\.(json|ya?ml)$/i.test(String(file)))
+    throw new UsageError("--file-sd: Prometheus needs a name that ends in .json");
+  if (port !== undefined && !isPort(Number(port))) throw new UsageError("--port has to be a number from 1 to 65535");
+  return { file: String(file), port: port === undefined ? undefined : Number(port) };
+}
 
 function readEndpoint(text: string) {
   try {

@@ -12,6 +12,7 @@ import { UsageError } from "../command-line/command.js";
 import { Interruption } from "../terminal/interruption.js";
 import { paletteFor, type Terminal } from "../terminal/terminal.js";
 import { printable } from "../terminal/text.js";
+import { type FileSd, writeFileSd } from "./file-sd.js";
 import { type DiscoverEvent, describe, eventAsJson, eventAsText, sourceAsText } from "./listing-output.js";
 import type { OpenedDiscovery } from "./mechanisms.js";
 import { openDiscovery } from "./open-discovery.js";
@@ -22,13 +23,15 @@ export interface DiscoverOptions {
   readonly self: Endpoint | undefined;
   readonly watch: boolean;
   readonly json: boolean;
+  readonly fileSd?: FileSd | undefined;
 }
 
 type Emit = (event: DiscoverEvent) => void;
 type Report = (problem: DiscoveryError) => void;
 
 /** @returns the exit code */
-export async function runDiscover({ where, self, watch, json }: DiscoverOptions, terminal: Terminal): Promise<number> {
+export async function runDiscover(options: DiscoverOptions, terminal: Terminal): Promise<number> {
+  const { fileSd, json, self, watch, where } = options;
   const { stdout, stderr, env } = terminal;
   using interruption = new Interruption();
   const { signal } = interruption;
@@ -40,6 +43,7 @@ export async function runDiscover({ where, self, watch, json }: DiscoverOptions,
     const { discovery, source, whenEmpty } = await openDiscovery(where);
     const paint = paletteFor(stdout, env);
     const emit: Emit = (plain) => {
+      if (fileSd && (plain.event === "listing" || plain.event === "changed")) writeFileSd(fileSd, plain.instances);
       const event = source && (plain.event === "listing" || plain.event === "announced") ? { ...plain, source } : plain;
       stdout.write(json ? eventAsJson(event, new Date()) : eventAsText(event, new Date(), paint, whenEmpty));
     };

@@ -17,6 +17,8 @@ export interface ManagementRequest {
   readonly hosts: readonly string[];
   /** The IP address of the peer. Undefined if it is unknown, or no IP address. */
   readonly address: string | undefined;
+  /** The port at which the request has arrived, if the server says so. */
+  readonly localPort?: number | undefined;
   /** Whether the request was sent with HTTP/1.0, as some proxies do. */
   readonly isOldHttp: boolean;
   /** The body as text, or the object that the framework made of it. */

@@ -40,6 +40,7 @@ export function readNodeRequest(
     headers: flat(headers),
     hosts: [authority, host].filter((name) => name !== undefined),
     address: socket?.remoteAddress,
+    localPort: socket?.localPort,
     isOldHttp: request.httpVersion === "1.0",
     body: () => (given === undefined ? readBody(request).then(String) : Promise.resolve(given)),
   };

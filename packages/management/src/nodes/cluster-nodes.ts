@@ -6,7 +6,7 @@ import { withoutSecrets } from "@rollcall/join/scheduler";
 import { type CallRecorder, recordCalls } from "../calls/index.js";
 import { ManagementError } from "../management-error.js";
 import { EventLoopDelay } from "../metrics/event-loop-delay.js";
-import type { NodeReport, NodesReport } from "../reports.js";
+import type { ManagementPlace, NodeReport, NodesReport } from "../reports.js";
 import { ownVersion } from "../version.js";
 import { askActor, type Question, spawnActor } from "./management-actor.js";
 
@@ -33,6 +33,8 @@ const nodesOf = defineExtension({
 
 /** What this node says of itself, and asks of the others. There is one for each system, however many handlers it has. */
 export class ClusterNodes {
+  /** That of the first handler or server that knows its own. */
+  place: ManagementPlace | undefined;
   readonly #system: ClusterSystem;
   /** Undefined if another copy of this package runs the extension. */
   readonly #extension: ExtensionContext | undefined;
@@ -86,6 +88,7 @@ export class ClusterNodes {
       ...(count === 0 ? {} : { eventLoopDelayMs: Math.round((quantiles["0.99"] ?? 0) * 1_000) }),
       explanation: shortened(cluster.explain()),
       calls: this.#calls.figures(),
+      ...(this.place && { place: this.place }),
     };
   }
 
@@ -114,12 +117,13 @@ export class ClusterNodes {
     const inOrder = [...members.filter((each) => this.#isSelf(each)), ...members.filter((each) => !this.#isSelf(each))];
     const asked = inOrder.slice(0, MAX_NODES);
     return {
-      nodes: await Promise.all(asked.map((each) => this.#reportOf(each))),
+      nodes: await Promise.all(asked.map((each) => this.reportOf(each))),
       leftOut: members.length - asked.length,
     };
   }
 
-  async #reportOf(member: Member): Promise<NodeReport> {
+  /** Has an `error` if the member does not respond. */
+  async reportOf(member: Member): Promise<NodeReport> {
     if (this.#isSelf(member)) return await this.own();
     try {
       return (await this.#ask(member, "report")) as NodeReport;

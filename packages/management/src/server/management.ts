@@ -6,6 +6,7 @@ import { type ManagementAnswer, type ManagementRequest, type StreamClient, toJso
 import { ManagementError } from "../management-error.js";
 import { type ClusterMetrics, clusterMetrics } from "../metrics/index.js";
 import { ClusterNodes } from "../nodes/cluster-nodes.js";
+import { ScrapeTargets } from "../nodes/scrape-targets.js";
 import type { ErrorReport } from "../reports.js";
 import type { CompleteOptions } from "./options.js";
 import { findRoute, type RouteContext } from "./routes.js";
@@ -30,6 +31,7 @@ export class Management implements RouteContext {
   readonly readiness: Readiness;
   readonly metrics: ClusterMetrics;
   readonly nodes: ClusterNodes;
+  readonly targets: ScrapeTargets;
   readonly #closing = new AbortController();
   #streams = 0;
 
@@ -39,6 +41,9 @@ export class Management implements RouteContext {
     this.readiness = new Readiness(system, options.ready);
     this.metrics = clusterMetrics(system, options.metrics);
     this.nodes = ClusterNodes.of(system);
+    this.targets = new ScrapeTargets(system, this.nodes);
+    const { advertisedPort: port, path } = options;
+    if (port !== undefined) this.nodes.place ??= path === "" ? { port } : { port, path };
   }
 
   /** Never rejects. */

@@ -30,6 +30,11 @@ export interface ManagementOptions {
    * Default: none.
    */
   readonly path?: string | undefined;
+  /**
+   * The port at which Prometheus reaches this node's management, for `GET /targets`. Default: the port of
+   * `managementServer`; for a handler, the port of the node that Prometheus asks.
+   */
+  readonly advertisedPort?: number | undefined;
   /** Receives a line for each change that a client requests, and for errors. Default: `settings.logger`. */
   readonly logger?: Logger | undefined;
 }
@@ -42,6 +47,7 @@ export interface CompleteOptions {
   readonly metrics: MetricsOptions | undefined;
   /** Without a slash at the end. */
   readonly path: string;
+  readonly advertisedPort: number | undefined;
   /** Writes a line. Never throws. */
   readonly log: (level: "info" | "error", details: object, message: string) => void;
 }
@@ -64,6 +70,7 @@ const RULES: OptionRules<ManagementOptions> = {
     what: 'a path that begins with "/"',
     holds: (value) => typeof value === "string" && /^(\/[^?#]*)?$/.test(value),
   },
+  advertisedPort: optionRule.port,
   logger: {
     what: "an object with the functions debug, info, warn and error",
     holds: (value) => isObject(value) && typeof (value as Logger).warn === "function",
@@ -89,6 +96,7 @@ export function readManagementOptions(owner: string, system: ClusterSystem, give
     ready: given.ready ?? {},
     metrics: given.metrics,
     path: (given.path ?? "").replace(/\/+$/, ""),
+    advertisedPort: given.advertisedPort,
     log: (level, details, message) =>
       callSafely(
         () => (given.logger ?? actorsOf(system).node.logger)[level](details, message),

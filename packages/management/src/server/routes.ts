@@ -8,6 +8,7 @@ import type { ClusterMetrics } from "../metrics/index.js";
 import type { ClusterNodes } from "../nodes/cluster-nodes.js";
 import { requireMember } from "../nodes/find-member.js";
 import { membersReport } from "../nodes/members-report.js";
+import type { ScrapeTargets } from "../nodes/scrape-targets.js";
 import type { DownReport, LeaveReport, RouteReport, RoutesReport } from "../reports.js";
 import type { CompleteOptions } from "./options.js";
 
@@ -18,6 +19,7 @@ export interface RouteContext {
   readonly readiness: Readiness;
   readonly metrics: ClusterMetrics;
   readonly nodes: ClusterNodes;
+  readonly targets: ScrapeTargets;
   /** Whether the client may read more than the answers that all clients get. */
   isTrusted(request: ManagementRequest): Promise<boolean>;
   /** @throws ManagementError `TOO_MANY_STREAMS` */
@@ -102,6 +104,13 @@ const ROUTES: readonly Route[] = [
     answers: "metrics for Prometheus",
     access: "read",
     run: async ({ metrics }) => ({ headers: { "content-type": metrics.contentType }, body: await metrics.text() }),
+  },
+  {
+    method: "GET",
+    path: "/targets",
+    answers: "the members as targets for Prometheus' http_sd_configs",
+    access: "read",
+    run: async ({ targets }, request) => ({ report: await targets.list(request) }),
   },
   {
     method: "POST",

@@ -45,7 +45,9 @@ export async function managementServer(
   // `gracefulShutdown` leaves it open for probes and metrics.
   Object.assign(server, { [Symbol.for("rollcall.outlivesNode")]: true });
   await listen(server, host, port);
-  const management = new Management(system, complete);
+  const { address, port: actual } = server.address() as AddressInfo;
+  const management = new Management(system, { ...complete, advertisedPort: undefined });
+  management.nodes.place ??= { port: complete.advertisedPort ?? actual, path: "" };
   server.on("request", handlerOf(management));
   let closed: Promise<void> | undefined;
   const close = () => {
@@ -57,7 +59,6 @@ export async function managementServer(
   void system.terminated.then(() => {
     closed ??= end(server);
   });
-  const { address, port: actual } = server.address() as AddressInfo;
   return { url: `http://${formatEndpoint({ host: address, port: actual })}`, close, [Symbol.asyncDispose]: close };
 }
 

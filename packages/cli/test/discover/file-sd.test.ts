@@ -1,0 +1,31 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { runProgram } from "../../src/program.js";
+import { MemoryTerminal } from "../support/memory-terminal.js";
+
+async function discover(...args: string[]) {
+  const terminal = new MemoryTerminal();
+  return { code: await runProgram(["discover", ...args], terminal), err: terminal.err };
+}
+
+it("--file-sd writes the listing with the given port, and a lookup that fails leaves the file as it is", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "rollcall-file-sd-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, "orders.json");
+  expect(await discover("--file-sd", file, "--port", "7733", "static:[fd00::9]:7337")).toEqual({ code: 0, err: "" });
+  expect((await discover("--file-sd", file, "exec:false")).code).toBe(1);
+  expect(JSON.parse(readFileSync(file, "utf8"))).toEqual([{ targets: ["[fd00::9]:7733"], labels: {} }]);
+  expect(readdirSync(folder)).toEqual(["orders.json"]);
+});
+
+it.each([
+  [["--file-sd", "/rollcall-no-such-folder/orders.json"], 1, "cannot write /rollcall-no-such-folder/orders.json"],
+  [["--watch", "--file-sd", "/rollcall-no-such-folder/orders.json"], 1, "cannot write"],
+  [["--file-sd", "orders"], 2, "ends in .json"],
+  [["--file-sd", "orders.json", "--port", "http"], 2, "--port has to be"],
+  [["--port", "7733"], 2, "--port needs --file-sd"],
+])("%j ends with code %i", async (args, code, message) => {
+  expect(await discover(...args, "static:10.0.0.7:1")).toEqual({ code, err: expect.stringContaining(message) });
+});
