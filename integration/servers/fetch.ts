@@ -12,6 +12,7 @@ import { findKnot } from "./knot.ts";
 import { findKubeApiServer, findKubectl } from "./kube-apiserver.ts";
 import { findNats } from "./nats.ts";
 import { findNginx } from "./nginx.ts";
+import { findNomad } from "./nomad.ts";
 import { findPgBouncer, findPostgres } from "./postgres.ts";
 import { findPrometheus } from "./prometheus.ts";
 import { findRedis, findValkey } from "./redis.ts";
@@ -35,6 +36,7 @@ const SERVERS = {
   pgbouncer: { find: findPgBouncer, from: "Debian packages" },
   prometheus: { find: findPrometheus, from: "Debian packages" },
   nginx: { find: findNginx, from: "Debian packages" },
+  nomad: { find: findNomad, ...CONDA },
   "nats-new": { find: () => findNats("new"), from: "Go modules", minutes: 1 },
   "etcd-new": { find: () => findEtcd("new"), from: "Go modules", minutes: 2 },
   coredns: { find: findCoreDns, from: "Go modules", minutes: 1 },

@@ -40,7 +40,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "integration/guide/downing.test.ts": [],
   "integration/guide/frameworks.test.ts": [],
   "integration/guide/testing-your-cluster.test.ts": [],
-  "integration/http/": ["nginx"],
+  "integration/http/": ["nginx", "nomad"],
   "integration/kubernetes/": ["etcd-new", "kubernetes", "kubectl"],
   "integration/leases/": ["consul", "etcd-old", "postgres"],
   "integration/management/incidents.test.ts": ["redis"],

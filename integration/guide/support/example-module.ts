@@ -6,7 +6,7 @@ import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 /**
  * Writes an example of a guide into a module that tests can import.
  *
- * @param page its name, without `.md`
+ * @param page its path from `docs/guide`, without `.md`
  * @param marker a text that only this example has
  * @returns the path of the module
  */
@@ -17,7 +17,7 @@ export function exampleModule(page: string, marker: string): string {
   if (example === undefined) throw new Error(`${page}.md has no example with ${marker}.`);
   const folder = join(REPOSITORY, ".cache/guide");
   mkdirSync(folder, { recursive: true });
-  const file = join(folder, `${page}-${index}.ts`);
+  const file = join(folder, `${page.replaceAll(/[./]+/g, "-")}-${index}.ts`);
   writeFileSync(file, example.code);
   return file;
 }
