@@ -32,6 +32,8 @@ class LongestFirst extends BaseSequencer {
 
 // Tests start hundreds of processes, which would each strip the types of the same files and compile them.
 process.env.NODE_COMPILE_CACHE ??= `${REPOSITORY}/node_modules/.cache/compiled`;
+// No test may ask the metadata service of the machine that it runs on.
+process.env.AWS_EC2_METADATA_DISABLED = "true";
 
 export default defineConfig({
   plugins: [

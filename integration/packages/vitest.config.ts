@@ -2,6 +2,9 @@ import { defineConfig } from "vitest/config";
 import { results } from "../../scripts/lib/results.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
+// No test may ask the metadata service of the machine that it runs on.
+process.env.AWS_EC2_METADATA_DISABLED = "true";
+
 /** A separate configuration, because these tests need the build and a package registry. */
 export default defineConfig({
   test: {

@@ -10,6 +10,7 @@ import { findDnsmasq } from "./dnsmasq.ts";
 import { findEtcd } from "./etcd.ts";
 import { findKnot } from "./knot.ts";
 import { findKubeApiServer, findKubectl } from "./kube-apiserver.ts";
+import { findMoto } from "./moto.ts";
 import { findNats } from "./nats.ts";
 import { findNginx } from "./nginx.ts";
 import { findNomad } from "./nomad.ts";
@@ -37,6 +38,7 @@ const SERVERS = {
   prometheus: { find: findPrometheus, from: "Debian packages" },
   nginx: { find: findNginx, from: "Debian packages" },
   nomad: { find: findNomad, ...CONDA },
+  moto: { find: findMoto, from: "PyPI" },
   "nats-new": { find: () => findNats("new"), from: "Go modules", minutes: 1 },
   "etcd-new": { find: () => findEtcd("new"), from: "Go modules", minutes: 2 },
   coredns: { find: findCoreDns, from: "Go modules", minutes: 1 },

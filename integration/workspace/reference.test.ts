@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { AWS_DEFAULTS } from "@rollcall/aws";
 import { defaultSettings } from "@rollcall/cluster";
 import { CONSUL_DEFAULTS, CONSUL_LEASE_DEFAULTS } from "@rollcall/consul";
 import { DNS_DEFAULTS } from "@rollcall/dns";
@@ -143,6 +144,7 @@ describe("the defaults in docstrings", () => {
     const defaults = {
       ...{ consul: CONSUL_DEFAULTS, dns: DNS_DEFAULTS, etcd: ETCD_DEFAULTS, kubernetes: KUBERNETES_DEFAULTS },
       ...{
+        aws: AWS_DEFAULTS,
         exec: EXEC_DEFAULTS,
         http: HTTP_DEFAULTS,
         mdns: MDNS_DEFAULTS,

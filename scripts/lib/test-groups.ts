@@ -8,6 +8,11 @@ import type { ServerName } from "../../integration/servers/fetch.ts";
 export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "adapters/consul/test/conformance.test.ts": [],
   "adapters/mdns/test/swarm.test.ts": [],
+  "integration/aws/cluster.test.ts": [],
+  "integration/aws/conformance.test.ts": [],
+  "integration/aws/faults-of-ec2.test.ts": [],
+  "integration/aws/faults-of-ecs.test.ts": [],
+  "integration/aws/moto.test.ts": ["moto"],
   "integration/cli/demo-keep.test.ts": [],
   "integration/cli/demo-network.test.ts": [],
   "integration/cli/demo-registry.test.ts": ["consul", "bind", "etcd-old", "etcd-new", "nats-old", "kubernetes"],
@@ -97,6 +102,8 @@ export const NIGHTLY_TESTS: readonly string[] = [
   // The same cases run against the real Consul, and in a project that was made from the template.
   "adapters/consul/test/conformance.test.ts",
   "packages/create-discovery/template/test/conformance.test.ts",
+  // All three discoveries share the code for requests, which every run tests with ECS.
+  "integration/aws/faults-of-ec2.test.ts",
   // These test the checks, not the product.
   "integration/simulate/mutants.test.ts",
   "packages/conformance/test/broken-adapters.test.ts",

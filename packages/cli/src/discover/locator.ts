@@ -24,7 +24,7 @@ const NO_PORT = /:\d*[^\d,:@\]][^,:@\]]*$/;
 const NUMBER = /Ms$|^(defaultPort|maxBytes|maxInstances|ndots|port)$/;
 const LIST = /^(interfaces|searchDomains|servers|urls)$/;
 /** Options that are objects of a program. */
-const OBJECT = /^(client|clock|random)$/;
+const OBJECT = /^(client|clock|ec2Client|random)$/;
 
 /** Returns undefined for a text without a scheme. @throws UsageError that contains no secret */
 export function parseLocator(written: string): Locator | undefined {

@@ -202,6 +202,35 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
   },
   k8s: kubernetes,
   kubernetes,
+  ecs: {
+    example: "ecs:shop/orders?region=eu-west-1",
+    whenEmpty: "ECS responded, and has no such task with an address that is not stopping.",
+    async open({ servers, path }, options) {
+      const { ecsDiscovery } = await import("@rollcall/aws");
+      // The ARN of a cluster contains a slash.
+      const [, cluster, service] = /^(arn:[^/]*\/[^/]*|[^/]*)\/?(.*)$/s.exec([...servers, path].join("/")) ?? [];
+      const named = { ...(cluster && { cluster }), ...(service && { service: service.split(",") }) };
+      return { discovery: ecsDiscovery({ ...named, ...options }) };
+    },
+  },
+  ec2: {
+    example: "ec2:cluster=orders?region=eu-west-1",
+    whenEmpty: "EC2 responded, and has no pending or running instance with these tags in this region.",
+    async open({ path }, options) {
+      const { ec2Discovery } = await import("@rollcall/aws");
+      const tags = Object.fromEntries(path.split(",").map((tag) => tag.split(/=(.*)/s, 2)));
+      return { discovery: ec2Discovery({ tags, ...options }) };
+    },
+  },
+  cloudmap: {
+    example: "cloudmap:shop.local/orders?region=eu-west-1",
+    whenEmpty: "Cloud Map responded, and has no instance of this service in this namespace.",
+    async open({ servers, path }, options) {
+      const { cloudMapDiscovery } = await import("@rollcall/aws");
+      const [namespace = "", service = ""] = [...servers, path].join("/").split(/\/(.*)/s);
+      return { discovery: cloudMapDiscovery({ namespace, service: service.split(","), ...options }) };
+    },
+  },
   http,
   https: http,
   exec: {

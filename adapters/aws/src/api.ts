@@ -1,0 +1,111 @@
+import { type Clock, type Random, secretTexts, sleep, systemClock, systemRandom } from "@rollcall/core";
+import { explain, failure, isRefused, isThrottled, isUnknownService } from "./failures.js";
+import type { AwsClient, AwsOptions, Complete } from "./options.js";
+import type { OwnClient, Sdk } from "./sdk.js";
+
+/** The limits of the delay after a throttled request, in milliseconds. It doubles each time. */
+const FIRST_BACKOFF_MS = 2_000;
+const MAX_BACKOFF_MS = 60_000;
+
+/** One lookup. */
+export interface Call {
+  readonly signal: AbortSignal;
+  /** The time of its timeout, on the discovery's clock. */
+  readonly deadline: number;
+}
+
+/** The part of a command's type that names its output. */
+interface Command<Output> {
+  resolveMiddleware(...args: never[]): (...args: never[]) => Promise<{ output: Output }>;
+}
+
+/** The requests of one discovery to one API. They share a client, and the backoff after throttling. */
+export class Api<Module> {
+  readonly #name: string;
+  readonly #sdk: Sdk<Module>;
+  readonly #options: Complete<AwsOptions>;
+  readonly #clock: Clock;
+  readonly #random: Random;
+  #own: OwnClient | undefined;
+  #backoffMs = 0;
+  #throttled: { readonly until: number; readonly thrown: unknown } | undefined;
+
+  constructor(name: string, sdk: Sdk<Module>, options: Complete<AwsOptions>) {
+    this.#name = name;
+    this.#sdk = sdk;
+    this.#options = options;
+    this.#clock = options.clock ?? systemClock;
+    this.#random = options.random ?? systemRandom;
+  }
+
+  /**
+   * @param list the member of the response that has to be an array, so that a foreign response is no empty listing
+   * @returns undefined if the service in the request does not exist
+   */
+  async send<Output, List extends string>(
+    action: string,
+    list: List,
+    { signal, deadline }: Call,
+    command: (module: Module) => Command<Output>,
+  ): Promise<(Output & { [Key in List & keyof Output]-?: NonNullable<Output[Key]> }) | undefined> {
+    const module = await this.#sdk.load().catch((error: Error) => {
+      throw Object.assign(failure(this.#name, "MISCONFIGURED", error.message), { cause: error.cause });
+    });
+    const explained = explain.bind(null, this.#name, `${this.#sdk.prefix}:${action}`, this.#options.url);
+    let mayRenew = this.#options.client === undefined;
+    for (;;) {
+      const { until = 0, thrown } = this.#throttled ?? {};
+      if (until > this.#clock.now()) {
+        if (until >= deadline) throw explained(thrown);
+        await sleep(this.#clock, until - this.#clock.now(), signal);
+      }
+      signal.throwIfAborted();
+      const client = this.#client(module);
+      let output: unknown;
+      try {
+        output = await client.send(command(module) as never, { abortSignal: signal } as never);
+      } catch (error) {
+        if (isUnknownService(error)) return undefined;
+        // The SDK keeps credentials until their expiration, or for ever. A new client asks for them again.
+        if (isRefused(error) && this.#own === client) this.#own = undefined;
+        if (isThrottled(error)) this.#backOff(error);
+        else if (isRefused(error) && mayRenew) mayRenew = false;
+        else throw explained(error);
+        continue;
+      }
+      this.#backoffMs /= 2;
+      if (Array.isArray(Object(output)[list])) return output as never;
+      const what = `the response to ${action} has no ${list}. Check that url is an endpoint of ${this.#sdk.name}.`;
+      throw failure(this.#name, "INVALID_RESPONSE", what);
+    }
+  }
+
+  dispose(): void {
+    this.#own?.destroy();
+  }
+
+  #backOff(thrown: unknown): void {
+    this.#backoffMs = Math.min(Math.max(2 * this.#backoffMs, FIRST_BACKOFF_MS), MAX_BACKOFF_MS);
+    this.#throttled = { until: this.#clock.now() + this.#backoffMs * (1 - 0.75 * this.#random()), thrown };
+  }
+
+  #client(module: Module): AwsClient {
+    const { client, credentials, region, url } = this.#options;
+    if (client !== undefined) return client;
+    this.#own ??= this.#sdk.create(module, {
+      ...(region && { region }),
+      // Otherwise the SDK puts `data-` before the host for Cloud Map.
+      ...(url && { endpoint: url, disableHostPrefix: true }),
+      ...(credentials && {
+        credentials: async () => ({
+          ...secretTexts(typeof credentials === "function" ? await credentials() : credentials),
+        }),
+      }),
+      // The SDK would repeat a throttled request within a second, on timers of its own.
+      maxAttempts: 1,
+      // Without those retries, a connection that the server closes between two polls could fail a lookup.
+      requestHandler: { httpAgent: { keepAlive: false }, httpsAgent: { keepAlive: false } },
+    });
+    return this.#own;
+  }
+}

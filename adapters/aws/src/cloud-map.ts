@@ -1,0 +1,58 @@
+import type { DefinedDiscovery, ServiceInstance } from "@rollcall/core";
+import { Api } from "./api.js";
+import { CLOUD_MAP_RULES, type CloudMapDiscoveryOptions, listOf, NODE_PORT, readAwsOptions } from "./options.js";
+import { polling } from "./polling.js";
+import { CLOUD_MAP } from "./sdk.js";
+import { addressInFile, taskAddress } from "./task-metadata.js";
+
+/** The API has no pages. Its default is 100, and this is its maximum. */
+const MAX_RESULTS = 1_000;
+
+/**
+ * Lists the instances of services in AWS Cloud Map through its API, also in namespaces without DNS. It needs
+ * `@aws-sdk/client-servicediscovery`, and cannot announce.
+ *
+ * @throws DiscoveryError `INVALID_OPTION` naming the option
+ */
+export function cloudMapDiscovery(given: CloudMapDiscoveryOptions): DefinedDiscovery {
+  const options = readAwsOptions("cloudMapDiscovery", given, CLOUD_MAP_RULES);
+  const services = listOf(options.service);
+  const name = `cloudmap(${options.namespace}/${services})`;
+  const api = new Api(name, CLOUD_MAP, options);
+  return polling(name, options, {
+    async find(call) {
+      const instances: ServiceInstance[] = [];
+      const unknown: string[] = [];
+      for (const ServiceName of services) {
+        // A node may become healthy only after it has joined.
+        const input = {
+          NamespaceName: options.namespace,
+          ServiceName,
+          HealthStatus: "ALL",
+          MaxResults: MAX_RESULTS,
+        } as const;
+        const found = await api.send(
+          "DiscoverInstances",
+          "Instances",
+          call,
+          (sdk) => new sdk.DiscoverInstancesCommand(input),
+        );
+        if (found === undefined) unknown.push(ServiceName);
+        for (const { InstanceId, HealthStatus, Attributes = {} } of found?.Instances ?? []) {
+          const { AWS_INSTANCE_IPV4, AWS_INSTANCE_IPV6, AWS_INSTANCE_CNAME, AWS_INSTANCE_PORT } = Attributes;
+          const custom = Object.entries(Attributes).filter(([key]) => !key.startsWith("AWS_"));
+          instances.push({
+            id: String(InstanceId),
+            host: AWS_INSTANCE_IPV4 ?? AWS_INSTANCE_IPV6 ?? AWS_INSTANCE_CNAME ?? "",
+            port: options.port ?? Number(AWS_INSTANCE_PORT ?? NODE_PORT),
+            metadata: { ...(HealthStatus === "UNHEALTHY" && { ready: "false" }), ...Object.fromEntries(custom) },
+          });
+        }
+      }
+      return { instances, requests: services.length, unknown };
+    },
+    ownAddress: (port, { signal }) =>
+      taskAddress(name, signal, async (_container, isHostMode) => (isHostMode ? {} : addressInFile(name, port))),
+    dispose: () => api.dispose(),
+  });
+}
