@@ -59,6 +59,7 @@ export default defineConfig({
           { text: "Node discovery", link: "/guide/node-discovery" },
           ...adapters,
           { text: "Write your own discovery", link: "/guide/write-your-own-discovery" },
+          { text: "gRPC without a cluster", link: "/guide/grpc" },
           { text: "Third-party adapters", link: "/reference/third-party-adapters" },
         ],
       },

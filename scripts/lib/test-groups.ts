@@ -42,6 +42,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "integration/failure/partitions.test.ts": [],
   "integration/fuzz/command-line.test.ts": [],
   "integration/fuzz/search.test.ts": [],
+  "integration/grpc/registries.test.ts": ["consul", "etcd-new"],
   "integration/guide/downing.test.ts": [],
   "integration/guide/frameworks.test.ts": [],
   "integration/guide/testing-your-cluster.test.ts": [],

@@ -1,0 +1,55 @@
+import * as newest from "@grpc/grpc-js";
+import { type Endpoint, formatEndpoint } from "@rollcall/core";
+import * as oldest from "grpc-js-1.12";
+
+export type Grpc = typeof newest;
+
+/** Both ends of the supported range. The tests use only what they have in common. */
+export const VERSIONS = { oldest: oldest as unknown as Grpc, newest };
+
+const PATH = "/test.Echo/Name";
+const encode = (text: string) => Buffer.from(text);
+const decode = (bytes: Buffer) => bytes.toString();
+
+export interface EchoOptions {
+  readonly host?: string;
+  readonly port?: number;
+  readonly credentials?: newest.ServerCredentials;
+  /** Runs before each response. A rejection with a `code` becomes the status of the call. */
+  readonly onCall?: (call: newest.ServerUnaryCall<string, string>) => unknown;
+}
+
+export interface Echo extends Endpoint {
+  readonly server: newest.Server;
+}
+
+/** Starts a server that responds with its name. */
+export async function startEcho(name: string, options: EchoOptions = {}): Promise<Echo> {
+  const { host = "127.0.0.1", credentials = newest.ServerCredentials.createInsecure(), onCall } = options;
+  const server = new newest.Server();
+  const handle: newest.handleUnaryCall<string, string> = (call, respond) => {
+    (async () => onCall?.(call))().then(() => respond(null, name), respond);
+  };
+  server.register(PATH, handle, encode, decode, "unary");
+  const port = await new Promise<number>((resolve, reject) => {
+    const address = formatEndpoint({ host, port: options.port ?? 0 });
+    server.bindAsync(address, credentials, (error, bound) => (error ? reject(error) : resolve(bound)));
+  });
+  return { server, host, port };
+}
+
+/** Calls a server without a deadline, and resolves with its name. */
+export function ask(client: newest.Client, metadata?: newest.Metadata): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const done = (error: Error | null, name?: string) => (error ? reject(error) : resolve(name as string));
+    if (metadata) client.makeUnaryRequest(PATH, encode, decode, "name?", metadata, done);
+    else client.makeUnaryRequest(PATH, encode, decode, "name?", done);
+  });
+}
+
+/** The servers that respond to twelve calls in a row, sorted. */
+export async function reached(client: newest.Client): Promise<string[]> {
+  const names = new Set<string>();
+  for (let call = 0; call < 12; call++) names.add(await ask(client));
+  return [...names].sort();
+}

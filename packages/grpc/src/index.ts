@@ -1,0 +1,14 @@
+/**
+ * Service discovery for `@grpc/grpc-js` with any Rollcall discovery. It needs no cluster.
+ *
+ * @packageDocumentation
+ */
+export {
+  ANNOUNCE_SERVER_DEFAULTS,
+  type AnnouncedServer,
+  type AnnounceServerOptions,
+  announceServer,
+  type GrpcServer,
+} from "./announce-server.js";
+export type { GrpcModule } from "./grpc-module.js";
+export { RESOLVER_DEFAULTS, type ResolverOptions, registerResolver } from "./register-resolver.js";
