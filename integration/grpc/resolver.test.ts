@@ -240,6 +240,19 @@ describe.each(["oldest", "newest"] as const)("with the %s grpc-js", (version) =>
   });
 });
 
+it("a copy of grpc-js knows only the services that were registered with it", async () => {
+  using _newest = registerResolver({ orders: inMemoryDiscovery([await echo("a")]) });
+  using _oldest = registerResolver({ orders: inMemoryDiscovery([await echo("b")]) }, { grpc: VERSIONS.oldest });
+  for (const [grpc, name] of [
+    [VERSIONS.newest, "a"],
+    [VERSIONS.oldest, "b"],
+  ] as const) {
+    const client = new grpc.Client("rollcall:///orders", grpc.credentials.createInsecure());
+    onTestFinished(() => client.close());
+    expect(await ask(client)).toBe(name);
+  }
+});
+
 it("the tested versions are the ends of the range of the peer dependency", () => {
   const manifest = (name: string) =>
     JSON.parse(readFileSync(new URL(import.meta.resolve(`${name}/package.json`)), "utf8"));
