@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { Client, credentials } from "@grpc/grpc-js";
+import * as grpc from "@grpc/grpc-js";
 import { consulDiscovery } from "@rollcall/consul";
 import { etcdDiscovery } from "@rollcall/etcd";
 import { announceServer, registerResolver } from "@rollcall/grpc";
@@ -32,7 +32,7 @@ function run(command: string[], env = {}): Child {
 
 /** Keeps calls to `rollcall:///orders` in flight, without retries, until it is stopped. */
 function load(callers: number) {
-  const client = new Client("rollcall:///orders", credentials.createInsecure());
+  const client = new grpc.Client("rollcall:///orders", grpc.credentials.createInsecure());
   const counts = new Map<string, number>();
   const failures: unknown[] = [];
   let isRunning = true;
@@ -64,7 +64,7 @@ for (const { name, program, Server, create } of REGISTRIES) {
       onTestFinished(() => discovery[Symbol.asyncDispose]());
       return discovery;
     };
-    registerResolver({ orders: open() });
+    registerResolver(grpc, { orders: open() });
     return { url, open };
   };
 
@@ -93,7 +93,7 @@ for (const { name, program, Server, create } of REGISTRIES) {
         afterResponse.push((await listed.calledAt) - startedAt - registeringMs);
 
         const connectingAt = performance.now();
-        const client = new Client(`ipv4:${host}:${direct.port}`, credentials.createInsecure());
+        const client = new grpc.Client(`ipv4:${host}:${direct.port}`, grpc.credentials.createInsecure());
         await ask(client);
         client.close();
         floors.push(registeringMs + (await direct.calledAt) - connectingAt);

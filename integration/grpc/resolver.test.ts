@@ -43,7 +43,7 @@ describe.each(["oldest", "newest"] as const)("with the %s grpc-js", (version) =>
   // The round_robin of the oldest version omits the cause.
   const noConnection = (cause: string) => unavailable(version === "oldest" ? "No connection established" : cause);
   const register = (services: Record<string, ServiceDiscovery>, options?: ResolverOptions) => {
-    const registration = registerResolver(services, { grpc, ...options });
+    const registration = registerResolver(grpc, services, options);
     onTestFinished(() => registration[Symbol.dispose]());
     return registration;
   };
@@ -186,14 +186,12 @@ describe.each(["oldest", "newest"] as const)("with the %s grpc-js", (version) =>
     const { discovery, state, goDown } = registryOf(await echo("a"));
     goDown();
     register({ orders: discovery }, { report: () => Promise.reject(new Error("a broken report")) });
-    const log = vi.fn();
-    grpc.setLogger({ error: log });
-    onTestFinished(() => grpc.setLogger(console));
+    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     const client = connect();
     await expect(ask(client)).rejects.toMatchObject(unavailable("UNAVAILABLE: registry: connection refused."));
     state.isDown = false;
     await expect.poll(() => ask(client)).toBe("a");
-    expect(log.mock.calls.join()).toContain("a broken report");
+    expect(warn.mock.calls.join()).toContain("a broken report");
   });
 
   it("a call does not wait for a silent registry beyond the timeout, and a late listing is used", async () => {
@@ -241,8 +239,8 @@ describe.each(["oldest", "newest"] as const)("with the %s grpc-js", (version) =>
 });
 
 it("a copy of grpc-js knows only the services that were registered with it", async () => {
-  using _newest = registerResolver({ orders: inMemoryDiscovery([await echo("a")]) });
-  using _oldest = registerResolver({ orders: inMemoryDiscovery([await echo("b")]) }, { grpc: VERSIONS.oldest });
+  using _newest = registerResolver(VERSIONS.newest, { orders: inMemoryDiscovery([await echo("a")]) });
+  using _oldest = registerResolver(VERSIONS.oldest, { orders: inMemoryDiscovery([await echo("b")]) });
   for (const [grpc, name] of [
     [VERSIONS.newest, "a"],
     [VERSIONS.oldest, "b"],
@@ -253,10 +251,9 @@ it("a copy of grpc-js knows only the services that were registered with it", asy
   }
 });
 
-it("the tested versions are the ends of the range of the peer dependency", () => {
-  const manifest = (name: string) =>
-    JSON.parse(readFileSync(new URL(import.meta.resolve(`${name}/package.json`)), "utf8"));
-  const nextMinor = Number(manifest("@grpc/grpc-js").version.split(".")[1]) + 1;
-  const range = `>=${manifest("grpc-js-1.12").version} <1.${nextMinor}`;
-  expect(manifest("@rollcall/grpc").peerDependencies).toEqual({ "@grpc/grpc-js": range });
+it("the tested versions are the ends of the range in the docs", () => {
+  const read = (url: string) => readFileSync(new URL(url, import.meta.url), "utf8");
+  const versionOf = (name: string): string => JSON.parse(read(import.meta.resolve(`${name}/package.json`))).version;
+  const range = `${versionOf("grpc-js-1.12")} to ${versionOf("@grpc/grpc-js").replace(/\.\d+$/, "")}`;
+  for (const page of ["docs/guide/grpc.md", "packages/grpc/README.md"]) expect(read(`../../${page}`)).toContain(range);
 });

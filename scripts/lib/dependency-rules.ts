@@ -24,7 +24,7 @@ const CONTAINER = (...files: string[]) => ({ tsyringe: files, "reflect-metadata"
  */
 export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
   core: { packages: [], nondeterminism: ["runtime/clock.ts", "runtime/random.ts"] },
-  grpc: { packages: ["core"], external: { "@grpc/grpc-js": ["grpc-module.ts"] }, nondeterminism: [] },
+  grpc: { packages: ["core"], nondeterminism: [] },
   conformance: { packages: ["core"], builtins: EVERYWHERE, nondeterminism: EVERYWHERE },
   join: { packages: ["core"], external: CONTAINER("tokens.ts", "composition.ts"), nondeterminism: [] },
   swim: { packages: [], nondeterminism: [] },

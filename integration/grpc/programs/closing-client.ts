@@ -11,7 +11,7 @@ const services = {
   empty: defineDiscovery({ name: "empty", lookup: async () => [] }),
   down: defineDiscovery({ name: "down", lookup: () => Promise.reject(new Error("refused")) }),
 };
-registerResolver(services, { grpc, report: () => {} });
+registerResolver(grpc, services, { report: () => {} });
 const connect = (name: string) => new grpc.Client(`rollcall:///${name}`, grpc.credentials.createInsecure());
 
 for (const name of Object.keys(services)) {

@@ -11,7 +11,7 @@ import {
   sleep,
   systemClock,
 } from "@rollcall/core";
-import { installedGrpc, reporter } from "./grpc-module.js";
+import { reporter } from "./grpc-module.js";
 
 /** A `Server` of any copy of `@grpc/grpc-js`. */
 export interface GrpcServer {
@@ -35,7 +35,7 @@ export interface AnnounceServerOptions {
   readonly drainMs?: number;
   /** Milliseconds that calls in flight get after that. Then they are cancelled. Default: 10,000. */
   readonly graceMs?: number;
-  /** Called when a renewal of the registration fails. Default: the logger of grpc-js. */
+  /** Called when a renewal of the registration fails. Default: `process.emitWarning`. */
   readonly report?: (problem: DiscoveryError) => void;
   /** For tests. */
   readonly clock?: Clock;
@@ -86,7 +86,7 @@ export async function announceServer(
   const announces = typeof discovery?.announce === "function";
   requireOption(OWNER, "discovery", announces, "one that can announce. With DNS or Kubernetes, the platform does that");
 
-  const announcement = await discovery.announce(self, { report: reporter(installedGrpc, report) });
+  const announcement = await discovery.announce(self, { report: reporter(report) });
   const withdrawAndShutDown = async () => {
     try {
       await announcement[Symbol.asyncDispose]();

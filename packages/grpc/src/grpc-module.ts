@@ -1,31 +1,35 @@
-import * as installed from "@grpc/grpc-js";
-import { callSafely, type DiscoveryError, describeThrown, type OptionRule } from "@rollcall/core";
+import { callSafely, type DiscoveryError, describeThrown } from "@rollcall/core";
 
-/** The part of `@grpc/grpc-js` that the resolver uses. The module of each supported version has this shape. */
+/**
+ * The part of `@grpc/grpc-js` that the resolver uses. The module of each supported version has this shape. The program
+ * passes it in, because each installed or bundled copy has its own resolvers.
+ */
 export interface GrpcModule {
   readonly Metadata: new () => object;
   readonly experimental: {
     registerResolver(scheme: string, resolver: never): void;
-    log(severity: number, message: string): void;
   };
 }
 
-export const installedGrpc: GrpcModule = installed;
+export function isGrpcModule(value: unknown): value is GrpcModule {
+  const { Metadata, experimental } = Object(value) as Partial<GrpcModule>;
+  return typeof Metadata === "function" && typeof experimental?.registerResolver === "function";
+}
 
-export const grpcModuleRule: OptionRule = {
-  what: 'the module of `import * as grpc from "@grpc/grpc-js"`',
-  holds: (value) => typeof (value as Partial<GrpcModule> | null)?.experimental?.registerResolver === "function",
-};
+/** grpc-js does not export its version. This class came with 1.12, the oldest supported one. */
+export function isRecentEnough(grpc: GrpcModule): boolean {
+  return "FileWatcherCertificateProvider" in grpc.experimental;
+}
 
 export type Report = (problem: DiscoveryError) => void;
 
-/** Passes problems to `report`, or else to the logger of grpc-js. An error of `report` is logged and stops nothing. */
-export function reporter(grpc: GrpcModule, report: Report | undefined): Report {
-  const log = (message: string) => grpc.experimental.log(installed.logVerbosity.ERROR, `@rollcall/grpc: ${message}`);
-  if (report === undefined) return (problem) => log(`${problem.code}: ${problem.message}`);
+/** Passes problems to `report`, or else emits process warnings. An error of `report` is a warning and stops nothing. */
+export function reporter(report: Report | undefined): Report {
+  const warn = (message: string) => process.emitWarning(`@rollcall/grpc: ${message}`);
+  if (report === undefined) return (problem) => warn(`${problem.code}: ${problem.message}`);
   return (problem) =>
     callSafely(
       () => report(problem),
-      (error) => log(`report failed: ${describeThrown(error)}`),
+      (error) => warn(`report failed: ${describeThrown(error)}`),
     );
 }

@@ -10,7 +10,7 @@ import {
   systemClock,
 } from "@rollcall/core";
 import { resolverClass, SCHEME } from "./channel-resolver.js";
-import { type GrpcModule, grpcModuleRule, installedGrpc, reporter } from "./grpc-module.js";
+import { type GrpcModule, isGrpcModule, isRecentEnough, reporter } from "./grpc-module.js";
 import { ServiceWatch } from "./service-watch.js";
 
 export interface ResolverOptions {
@@ -19,10 +19,8 @@ export interface ResolverOptions {
    * until a listing arrives. Default: 5,000.
    */
   readonly timeoutMs?: number;
-  /** Called once for each outage of a registry, and for malformed records. Default: the logger of grpc-js. */
+  /** Called once for each outage of a registry, and for malformed records. Default: `process.emitWarning`. */
   readonly report?: (problem: DiscoveryError) => void;
-  /** The copy of `@grpc/grpc-js` that the clients use. Default: the one that this package imports. */
-  readonly grpc?: GrpcModule;
   /** For tests. It measures `timeoutMs` and the backoff of subscriptions. */
   readonly clock?: Clock;
 }
@@ -34,7 +32,6 @@ const OWNER = "registerResolver";
 const RULES: OptionRules<ResolverOptions> = {
   timeoutMs: optionRule.between(1, 3_600_000),
   report: optionRule.callable,
-  grpc: grpcModuleRule,
   clock: optionRule.anything,
 };
 
@@ -48,17 +45,26 @@ const registered = new WeakMap<object, Map<string, ServiceWatch>>();
  *
  * Further calls add services. A name that is registered again has the new discovery for channels that connect later.
  *
+ * @param grpc the copy of `@grpc/grpc-js` that the clients use
  * @param services a discovery for each name. With TLS, the certificates of the servers must have this name
  * @returns disposing it removes the names. Connected channels keep their discovery until they are idle or closed
  * @throws DiscoveryError `INVALID_OPTION`, naming the service or option
  */
 export function registerResolver(
+  grpc: GrpcModule,
   services: Readonly<Record<string, ServiceDiscovery>>,
   options: ResolverOptions = {},
 ): Disposable {
+  requireOption(
+    OWNER,
+    "the first argument",
+    isGrpcModule(grpc),
+    'the module of `import * as grpc from "@grpc/grpc-js"`',
+  );
+  requireOption(OWNER, "@grpc/grpc-js", isRecentEnough(grpc), "version 1.12 or newer");
   const checked = readOptions(OWNER, options, RULES, RESOLVER_DEFAULTS);
-  const { grpc = installedGrpc, clock = systemClock, timeoutMs } = checked;
-  const settings = { clock, timeoutMs, report: reporter(grpc, checked.report) };
+  const { clock = systemClock, timeoutMs } = checked;
+  const settings = { clock, timeoutMs, report: reporter(checked.report) };
   const added = readServices(services).map(([name, source]) => [name, new ServiceWatch(source, settings)] as const);
 
   const known = registered.get(grpc.Metadata) ?? new Map<string, ServiceWatch>();

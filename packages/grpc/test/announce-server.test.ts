@@ -3,6 +3,8 @@ import { VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { announceServer, type GrpcServer, registerResolver } from "../src/index.js";
 
+const oldGrpc = { Metadata: Object, experimental: { registerResolver: () => {} } };
+const grpc = { ...oldGrpc, experimental: { ...oldGrpc.experimental, FileWatcherCertificateProvider: Object } };
 const SELF = { host: "10.0.0.7", port: 50051 };
 
 function serverThat(finishes: boolean) {
@@ -54,11 +56,12 @@ describe("the error names the mistake", () => {
     ["port must be", () => announceServer(server, orders, { ...SELF, port: 0 })],
     ["server must be", () => announceServer(orders as never, orders, SELF)],
     ["one that can announce", () => announceServer(server, {} as never, SELF)],
-    ["such as { orders: discovery }", () => registerResolver(orders as never)],
-    ["services.orders must be a discovery", () => registerResolver({ orders: "consul" as never })],
-    ['"shop/orders" must be a valid host name', () => registerResolver({ "shop/orders": orders })],
-    ["grpc must be the module", () => registerResolver({ orders }, { grpc: {} as never })],
-    ["Did you mean timeoutMs?", () => registerResolver({ orders }, { timeout: 1 } as never)],
+    ["such as { orders: discovery }", () => registerResolver(grpc, orders as never)],
+    ["services.orders must be a discovery", () => registerResolver(grpc, { orders: "consul" as never })],
+    ['"shop/orders" must be a valid host name', () => registerResolver(grpc, { "shop/orders": orders })],
+    ["the first argument must be the module", () => registerResolver({ orders } as never, {})],
+    ["version 1.12 or newer", () => registerResolver(oldGrpc, { orders })],
+    ["Did you mean timeoutMs?", () => registerResolver(grpc, { orders }, { timeout: 1 } as never)],
   ])("with the words: %s", async (words, act) => {
     const expected = { code: "INVALID_OPTION", message: expect.stringContaining(words) };
     await expect((async () => act())()).rejects.toMatchObject(expected);
