@@ -48,7 +48,6 @@ export default defineConfig({
           { text: "Getting started", link: "/guide/getting-started" },
           { text: "Installing", link: "/guide/installing" },
           { text: "Projects", link: "/guide/projects" },
-          { text: "NestJS", link: "/guide/nestjs" },
           { text: "Forming clusters", link: "/guide/forming-clusters" },
           { text: "Addresses", link: "/guide/addresses" },
         ],
@@ -82,6 +81,7 @@ export default defineConfig({
       {
         text: "Frameworks",
         items: [
+          { text: "NestJS", link: "/guide/nestjs" },
           { text: "Fastify", link: "/guide/fastify" },
           { text: "Hono", link: "/guide/hono" },
           { text: "Next.js", link: "/guide/nextjs" },
