@@ -1,4 +1,4 @@
-import type { DefinedDiscovery, ServiceInstance } from "@rollcall/core";
+import { type DefinedDiscovery, type InstanceLike, unreadable } from "@rollcall/core";
 import { Api } from "./api.js";
 import { CLOUD_MAP_RULES, type CloudMapDiscoveryOptions, listOf, NODE_PORT, readAwsOptions } from "./options.js";
 import { polling } from "./polling.js";
@@ -21,7 +21,7 @@ export function cloudMapDiscovery(given: CloudMapDiscoveryOptions): DefinedDisco
   const api = new Api(name, CLOUD_MAP, options);
   return polling(name, options, {
     async find(call) {
-      const instances: ServiceInstance[] = [];
+      const instances: InstanceLike[] = [];
       const unknown: string[] = [];
       for (const ServiceName of services) {
         // A node may become healthy only after it has joined.
@@ -38,14 +38,24 @@ export function cloudMapDiscovery(given: CloudMapDiscoveryOptions): DefinedDisco
           (sdk) => new sdk.DiscoverInstancesCommand(input),
         );
         if (found === undefined) unknown.push(ServiceName);
+        if (found?.Instances.length === MAX_RESULTS) {
+          instances.push(
+            unreadable(`${ServiceName} may have more instances than the ${MAX_RESULTS} that the API returns.`),
+          );
+        }
         for (const { InstanceId, HealthStatus, Attributes = {} } of found?.Instances ?? []) {
           const { AWS_INSTANCE_IPV4, AWS_INSTANCE_IPV6, AWS_INSTANCE_CNAME, AWS_INSTANCE_PORT } = Attributes;
           const custom = Object.entries(Attributes).filter(([key]) => !key.startsWith("AWS_"));
+          const host = AWS_INSTANCE_IPV4 ?? AWS_INSTANCE_IPV6 ?? AWS_INSTANCE_CNAME;
+          if (host === undefined) {
+            instances.push(unreadable(`${InstanceId} has no attribute with an address, such as AWS_INSTANCE_IPV4.`));
+            continue;
+          }
           instances.push({
             id: String(InstanceId),
-            host: AWS_INSTANCE_IPV4 ?? AWS_INSTANCE_IPV6 ?? AWS_INSTANCE_CNAME ?? "",
+            host,
             port: options.port ?? Number(AWS_INSTANCE_PORT ?? NODE_PORT),
-            metadata: { ...(HealthStatus === "UNHEALTHY" && { ready: "false" }), ...Object.fromEntries(custom) },
+            metadata: { ...Object.fromEntries(custom), ...(HealthStatus === "UNHEALTHY" && { ready: "false" }) },
           });
         }
       }

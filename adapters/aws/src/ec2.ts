@@ -1,4 +1,4 @@
-import type { DefinedDiscovery } from "@rollcall/core";
+import { type DefinedDiscovery, unreadable } from "@rollcall/core";
 import { Api } from "./api.js";
 import { describeMachines } from "./machines.js";
 import { EC2_RULES, type Ec2DiscoveryOptions, listOf, NODE_PORT, readAwsOptions } from "./options.js";
@@ -21,7 +21,9 @@ export function ec2Discovery(given: Ec2DiscoveryOptions): DefinedDiscovery {
   return polling(name, options, {
     async find(call) {
       const { machines, requests } = await describeMachines(api, filters, call);
-      const instances = machines.map(({ id, host, zone }) => ({ id, host, port, ...(zone && { metadata: { zone } }) }));
+      const instances = machines.map(({ id, host, zone }) =>
+        host ? { id, host, port, ...(zone && { metadata: { zone } }) } : unreadable(`${id} has no private address.`),
+      );
       return { instances, requests };
     },
     dispose: () => api.dispose(),

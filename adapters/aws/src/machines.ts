@@ -7,11 +7,12 @@ export type Ec2Api = Api<typeof import("@aws-sdk/client-ec2")>;
 
 interface Machine {
   readonly id: string;
-  readonly host: string;
+  /** Undefined for a running instance without an address. */
+  readonly host: string | undefined;
   readonly zone: string | undefined;
 }
 
-/** The instances that match all filters, are not stopping, and have an address. */
+/** The instances that match all filters, are not stopping, and do not wait for their address. */
 export async function describeMachines(api: Ec2Api, filters: readonly Filter[], call: Call) {
   const Filters = [...filters, { Name: "instance-state-name", Values: ["pending", "running"] }];
   const machines: Machine[] = [];
@@ -25,8 +26,10 @@ export async function describeMachines(api: Ec2Api, filters: readonly Filter[], 
       (sdk) => new sdk.DescribeInstancesCommand(input),
     );
     for (const instance of page?.Reservations.flatMap(({ Instances = [] }) => Instances) ?? []) {
-      const host = instance.PrivateIpAddress || instance.Ipv6Address;
-      if (host) machines.push({ id: String(instance.InstanceId), host, zone: instance.Placement?.AvailabilityZone });
+      const primary = instance.NetworkInterfaces?.find(({ Attachment }) => (Attachment?.DeviceIndex ?? 0) === 0);
+      const host = instance.PrivateIpAddress || instance.Ipv6Address || primary?.Ipv6Addresses?.[0]?.Ipv6Address;
+      if (!host && instance.State?.Name === "pending") continue;
+      machines.push({ id: String(instance.InstanceId), host, zone: instance.Placement?.AvailabilityZone });
     }
     NextToken = page?.NextToken as string | undefined;
     requests++;

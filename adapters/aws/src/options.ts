@@ -127,7 +127,7 @@ export const ECS_RULES: OptionRules<EcsDiscoveryOptions> = {
 export const EC2_RULES: OptionRules<Ec2DiscoveryOptions> = {
   ...SHARED,
   tags: {
-    what: 'an object with at least one tag, such as { cluster: "orders" }',
+    what: 'an object with at least one tag, whose values are strings or lists and not empty, such as { cluster: "orders" }',
     holds: (tags) =>
       typeof tags === "object" &&
       !Array.isArray(tags) &&

@@ -26,10 +26,25 @@ it("ec2Discovery lists the instances with all tags that are not stopping, from a
   expect(listing.map(formatEndpoint).sort()).toEqual(["10.0.0.1:7337", "10.0.0.2:7337", "[fd00::6]:7337"]);
 });
 
+it("what AWS lists without an address, or does not list, is reported by its name", async () => {
+  const problems: string[] = [];
+  const report = ({ message }: Error) => void problems.push(message);
+  const tags = { cluster: "orders" };
+  server.account.launch({ id: "i-1", address: "10.0.0.1", tags }, { id: "i-2", address: "", tags });
+  for (let n = 0; n <= 1_000; n++) {
+    const Attributes = n === 0 ? {} : { AWS_INSTANCE_CNAME: `node-${n}.example` };
+    server.account.instances.set(`${n}`, { service: "a", InstanceId: `task-${n}`, Attributes });
+  }
+  await ec2Discovery({ ...server.access, tags }).lookup({ report });
+  await cloudMapDiscovery({ ...server.access, namespace: "shop.local", service: "a" }).lookup({ report });
+  const expected = ["i-2 has no private address", "a may have more instances", "task-0 has no attribute"];
+  expect(problems).toEqual(expected.map((text) => expect.stringContaining(text)));
+});
+
 // The attributes are those of API_RegisterInstance.
 it("cloudMapDiscovery lists more than 100 instances, also unhealthy ones, and port replaces theirs", async () => {
   for (let n = 1; n <= 150; n++) {
-    const Attributes = { AWS_INSTANCE_IPV4: `10.0.0.${n}`, AWS_INSTANCE_PORT: "8080", zone: "b" };
+    const Attributes = { AWS_INSTANCE_IPV4: `10.0.0.${n}`, AWS_INSTANCE_PORT: "8080", zone: "b", ready: "true" };
     server.account.instances.set(`${n}`, { service: "a", InstanceId: `${n}`, HealthStatus: "UNHEALTHY", Attributes });
   }
   const listing = await cloudMapDiscovery({

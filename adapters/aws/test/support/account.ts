@@ -124,7 +124,10 @@ export class Account {
     const [page, next] = this.#page(found, NextToken, MaxResults);
     const Instances = page.map(({ id, address }) => ({
       InstanceId: id,
-      [address.includes(":") ? "Ipv6Address" : "PrivateIpAddress"]: address,
+      // `Ipv6Address` of API_Instance is optional; API_InstanceNetworkInterface has all addresses.
+      ...(address.includes(":")
+        ? { NetworkInterfaces: [{ Ipv6Addresses: [{ Ipv6Address: address }] }] }
+        : { PrivateIpAddress: address }),
     }));
     return { Reservations: Instances.map((instance) => ({ Instances: [instance] })), NextToken: next };
   }

@@ -101,7 +101,12 @@ function fromQuery(query: URLSearchParams): Input {
 }
 
 function toXml(output: object): string {
-  const names: Record<string, string> = { Reservations: "reservationSet", Instances: "instancesSet" };
+  const names: Record<string, string> = {
+    Reservations: "reservationSet",
+    Instances: "instancesSet",
+    NetworkInterfaces: "networkInterfaceSet",
+    Ipv6Addresses: "ipv6AddressesSet",
+  };
   const content = (value: unknown): string => {
     if (Array.isArray(value)) return value.map((item) => `<item>${content(item)}</item>`).join("");
     if (typeof value !== "object") return String(value);
