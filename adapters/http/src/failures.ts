@@ -4,7 +4,7 @@ import type { Reply } from "./get.js";
 /** Maximum length of the body in a message, in characters. */
 const EXCERPT = 200;
 /** Shorter words of headers and URLs are not taken for secrets. */
-const SHORTEST_SECRET = 8;
+const SHORTEST_SECRET = 4;
 
 type Meaning = readonly [code: DiscoveryErrorCode, advice: string];
 
@@ -36,7 +36,9 @@ export class Failures {
   /** @param sent the values that may be secret */
   constructor(name: string, sent: readonly string[] = []) {
     this.#name = name;
-    this.#secrets = sent.flatMap((value) => value.split(/\s+/)).filter(({ length }) => length >= SHORTEST_SECRET);
+    this.#secrets = sent
+      .flatMap((value) => value.replace(/^(Basic|Bearer) /i, "").split(/\s+/))
+      .filter(({ length }) => length >= SHORTEST_SECRET);
   }
 
   error(code: DiscoveryErrorCode, what: string, retryable?: boolean): DiscoveryError {

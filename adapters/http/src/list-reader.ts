@@ -1,4 +1,5 @@
 import type { RequestOptions } from "node:https";
+import { unescape as percentDecoded } from "node:querystring";
 import {
   type Clock,
   decodeText,
@@ -47,7 +48,13 @@ export class ListReader {
     let url = first;
     let left = maxBytes;
     for (let requests = 0; requests < MAX_REQUESTS; requests++) {
-      const reply = await this.#get(url, request, left, failures, requests === 0);
+      const reply = await this.#get(
+        Object.assign(new URL(url), { username: "", password: "" }),
+        request,
+        left,
+        failures,
+        requests === 0,
+      );
       const isRedirect = REDIRECTS.has(reply.status) && reply.headers.location !== undefined;
       if (!isRedirect) {
         if (reply.status !== 200) throw failures.status(reply);
@@ -65,7 +72,7 @@ export class ListReader {
           `the server ${where}. Only the origin of url gets requests: correct url.`,
         );
       }
-      url = Object.assign(target, { username: first.username, password: first.password });
+      url = target;
     }
     throw failures.error("INVALID_RESPONSE", `the listing has more than ${MAX_REQUESTS} pages or redirects.`);
   }
@@ -85,6 +92,10 @@ export class ListReader {
       if (typeof value === "string") return [name.toLowerCase(), value.replaceAll("\uFEFF", "").trim()] as const;
       throw new Failures(this.#name).error("MISCONFIGURED", `headers.${name} must be a string, not ${typeof value}.`);
     });
+    // Unlike that of node:http, this decoding leaves the % of `100%sure` as it is.
+    const [user, password] = [percentDecoded(url.username), percentDecoded(url.password)];
+    if (user + password !== "")
+      own.unshift(["authorization", `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`]);
     const headers = {
       accept: "application/json",
       "accept-encoding": "gzip",
@@ -97,7 +108,7 @@ export class ListReader {
       /key|pass|secret|sig|token/i.test(name) ? value : [],
     );
     return {
-      failures: new Failures(this.#name, [...values, ...query, url.password]),
+      failures: new Failures(this.#name, [...values, ...query, url.password, password]),
       request: { ...secretTexts(await this.#current("tls")), headers, signal, socketPath },
     };
   }

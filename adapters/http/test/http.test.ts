@@ -19,7 +19,7 @@ async function serving(respond: RequestListener, options: Partial<HttpDiscoveryO
   });
   await once(server.listen(options.socketPath ?? { host: "127.0.0.1", port: 0 }), "listening");
   onTestFinished(() => void server.close().closeAllConnections());
-  const url = `http://user:p%40ss@127.0.0.1:${(server.address() as AddressInfo).port ?? 1}${path}`;
+  const url = `http://user:p%40ss%word@127.0.0.1:${(server.address() as AddressInfo).port ?? 1}${path}`;
   const time = { aheadMs: 0 };
   const clock = { ...systemClock, now: () => systemClock.now() + time.aheadMs };
   const discovery = httpDiscovery({ url, clock, timeoutMs: 60_000, ...options });
@@ -82,13 +82,14 @@ it.each([
   [502, "UNAVAILABLE", true],
 ])("status %i is %s, and the error has no secret that the server repeats", async (status, code, retryable) => {
   const { failure } = await serving(
-    ({ headers, url }, response) => response.writeHead(status).end(`${url} ${headers["x-token"]}`),
-    { headers: { "X-Token": "Bearer sesame-4711" } },
+    ({ headers, url }, response) =>
+      response.writeHead(status).end(`${url} ${headers["x-token"]} ${headers.authorization}`),
+    { headers: { "X-Token": "Bearer sesame" } },
     "/nodes?api_key=sesame-0815",
   );
   const error = await failure();
   expect(error).toMatchObject({ code, retryable, message: expect.stringContaining(`status ${status}`) });
-  expect(error.message).not.toContain("sesame");
+  expect(error.message).not.toMatch(/sesame|dXNlcjpw/);
 });
 
 it("an unchanged listing is not sent again, except once a minute", async () => {
@@ -131,7 +132,7 @@ describe("pages and redirects", () => {
       else response.writeHead(200, { link: '</v2?page=2>; rel="prev"' }).end('["10.0.0.8:7337"]');
     });
     expect(await listed()).toEqual(["10.0.0.7:7337", "10.0.0.8:7337"]);
-    const basic = `Basic ${btoa("user:p@ss")}`;
+    const basic = `Basic ${btoa("user:p@ss%word")}`;
     expect(requests.map(({ headers }) => headers.authorization)).toEqual([basic, basic, basic, basic]);
   });
 
