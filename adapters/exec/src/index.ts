@@ -98,7 +98,10 @@ async function list(name: string, options: CompleteOptions, signal: AbortSignal)
     if (usage !== undefined) throw misused(usage);
     const why = describeThrown(error).replace(/\.$/, "");
     const what = parse === undefined ? `the output cannot be read without parse` : "the function parse gave no list";
-    throw fail("INVALID_RESPONSE", `${what}: ${why}. The output is ${quote(output.slice(0, 10 * EXCERPT), "start")}.`);
+    // JSON that the function has understood can contain secrets, such as Tailscale's link for logging in.
+    const isUnderstood = parse !== undefined && !(error instanceof SyntaxError) && /^\s*[{[]/.test(output);
+    const shown = isUnderstood ? "" : ` The output is ${quote(output.slice(0, 10 * EXCERPT), "start")}.`;
+    throw fail("INVALID_RESPONSE", `${what}: ${why}.${shown}`);
   }
   if (instances.length === 0 && usage !== undefined) throw misused(usage);
   return instances;

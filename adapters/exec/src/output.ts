@@ -17,7 +17,11 @@ const QUOTED = /^(["'])(.*)\1$/;
  */
 export function parseOutput(output: string, { defaultPort, format }: CompleteOptions): unknown {
   // `[` is not enough, because the output may begin with an IPv6 address in brackets.
-  if (format === "json" || /^\s*(\{|\[\s*["{\]])/.test(output)) return JSON.parse(output);
+  if (format === "json" || /^\s*(\{|\[\s*["{[\]])/.test(output)) {
+    const parsed: unknown = JSON.parse(output);
+    // Queries of `aws` and `az` give a list for each machine.
+    return Array.isArray(parsed) ? parsed.flat(Infinity) : parsed;
+  }
   const words = output.split(/[\s,;]+/).filter((word) => word !== "");
   return words.map((written) => {
     const word = written.replace(QUOTED, "$2");
