@@ -15,13 +15,13 @@ export interface FileSd {
  */
 export function writeFileSd({ file, port }: FileSd, listing: Listing): void {
   const groups = listing.map(({ host, id, metadata = {}, port: own }) => {
-    // Prometheus 2 refuses the whole file for one label name with other characters.
-    const labels = Object.entries(metadata).map(([name, value]) => [`metadata_${name.replaceAll(/\W/g, "_")}`, value]);
-    const all = [...(id === undefined ? [] : [["id", id]]), ...labels];
-    return {
-      targets: [formatEndpoint({ host, port: port ?? own })],
-      labels: Object.fromEntries(all.map(([name, value]) => [`__meta_rollcall_${name}`, value])),
-    };
+    const labels: Record<string, string> = id === undefined ? {} : { __meta_rollcall_id: id };
+    for (const key of Object.keys(metadata).sort()) {
+      let name = `__meta_rollcall_metadata_${labelName(key)}`;
+      while (name in labels) name += "_";
+      labels[name] = metadata[key] as string;
+    }
+    return { targets: [formatEndpoint({ host, port: port ?? own })], labels };
   });
   // Its name does not match `*.json`.
   const temporary = `${file}.${process.pid}.tmp`;
@@ -35,4 +35,9 @@ export function writeFileSd({ file, port }: FileSd, listing: Listing): void {
     const { code } = cause as NodeJS.ErrnoException;
     throw new Error(`cannot write ${file} (${code}); its directory has to exist and be writable`, { cause });
   }
+}
+
+/** Prometheus 2 refuses the whole file for one label name with other characters than these. */
+function labelName(key: string): string {
+  return key.replaceAll(/\P{ASCII}/gu, (letter) => `u${letter.codePointAt(0)?.toString(16)}`).replaceAll(/\W/g, "_");
 }

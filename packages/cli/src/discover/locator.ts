@@ -82,6 +82,8 @@ function parseOptions(query: string): Record<string, unknown> {
     const read = readValue(part ?? name, decode(value));
     // `tls=true` is TLS with all defaults.
     if (part === undefined) options[name] = name === "tls" && read === true ? {} : read;
+    else if (Object.hasOwn(Object(options[name]), part))
+      throw new UsageError(`the option ${name}.${part} is given twice`);
     else options[name] = { ...Object(options[name]), [part]: read };
   }
   return options;

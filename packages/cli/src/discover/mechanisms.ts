@@ -218,7 +218,10 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
     whenEmpty: "EC2 responded, and has no pending or running instance with these tags in this region.",
     async open({ path }, options) {
       const { ec2Discovery } = await import("@rollcall/aws");
-      const tags = Object.fromEntries(path.split(",").map((tag) => tag.split(/=(.*)/s, 2)));
+      const written = path.split(",").map((tag) => tag.split(/=(.*)/s, 2));
+      // A repeated key allows several values.
+      const valuesOf = (key?: string) => written.filter(([name]) => name === key).map(([, value]) => value);
+      const tags = Object.fromEntries(written.map(([key]) => [key, valuesOf(key)]));
       return { discovery: ec2Discovery({ tags, ...options }) };
     },
   },

@@ -7,7 +7,7 @@ it.each([
   "ecs:shop/blue,green?",
   `ecs:${CLUSTER_ARN}/green?`,
   "ecs://shop?family=orders&",
-  "ec2:aws:autoscaling:groupName=orders,stage=live?",
+  "ec2:aws:autoscaling:groupName=orders,stage=live,stage=canary?",
   "cloudmap:shop.local/orders?",
 ])("%s lists the nodes of an account", async (where) => {
   await using server = await AwsServer.start();

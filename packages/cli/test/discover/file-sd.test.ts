@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -18,6 +18,19 @@ it("--file-sd writes the listing with the given port, and a lookup that fails le
   expect((await discover("--file-sd", file, "exec:false")).code).toBe(1);
   expect(JSON.parse(readFileSync(file, "utf8"))).toEqual([{ targets: ["[fd00::9]:7733"], labels: {} }]);
   expect(readdirSync(folder)).toEqual(["orders.json"]);
+});
+
+it("--file-sd gives each key of the metadata a label of its own", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "rollcall-file-sd-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [list, file] = [join(folder, "list.json"), join(folder, "orders.json")];
+  writeFileSync(
+    list,
+    JSON.stringify([{ host: "a", port: 1, metadata: { "a.b": 2, "a-b": 1, 地: "東京", 環: "本番" } }]),
+  );
+  await discover("--file-sd", file, `static:?file=${list}`);
+  const labels = Object.entries(JSON.parse(readFileSync(file, "utf8"))[0].labels).join(" ");
+  expect(labels.replaceAll("__meta_rollcall_metadata_", "")).toBe("a_b,1 a_b_,2 u5730,東京 u74b0,本番");
 });
 
 it.each([
