@@ -14,7 +14,7 @@ import {
   describeThrown,
   type InstanceLike,
 } from "@rollcall/core";
-import { targetsOf } from "@rollcall/core/adapter";
+import { entriesOf } from "@rollcall/core/adapter";
 import { type CompleteOptions, type ExecDiscoveryOptions, readExecOptions } from "./options.js";
 import { parseOutput, USAGE } from "./output.js";
 import { run } from "./run.js";
@@ -91,9 +91,7 @@ async function list(name: string, options: CompleteOptions, signal: AbortSignal)
 
   let instances: InstanceLike[];
   try {
-    const entries: unknown = parse === undefined ? parseOutput(output, options) : await parse(output);
-    if (typeof entries !== "object" || !(Symbol.iterator in Object(entries))) throw new Error("it is not a list");
-    instances = [...(entries as Iterable<unknown>)].flatMap((entry) => targetsOf(entry, defaultPort));
+    instances = entriesOf(parse === undefined ? parseOutput(output, options) : await parse(output), defaultPort);
   } catch (error) {
     if (usage !== undefined) throw misused(usage);
     const why = describeThrown(error).replace(/\.$/, "");

@@ -1,4 +1,4 @@
-import { isIPv6, parseEndpoint } from "@rollcall/core";
+import { isIPv6, parseEndpoint, unreadable } from "@rollcall/core";
 import type { CompleteOptions } from "./options.js";
 
 /** The beginning of the help of most programs. */
@@ -17,17 +17,29 @@ const QUOTED = /^(["'])(.*)\1$/;
  */
 export function parseOutput(output: string, { defaultPort, format }: CompleteOptions): unknown {
   // `[` is not enough, because the output may begin with an IPv6 address in brackets.
-  if (format === "json" || /^\s*(\{|\[\s*["{[\]])/.test(output)) {
+  if (format === "json" || /^\s*(\{|\[\s*(["{[\]]|null))/.test(output)) {
     const parsed: unknown = JSON.parse(output);
-    // Queries of `aws` and `az` give a list for each machine.
-    return Array.isArray(parsed) ? parsed.flat(Infinity) : parsed;
+    return Array.isArray(parsed) ? parsed.flatMap((entry) => (Array.isArray(entry) ? nested(entry) : entry)) : parsed;
   }
   const words = output.split(/[\s,;]+/).filter((word) => word !== "");
   return words.map((written) => {
     const word = written.replace(QUOTED, "$2");
-    if (!/\w\.\w|:\d+$|^\[/.test(word) && !isIPv6(word)) {
-      throw new Error(`${JSON.stringify(word.slice(0, 50))} is no IP address, no name with a dot, and has no port`);
-    }
+    if (!isAddress(word)) throw new Error(noAddress(word));
     return parseEndpoint(word, defaultPort);
   });
+}
+
+/** Queries of `aws` and `az` give a list for each machine, which may also have its name. */
+function nested(list: readonly unknown[]): unknown[] {
+  return list
+    .flat(Infinity)
+    .map((entry) => (typeof entry === "string" && !isAddress(entry) ? unreadable(`${noAddress(entry)}.`) : entry));
+}
+
+function isAddress(word: string): boolean {
+  return /\w\.\w|:\d+$|^\[/.test(word) || isIPv6(word);
+}
+
+function noAddress(word: string): string {
+  return `${JSON.stringify(word.slice(0, 50))} is no IP address, no name with a dot, and has no port`;
 }

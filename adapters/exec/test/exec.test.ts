@@ -31,6 +31,7 @@ it.each([
   ['[\n "node-1", {"host":"10.0.0.8","port":1}, {"targets":["10.0.0.9"]}]', "node-1:7337 10.0.0.8:1 10.0.0.9:7337"],
   ["\n", ""],
   ['[["10.0.0.7"], [], ["10.0.0.8"]]', "10.0.0.7:7337 10.0.0.8:7337"],
+  ['[\n  null, [["i-0a", "10.0.0.7"]]]', "10.0.0.7:7337"],
   ["[]", ""],
 ])("the output %j lists %j", async (output, listed) => {
   expect((await printing(output).lookup()).map(formatEndpoint).join(" ")).toBe(listed);

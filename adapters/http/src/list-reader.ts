@@ -9,7 +9,7 @@ import {
   systemClock,
   wallTime,
 } from "@rollcall/core";
-import { targetsOf } from "@rollcall/core/adapter";
+import { entriesOf } from "@rollcall/core/adapter";
 import { Failures } from "./failures.js";
 import { get, type Reply } from "./get.js";
 import type { CompleteOptions } from "./options.js";
@@ -154,9 +154,7 @@ export class ListReader {
     try {
       const text = decodeText(body);
       // Go writes an empty list as null.
-      const entries: unknown = parse === undefined ? (JSON.parse(text) ?? []) : await parse(text);
-      if (typeof entries !== "object" || !(Symbol.iterator in Object(entries))) throw new Error("it is not a list");
-      return [...(entries as Iterable<unknown>)].flatMap((entry) => targetsOf(entry, defaultPort));
+      return entriesOf(parse === undefined ? (JSON.parse(text) ?? []) : await parse(text), defaultPort);
     } catch (error) {
       const why = describeThrown(error);
       const what =

@@ -92,6 +92,14 @@ it.each([
   expect(error.message).not.toMatch(/sesame|dXNlcjpw/);
 });
 
+it("a second address with the same id is reported", async () => {
+  const instances = [7, 8, 7].map((last) => ({ host: `10.0.0.${last}`, port: 1, id: "orders" }));
+  const { discovery } = await serving((_, response) => response.end(JSON.stringify(instances)));
+  const problems: string[] = [];
+  expect(await discovery.lookup({ report: ({ message }) => problems.push(message) })).toEqual([instances[0]]);
+  expect(problems).toEqual([expect.stringContaining("10.0.0.8:1 has the id orders of 10.0.0.7:1")]);
+});
+
 it("an unchanged listing is not sent again, except once a minute", async () => {
   let body = ONE;
   const { listed, requests, time } = await serving(({ headers }, response) => {
