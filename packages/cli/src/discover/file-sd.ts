@@ -1,4 +1,4 @@
-import { renameSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { formatEndpoint, type Listing } from "@rollcall/core";
 
 /** A file for Prometheus' `file_sd_configs`. */
@@ -9,7 +9,8 @@ export interface FileSd {
 }
 
 /**
- * Replaces the file in one step, so that Prometheus never reads a part of it.
+ * Replaces the file in one step, so that Prometheus never reads a part of it. Keeps its mode, its group, and a
+ * symbolic link to it.
  *
  * @throws Error that names the file
  */
@@ -23,17 +24,28 @@ export function writeFileSd({ file, port }: FileSd, listing: Listing): void {
     }
     return { targets: [formatEndpoint({ host, port: port ?? own })], labels };
   });
-  // Its name does not match `*.json`.
-  const temporary = `${file}.${process.pid}.tmp`;
-  let isCreated = false;
+  let temporary: string | undefined;
   try {
-    writeFileSync(temporary, `${JSON.stringify(groups, undefined, 2)}\n`);
-    isCreated = true;
-    renameSync(temporary, file);
+    const former = statSync(file, { throwIfNoEntry: false });
+    const target = former === undefined ? file : realpathSync(file);
+    // Its name does not match `*.json`.
+    const name = `${target}.${process.pid}.tmp`;
+    writeFileSync(name, `${JSON.stringify(groups, undefined, 2)}\n`);
+    temporary = name;
+    if (former !== undefined) {
+      const { gid, uid } = statSync(name);
+      const owner = process.geteuid?.() === 0 ? former.uid : uid;
+      if (owner !== uid || former.gid !== gid) chownSync(name, owner, former.gid);
+      chmodSync(name, former.mode);
+    }
+    renameSync(name, target);
   } catch (cause) {
-    if (isCreated) rmSync(temporary, { force: true });
+    if (temporary !== undefined) rmSync(temporary, { force: true });
     const { code } = cause as NodeJS.ErrnoException;
-    throw new Error(`cannot write ${file} (${code}); its directory has to exist and be writable`, { cause });
+    throw new Error(
+      `cannot write ${file} (${code}); its directory has to be writable, and its group one of this user's`,
+      { cause },
+    );
   }
 }
 

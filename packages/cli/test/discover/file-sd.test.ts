@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -31,6 +31,19 @@ it("--file-sd gives each key of the metadata a label of its own", async () => {
   await discover("--file-sd", file, `static:?file=${list}`);
   const labels = Object.entries(JSON.parse(readFileSync(file, "utf8"))[0].labels).join(" ");
   expect(labels.replaceAll("__meta_rollcall_metadata_", "")).toBe("a_b,1 a_b_,2 u5730,東京 u74b0,本番");
+});
+
+it("--file-sd keeps the mode of the file, and writes through a symbolic link", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "rollcall-file-sd-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [file, link] = [join(folder, "orders.json"), join(folder, "link.json")];
+  writeFileSync(file, "[]", { mode: 0o640 });
+  symlinkSync(file, link);
+  await discover("--file-sd", link, "static:10.0.0.7:1");
+  expect([statSync(file).mode & 0o777, readFileSync(file, "utf8")]).toEqual([
+    0o640,
+    expect.stringContaining("10.0.0.7"),
+  ]);
 });
 
 it.each([
