@@ -1,4 +1,4 @@
-import { type DefinedDiscovery, type InstanceLike, unreadable } from "@rollcall/core";
+import { type DefinedDiscovery, type InstanceLike, isPort, unreadable } from "@rollcall/core";
 import { Api } from "./api.js";
 import { CLOUD_MAP_RULES, type CloudMapDiscoveryOptions, listOf, NODE_PORT, readAwsOptions } from "./options.js";
 import { polling } from "./polling.js";
@@ -47,14 +47,17 @@ export function cloudMapDiscovery(given: CloudMapDiscoveryOptions): DefinedDisco
           const { AWS_INSTANCE_IPV4, AWS_INSTANCE_IPV6, AWS_INSTANCE_CNAME, AWS_INSTANCE_PORT } = Attributes;
           const custom = Object.entries(Attributes).filter(([key]) => !key.startsWith("AWS_"));
           const host = AWS_INSTANCE_IPV4 ?? AWS_INSTANCE_IPV6 ?? AWS_INSTANCE_CNAME;
-          if (host === undefined) {
-            instances.push(unreadable(`${InstanceId} has no attribute with an address, such as AWS_INSTANCE_IPV4.`));
+          const port = options.port ?? Number(AWS_INSTANCE_PORT ?? NODE_PORT);
+          if (host === undefined || !isPort(port)) {
+            const what =
+              host === undefined ? "an address, such as AWS_INSTANCE_IPV4" : "a valid port in AWS_INSTANCE_PORT";
+            instances.push(unreadable(`${InstanceId} has no attribute with ${what}.`));
             continue;
           }
           instances.push({
             id: String(InstanceId),
             host,
-            port: options.port ?? Number(AWS_INSTANCE_PORT ?? NODE_PORT),
+            port,
             metadata: { ...Object.fromEntries(custom), ...(HealthStatus === "UNHEALTHY" && { ready: "false" }) },
           });
         }
