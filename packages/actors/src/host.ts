@@ -37,7 +37,7 @@ function ownRuntime(): CreateActorRuntime | undefined {
 interface RunningActors extends NonNullable<FramePort["running"]> {
   changed(change: ClusterChange): void;
   /** @param onProgress is called for each part of a state that is handed over */
-  leave(onProgress: () => void, deadline: number): Promise<void>;
+  leave(onProgress: () => void, deadline?: number): Promise<void>;
   /** Missing in the runtime of an earlier release. */
   stalled?(): boolean;
   readonly handover?: { readonly lostStates: number; readonly longestHookMs: number };
