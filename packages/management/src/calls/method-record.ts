@@ -58,7 +58,8 @@ export class MethodRecord implements ObservedMethod {
       this.expectedErrors++;
       return;
     }
-    this.errors++;
+    // Every move of a singleton or an entity refuses the calls that wait, and the next instance handles them.
+    if (code !== "ACTOR_STOPPED") this.errors++;
     this.failures.set(code, (this.failures.get(code) ?? 0) + 1);
   }
 

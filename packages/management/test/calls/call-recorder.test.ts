@@ -31,6 +31,12 @@ describe("figures of calls", () => {
     });
   });
 
+  it("have no error for a call that an actor refused because it moved", () => {
+    const { call, recorder } = recorderAt();
+    call("greet", 1, "ACTOR_STOPPED");
+    expect(recorder.figures().methods).toMatchObject([{ errors: 0 }]);
+  });
+
   it("count each call in the minute in which it ended, and show minutes without calls", () => {
     const { call, clock, recorder } = recorderAt();
     call("greet", 1);
