@@ -125,12 +125,15 @@ it("the recipe for Docker lists the address of each container in the one network
   const server = createServer(({ url = "" }, response) => {
     filters = JSON.parse(new URL(url, "http://localhost").searchParams.get("filters") ?? "");
     const Networks = { bridge: { IPAddress: "172.17.0.2" }, shop_default: { IPAddress: "172.18.0.2" } };
-    response.end(JSON.stringify([{ Id: "8dfafdbc3a40", State: "running", NetworkSettings: { Networks } }]));
+    const onlyV6 = { Networks: { shop_default: { IPAddress: "", GlobalIPv6Address: "fd00::3" } } };
+    response.end(
+      JSON.stringify([{ Networks }, onlyV6].map((NetworkSettings, at) => ({ Id: `8dfa${at}`, NetworkSettings }))),
+    );
   });
   await once(server.listen(socket), "listening");
   onTestFinished(() => void server.close());
   vi.stubEnv("DOCKER_SOCKET", socket);
-  expect(await (await recipe("http", "DOCKER_SOCKET"))()).toEqual(["172.18.0.2:7337"]);
+  expect(await (await recipe("http", "DOCKER_SOCKET"))()).toEqual(["172.18.0.2:7337", "[fd00::3]:7337"]);
   expect(filters).toEqual({
     label: ["com.docker.compose.service=orders"],
     network: ["shop_default"],

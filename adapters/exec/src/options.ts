@@ -24,7 +24,7 @@ export interface ExecDiscoveryOptions extends AdapterOptions {
   readonly cwd?: string | undefined;
   /** Time between the end of one run and the next, in milliseconds. Default 15,000. */
   readonly pollMs?: number | undefined;
-  /** Time after which the program is killed, in milliseconds. Default 20,000. */
+  /** Time after which the program is killed, in milliseconds. `parse` has 3 s more. Default 20,000. */
   readonly timeoutMs?: number | undefined;
   /** The program is killed if its standard output is larger, in bytes. Default 16,777,216. */
   readonly maxBytes?: number | undefined;

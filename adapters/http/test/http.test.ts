@@ -35,6 +35,7 @@ describe("the format http_sd", () => {
       { targets: ["10.0.0.7:7400", "[fd00::9]:7400", "no port!"], labels: { zone: "東京" } },
       { targets: ["orders-1"] },
       { targets: null },
+      { targets: ["10.0.0.7:7400"], labels: { zone: "大阪" } },
     ];
     const { discovery, requests } = await serving((_, response) => response.end(JSON.stringify(groups)), {
       defaultPort: 7337,
@@ -45,7 +46,7 @@ describe("the format http_sd", () => {
       { host: "fd00::9", port: 7400, metadata: { zone: "東京" } },
       { host: "orders-1", port: 7337 },
     ]);
-    expect(problems).toEqual([expect.stringContaining("no port!")]);
+    expect(problems).toEqual([expect.stringContaining("no port!"), expect.stringContaining("an earlier group")]);
     expect(requests[0]?.headers["x-prometheus-refresh-interval-seconds"]).toBe("5");
   });
 

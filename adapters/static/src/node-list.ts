@@ -1,5 +1,5 @@
 import { DiscoveryError, type InstanceLike, isIPv6, normalizeListing } from "@rollcall/core";
-import { targetsOf } from "@rollcall/core/adapter";
+import { entryReader } from "@rollcall/core/adapter";
 
 /** An entry with its position, such as `line 3` or `instances[2]`. */
 export interface WrittenEntry {
@@ -59,9 +59,8 @@ export function parseJson(text: string, defaultPort?: number): WrittenEntry[] {
   if (!Array.isArray(entries)) {
     throw new TypeError('it must be an array of instances, or an object with such an array under "instances"');
   }
-  return entries.flatMap((group, index) => {
-    return targetsOf(group, defaultPort).map((entry) => ({ entry, where: `instances[${index}]` }));
-  });
+  const read = entryReader(defaultPort);
+  return entries.flatMap((group, index) => read(group).map((entry) => ({ entry, where: `instances[${index}]` })));
 }
 
 /** Accepts non-breaking and other blanks as white space, unlike JSON.parse. @throws SyntaxError */

@@ -5,4 +5,4 @@
  */
 export { aliasedDefaults, readAliasedOptions } from "./aliases.js";
 export * from "./shared-options.js";
-export { entriesOf, targetsOf } from "./target-groups.js";
+export { entriesOf, entryReader } from "./target-groups.js";
