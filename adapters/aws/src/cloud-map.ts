@@ -55,7 +55,8 @@ export function cloudMapDiscovery(given: CloudMapDiscoveryOptions): DefinedDisco
             continue;
           }
           instances.push({
-            id: String(InstanceId),
+            // An id is unique only within its service.
+            id: services.length > 1 ? `${ServiceName}/${InstanceId}` : String(InstanceId),
             host,
             port,
             metadata: { ...Object.fromEntries(custom), ...(HealthStatus === "UNHEALTHY" && { ready: "false" }) },

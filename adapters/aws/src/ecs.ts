@@ -180,7 +180,13 @@ function interfaceAddress(task: Task): string | undefined {
 
 function boundPort({ containers = [] }: Task, port: number): number | undefined {
   const bindings = containers.flatMap(({ networkBindings = [] }) => networkBindings);
-  return bindings.find(({ containerPort, protocol }) => containerPort === port && protocol !== "udp")?.hostPort;
+  for (const { containerPort, containerPortRange = "", hostPort, hostPortRange = "", protocol } of bindings) {
+    const [first = 0, last = 0] = containerPortRange.split("-").map(Number);
+    if (protocol === "udp") continue;
+    if (containerPort === port) return hostPort;
+    if (first <= port && port <= last && hostPortRange !== "") return Number.parseInt(hostPortRange, 10) + port - first;
+  }
+  return undefined;
 }
 
 function keepOnly(map: Map<string, unknown>, keys: ReadonlySet<string>): void {

@@ -95,6 +95,12 @@ describe("ecsDiscovery", () => {
     expect(actions()).toEqual(["ListTasks", "DescribeTasks"]);
   });
 
+  it("finds the port in a mapped range", async () => {
+    account.launch({ id: "i-1", address: "10.0.0.1" });
+    account.run({ id: "a", service, machine: "i-1", hostPortRange: "41000-41010" });
+    expect(await listed(ecs())).toEqual(["10.0.0.1:41007"]);
+  });
+
   it("names the port that no task maps", async () => {
     account.launch({ id: "i-1", address: "10.0.0.1" });
     account.run({ id: "a", service, machine: "i-1" });

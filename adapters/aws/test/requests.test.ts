@@ -41,6 +41,18 @@ it("what AWS lists without an address, or does not list, is reported by its name
   expect(problems).toEqual(expected.map((text) => expect.stringContaining(text)));
 });
 
+it("cloudMapDiscovery lists instances of two services that have the same id", async () => {
+  for (const [at, service] of ["a", "b"].entries()) {
+    server.account.instances.set(service, {
+      service,
+      InstanceId: "1",
+      Attributes: { AWS_INSTANCE_IPV4: `10.0.0.${at}` },
+    });
+  }
+  const listing = await cloudMapDiscovery({ ...server.access, namespace: "shop.local", service: ["a", "b"] }).lookup();
+  expect(listing.map(({ id }) => id)).toEqual(["a/1", "b/1"]);
+});
+
 // The attributes are those of API_RegisterInstance.
 it("cloudMapDiscovery lists more than 100 instances, also unhealthy ones, and port replaces theirs", async () => {
   for (let n = 1; n <= 150; n++) {

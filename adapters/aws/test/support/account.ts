@@ -13,6 +13,8 @@ export interface FakeTask {
   readonly machine?: string;
   /** The host port for container port 7337. */
   readonly hostPort?: number;
+  /** The host ports for the container ports 7330 to 7340. */
+  readonly hostPortRange?: string;
   readonly lastStatus?: string;
   readonly desiredStatus?: string;
 }
@@ -150,13 +152,22 @@ export class Account {
 }
 
 /** API_Task, API_Attachment, API_NetworkInterface and API_NetworkBinding. */
-function describeTask({ id, address, machine, hostPort, lastStatus = "RUNNING", desiredStatus = "RUNNING" }: FakeTask) {
+function describeTask({
+  id,
+  address,
+  machine,
+  hostPort,
+  hostPortRange,
+  lastStatus = "RUNNING",
+  desiredStatus = "RUNNING",
+}: FakeTask) {
   const isV6 = address?.includes(":");
   const details = address && !isV6 ? [{ name: "privateIPv4Address", value: address }] : [];
   const bindings = [
     { containerPort: 8080, hostPort: 40_000, protocol: "tcp" },
     { containerPort: 7337, hostPort: 40_001, protocol: "udp" },
     ...(hostPort === undefined ? [] : [{ containerPort: 7337, hostPort, protocol: "tcp" }]),
+    ...(hostPortRange === undefined ? [] : [{ containerPortRange: "7330-7340", hostPortRange, protocol: "tcp" }]),
   ];
   return {
     taskArn: taskArn(id),
