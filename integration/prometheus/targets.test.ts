@@ -35,7 +35,7 @@ function nodes() {
     onTestFinished(() => void server.close().closeAllConnections());
     await once(server, "listening");
     const { port } = server.address() as AddressInfo;
-    server.on("request", managementHandler(system, { path: "/cluster", advertisedPort: port, token }));
+    server.on("request", managementHandler(system, { path: "/管理", advertisedPort: port, token }));
     return { system, target: `127.0.0.1:${port}` };
   };
 }

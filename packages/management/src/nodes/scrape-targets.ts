@@ -1,3 +1,4 @@
+import { unescape as percentDecoded } from "node:querystring";
 import type { ClusterSystem, Member } from "@rollcall/cluster";
 import { formatEndpoint, isPort } from "@rollcall/core";
 import type { ManagementRequest } from "../http/exchange.js";
@@ -36,7 +37,8 @@ export class ScrapeTargets {
       .map((member) => {
         const { path = fullPath.replace(/\/targets\/?$/, ""), port = localPort } =
           this.#places.get(member.node.id) ?? {};
-        if (port !== undefined) return groupOf(member, port, `${path}/metrics`);
+        // Prometheus encodes the path itself.
+        if (port !== undefined) return groupOf(member, port, `${percentDecoded(path)}/metrics`);
         const advice = "Add ?port= with the port of the nodes' metrics, or set the option advertisedPort";
         throw new ManagementError("INVALID_REQUEST", `This server does not say at which port it listens. ${advice}.`);
       });

@@ -45,7 +45,7 @@ export interface CompleteOptions {
   readonly requireToken: boolean;
   readonly ready: Readonly<Record<string, ReadyCheck>>;
   readonly metrics: MetricsOptions | undefined;
-  /** Without a slash at the end. */
+  /** Percent-encoded, as clients send it, and without a slash at the end. */
   readonly path: string;
   readonly advertisedPort: number | undefined;
   /** Writes a line. Never throws. */
@@ -95,7 +95,7 @@ export function readManagementOptions(owner: string, system: ClusterSystem, give
     requireToken: given.requireToken ?? false,
     ready: given.ready ?? {},
     metrics: given.metrics,
-    path: (given.path ?? "").replace(/\/+$/, ""),
+    path: (given.path ?? "").replace(/\/+$/, "").replaceAll(/[^!-~]+/gu, encodeURI),
     advertisedPort: given.advertisedPort,
     log: (level, details, message) =>
       callSafely(

@@ -7,7 +7,7 @@ const MINUTE = 60_000;
 function recorderAt(start = 30_000) {
   const clock = { time: start };
   const recorder = new CallRecorder({ now: () => clock.time, origin: 100 * MINUTE });
-  const call = (method: string, ms: number, code?: "REMOTE_ERROR") => {
+  const call = (method: string, ms: number, code?: "REMOTE_ERROR" | "ACTOR_STOPPED") => {
     const startedAt = clock.time;
     clock.time += ms;
     recorder.method("Greeter", method).ended(startedAt, code);
