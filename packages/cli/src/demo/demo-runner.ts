@@ -12,6 +12,8 @@ const EXPLAIN_LIMIT_MS = 1_000;
 /** How long nodes may take to leave after a failure or an interruption. Then they are killed. */
 const LEAVE_LIMIT_MS = 5_000;
 const KILL_LIMIT_MS = 2_000;
+/** How long a signal that has reached a node may take to reach this process. */
+const SIGNAL_LIMIT_MS = 1_000;
 
 export interface DemoRunnerContext {
   readonly options: DemoOptions;
@@ -48,6 +50,9 @@ export class DemoRunner {
     };
 
     const ok = await runSteps();
+    // Ctrl-C ends a node that has no handler yet, and this process can learn of that before its own signal.
+    const isCtrlC = !ok && processes.views.some(({ exit }) => exit?.signal === "SIGINT");
+    if (isCtrlC) await processes.until(() => false, SIGNAL_LIMIT_MS, signal);
     const interrupted = !ok && signal.aborted;
     if (interrupted) emit({ event: "note", text: "Interrupted. All nodes shut down." });
     else if (!ok) await this.#collectExplanations();
