@@ -11,6 +11,7 @@ export interface RollcallAsyncOptions
     Pick<FactoryProvider<RollcallOptions>, "inject" | "useFactory"> {}
 
 const OPTIONS = Symbol("RollcallOptions");
+let roots = 0;
 
 /**
  * Starts a node with the application, and leaves the cluster with it. Import it once. All modules can then inject
@@ -29,6 +30,8 @@ export class RollcallModule {
       imports: [...imports, RollcallFirstHooks, RollcallLastHooks],
       providers: [
         { provide: OPTIONS, inject, useFactory },
+        // Nest 10 takes modules whose functions have the same source for one, and would ignore a second call.
+        { provide: "RollcallRoot", useValue: ++roots },
         {
           provide: ClusterSystem as never,
           inject: [OPTIONS, ModulesContainer],
@@ -54,10 +57,10 @@ export class RollcallModule {
 Module({})(RollcallModule);
 
 function startOnce(options: RollcallOptions, modules: ModulesContainer): Promise<ClusterSystem> {
-  const roots = [...modules.values()].filter((module) => module.providers.has(OPTIONS));
-  if (roots.length === 1) return untilStarted(startSystem(options));
+  const { length } = [...modules.values()].filter((module) => module.providers.has(OPTIONS));
+  if (length === 1) return untilStarted(startSystem(options));
   const advice = "Call forRoot or forRootAsync once, in the root module: all other modules see its providers";
-  throw new ClusterError("INVALID_SETTING", `RollcallModule is imported ${roots.length} times. ${advice}.`);
+  throw new ClusterError("INVALID_SETTING", `RollcallModule is imported ${length} times. ${advice}.`);
 }
 
 /**
