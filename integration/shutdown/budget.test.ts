@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { createServer as createTcpServer } from "node:net";
+import { connect, createServer as createTcpServer } from "node:net";
 import { fileURLToPath } from "node:url";
 import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
@@ -19,11 +19,15 @@ const HOUR_MS = 3_600_000;
 it("a worker stops while the node is up, and close runs after it has left", async () => {
   const { system, errors } = await node();
   const seen: string[] = [];
-  const note = (step: string) => async () => {
-    await new Promise((resolve) => setTimeout(resolve, 50));
-    seen.push(`${step} ${system.cluster.situation.code}`);
-  };
-  await shutdownOf(system, { servers: [note("worker")], close: note("close") }).stop();
+  const note = (step: string) => seen.push(`${step} ${system.cluster.situation.code}`);
+  // The worker outlasts the HTTP server, which cuts a silent connection last of all.
+  const server = createServer();
+  const worker = () => once(silent, "close").then(() => note("worker"));
+  const shutdown = shutdownOf(system, { servers: [server, worker], close: () => note("close") });
+  const [host, port] = (await listen(server)).split(":");
+  const silent = connect(Number(port), host).resume();
+  await once(server, "connection");
+  await shutdown.stop();
   expect([seen, errors]).toEqual([["worker UP", "close STOPPED"], []]);
 });
 

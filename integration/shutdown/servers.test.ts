@@ -11,7 +11,7 @@ import express from "express";
 import Fastify from "fastify";
 import { Server as SocketIoServer } from "socket.io";
 import { io as connectSocketIo } from "socket.io-client";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
 import { eventually } from "../cluster/support/eventually.ts";
 import { Authority } from "../support/certificates.ts";
@@ -47,7 +47,15 @@ it("a request that runs with TLS is answered before the node leaves", async () =
   const [, response] = (await once(server, "request")) as [unknown, ServerResponse];
   void shutdown.stop();
   await once(shutdown.closing, "abort");
-  await new Promise((resolve) => setTimeout(resolve, 700)); // longer than idle connections get
+  // The clock jumps beyond the time that idle connections get, and the shutdown checks the server again.
+  const { hrtime } = process;
+  const later = vi.spyOn(process, "hrtime").mockImplementation(() => {
+    const [seconds, nanoseconds] = hrtime();
+    return [seconds + 1, nanoseconds];
+  });
+  onTestFinished(() => later.mockRestore());
+  const checks = vi.spyOn(server, "listening", "get");
+  await eventually(() => checks.mock.calls.length > 2 || system.cluster.situation.code !== "UP").toBe(true);
   response.end(system.cluster.situation.code);
   expect(await text((await responded)[0])).toBe("UP");
   expect(await shutdown.finished).toEqual(CLEAN);
