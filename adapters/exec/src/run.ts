@@ -56,7 +56,7 @@ export function run(options: CompleteOptions, signal: AbortSignal): Promise<Run>
         if (hasGroups) process.kill(-pid, "SIGKILL");
         else child.kill();
       } catch {
-        // All processes of the group have ended.
+        // The group has ended, or belongs to another user. In that case, the lookup still ends with its timeout.
       }
     };
     const stop = (why?: Run["outcome"]) => {
