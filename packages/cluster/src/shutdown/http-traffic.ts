@@ -6,6 +6,11 @@ import { Server, type Socket } from "node:net";
 /** On a server that has to answer until the node has ended, as that of `@rollcall/management` does. */
 const OUTLIVES_NODE = Symbol.for("rollcall.outlivesNode");
 
+/** A turn of the event loop in which nothing was done, in milliseconds. */
+const SHORT_TURN_MS = 0.03;
+/** A busy process has no such turn, so this share of the time that it has waited is added. */
+const SHORT_TURN_GROWTH = 0.005;
+
 /** A server of HTTP/1, or one of HTTP/2, which may lack these methods. */
 type AnyServer = Server & Partial<Pick<HttpServer, "closeAllConnections" | "closeIdleConnections">>;
 
@@ -75,11 +80,6 @@ export class HttpTraffic {
     return this.#chosen().some((server) => server.listening);
   }
 
-  /** The number of connections so far. */
-  get accepted(): number {
-    return this.#chosenTraffic.reduce((sum, { accepted }) => sum + accepted, 0);
-  }
-
   /** The requests without a complete response, each as method and path. An ended event stream awaits no reader. */
   get running(): string[] {
     const responses = this.#responses.filter((response) => !(response.writableEnded && isEventStream(response)));
@@ -93,10 +93,35 @@ export class HttpTraffic {
     return this.#chosenTraffic.some(({ sessions, sockets }) => sockets.size + sessions.size > 0);
   }
 
+  /**
+   * Closing a server resets the connections that wait to be accepted, and Node.js accepts one in each turn of the event
+   * loop. So the servers close directly after a turn that has accepted none, and was too short for one to arrive.
+   *
+   * @returns false if connections kept arriving until the time was up
+   */
+  stopListening(withinMs: number): Promise<boolean> {
+    const servers = this.#chosen().filter(({ listening }) => listening);
+    const traffic = servers.map((server) => this.#of(server));
+    // The first call compiles the function, which takes as long as many turns.
+    stopAccepting(new Server());
+    const begun = performance.now();
+    return new Promise((resolve) => {
+      const check = (acceptedBefore: number, before: number) => {
+        const now = performance.now();
+        const accepted = traffic.reduce((sum, server) => sum + server.accepted, 0);
+        const isShort = now - before < SHORT_TURN_MS + SHORT_TURN_GROWTH * (now - begun);
+        if ((accepted === acceptedBefore && isShort) || now - begun >= withinMs) {
+          for (const server of servers) stopAccepting(server);
+          resolve(accepted === acceptedBefore || acceptedBefore < 0);
+        } else setImmediate(check, accepted, now);
+      };
+      setImmediate(check, -1, begun);
+    });
+  }
+
   /** Accepts no more connections, and ends those that would stay. Call it again for those that have changed since. */
   close(): void {
-    // `close()` of node:http takes a response that has ended for idle, and cuts off what the client has not read yet.
-    for (const server of this.#chosen()) if (server.listening) Server.prototype.close.call(server);
+    for (const server of this.#chosen()) if (server.listening) stopAccepting(server);
     for (const { sessions } of this.#chosenTraffic) for (const session of sessions.keys()) session.close();
     const responses = this.#responses;
     for (const response of responses) {
@@ -157,6 +182,11 @@ export class HttpTraffic {
   get #responses(): ServerResponse[] {
     return this.#chosenTraffic.flatMap(({ responses }) => responses);
   }
+}
+
+/** `close()` of node:http takes a response that has ended for idle, and cuts off what the client has not read yet. */
+function stopAccepting(server: Server): void {
+  Server.prototype.close.call(server);
 }
 
 function closeAfter(response: ServerResponse): void {

@@ -98,7 +98,7 @@ export class ShutdownSteps {
   /** @returns the number of requests that were cut at the deadline */
   async #closeServers(deadline: number): Promise<number> {
     const traffic = this.#traffic;
-    await this.#acceptBacklog(deadline);
+    await this.#stopListening(deadline);
     traffic.close();
     this.#closing.abort();
     const stopped = this.#each("stop", deadline);
@@ -128,16 +128,8 @@ export class ShutdownSteps {
     return running.length;
   }
 
-  /** Closing a server resets the connections that wait to be accepted. Node.js accepts one in each turn. */
-  async #acceptBacklog(deadline: number): Promise<void> {
-    const latest = clock.now() + BACKLOG_SHARE * this.#until(deadline);
-    let accepted: number;
-    await sleep(clock, 0);
-    do {
-      accepted = this.#traffic.accepted;
-      await sleep(clock, 0);
-    } while (this.#traffic.accepted > accepted && clock.now() < latest);
-    if (this.#traffic.accepted === accepted) return;
+  async #stopListening(deadline: number): Promise<void> {
+    if (await this.#traffic.stopListening(BACKLOG_SHARE * this.#until(deadline))) return;
     const advice = "Let the load balancer check readiness, and raise drainMs";
     this.#node.logger.warn(
       {},
