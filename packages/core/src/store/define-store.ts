@@ -1,0 +1,105 @@
+import { failure, requireOption, timedOut, toDiscoveryError } from "../contract/discovery-error.js";
+import { after, type Clock, systemClock } from "../runtime/clock.js";
+import { detached, onAbort } from "../runtime/detached.js";
+import type { Store, StoredRecord, StoreRequest } from "./store.js";
+
+type Method = "claim" | "commit" | "due" | "keys";
+
+/** What {@link defineStore} needs from a database. The methods are those of {@link Store}, and always get a signal. */
+export type StoreDefinition = {
+  readonly [Name in Method]: (
+    input: Parameters<Store[Name]>[0],
+    request: { readonly signal: AbortSignal },
+  ) => Awaited<ReturnType<Store[Name]>> | ReturnType<Store[Name]>;
+} & {
+  readonly name: string;
+  /** Closes connections. Called once, after the requests in flight were aborted. */
+  dispose?(): void | Promise<void>;
+  /** Timeout for each call of a method, in milliseconds. Default: 4,000. */
+  readonly timeoutMs?: number | undefined;
+  /** Default: the monotonic clock of the process. */
+  readonly clock?: Clock | undefined;
+};
+
+/** The result of {@link defineStore}. Its methods reject with a `DiscoveryError`, or with the reason of their signal. */
+export type DefinedStore = Store & AsyncDisposable & { readonly timeoutMs: number };
+
+/** Defaults in milliseconds. */
+export const STORE_DEFAULTS: Readonly<Record<"timeoutMs", number>> = Object.freeze({ timeoutMs: 4_000 });
+
+const isRecord = ({ alarms, state, version }: StoredRecord) =>
+  Number.isSafeInteger(version) &&
+  (state === null || typeof state === "string") &&
+  Array.isArray(alarms) &&
+  alarms.every((alarm) => typeof alarm?.name === "string" && Number.isSafeInteger(alarm.at));
+
+/** What each entry of a result has to be. */
+const RESULTS: Record<Method, readonly [what: string, holds: (entry: never) => boolean]> = {
+  claim: ["one { version: number, state: string | null, alarms: { name, at: number }[] } for each id", isRecord],
+  commit: ['one "ok" or "fenced" for each write', (entry) => entry === "ok" || entry === "fenced"],
+  due: ["{ key: string, at: number }", ({ at, key }) => typeof key === "string" && Number.isSafeInteger(at)],
+  keys: ["strings", (entry) => typeof entry === "string"],
+};
+
+/**
+ * Creates a complete {@link Store}: each request has a timeout, results are checked, and errors get a code. It repeats
+ * no request.
+ *
+ * @throws DiscoveryError `INVALID_OPTION`, which names the field
+ */
+export function defineStore(definition: StoreDefinition): DefinedStore {
+  const { clock = systemClock, name, timeoutMs = STORE_DEFAULTS.timeoutMs } = definition;
+  const need = requireOption.bind(null, name || "defineStore");
+  need("name", typeof name === "string" && name !== "", "a string");
+  for (const method in RESULTS) need(method, typeof definition[method as Method] === "function", "a function");
+  need("timeoutMs", typeof timeoutMs === "number" && timeoutMs > 0, "more than 0 ms");
+  const inFlight = new Set<(reason: unknown) => void>();
+  const isDisposed = () => failure(name, "DISPOSED", "it has been disposed. Create a new one.");
+  let disposed: Promise<void> | undefined;
+
+  const ask = async (method: Method, input: unknown, signal: AbortSignal) => {
+    const result: unknown = await definition[method](input as never, { signal });
+    const [what, holds] = RESULTS[method];
+    const isComplete = Array.isArray(result) && (!Array.isArray(input) || input.length === result.length);
+    if (isComplete && result.every((entry) => entry != null && holds(entry as never))) return result as never;
+    throw failure(name, "INVALID_RESPONSE", `${method} has to return an array of ${what}.`);
+  };
+
+  const guarded = (method: Method) => (input: unknown, request?: StoreRequest) =>
+    new Promise<never>((resolve, reject) => {
+      const parent = request?.signal;
+      if (disposed) throw isDisposed();
+      parent?.throwIfAborted();
+      const controller = new AbortController();
+      const end = () => {
+        inFlight.delete(abort);
+        cancel();
+        leave?.();
+      };
+      const abort = (reason: unknown) => {
+        end();
+        reject(reason);
+        controller.abort(reason);
+      };
+      const cancel = after(clock, timeoutMs, () => abort(timedOut(name, method, timeoutMs)));
+      const leave = parent && onAbort(parent, () => abort(parent.reason));
+      inFlight.add(abort);
+      detached(() => ask(method, input, controller.signal))
+        .then(resolve, (error) => reject(toDiscoveryError(error, name)))
+        .then(end);
+    });
+
+  return {
+    name,
+    timeoutMs,
+    claim: guarded("claim"),
+    commit: guarded("commit"),
+    due: guarded("due"),
+    keys: guarded("keys"),
+    [Symbol.asyncDispose]() {
+      for (const abort of inFlight) abort(isDisposed());
+      disposed ??= (async () => definition.dispose?.())();
+      return disposed;
+    },
+  };
+}

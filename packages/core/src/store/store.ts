@@ -1,0 +1,91 @@
+/**
+ * Keeps the states and alarms of entities and singletons. `@rollcall/conformance` tests this contract, and
+ * {@link defineStore} adds timeouts and checks to an implementation.
+ *
+ * A *record* has an id, a version, a state and alarms. All strings are valid Unicode without U+0000, and are compared
+ * exactly. A method rejects if the database refuses or does not respond; the caller then assumes either outcome.
+ */
+export interface Store extends Partial<AsyncDisposable> {
+  /** Mechanism and place, such as `postgres(orders)`. Appears in logs and in `cluster.explain()`. */
+  readonly name: string;
+  /**
+   * Gives each record a version that it never had, and reads it in the same atomic step. Creates missing records,
+   * without a state. From then on, writes with an earlier version are fenced. Results are in the order of `ids`, which
+   * are distinct.
+   */
+  claim(ids: readonly RecordId[], request?: StoreRequest): Promise<readonly StoredRecord[]>;
+  /**
+   * Applies each write whole if its record has exactly its version, and adds 1 to that version. Otherwise the write is
+   * `fenced` and changes nothing. Resolves only when the writes are durable. Results are in the order of `writes`, whose
+   * ids are distinct.
+   */
+  commit(writes: readonly RecordWrite[], request?: StoreRequest): Promise<readonly WriteResult[]>;
+  /** Lists alarms, ordered by time and then by key. Changes nothing. */
+  due(query: DueQuery, request?: StoreRequest): Promise<readonly DueAlarm[]>;
+  /** Lists the keys of the records that have a state or an alarm, in the store's order of keys. Changes nothing. */
+  keys(query: KeysQuery, request?: StoreRequest): Promise<readonly string[]>;
+}
+
+export interface StoreRequest {
+  /** Aborts when the result is no longer needed. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface RecordId {
+  /** The name of the system and the type, such as `shop/cart`. Up to 400 ASCII characters. */
+  readonly collection: string;
+  readonly key: string;
+}
+
+export interface StoredAlarm {
+  readonly name: string;
+  /** Whole milliseconds since 1970. */
+  readonly at: number;
+}
+
+export interface StoredRecord {
+  /** A safe integer above every earlier version of the id, also if the record was removed meanwhile. */
+  readonly version: number;
+  /** Exactly the string that was written, or null. */
+  readonly state: string | null;
+  /** In any order. */
+  readonly alarms: readonly StoredAlarm[];
+}
+
+export interface RecordWrite extends RecordId {
+  readonly version: number;
+  /** The new state. Null deletes it, and undefined leaves it unchanged. */
+  readonly state?: string | null | undefined;
+  /** The alarms that change, with distinct names. `at: null` deletes one. Others stay. */
+  readonly alarms: readonly { readonly name: string; readonly at: number | null }[];
+  /** Stored with each alarm, for {@link DueQuery.shards}. From 0 to 1,023, and always the same for one id. */
+  readonly shard: number;
+  /** The record has neither a state nor alarms, and its owner stops. The store may remove it. */
+  readonly isLast?: boolean | undefined;
+}
+
+export type WriteResult = "ok" | "fenced";
+
+export interface DueAlarm {
+  readonly key: string;
+  readonly at: number;
+}
+
+export interface DueQuery {
+  readonly collection: string;
+  readonly shards: readonly number[];
+  /** The latest time, inclusive. */
+  readonly until: number;
+  /** The last result of the previous page. Only alarms with a later time, or the same time and a later key, are listed. */
+  readonly after?: DueAlarm | undefined;
+  /** A result is shorter only if there are no more. */
+  readonly limit: number;
+}
+
+export interface KeysQuery {
+  readonly collection: string;
+  /** The first key, inclusive. The empty string precedes all keys. */
+  readonly from: string;
+  /** A result is shorter only if there are no more. */
+  readonly limit: number;
+}
