@@ -19,5 +19,6 @@ export {
 } from "./simulated-network.js";
 export type { SimulatedNodeOptions } from "./simulated-process.js";
 export { type Lie, SimulatedRegistry, type SimulatedRegistryOptions } from "./simulated-registry.js";
+export { SimulatedStore, type SimulatedStoreOptions, type StoreOperation } from "./simulated-store.js";
 export * from "./simulation/index.js";
 export { VirtualClock } from "./virtual-clock.js";
