@@ -20,6 +20,8 @@ export const ACTOR_ERROR_CODES = Object.freeze({
   NAME_TAKEN: "an actor of that name already runs on this node",
   INVALID_ID: "the text is not the id of an actor of this system",
   NO_FENCE: "the actor has no fencing token; the message says why",
+  STORE_UNAVAILABLE: "the store of the actor does not respond, or is too slow; the method has not begun",
+  NOT_CONFIRMED: "the store did not confirm a commit of the actor; its writes may be stored or not",
   NOT_LOCAL: "the operation works only on the node of the actor",
 } as const);
 
@@ -90,6 +92,7 @@ const REFUSED: ReadonlySet<ActorErrorCode> = new Set([
   "TOO_MANY_CALLS",
   "CONGESTED",
   "INVALID_ARGUMENTS",
+  "STORE_UNAVAILABLE",
 ]);
 
 const UNWRITTEN = Symbol.for("@rollcall/cluster.unwrittenCall");

@@ -9,6 +9,7 @@ export { hashText, lacks, type ProtocolFeature, Queue, supports } from "@rollcal
 export { ActorError, Refusal } from "./actor-error.js";
 export type { Delivery } from "./calls/delivery.js";
 export type { ActorClass, ArgumentsOf, Sound, SpawnOptions } from "./definition/actor-class.js";
+export type { StorageOptions } from "./definition/actor-storage.js";
 export { type ActorRef, type AnyActor, DistributedActor } from "./definition/distributed-actor.js";
 export type { StandardSchema } from "./definition/distributed-methods.js";
 export { type MethodTable, methodTable } from "./definition/distributed-methods.js";

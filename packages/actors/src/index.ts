@@ -22,6 +22,14 @@ export type { ActorClass, ActorSpec, ArgumentsOf, Sound, SpawnOptions } from "./
 export type { ActorRuntimeContext, FenceFloor, FenceSource } from "./definition/actor-runtime-context.js";
 export type { ActorSettings, ReceptionistSettings, SingletonSettings } from "./definition/actor-settings.js";
 export type {
+  ActorStorage,
+  AlarmsExplanation,
+  StorageExplanation,
+  StorageOptions,
+  StoreExplanation,
+  TypedStorage,
+} from "./definition/actor-storage.js";
+export type {
   ActorContext,
   ActorRef,
   ActorTermination,

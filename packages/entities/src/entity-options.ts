@@ -6,6 +6,7 @@ import {
   LIMIT_RULES,
   type OwnershipLimits,
   type SpawnOptions,
+  type StorageOptions,
 } from "@rollcall/cluster/extension";
 import { checkValues, listNames, optionRule } from "@rollcall/core";
 import type { Placement } from "./placement.js";
@@ -24,6 +25,8 @@ export interface EntityHooks<State = unknown> {
    * entity goes on, and it is called again.
    */
   onPassivate?(): State | Promise<State>;
+  /** Called at the time of an alarm of `this.context.storage`, like a call. If it throws, it is called again later. */
+  onAlarm?(name: string): void | Promise<void>;
 }
 
 /** Options of a type, the same on all nodes. */
@@ -36,7 +39,8 @@ export interface EntityTypeOptions {
 export interface EntitySpec<Class extends ActorClass>
   extends Omit<SpawnOptions, "name">,
     EntityTypeOptions,
-    OwnershipLimits {
+    OwnershipLimits,
+    StorageOptions {
   readonly actor: Class;
   /** Time without a call after which an entity is passivated, in milliseconds. Default 120,000. */
   readonly idleMs?: number | undefined;

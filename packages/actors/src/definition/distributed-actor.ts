@@ -1,5 +1,6 @@
 import type { Clock } from "@rollcall/core";
 import { ActorError } from "../actor-error.js";
+import type { ActorStorage } from "./actor-storage.js";
 import type { ActorId, AnyActorRef } from "./reference.js";
 
 // Registered symbols, because two copies of this package may be installed.
@@ -108,6 +109,8 @@ export interface TimedActorContext extends ActorContext {
   readonly clock: Clock;
   /** Milliseconds since 1970, like `Date.now()`. */
   now(): number;
+  /** For singletons and entities: values and alarms that outlive the instance. @throws ActorError `INVALID_ACTOR` for others */
+  readonly storage: ActorStorage;
 }
 
 /** Why an actor terminated. */

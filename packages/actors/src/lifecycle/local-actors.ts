@@ -237,6 +237,10 @@ class SpawnedContext implements TimedActorContext {
     return wallTime(this.clock);
   }
 
+  get storage(): never {
+    throw new ActorError("INVALID_ACTOR", `${this.#cell.name} has no storage.`);
+  }
+
   get fence(): number {
     const { name } = this.#cell;
     const { node } = this.#runtime;

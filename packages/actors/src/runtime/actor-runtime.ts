@@ -9,6 +9,7 @@ import { OutgoingTotals } from "../calls/outgoing-totals.js";
 import { Peers } from "../calls/peers.js";
 import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
+import type { StorageExplanation } from "../definition/actor-storage.js";
 import type { ActorTermination, TerminationReason, Watch } from "../definition/distributed-actor.js";
 import { methodTable } from "../definition/distributed-methods.js";
 import {
@@ -56,6 +57,8 @@ export interface ActorsExplanation {
   readonly receptionist: ReceptionistExplanation | undefined;
   /** The singletons that this node hosts or calls: where each one runs, or why it does not. */
   readonly singletons: readonly SingletonExplanation[];
+  /** Undefined unless this node hosts a type with a store or with alarms. */
+  readonly storage?: StorageExplanation | undefined;
   /** What other extensions report, such as `entities`. */
   readonly extensions?: Readonly<Record<string, unknown>>;
 }

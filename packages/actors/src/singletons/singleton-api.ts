@@ -1,4 +1,5 @@
 import type { ActorClass, ArgumentsOf, Sound, SpawnOptions } from "../definition/actor-class.js";
+import type { StorageOptions } from "../definition/actor-storage.js";
 import type { ActorRef } from "../definition/distributed-actor.js";
 import type { OwnershipPhase } from "../ownership/machine-context.js";
 import type { OwnershipLimits } from "../ownership/slot-type.js";
@@ -17,10 +18,15 @@ export interface SingletonHooks<State = unknown> {
    * state. The state must be something that can be sent. If it throws, the instance goes on, and it is called again.
    */
   onPassivate?(): State | Promise<State>;
+  /** Called at the time of an alarm of `this.context.storage`, like a call. If it throws, it is called again later. */
+  onAlarm?(name: string): void | Promise<void>;
 }
 
 /** An actor class to host, with options. */
-export interface SingletonSpec<Class extends ActorClass> extends Omit<SpawnOptions, "name">, OwnershipLimits {
+export interface SingletonSpec<Class extends ActorClass>
+  extends Omit<SpawnOptions, "name">,
+    OwnershipLimits,
+    StorageOptions {
   readonly actor: Class;
   /** Chooses the node that runs the instance. Use the same allocation on all nodes. Default `onLeader()`. */
   readonly allocation?: SingletonAllocation | undefined;

@@ -1,0 +1,116 @@
+import type { Store } from "@rollcall/core/store";
+
+/** The alarms of {@link ActorStorage}, and what applies to all of its content. */
+interface StorageControl {
+  /**
+   * Calls `onAlarm(name)` of the actor at a time or soon after, at least once, and starts the actor for that. Replaces
+   * an alarm of that name. The alarm is deleted when `onAlarm` returns, unless that has set it again.
+   *
+   * @param name 1 to 256 characters
+   * @param at milliseconds since 1970, such as `this.context.now() + 60_000`, or a date
+   * @throws ActorError `INVALID_ACTOR` without the method `onAlarm`; `INVALID_OPTION`; `TOO_LARGE` above 1,000 alarms
+   */
+  setAlarm(name: string, at: number | Date): void;
+  /** The time of an alarm, in milliseconds since 1970. Undefined if it is not set. */
+  getAlarm(name: string): number | undefined;
+  /** @returns whether it was set */
+  deleteAlarm(name: string): boolean;
+  /** Deletes all values and all alarms. */
+  clear(): void;
+  /**
+   * Commits the writes so far, and resolves when they are durable. Await it before an effect outside the cluster.
+   * Rejects with `NOT_CONFIRMED` if the commit fails.
+   */
+  flush(): Promise<void>;
+}
+
+/**
+ * `this.context.storage`: the values and alarms of an entity or a singleton. They are loaded before `onStart`, so all
+ * methods but `flush` are synchronous. Responses, stream values, calls and topic messages of the actor wait until its
+ * earlier writes are durable. If a method throws, its writes that are not committed yet are undone.
+ */
+export interface ActorStorage extends StorageControl {
+  /** Returns a copy of a value. Changing the copy stores nothing. */
+  get<Value = unknown>(name: string): Value | undefined;
+  /**
+   * Stores a copy of a value, which can be whatever a call can carry. Undefined deletes it.
+   *
+   * @throws ActorError `NOT_SENDABLE`; `TOO_LARGE` above `maxStorageBytes`; `INVALID_OPTION` without a `store`
+   */
+  set(name: string, value: unknown): void;
+  /** @returns whether there was such a value */
+  delete(name: string): boolean;
+  /** The names of all values, sorted. */
+  names(): string[];
+  /** The same object, with the names and types of its values checked by the compiler. */
+  as<Values extends object>(): TypedStorage<Values>;
+}
+
+/** The result of {@link ActorStorage.as}. */
+export interface TypedStorage<Values extends object> extends StorageControl {
+  get<Name extends keyof Values & string>(name: Name): Values[Name] | undefined;
+  set<Name extends keyof Values & string>(name: Name, value: Values[Name]): void;
+  delete(name: keyof Values & string): boolean;
+  names(): (keyof Values & string)[];
+}
+
+/** Where and how a singleton or a type of entities keeps `this.context.storage`. The same on all nodes that host it. */
+export interface StorageOptions {
+  /** Such as `postgresStore({ … })`. Without one, an actor can have alarms but no values. The program disposes it. */
+  readonly store?: Store | undefined;
+  /** Maximum size of the values of one actor as JSON, in bytes. Each commit writes all of them. Default 1 MiB. */
+  readonly maxStorageBytes?: number | undefined;
+  /**
+   * Functions that bring stored values to today's shape, oldest first. Each runs once for each actor that was stored
+   * before it was added, ahead of `onStart`. Only append to the list.
+   */
+  readonly migrations?: readonly ((storage: ActorStorage) => void | Promise<void>)[] | undefined;
+}
+
+/** The part `actors.storage` of `explain()`. Counts are since the start of the node. */
+export interface StorageExplanation {
+  readonly stores: readonly StoreExplanation[];
+  /** One entry for each hosted type with `onAlarm`. */
+  readonly alarms: readonly AlarmsExplanation[];
+}
+
+/** What one node has done with one store. */
+export interface StoreExplanation {
+  readonly name: string;
+  /** Number of records that were loaded. */
+  readonly loads: number;
+  /** Number of successful commits, and the sums of their writes, sizes and durations. */
+  readonly commits: number;
+  readonly writes: number;
+  readonly bytes: number;
+  readonly commitMs: number;
+  /** Number of requests to the store that failed or timed out. */
+  readonly failures: number;
+  /** Number of writes and calls that were refused, by reason. */
+  readonly refusals: {
+    /** Another instance had loaded the record. */
+    readonly fenced: number;
+    /** Above `maxStorageBytes`, or too many alarms. */
+    readonly tooLarge: number;
+    /** Too many responses waited for commits. */
+    readonly congested: number;
+    /** The stored state could not be read or migrated. */
+    readonly unreadable: number;
+  };
+  /** Number of responses and messages that wait for a commit now. */
+  readonly waiting: number;
+  /** The error of the last request, until one succeeds. */
+  readonly problem: string | undefined;
+}
+
+/** The alarms of one type on one node. */
+export interface AlarmsExplanation {
+  /** The type of entities, or the name of the singleton. */
+  readonly type: string;
+  /** Number of runs of `onAlarm` that succeeded, and of attempts that failed. */
+  readonly fired: number;
+  readonly failed: number;
+  /** Number of known actors with an alarm whose time was more than 5 s ago, and how late the earliest one is. */
+  readonly overdue: number;
+  readonly overdueMs: number;
+}
