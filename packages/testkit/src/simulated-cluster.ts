@@ -1,12 +1,14 @@
 import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem, quietLogger } from "@rollcall/cluster";
 import { canonicalHost, type Random } from "@rollcall/core";
 import type { Lease } from "@rollcall/core/lease";
+import type { Store } from "@rollcall/core/store";
 import type { ProcessClock } from "./process-clock.js";
 import { randomNodeId, randomNonce, seededRandom } from "./seeded-random.js";
 import { SimulatedLeases } from "./simulated-leases.js";
 import { SimulatedNetwork, type SimulatedNetworkOptions } from "./simulated-network.js";
 import { type SimulatedNodeOptions, SimulatedProcess } from "./simulated-process.js";
 import { SimulatedRegistry, type SimulatedRegistryOptions } from "./simulated-registry.js";
+import { SimulatedStore } from "./simulated-store.js";
 import { VirtualClock } from "./virtual-clock.js";
 
 export interface SimulatedClusterOptions
@@ -33,6 +35,8 @@ export class SimulatedCluster implements AsyncDisposable {
   readonly network: SimulatedNetwork;
   readonly registry: SimulatedRegistry;
   readonly leases: SimulatedLeases;
+  /** The database behind {@link storeOf}. */
+  readonly store: SimulatedStore;
   readonly random: Random;
   /** Every node that was ever started, in order. */
   readonly systems: ClusterSystem[] = [];
@@ -50,6 +54,7 @@ export class SimulatedCluster implements AsyncDisposable {
     this.network = new SimulatedNetwork({ ...options, clock, random: seededRandom(`${seed} network`) });
     this.registry = new SimulatedRegistry({ ...options, clock, random: seededRandom(`${seed} registry`) });
     this.leases = new SimulatedLeases({ clock, random: seededRandom(`${seed} leases`) });
+    this.store = new SimulatedStore({ clock, random: seededRandom(`${seed} store`) });
   }
 
   /** The nodes that have neither ended nor been killed, including paused ones. */
@@ -64,6 +69,11 @@ export class SimulatedCluster implements AsyncDisposable {
   /** The clock of a node's process. Use it for timers that stop while the node is paused and end with it. */
   clockOf(system: ClusterSystem): ProcessClock {
     return this.#processOf(system).clock;
+  }
+
+  /** A node's connection to {@link store}, for the option `store` of entities, singletons and jobs. */
+  storeOf(system: ClusterSystem): Store {
+    return this.store.connect(this.clockOf(system), system.cluster.self.host);
   }
 
   /** The number of scheduled timers of a node. */
