@@ -24,6 +24,7 @@ export type {
   ExtensionPeer,
   RequestOptions,
 } from "./extensions/extension-context.js";
+export { type OutputScope, outputScope } from "./interception/output-scope.js";
 export type { ActorServices, ExtensionPort, VirtualActors } from "./lifecycle/actor-services.js";
 export { type ClaimMessage, type GrantMessage, type OwnershipMessage, viewOf } from "./ownership/claim.js";
 export {
@@ -46,6 +47,7 @@ export {
   type OwnershipLimits,
   type OwnershipProtocol,
   type SlotType,
+  STORAGE_RULES,
 } from "./ownership/slot-type.js";
 export { type ActorSystem, actorsOf } from "./runtime/actors-of.js";
 export { defineExtension } from "./runtime/define-extension.js";

@@ -1,5 +1,5 @@
 import type { ActorClass, ActorServices, Ownership, SlotGroup } from "@rollcall/cluster/extension";
-import { keyOf, SHARDS, shardOf } from "./entity-name.js";
+import { keyOf, nameOf, SHARDS, shardOf } from "./entity-name.js";
 import type { EntitySpec } from "./entity-options.js";
 import type { HostDirectory } from "./host-directory.js";
 import { IdleEntities } from "./idle-entities.js";
@@ -36,6 +36,13 @@ export class EntityHost {
       hookTimeoutMs: spec.hookTimeoutMs,
       waitForStreamsMs: spec.waitForStreamsMs,
       expireMs: spec.expireMs,
+      storage: {
+        store: spec.store,
+        maxStorageBytes: spec.maxStorageBytes,
+        migrations: spec.migrations,
+        keyOf: (name) => keyOf(type, name),
+        nameOf: (key) => nameOf(type, key),
+      },
       argsOf: (name) => [keyOf(type, name), ...args],
       slotOf: shardOf,
       about: (name) => ({ type, key: keyOf(type, name) }),

@@ -6,6 +6,7 @@ import {
   LIMIT_RULES,
   type OwnershipLimits,
   type SpawnOptions,
+  STORAGE_RULES,
   type StorageOptions,
 } from "@rollcall/cluster/extension";
 import { checkValues, listNames, optionRule } from "@rollcall/core";
@@ -69,7 +70,7 @@ export interface EntityRefs<Actor extends AnyActor> {
   get(key: string): ActorRef<Actor>;
   /** The node that owns a key, as this node sees it. Undefined if no node hosts the type. */
   ownerOf(key: string): string | undefined;
-  /** Whether the entity runs, or has left a state. Asks its owner like a call, and does not start it. */
+  /** Whether the entity runs, or has left a state, stored values or alarms. Asks its owner like a call, and does not start it. */
   has(key: string): Promise<boolean>;
   /**
    * The keys for which {@link has} is true, in no particular order. Starts no entity. A key that exists throughout
@@ -81,6 +82,7 @@ export interface EntityRefs<Actor extends AnyActor> {
 const NAME = /^[\w-]{1,64}$/;
 const RULES = Object.freeze({
   ...LIMIT_RULES,
+  ...STORAGE_RULES,
   expireMs: optionRule.atLeast(1, "a number of milliseconds"),
   idleMs: optionRule.atLeast(1, "a number of milliseconds"),
   maxLive: optionRule.atLeast(1),

@@ -9,6 +9,7 @@ import {
   methodTable,
   Ownership,
   Refusal,
+  type SlotGroup,
 } from "@rollcall/cluster/extension";
 import { detached } from "@rollcall/core";
 import { EntityHost } from "./entity-host.js";
@@ -165,7 +166,8 @@ export class NodeEntities {
       deliver: (name, call, from) => {
         const slot = group()?.slots[Number(name.slice(shardPrefixOf(type).length))];
         if (slot === undefined) refuse(name, call);
-        else group()?.deliver(slot, name, { call, from, query: () => answerFor(slot, name, call) });
+        else
+          group()?.deliver(slot, name, { call, from, query: () => answerFor(group() as SlotGroup, slot, name, call) });
       },
     });
     return known;

@@ -1,18 +1,22 @@
-import { type Delivery, DistributedActor, methodTable, type Slot } from "@rollcall/cluster/extension";
+import { type Delivery, DistributedActor, methodTable, type Slot, type SlotGroup } from "@rollcall/cluster/extension";
 import { keyOf, SHARDS } from "./entity-name.js";
 
 /** Maximum total length of the names in one response. Far below the size of a message. */
 const PAGE_CHARACTERS = 32 * 1024;
+/** Number of stored keys in one response. */
+const STORED_PAGE = 1_000;
 /** Shards that are asked for their keys at the same time. */
 const ASKED_AT_ONCE = 32;
 
 interface Page {
   readonly names: readonly string[];
   readonly isLast: boolean;
+  /** Whether the type has further keys in a store. */
+  readonly hasStore?: boolean;
 }
 
 /** Calls a method of {@link ShardKeys} on the owner of a shard. */
-export type AskShard = (shard: number, method: "has" | "page", name: string) => Promise<unknown>;
+export type AskShard = (shard: number, method: "has" | "page" | "stored", name: string) => Promise<unknown>;
 
 /** Calls to a shard itself have names that begin with this, and end with its number. */
 export function shardPrefixOf(type: string): string {
@@ -20,46 +24,69 @@ export function shardPrefixOf(type: string): string {
 }
 
 /** The entities of one shard that run or have a state. It is called like an actor, and is never spawned. */
-class ShardKeys extends DistributedActor.with("has", "page") {
+class ShardKeys extends DistributedActor.with("has", "page", "stored") {
+  readonly #group: SlotGroup;
   readonly #slot: Slot;
 
-  constructor(slot: Slot) {
+  constructor(group: SlotGroup, slot: Slot) {
     super();
+    this.#group = group;
     this.#slot = slot;
     slot.states.expire(slot.residents);
   }
 
-  has(name: string): boolean {
-    return this.#slot.residents.has(name) || this.#slot.states.has(name);
+  async has(name: string): Promise<boolean> {
+    const { residents, states } = this.#slot;
+    if (residents.has(name) || states.has(name) || states.alarms.of(name) !== undefined) return true;
+    const key = keyOf(this.#group.type.name, name);
+    return (await this.#group.storage?.keys(key, 1))?.[0] === key;
+  }
+
+  /** The keys of all shards in the store, from one on. The caller may have no store of its own. */
+  async stored(from: string): Promise<readonly string[]> {
+    return (await this.#group.storage?.keys(from, STORED_PAGE)) ?? [];
   }
 
   /** The next names in alphabetical order. So a listing can go on when the shard has moved. */
   page(after: string): Page {
     const { residents, states } = this.#slot;
-    const all = [...new Set([...residents.keys(), ...states.names])].filter((name) => name > after).sort();
+    const names = new Set([...residents.keys(), ...states.names, ...(states.alarms.packed?.keys() ?? [])]);
+    const all = [...names].filter((name) => name > after).sort();
     let end = 0;
     for (let left = PAGE_CHARACTERS; left > 0 && end < all.length; end++) left -= all[end]?.length ?? 0;
-    return { names: all.slice(0, end), isLast: end === all.length };
+    return { names: all.slice(0, end), isLast: end === all.length, hasStore: this.#group.storage?.queue !== undefined };
   }
 }
 
 /** Handles a call of {@link AskShard}. */
-export function answerFor(slot: Slot, name: string, call: Delivery): unknown {
-  return call.invoke(new ShardKeys(slot) as never, methodTable(ShardKeys), name);
+export function answerFor(group: SlotGroup, slot: Slot, name: string, call: Delivery): unknown {
+  return call.invoke(new ShardKeys(group, slot) as never, methodTable(ShardKeys), name);
 }
 
-/** The keys of all shards, on whichever nodes. */
+/** The keys of all shards, on whichever nodes, and then those that are only in the store. */
 export async function* listKeys(type: string, ask: AskShard): AsyncGenerator<string, undefined> {
   const page = (shard: number, after: string) => ask(shard, "page", after) as Promise<Page>;
+  /** Undefined without a store. */
+  let listed: Set<string> | undefined;
   for (let first = 0; first < SHARDS; first += ASKED_AT_ONCE) {
     const count = Math.min(ASKED_AT_ONCE, SHARDS - first);
     const pages = await Promise.all(Array.from({ length: count }, (_, at) => page(first + at, "")));
     for (let [at, next] of pages.entries()) {
       for (;;) {
-        for (const name of next.names) yield keyOf(type, name);
+        if (next.hasStore) listed ??= new Set();
+        for (const key of next.names.map((name) => keyOf(type, name))) {
+          listed?.add(key);
+          yield key;
+        }
         if (next.isLast) break;
         next = await page(first + at, next.names.at(-1) ?? "");
       }
     }
+  }
+  for (let from = ""; listed !== undefined; ) {
+    const keys = (await ask(0, "stored", from)) as readonly string[];
+    for (const key of keys) if (key !== from && !listed.has(key)) yield key;
+    if (keys.length < STORED_PAGE) return;
+    from = keys.at(-1) as string;
   }
 }

@@ -1,4 +1,4 @@
-import type { ActorSystem } from "@rollcall/cluster/extension";
+import { type ActorSystem, type OutputScope, outputScope } from "@rollcall/cluster/extension";
 import { optionRule } from "@rollcall/core";
 import { type NodeTopics, topicsOf } from "./node-topics.js";
 import type { Subscriber } from "./receiver.js";
@@ -71,6 +71,15 @@ export function topic<T = unknown>(system: ActorSystem, name: string, options: T
     },
     end: topics.unsubscribe.bind(topics, name),
   };
+  const send = (value: unknown, given: PublishOptions | undefined) => {
+    const nodes = given?.confirmed
+      ? topics.publishConfirmed(name, value, keepLast, given.signal)
+      : topics.publish(name, value, keepLast);
+    return typeof nodes === "number" ? sentTo(nodes) : nodes.then(sentTo);
+  };
+  /** The message of an actor with a storage waits for its commit. */
+  const sendIn = (scope: OutputScope, value: unknown, given: PublishOptions | undefined) =>
+    scope.send(value, (held) => send(held, given));
   return {
     name,
     publish(value, given) {
@@ -78,10 +87,8 @@ export function topic<T = unknown>(system: ActorSystem, name: string, options: T
         if (given !== undefined) checkOptions("publish()", given, PUBLISH_RULES);
         given?.signal?.throwIfAborted();
         const checked = validate(value);
-        const nodes = given?.confirmed
-          ? topics.publishConfirmed(name, checked, keepLast, given.signal)
-          : topics.publish(name, checked, keepLast);
-        return typeof nodes === "number" ? sentTo(nodes) : nodes.then(sentTo);
+        const scope = outputScope();
+        return scope === undefined ? send(checked, given) : sendIn(scope, checked, given);
       } catch (error) {
         return Promise.reject(error);
       }

@@ -1,6 +1,7 @@
 import type { UniqueNode } from "@rollcall/membership";
 import type { TerminationReason } from "../definition/distributed-actor.js";
 import type { Behaviour, MethodTable } from "../definition/distributed-methods.js";
+import type { OutputScope } from "../interception/output-scope.js";
 
 /** Receives the result of a call. */
 export interface CallEnd {
@@ -28,8 +29,11 @@ export interface Delivery extends CallEnd {
   /** Whether there is no room for the answer yet. `wait` then calls `start` when there is. */
   readonly mustWait?: boolean;
   wait?(start: () => void): void;
-  /** @param name the name of the actor */
-  invoke(actor: Behaviour, table: MethodTable, name: string): unknown;
+  /**
+   * @param name the name of the actor
+   * @param scope in which the method has to run, if the actor has a storage
+   */
+  invoke(actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown;
 }
 
 export type TerminationListener = (reason: TerminationReason) => void;

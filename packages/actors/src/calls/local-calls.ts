@@ -7,6 +7,7 @@ import type { ActorId, CallOptions, Calls } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
 import { type CallContext, CallerContext, checkContext } from "../interception/call-context.js";
 import type { Interception } from "../interception/interception.js";
+import type { OutputScope } from "../interception/output-scope.js";
 import { checkSize } from "../values/check-size.js";
 import { copyValue } from "../values/value-codec.js";
 import { wholeBytes } from "../wire/outgoing.js";
@@ -117,9 +118,9 @@ export class LocalCalls implements Calls, CallSender, Work {
   }
 
   /** Runs a call in the context that is current. */
-  handle(call: LocalCall, actor: Behaviour, table: MethodTable, name: string): unknown {
+  handle(call: LocalCall, actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown {
     const { handling, self } = this.#context;
-    return handleCall(handling, self, call, actor, table, name);
+    return handleCall(handling, self, call, actor, table, name, scope);
   }
 
   work(steps: number): number {
@@ -170,9 +171,9 @@ class LocalCall extends CallerContext implements Delivery {
     this.context = context;
   }
 
-  invoke(actor: Behaviour, table: MethodTable, name: string): unknown {
+  invoke(actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown {
     const calls = this.#calls;
-    return this.runInAsyncScope(calls.handle, calls, this, actor, table, name);
+    return this.runInAsyncScope(calls.handle, calls, this, actor, table, name, scope);
   }
 
   get signal(): AbortSignal {

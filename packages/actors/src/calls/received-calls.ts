@@ -6,6 +6,7 @@ import { isGenerator } from "../definition/stream-part.js";
 import type { WireContext } from "../definition/wire-types.js";
 import { type CallContext, CallerContext } from "../interception/call-context.js";
 import type { Interception } from "../interception/interception.js";
+import { inScope, type OutputScope } from "../interception/output-scope.js";
 import type { Outbox } from "../wire/outbox.js";
 import type { Outgoing } from "../wire/outgoing.js";
 import { Backpressure } from "./backpressure.js";
@@ -48,9 +49,9 @@ export class RemoteCall implements Delivery {
     this.context = context;
   }
 
-  invoke(actor: Behaviour, table: MethodTable, name: string): unknown {
+  invoke(actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown {
     const { handling, peer } = this.#answers;
-    return handleCall(handling, peer, this, actor, table, name);
+    return handleCall(handling, peer, this, actor, table, name, scope);
   }
 
   get signal(): AbortSignal {
@@ -182,7 +183,9 @@ export function handleCall(
   actor: Behaviour,
   table: MethodTable,
   name: string,
+  scope: OutputScope | undefined,
 ): unknown {
+  if (scope !== undefined) return inScope(scope, handleCall, handling, peer, call, actor, table, name, undefined);
   const { args, method } = call;
   const invoke = table.streams?.has(method) === true ? invokeGenerator : invokeMethod;
   if (!handling.isActive) return adopt(invoke(actor, table, method, args));

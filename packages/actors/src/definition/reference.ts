@@ -4,6 +4,7 @@ import { ActorError } from "../actor-error.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import type { CallContext } from "../interception/call-context.js";
 import type { Interception } from "../interception/interception.js";
+import { type OutputScope, outputScope } from "../interception/output-scope.js";
 import { type CallerTime, StreamReader } from "./stream-reader.js";
 
 /** Identifies an actor: a name on one incarnation of a node. */
@@ -194,7 +195,8 @@ export function refShape(key: string): RefShape {
   for (const each of key.split(",")) {
     const name = each.endsWith(STREAM_SUFFIX) ? each.slice(0, -STREAM_SUFFIX.length) : each;
     const call = function (this: Reference, ...args: unknown[]): Promise<unknown> {
-      return this[TARGET].call(name, args, this[OPTIONS]);
+      const scope = outputScope();
+      return scope === undefined ? this[TARGET].call(name, args, this[OPTIONS]) : callIn(scope, this, name, args);
     };
     const read = function (this: Reference, ...args: unknown[]): StreamReader {
       const open = async () => targetOf((await call.apply(this, args)) as AnyActorRef);
@@ -209,6 +211,10 @@ export function refShape(key: string): RefShape {
   shapesByPrototype.set(ActorReference.prototype, shape);
   if (shapes.size < REMEMBERED) shapes.set(key, shape);
   return shape;
+}
+
+function callIn(scope: OutputScope, ref: Reference, method: string, args: unknown[]): Promise<unknown> {
+  return scope.send(args, (held) => ref[TARGET].call(method, held, ref[OPTIONS]));
 }
 
 /** Whether a value is a reference to an actor. Also recognises references of another copy of this package. */

@@ -6,6 +6,7 @@ import type { AnyActor } from "../definition/distributed-actor.js";
 import type { Behaviour } from "../definition/distributed-methods.js";
 import { isGenerator } from "../definition/stream-part.js";
 import type { ActorGroup, CallObserver } from "./actor-group.js";
+import type { CellStorage } from "./cell-storage.js";
 import { Mailbox } from "./mailbox.js";
 import type { OpenStreams } from "./open-streams.js";
 
@@ -48,6 +49,8 @@ export class ActorCell implements Work {
   /** The fencing token, as soon as the actor has read it. */
   fence: number | undefined;
   hasStoppedItself = false;
+  /** Only declared, so that actors without one have no such field. */
+  declare storage: CellStorage | undefined;
   /** The method or hook that started last. */
   current = "";
   /** The turn of the event loop in which the last call started. */
@@ -133,6 +136,7 @@ export class ActorCell implements Work {
 
   /** Handles or queues a call. @returns false if only the process is busy, not the actor: try again in the next turn */
   deliver(delivery: Delivery): boolean {
+    this.storage?.arrives();
     if (this.#stopping !== undefined) {
       this.#observed(delivery).fail(this.#hasStopped());
     } else if (this.#canRun()) {
@@ -276,15 +280,18 @@ export class ActorCell implements Work {
   }
 
   #start(delivery: Delivery): void {
+    const observed = this.#observed(delivery);
+    const scope = this.storage?.begin(observed);
+    if (scope === null) return;
+    const end = scope ?? observed;
     this.#active++;
     this.handled++;
     this.current = delivery.method;
     this.call = delivery;
     this.#startedInTurn = this.#owner.turns.turn;
-    const end = this.#observed(delivery);
     let result: unknown;
     try {
-      result = delivery.invoke(this.#actor, this.group.table, this.name);
+      result = delivery.invoke(this.#actor, this.group.table, this.name, scope);
     } catch (error) {
       this.#ended(delivery);
       end.fail(error);

@@ -7,6 +7,7 @@ import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ActorTermination, Watch } from "../definition/distributed-actor.js";
 import type { ActorId, AnyActorRef, RefShape, Target } from "../definition/reference.js";
+import type { WireContext } from "../definition/wire-types.js";
 import { Interception } from "../interception/interception.js";
 import type { BatchReader, BatchWriter } from "../values/value-batch.js";
 import { wholeBytes } from "../wire/outgoing.js";
@@ -77,6 +78,8 @@ export abstract class ActorServices {
   readonly handover = new HandoverTally();
   /** @internal */
   protected abstract readonly peers: Peers;
+  /** @internal */
+  abstract readonly wire: WireContext;
   abstract readonly deadLetters: DeadLetters;
   /** @internal Number of messages that could not be decoded. */
   protected undecodable = 0;

@@ -2,6 +2,7 @@ import { detached, type Timer } from "@rollcall/core";
 import { Refusal } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { CallerContext } from "../interception/call-context.js";
+import type { CellStorage } from "./cell-storage.js";
 import type { OpenStream, OpenStreams, Streaming } from "./open-streams.js";
 
 /** Time that a generator has to end after its signal has aborted, in milliseconds. */
@@ -19,7 +20,7 @@ export interface Step {
 export interface GeneratorRunContext {
   readonly node: Pick<ActorRuntimeContext, "clock" | "logger">;
   readonly streams: OpenStreams;
-  readonly actor: Streaming & { readonly name: string };
+  readonly actor: Streaming & { readonly name: string; readonly storage?: CellStorage | undefined };
   readonly method: string;
   /** The `AsyncLocalStorage` context of the call that opened the stream. */
   readonly scope: CallerContext;
@@ -66,7 +67,15 @@ export class GeneratorRun implements OpenStream {
       this.isComplete = result !== undefined;
       this.#end();
     };
-    const settled = this.#resume(() => this.#generator.next()).then(settle, (error) => settle(undefined, error));
+    const produced = this.#resume(() => this.#generator.next());
+    const { storage } = this.#context.actor;
+    const durable =
+      storage &&
+      produced.then(
+        (result) => storage.pass(result),
+        async (error: unknown) => Promise.reject(await storage.pass(error)),
+      );
+    const settled = (durable ?? produced).then(settle, (error) => settle(undefined, error));
     const step: Step = { settled, isSettled: false, result: undefined, error: undefined };
     return step;
   }

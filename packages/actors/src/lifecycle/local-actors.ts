@@ -5,6 +5,7 @@ import { shutDown, unknownActor } from "../calls/call-errors.js";
 import type { CalledActors, Delivery, TerminationListener } from "../calls/delivery.js";
 import { adopt, scopeOf } from "../calls/received-calls.js";
 import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
+import type { ActorStorage } from "../definition/actor-storage.js";
 import {
   type ActorRef,
   type AnyActor,
@@ -14,6 +15,7 @@ import {
 } from "../definition/distributed-actor.js";
 import { type MethodTable, methodTable } from "../definition/distributed-methods.js";
 import { ActorId, type AnyActorRef, isActorName } from "../definition/reference.js";
+import { inScope } from "../interception/output-scope.js";
 import { ActorCell, type CellOwner } from "./actor-cell.js";
 import { ActorGroup, type CallObserver } from "./actor-group.js";
 import type { ActorServices } from "./actor-services.js";
@@ -90,7 +92,11 @@ export class LocalActors implements CalledActors, CellOwner {
     this.#groups.set(table, group);
     group.size++;
     actor[CONTEXT] = new SpawnedContext(this.#runtime, cell);
-    cell.start((error) => logger.error({ actor: name, err: error }, "cannot start an actor"));
+    cell.start((err) => {
+      // A store that is away is logged once, and not for each actor.
+      if (err instanceof Refusal && (err.code === "STORE_UNAVAILABLE" || err.code === "NOT_CONFIRMED")) return;
+      logger.error({ actor: name, err }, "cannot start an actor");
+    });
     return cell;
   }
 
@@ -237,8 +243,14 @@ class SpawnedContext implements TimedActorContext {
     return wallTime(this.clock);
   }
 
-  get storage(): never {
-    throw new ActorError("INVALID_ACTOR", `${this.#cell.name} has no storage.`);
+  get storage(): ActorStorage {
+    const { name, storage } = this.#cell;
+    if (storage !== undefined) return storage.handle;
+    const why =
+      this.#runtime.virtual(name) === undefined
+        ? "it is neither a singleton nor an entity"
+        : "host it with the option store; for alarms alone, the method onAlarm(name) is enough";
+    throw new ActorError("INVALID_ACTOR", `${name} has no storage: ${why}.`);
   }
 
   get fence(): number {
@@ -267,7 +279,10 @@ class SpawnedContext implements TimedActorContext {
         method: "terminated",
         isPersonal: true,
         bytes: 0,
-        invoke: (watcher) => adopt(watcher.terminated?.(termination)),
+        invoke: (watcher, _table, _name, scope) => {
+          const tell = () => adopt(watcher.terminated?.(termination));
+          return scope === undefined ? tell() : inScope(scope, tell);
+        },
         succeed: () => {},
         fail: (error) => logger.error({ actor: cell.name, err: error }, "a hook of an actor failed"),
       });

@@ -6,7 +6,7 @@ interface Instance extends ResidentHooks {
   readonly context: { readonly id: { readonly name: string } };
 }
 
-const HOOKS = ["onStart", "onActivate", "onPassivate", "onStop"] as const;
+const HOOKS = ["onStart", "onActivate", "onPassivate", "onStop", "onAlarm"] as const;
 
 /**
  * Derives a class whose `onStart` and `onStop` lead to the {@link Resident} of the instance, which calls all four hooks.

@@ -2,6 +2,7 @@ import { Refusal } from "../actor-error.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { MOVING_HOOKS, type SlowHooks } from "../lifecycle/slow-hooks.js";
+import type { StoredInstance } from "../storage/stored-instance.js";
 import type { SlotStates } from "./slot-states.js";
 import type { OwnershipProtocol, SlotType } from "./slot-type.js";
 
@@ -17,6 +18,7 @@ export interface ResidentHooks {
   onActivate?(state: unknown): unknown;
   onPassivate?(): unknown;
   onStop?(): unknown;
+  onAlarm?(name: string): unknown;
 }
 
 /** What the actors of one type share. */
@@ -28,6 +30,8 @@ export interface ResidentHost {
   readonly hookTimeoutMs: number;
   readonly isLeaving: boolean;
   readonly isStopped: boolean;
+  /** Undefined if the instance needs no storage. */
+  loadStorage(cell: ActorCell, instance: ResidentHooks): Promise<StoredInstance> | undefined;
   /** Calls `act` after a time, unless the type has stopped by then. */
   later(delayMs: number, act: () => void): void;
 }
@@ -69,6 +73,11 @@ export class Resident {
     return this.cell.name;
   }
 
+  /** Undefined if it has no storage, or has not loaded it. */
+  get stored(): StoredInstance | undefined {
+    return this.cell.storage as StoredInstance | undefined;
+  }
+
   /** The method or hook that it began last, as the program names it. */
   get work(): string {
     return MOVING_HOOKS.get(this.cell.current) ?? this.cell.current;
@@ -91,8 +100,12 @@ export class Resident {
     const { host, states } = this.#slot;
     host.hooks.began(this);
     try {
-      await onStart?.call(instance);
-      await instance.onActivate?.(states.get(this.name));
+      const loading = host.loadStorage(this.cell, instance);
+      if (loading !== undefined) this.cell.storage = await loading;
+      await this.#run(async () => {
+        await onStart?.call(instance);
+        await instance.onActivate?.(states.get(this.name));
+      });
     } catch (error) {
       // The next instance receives the same state.
       if (!this.cell.hasEnded) this.#slot.failed(this.name, error);
@@ -108,20 +121,25 @@ export class Resident {
 
   async stop(instance: ResidentHooks, onStop: ResidentHooks["onStop"]): Promise<void> {
     const { host, states } = this.#slot;
+    const gate = this.stored?.gate;
+    // No hook has run if the state could not be loaded.
+    if (gate === undefined && host.type.storage?.store !== undefined) return;
     host.hooks.began(this);
     let goesOn = false;
     try {
-      if (!this.holdsState || this.cell.hasEnded) return;
-      const state = await instance.onPassivate?.();
+      if (!this.holdsState || this.cell.hasEnded || gate?.failure !== undefined) return;
+      const state = await this.#run(() => instance.onPassivate?.());
       if (this.cell.hasEnded) return;
       states.set(this.name, state);
       this.holdsState = false;
     } catch (error) {
+      // The failed commit has been logged, and the fields of the instance may contain what it did not store.
+      if (gate?.failure !== undefined) return;
       goesOn = goOn(this, this.#slot, error);
       if (!goesOn) throw error;
     } finally {
       try {
-        if (!goesOn) await onStop?.call(instance);
+        if (!goesOn) await (gate === undefined ? onStop?.call(instance) : gate.finish(() => onStop?.call(instance)));
       } finally {
         host.hooks.ended(this);
       }
@@ -142,6 +160,10 @@ export class Resident {
     this.cell.forceOnStop((err) =>
       services.node.logger.error({ actor: name, err }, "an actor failed while it stopped"),
     );
+  }
+
+  #run(hook: () => unknown): unknown {
+    return this.stored === undefined ? hook() : this.stored.gate.run(hook);
   }
 }
 

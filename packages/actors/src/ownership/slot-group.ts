@@ -1,17 +1,20 @@
 import { Alarm } from "@rollcall/core";
 import { isLiving } from "@rollcall/membership";
 import type { ActorClass } from "../definition/actor-class.js";
+import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { SlowHooks } from "../lifecycle/slow-hooks.js";
+import type { StoredInstance } from "../storage/stored-instance.js";
 import { type OwnershipMessage, viewOf } from "./claim.js";
 import type { HandoverStates } from "./handover-states.js";
 import type { OwnershipMachine } from "./ownership-machine.js";
-import type { Resident, ResidentHost } from "./resident.js";
+import type { Resident, ResidentHooks, ResidentHost } from "./resident.js";
 import { residentClass } from "./resident-class.js";
 import { Slot, type SlotHost } from "./slot.js";
 import type { HeldCall } from "./slot-calls.js";
 import { OWNERSHIP_LIMITS, type OwnershipProtocol, type SlotType } from "./slot-type.js";
 import { Takeovers } from "./takeovers.js";
+import { TypeStorage } from "./type-storage.js";
 
 /** A node that leaves lets the next owners take its slots one after the other for so many times `claimRetryMs`. */
 const RETRIES_OF_LEAVING = 4;
@@ -34,6 +37,8 @@ export class SlotGroup implements SlotHost, ResidentHost {
   running = 0;
   isLeaving = false;
   isStopped = false;
+  /** Undefined until the type needs it. */
+  storage: TypeStorage | undefined;
   readonly #alarm: Alarm;
   readonly #timers = new Set<Alarm>();
   readonly #kept = new Set<number>();
@@ -57,9 +62,11 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.hookTimeoutMs = type.hookTimeoutMs ?? OWNERSHIP_LIMITS.hookTimeoutMs;
     this.hooks = new SlowHooks(clock, (resident) => resident.abandon(), this.hookTimeoutMs);
     const residentOf = (name: string) => this.slotOf(name).residents.get(name);
-    this.actor = residentClass(type.actor, type.single !== undefined, residentOf, turns);
+    const hasStore = type.storage?.store !== undefined;
+    this.actor = residentClass(type.actor, type.single !== undefined || hasStore, residentOf, turns);
     this.slots = Array.from({ length: type.slots }, (_, number) => new Slot(this, number));
     this.#alarm = new Alarm(clock, () => this.updateAll((machine, now) => machine.wake(now)));
+    if (hasStore) this.storage = new TypeStorage(services, type, this.slots);
   }
 
   /** Whether the program has raised the time limit of hooks. */
@@ -145,6 +152,12 @@ export class SlotGroup implements SlotHost, ResidentHost {
     if (this.takeovers.isWaiting(slot)) slot.update((machine, now) => machine.proceed(now));
   }
 
+  loadStorage(cell: ActorCell, instance: ResidentHooks): Promise<StoredInstance> | undefined {
+    if (this.storage?.queue === undefined && (instance.onAlarm === undefined || this.isStopped)) return undefined;
+    this.storage ??= new TypeStorage(this.services, this.type, this.slots);
+    return this.storage.load(cell, instance);
+  }
+
   later(delayMs: number, act: () => void): void {
     if (this.isStopped) return;
     const { clock } = this.services.node;
@@ -176,6 +189,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.isStopped = true;
     this.#alarm.stop();
     this.hooks.stop();
+    this.storage?.stop();
     for (const alarm of this.#timers) alarm.stop();
     this.#onSettled?.([]);
     return this.slots.reduce((sum, slot) => sum + slot.stop(), 0);
@@ -220,6 +234,11 @@ export class SlotGroup implements SlotHost, ResidentHost {
       next = Math.min(next, machine.nextAt);
     });
     this.#alarm.ringBy(Math.min(next, roomAt));
-    for (const slot of slots) slot.settled();
+    for (const slot of slots) {
+      slot.settled();
+      if (slot.states.alarms.packed !== undefined && !this.isStopped)
+        this.storage ??= new TypeStorage(this.services, this.type, this.slots);
+      this.storage?.alarms.settled(slot);
+    }
   }
 }

@@ -1,12 +1,16 @@
 import { describeThrown } from "@rollcall/core";
+import { lacks } from "@rollcall/membership";
 import { Refusal } from "../actor-error.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import { type PackedAlarms, SlotAlarms } from "./slot-alarms.js";
 import type { OwnershipProtocol, SlotType } from "./slot-type.js";
 
 /** Default maximum size of a singleton's state, in bytes. */
 const MAX_STATE_BYTES = 64 * 1024 * 1024;
 /** Among the states of a shard, the entry that has their ages. No actor has this name. */
 const AGES = "";
+/** The entry that has the alarms of a shard. The state of a singleton with alarms is an object with this key and `state`. */
+const ALARMS = "$rollcall.alarms";
 
 export interface SlotStatesHost {
   readonly services: ActorServices;
@@ -30,6 +34,7 @@ class Unreadable {
 export class SlotStates {
   /** Why a state cannot be read or sent. */
   problem: string | undefined;
+  readonly alarms = new SlotAlarms();
   readonly #host: SlotStatesHost;
   #states = new Map<string, unknown>();
   /** When each state was left, earliest first. Only if states expire. */
@@ -41,6 +46,11 @@ export class SlotStates {
 
   get size(): number {
     return this.#states.size;
+  }
+
+  /** Whether there is nothing to hand over. */
+  get isEmpty(): boolean {
+    return this.size === 0 && this.alarms.packed === undefined;
   }
 
   get names(): Iterable<string> {
@@ -94,7 +104,8 @@ export class SlotStates {
     this.problem = undefined;
     try {
       const value = services.unpackState(bytes);
-      this.#states = type.single === undefined ? (value as Map<string, unknown>) : new Map([[type.single.name, value]]);
+      this.#states =
+        type.single === undefined ? (value as Map<string, unknown>) : singleStates(type.single.name, value);
     } catch (error) {
       this.#states =
         type.single === undefined
@@ -109,6 +120,8 @@ export class SlotStates {
         services.node.logger.error(details, `cannot start ${protocol.noun}: its state cannot be read`);
       }
     }
+    this.alarms.load(this.#states.get(ALARMS) as PackedAlarms | undefined);
+    this.#states.delete(ALARMS);
     this.#loadAges();
   }
 
@@ -125,6 +138,7 @@ export class SlotStates {
       if (type.single === undefined || this.isReadable(type.single.name)) this.problem = undefined;
       this.#states = new Map();
       this.#leftAt = undefined;
+      this.alarms.load(undefined);
       return bytes;
     } catch (err) {
       const unsendable = [...this.#states.keys()].filter((name) => type.single !== undefined || !this.#canPack(name));
@@ -132,8 +146,11 @@ export class SlotStates {
       this.problem = `a result of onPassivate cannot be handed over: ${unsendable[0]}: ${describeThrown(err)}`;
       services.node.logger.error(details, `${protocol.noun} cannot move: its state cannot be handed over`);
       if (!mustMove) return undefined;
+      const hadNoStates = this.size === 0;
       this.lose(unsendable.length > 0 ? unsendable : [...this.names]);
-      return this.size === 0 ? undefined : this.pack(true);
+      // Nothing but the alarms was left to fail.
+      if (hadNoStates) this.alarms.load(undefined);
+      return this.isEmpty ? undefined : this.pack(true);
     }
   }
 
@@ -147,11 +164,11 @@ export class SlotStates {
 
   #pack(): Uint8Array {
     const { services, type } = this.#host;
+    const alarms = this.alarms.packed;
     if (type.single !== undefined) {
       const state = this.#states.get(type.single.name);
-      return state instanceof Unreadable && "bytes" in state.content
-        ? state.content.bytes
-        : packSingle(services, state);
+      if (state instanceof Unreadable && "bytes" in state.content) return state.content.bytes;
+      return packSingle(services, alarms === undefined || this.#losesAlarms() ? state : { [ALARMS]: alarms, state });
     }
     const states = new Map(this.#states);
     for (const [name, state] of states) if (state instanceof Unreadable) states.set(name, sendable(state));
@@ -160,7 +177,18 @@ export class SlotStates {
       const now = services.node.clock.now();
       states.set(AGES, new Map([...this.#leftAt].map(([name, at]) => [name, now - at])));
     }
+    // An older node passes them on unchanged, like the state of a key that is never called.
+    if (alarms !== undefined) states.set(ALARMS, alarms);
     return services.pack(states);
+  }
+
+  /** An older node would pass the alarms of a singleton to `onActivate`. */
+  #losesAlarms(): boolean {
+    const { protocol, services, type } = this.#host;
+    const { logger, minorVersion } = services.node;
+    if (![...protocol.hosts(type.name)].some((nodeId) => lacks(minorVersion(nodeId), "alarms"))) return false;
+    logger.error({ singleton: type.name }, "the alarms of a singleton are lost: a node of an older release hosts it");
+    return true;
   }
 
   #loadAges(): void {
@@ -195,6 +223,15 @@ export class SlotStates {
   }
 }
 
+function singleStates(name: string, value: unknown): Map<string, unknown> {
+  const { [ALARMS]: alarms, state } = Object.hasOwn(Object(value), ALARMS)
+    ? (value as Record<string, unknown>)
+    : ({} as Record<string, unknown>);
+  if (alarms === undefined) return new Map([[name, value]]);
+  const states = new Map<string, unknown>([[ALARMS, alarms]]);
+  return state === undefined ? states : states.set(name, state);
+}
+
 function sendable(state: unknown): unknown {
   return state instanceof Unreadable && "value" in state.content ? state.content.value : state;
 }
@@ -202,7 +239,8 @@ function sendable(state: unknown): unknown {
 /** Number of actors whose states are in the packed state of a shard. */
 export function countStates(services: ActorServices, bytes: Uint8Array): number {
   const states = encodedStates(services, bytes);
-  return states.size - Number(states.has(AGES));
+  const names = new Set([...states.keys(), ...((states.get(ALARMS) as PackedAlarms | undefined)?.keys() ?? [])]);
+  return names.difference(new Set([AGES, ALARMS])).size;
 }
 
 function encodedStates(services: ActorServices, bytes: Uint8Array): Map<string, unknown> {

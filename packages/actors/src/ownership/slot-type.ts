@@ -1,6 +1,7 @@
 import { optionRule } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
 import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
+import type { StorageOptions } from "../definition/actor-storage.js";
 import type { OwnershipMessage } from "./claim.js";
 
 /** Time limits of a singleton or a type of entities, in milliseconds. */
@@ -19,6 +20,23 @@ export const OWNERSHIP_LIMITS = Object.freeze({ hookTimeoutMs: 60_000, waitForSt
 export const LIMIT_RULES = Object.freeze({
   hookTimeoutMs: optionRule.atLeast(1, "a number of milliseconds"),
   waitForStreamsMs: optionRule.atLeast(0, "a number of milliseconds"),
+});
+
+export const STORAGE_RULES = Object.freeze({
+  store: {
+    what: "a Store, such as postgresStore({ … }), with a name and the methods claim, commit, due and keys",
+    holds: (value: unknown) => {
+      return (
+        typeof Object(value).name === "string" &&
+        ["claim", "commit", "due", "keys"].every((method) => typeof Object(value)[method] === "function")
+      );
+    },
+  },
+  maxStorageBytes: optionRule.between(1, 64 * 1024 * 1024),
+  migrations: {
+    what: "an array of functions",
+    holds: (value: unknown) => Array.isArray(value) && value.every((each) => typeof each === "function"),
+  },
 });
 
 /** How singletons and entities differ between nodes. Released nodes fix their topics, names and encodings. */
@@ -64,8 +82,16 @@ export interface SlotType<Resident> extends OwnershipLimits {
   readonly onKept?: (slots: ReadonlySet<number>) => void;
   /** Whether all callers follow `onKept`. If not, no slot stays for the sake of streams. */
   readonly mayKeep?: () => boolean;
+  /** Without it, actors have neither values nor alarms. */
+  readonly storage?: SlotStorage | undefined;
   /** Time after which the state of an actor that does not run is deleted, in milliseconds. Default: never. */
   readonly expireMs?: number | undefined;
+}
+
+export interface SlotStorage extends StorageOptions {
+  /** The key in the store for the name of an actor, and the inverse. */
+  readonly keyOf: (name: string) => string;
+  readonly nameOf: (key: string) => string;
 }
 
 export interface SingleActor {

@@ -145,6 +145,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
       this.failed(name, new ActorError("ACTOR_STOPPED", `${name} stopped itself before it handled a call.`));
     }
     this.residents.delete(name);
+    resident.stored?.gate.end();
     this.host.running--;
     if (resident.holdsState) services.handover.lose(1);
     if (resident.cell.fence !== undefined && (!resident.isPassivating || resident.cell.hasStoppedItself)) {
@@ -161,10 +162,10 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   }
 
   packStates(mustMove: boolean): boolean {
-    const bytes = this.states.size === 0 ? undefined : this.states.pack(mustMove);
+    const bytes = this.states.isEmpty ? undefined : this.states.pack(mustMove);
     if (bytes !== undefined)
       this.host.states.keep(this.#stateName, { generation: this.machine.nextGeneration(), bytes });
-    return this.states.size === 0;
+    return this.states.isEmpty;
   }
 
   stopped(canMove: boolean): void {
@@ -180,7 +181,8 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   stop(): number {
     this.move.end();
     this.fence.settled();
-    return this.states.size + [...this.residents.values()].filter(({ holdsState }) => holdsState).length;
+    const held = [...this.residents.values()].filter(({ holdsState }) => holdsState).map(({ name }) => name);
+    return new Set([...this.states.names, ...held, ...(this.states.alarms.packed?.keys() ?? [])]).size;
   }
 
   /** Whether a member may run actors of this slot that it started in another cluster. */

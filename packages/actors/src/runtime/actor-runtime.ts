@@ -33,6 +33,7 @@ import type { ReceptionistExplanation } from "../receptionist/reception-key.js";
 import { NodeReceptionist, RECEPTIONIST_TOPIC } from "../receptionist/receptionist.js";
 import type { SingletonExplanation } from "../singletons/singleton-api.js";
 import { HANDOVER_TOPIC, NodeSingletons, SINGLETON_TOPIC } from "../singletons/singletons.js";
+import { NodeStorage } from "../storage/node-storage.js";
 import { checkSize } from "../values/check-size.js";
 import { findObstacle, isPlainData } from "../values/find-obstacle.js";
 import { BatchReader, BatchWriter } from "../values/value-batch.js";
@@ -81,7 +82,8 @@ export class ActorRuntime extends ActorServices {
   /** @internal */
   protected readonly peers: Peers;
   readonly #local: LocalCalls;
-  readonly #wire: WireContext;
+  /** @internal */
+  readonly wire: WireContext;
   readonly #outgoing = new OutgoingTotals();
   #receptionist: NodeReceptionist | undefined;
   #singletons: NodeSingletons | undefined;
@@ -95,14 +97,14 @@ export class ActorRuntime extends ActorServices {
     const { logger, self, settings, turns } = node;
     this.self = self;
     this.deadLetters = new DeadLetters(settings.deadLettersBuffered, turns);
-    this.#wire = {
+    this.wire = {
       types: new WireTypes(settings.types),
       toRef: (id, key) => this.refTo(parseActorId(id, self.system, node.toNode), refShape(key)),
     };
     this.#actors = new LocalActors(this);
     const shared = {
       ...node,
-      wire: this.#wire,
+      wire: this.wire,
       actors: this.#actors,
       handling: new Interception("handle", node),
       totals: this.#outgoing,
@@ -249,34 +251,34 @@ export class ActorRuntime extends ActorServices {
   }
 
   pack(value: unknown): Uint8Array {
-    return packValue(this.#wire, value);
+    return packValue(this.wire, value);
   }
 
   unpack(bytes: Uint8Array): unknown {
-    return unpackValue(this.#wire, bytes, this.node.settings.maxDepth);
+    return unpackValue(this.wire, bytes, this.node.settings.maxDepth);
   }
 
   /** @internal */
   unpackState(bytes: Uint8Array, isEncoded = false): unknown {
-    const unpack = () => unpackValue(this.#wire, bytes, Number.POSITIVE_INFINITY);
-    return isEncoded ? this.#wire.types.encoded(unpack) : unpack();
+    const unpack = () => unpackValue(this.wire, bytes, Number.POSITIVE_INFINITY);
+    return isEncoded ? this.wire.types.encoded(unpack) : unpack();
   }
 
   /** @internal */
   isSendable(value: unknown): boolean {
-    return isPlainData(value) || findObstacle(value, this.#wire.types) === undefined;
+    return isPlainData(value) || findObstacle(value, this.wire.types) === undefined;
   }
 
   checkSize(value: unknown): void {
-    checkSize(this.#wire, value, this.node.settings.maxMessageBytes);
+    checkSize(this.wire, value, this.node.settings.maxMessageBytes);
   }
 
   batchWriter(envelopeBytes?: number): BatchWriter {
-    return new BatchWriter(this.#wire, this.node.settings.maxMessageBytes, envelopeBytes);
+    return new BatchWriter(this.wire, this.node.settings.maxMessageBytes, envelopeBytes);
   }
 
   batchReader(): BatchReader {
-    return new BatchReader(this.#wire, this.node.settings.maxDepth);
+    return new BatchReader(this.wire, this.node.settings.maxDepth);
   }
 
   explain(): ActorsExplanation {
@@ -291,6 +293,7 @@ export class ActorRuntime extends ActorServices {
       undecodable: this.undecodable,
       receptionist: this.#receptionist?.explain(),
       singletons: this.#singletons?.explain() ?? [],
+      storage: NodeStorage.explain(this),
       extensions: this.explainExtensions(),
     };
   }

@@ -35,7 +35,16 @@ export class SingletonHost {
   #problem: string | undefined;
 
   constructor(name: string, spec: SingletonSpec<ActorClass>, args: readonly unknown[], context: SingletonHostContext) {
-    const { actor, allocation = onLeader(), hookTimeoutMs, waitForStreamsMs, ...spawn } = spec;
+    const {
+      actor,
+      allocation = onLeader(),
+      hookTimeoutMs,
+      waitForStreamsMs,
+      store,
+      maxStorageBytes,
+      migrations,
+      ...spawn
+    } = spec;
     const { shape } = methodTable(actor);
     this.#name = name;
     this.#allocation = allocation;
@@ -47,6 +56,7 @@ export class SingletonHost {
       spawn,
       hookTimeoutMs,
       waitForStreamsMs,
+      storage: { store, maxStorageBytes, migrations, keyOf: () => name, nameOf: () => instanceName(name) },
       argsOf: () => args,
       slotOf: () => 0,
       about: () => ({ singleton: name }),
@@ -80,7 +90,7 @@ export class SingletonHost {
       allocation: this.#allocation.name,
       chosen: this.chosen?.toString(),
       waitingFor: waitingFor.map((nodeId) => String(member(nodeId)?.node ?? nodeId)),
-      problem: this.slot.problem ?? this.#problem,
+      problem: this.slot.problem ?? this.group.storage?.problem ?? this.#problem,
     };
   }
 

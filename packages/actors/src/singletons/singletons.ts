@@ -9,7 +9,7 @@ import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { OwnershipMessage } from "../ownership/claim.js";
 import { MovingCalls, MovingTarget } from "../ownership/moving-calls.js";
 import { Ownership } from "../ownership/ownership.js";
-import { LIMIT_RULES } from "../ownership/slot-type.js";
+import { LIMIT_RULES, STORAGE_RULES } from "../ownership/slot-type.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
 import type { SingletonExplanation, SingletonSpec } from "./singleton-api.js";
 import { SingletonHost } from "./singleton-host.js";
@@ -83,8 +83,9 @@ export class NodeSingletons {
   host(name: string, spec: SingletonSpec<ActorClass>, args: readonly unknown[]): AnyActorRef {
     const known = this.#find(name);
     const ref = this.proxy(name, spec.actor);
-    const { hookTimeoutMs, waitForStreamsMs } = spec;
-    checkValues({ hookTimeoutMs, waitForStreamsMs }, LIMIT_RULES, (option, what, shown) => {
+    const { hookTimeoutMs, maxStorageBytes, migrations, store, waitForStreamsMs } = spec;
+    const options = { hookTimeoutMs, waitForStreamsMs, store, maxStorageBytes, migrations };
+    checkValues(options, { ...LIMIT_RULES, ...STORAGE_RULES }, (option, what, shown) => {
       return new ActorError("INVALID_OPTION", `${option} is ${shown}; it has to be ${what}.`);
     });
     if (this.#ownership.isClosed) return ref;

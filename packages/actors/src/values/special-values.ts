@@ -138,7 +138,7 @@ function copyOfError(error: Error & { readonly errors?: unknown }): Error {
 }
 
 /** Typed arrays by their number on the wire, as msgpackr assigns them. */
-const TYPED_ARRAYS = [
+export const TYPED_ARRAYS = [
   ...["Int8Array", "Uint8Array", "Uint8ClampedArray", "Int16Array", "Uint16Array", "Int32Array", "Uint32Array"],
   ...["Float32Array", "Float64Array", "BigInt64Array", "BigUint64Array"],
 ];

@@ -1,0 +1,28 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+
+/** A call or a hook of an actor with a storage. What it sends waits until the writes of the actor are durable. */
+export interface OutputScope {
+  /** Calls `act` with the value, or later with a copy of it. Rejects if the writes are not confirmed. */
+  send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result>;
+}
+
+// Registered, because two copies of this package may be installed.
+const SCOPES = Symbol.for("@rollcall/cluster.outputScopes");
+/** Created with the first scope, so that programs without a storage do not pay for it. */
+const scopes: { storage?: AsyncLocalStorage<OutputScope | undefined> } = Reflect.get(globalThis, SCOPES) ?? {};
+Object.defineProperty(globalThis, SCOPES, { value: scopes, configurable: true });
+
+/** Undefined unless the running code was started by an actor with a storage. */
+export function outputScope(): OutputScope | undefined {
+  return scopes.storage?.getStore();
+}
+
+/** Runs `act`, and everything that it starts, in a scope or outside all scopes. */
+export function inScope<Args extends unknown[], Result>(
+  scope: OutputScope | undefined,
+  act: (...args: Args) => Result,
+  ...args: Args
+): Result {
+  scopes.storage ??= new AsyncLocalStorage();
+  return scopes.storage.run(scope, act, ...args);
+}

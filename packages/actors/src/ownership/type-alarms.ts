@@ -1,0 +1,201 @@
+import { Alarm, sleep, wallTime } from "@rollcall/core";
+import type { DueAlarm } from "@rollcall/core/store";
+import type { UniqueNode } from "@rollcall/membership";
+import { isActorError } from "../actor-error.js";
+import type { Delivery } from "../calls/delivery.js";
+import type { AlarmsExplanation } from "../definition/actor-storage.js";
+import { inScope } from "../interception/output-scope.js";
+import type { ActorServices } from "../lifecycle/actor-services.js";
+import { AlarmTimers, HORIZON_MS, type Woken } from "../storage/alarm-timers.js";
+import type { NodeStorage } from "../storage/node-storage.js";
+import type { StoreQueue } from "../storage/store-queue.js";
+import { type AlarmHook, LAST_RETRY_MS, type StoredInstance } from "../storage/stored-instance.js";
+import type { SlotAlarms } from "./slot-alarms.js";
+import type { SlotType } from "./slot-type.js";
+
+/** Pauses before the next listing: as a rule, after this node has got slots, and after a failure. In milliseconds. */
+const LIST_EVERY_MS = HORIZON_MS / 2;
+const LIST_SOON_MS = 100;
+const LIST_AGAIN_MS = 1_000;
+const PAGE = 1_000;
+/** A listing goes on only while fewer of its alarms wait in memory. */
+const MAX_LISTED = 20_000;
+/** Errors after which the same alarm can soon succeed. */
+const PASSING = new Set(["STORE_UNAVAILABLE", "NOT_CONFIRMED", "ACTOR_STOPPED", "MAILBOX_FULL", "SHUT_DOWN"]);
+/** The sender of alarms. A slot that refuses one must not hold back the calls of this node. */
+const SENDER = { id: "alarms" } as UniqueNode;
+
+export interface AlarmedSlot {
+  readonly number: number;
+  readonly isOpen: boolean;
+  readonly states: { readonly alarms: SlotAlarms };
+  readonly calls: { resume(nodeId: string): void };
+  readonly residents: ReadonlyMap<string, { readonly stored: StoredInstance | undefined; passivate(): void }>;
+}
+
+export interface TypeAlarmsContext {
+  readonly services: ActorServices;
+  readonly node: NodeStorage;
+  readonly type: SlotType<never>;
+  readonly slots: readonly AlarmedSlot[];
+  readonly queue: StoreQueue | undefined;
+  readonly collection: string;
+  /** The name of the actor for a key of the store. */
+  readonly nameOf: (key: string) => string;
+}
+
+/** Fires the alarms in the slots that this node owns. Lists those that are near, so the others cost nothing. */
+export class TypeAlarms {
+  readonly #context: TypeAlarmsContext;
+  readonly #timers: AlarmTimers;
+  readonly #listing: Alarm;
+  readonly #stopping = new AbortController();
+  readonly #open = new Set<number>();
+  #isListing = false;
+  #hasNewSlots = false;
+  #isUsed: boolean;
+  #fired = 0;
+  #failed = 0;
+
+  constructor(context: TypeAlarmsContext) {
+    const { clock } = context.services.node;
+    this.#context = context;
+    this.#isUsed = "onAlarm" in context.type.actor.prototype;
+    const quietMs = () => context.node.quietMs();
+    this.#timers = new AlarmTimers({ clock, quietMs, wake: (name, done) => this.#wake(name, done) });
+    this.#listing = new Alarm(clock, () => void this.#list());
+    context.node.alarms.add(this);
+    for (const slot of context.slots) this.settled(slot);
+  }
+
+  /** Must be called when a slot may have opened or closed. */
+  settled({ isOpen, number }: AlarmedSlot): void {
+    if (!isOpen) this.#open.delete(number);
+    else if (!this.#open.has(number)) {
+      this.#open.add(number);
+      this.#hasNewSlots = true;
+      if (!this.#isListing) this.#listing.ringBy(this.#context.services.node.clock.now() + LIST_SOON_MS);
+    }
+  }
+
+  /** An instance has started, or has changed its alarms. */
+  set({ name, nextAlarm }: StoredInstance): void {
+    this.#timers.set(name, nextAlarm);
+  }
+
+  explain(): AlarmsExplanation | undefined {
+    if (!this.#isUsed) return undefined;
+    return { type: this.#context.type.name, fired: this.#fired, failed: this.#failed, ...this.#timers.overdue() };
+  }
+
+  stop(): void {
+    this.#stopping.abort();
+    this.#listing.stop();
+    this.#timers.stop();
+    this.#context.node.alarms.delete(this);
+  }
+
+  async #list(): Promise<void> {
+    const { queue, services, slots } = this.#context;
+    const { clock } = services.node;
+    const until = Math.ceil(wallTime(clock)) + HORIZON_MS;
+    let nextAt = clock.now() + LIST_EVERY_MS;
+    this.#isListing = true;
+    this.#hasNewSlots = false;
+    if (queue === undefined) {
+      for (const number of this.#open)
+        slots[number]?.states.alarms.due(until, (name, at) => this.#timers.list(name, at));
+    } else {
+      // The queue has logged and counted the error.
+      await this.#listStored(queue, until).catch(() => {
+        nextAt = clock.now() + LIST_AGAIN_MS;
+        this.#hasNewSlots = false;
+      });
+    }
+    this.#isListing = false;
+    if (this.#hasNewSlots) this.#listing.ringBy(clock.now() + LIST_SOON_MS);
+    else if (this.#open.size > 0) this.#listing.ringBy(nextAt);
+  }
+
+  /** Goes through all alarms that are near, so that those that keep failing hide no others. */
+  async #listStored(queue: StoreQueue, until: number): Promise<void> {
+    const { collection, services } = this.#context;
+    const { signal } = this.#stopping;
+    let after: DueAlarm | undefined;
+    while (this.#open.size > 0 && !signal.aborted) {
+      const query = { collection, shards: [...this.#open], until, after, limit: PAGE };
+      const page = await queue.ask((store, request) => store.due(query, request));
+      for (const { at, key } of page) this.#listKey(key, at);
+      if (page.length < PAGE) return;
+      after = page.at(-1);
+      while (this.#timers.listed >= MAX_LISTED) await sleep(services.node.clock, LIST_SOON_MS, signal);
+    }
+  }
+
+  #listKey(key: string, at: number): void {
+    const { collection, nameOf, services } = this.#context;
+    try {
+      this.#timers.list(nameOf(key), at);
+    } catch (err) {
+      services.node.logger.error({ collection, key, err }, "the store has an alarm with an invalid key. Delete it");
+    }
+  }
+
+  #wake(name: string, done: (woken: Woken) => void): void {
+    const { services, slots, type } = this.#context;
+    const slot = slots[type.slotOf(name)] as AlarmedSlot;
+    this.#isUsed = true;
+    // The slot is listed again when it opens. A singleton starts by itself, and then knows its alarms.
+    const isHere = slot.isOpen && (type.single === undefined || slot.residents.has(name));
+    if (!isHere) {
+      done({ next: undefined });
+      return;
+    }
+    slot.calls.resume(SENDER.id);
+    if (!services.deliver(name, this.#delivery(name, slot, done), SENDER)) done({ retryWithinMs: LIST_SOON_MS });
+  }
+
+  #delivery(name: string, slot: AlarmedSlot, done: (woken: Woken) => void): Delivery {
+    const { services, type } = this.#context;
+    let instance: StoredInstance | undefined;
+    let hasThrown = false;
+    const report = (alarm: string, err: unknown) => {
+      hasThrown = true;
+      services.node.logger.error({ ...type.about(name), alarm, err }, "onAlarm failed, and is called again later");
+    };
+    return {
+      method: "onAlarm",
+      isPersonal: true,
+      bytes: 0,
+      invoke: async (actor, _table, _name, scope) => {
+        instance = slot.residents.get(name)?.stored;
+        if (instance === undefined) throw new Error(`${name} has an alarm, but no method onAlarm(name).`);
+        const running = instance;
+        const fired = await inScope(scope, () => running.fire(actor as AlarmHook, report));
+        // The store may have an alarm that this instance does not know.
+        if (fired === undefined) running.gate.verify();
+        return fired;
+      },
+      succeed: (fired) => {
+        if (fired !== undefined) this.#fired++;
+        done({ next: instance?.nextAlarm });
+      },
+      fail: (error) => {
+        const code = isActorError(error) ? error.code : undefined;
+        // The constructor has thrown, whose error otherwise only a caller gets.
+        if (!hasThrown && code === undefined)
+          services.node.logger.error({ ...type.about(name), err: error }, "cannot start an actor");
+        if (hasThrown || code !== "ACTOR_STOPPED" || (error as Error).cause !== undefined) this.#failed++;
+        const isPassing = PASSING.has(startFailure(error) ?? "");
+        if (hasThrown && instance?.gate.failure === undefined) done({ next: instance?.nextAlarm });
+        else done({ retryWithinMs: isPassing ? LIST_AGAIN_MS * 2 : LAST_RETRY_MS });
+      },
+    };
+  }
+}
+
+/** The code of an error, or that of the failed start which it reports. */
+function startFailure(error: unknown): string | undefined {
+  if (!isActorError(error)) return undefined;
+  return error.code === "ACTOR_STOPPED" && error.cause !== undefined ? startFailure(error.cause) : error.code;
+}

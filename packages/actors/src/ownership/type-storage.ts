@@ -1,0 +1,124 @@
+import { describeThrown, detached, sleep } from "@rollcall/core";
+import type { RecordId, StoredRecord } from "@rollcall/core/store";
+import { Refusal } from "../actor-error.js";
+import type { WireContext } from "../definition/wire-types.js";
+import type { ActorCell } from "../lifecycle/actor-cell.js";
+import type { ActorServices } from "../lifecycle/actor-services.js";
+import { NodeStorage } from "../storage/node-storage.js";
+import type { StoreQueue } from "../storage/store-queue.js";
+import { type AlarmHook, StoredInstance, type StoredType } from "../storage/stored-instance.js";
+import type { SlotType } from "./slot-type.js";
+import { type AlarmedSlot, TypeAlarms } from "./type-alarms.js";
+
+/** Default of `maxStorageBytes`. */
+const MAX_STORAGE_BYTES = 1024 * 1024;
+
+/** The storages of the actors of one type on one node. Exists if the type has a store, and from its first alarm on. */
+export class TypeStorage implements StoredType {
+  readonly services: ActorServices;
+  readonly node: NodeStorage;
+  readonly queue: StoreQueue | undefined;
+  readonly wire: WireContext;
+  readonly maxDepth: number;
+  readonly maxBytes: number;
+  readonly migrations: StoredType["migrations"];
+  readonly alarms: TypeAlarms;
+  /** Why the last instance could not load its state. */
+  problem: string | undefined;
+  readonly #type: SlotType<never>;
+  readonly #slots: readonly AlarmedSlot[];
+  readonly #collection: string;
+
+  constructor(services: ActorServices, type: SlotType<never>, slots: readonly AlarmedSlot[]) {
+    const { maxStorageBytes = MAX_STORAGE_BYTES, migrations = [], store } = type.storage ?? {};
+    const { self, settings } = services.node;
+    this.services = services;
+    this.node = NodeStorage.of(services);
+    this.queue = store && this.node.queueOf(store);
+    this.wire = services.wire;
+    this.maxDepth = settings.maxDepth;
+    this.maxBytes = maxStorageBytes;
+    this.migrations = [...migrations];
+    this.#type = type;
+    this.#slots = slots;
+    this.#collection = `${self.system}/${type.single === undefined ? "" : "singleton/"}${type.name}`;
+    const nameOf = (key: string) => type.storage?.nameOf(fromStoredKey(key)) as string;
+    const context = { services, type, slots, nameOf, node: this.node, queue: this.queue, collection: this.#collection };
+    this.alarms = new TypeAlarms(context);
+  }
+
+  /** Claims the record of an instance that starts, and migrates it. @throws ActorError `STORE_UNAVAILABLE` or `UNDECODABLE` */
+  async load(cell: ActorCell, actor: AlarmHook): Promise<StoredInstance> {
+    const { name } = cell;
+    const shard = this.#type.slotOf(name);
+    const id = { collection: this.#collection, key: toStoredKey(this.#type.storage?.keyOf(name) ?? name) };
+    const record = await this.#claim(name, id);
+    let instance: StoredInstance;
+    try {
+      instance = new StoredInstance(this, cell, actor, id, shard, record);
+      await instance.migrate();
+    } catch (cause) {
+      if (this.queue !== undefined) this.queue.refusals.unreadable++;
+      const what = `the state of ${JSON.stringify(id.key)} in ${id.collection} of ${this.queue?.name}`;
+      this.problem = `${what} cannot be read or migrated, and stays unchanged: ${describeThrown(cause)}`;
+      throw new Refusal("UNDECODABLE", `${name} cannot start: ${this.problem}.`, { actor: name, cause });
+    }
+    this.problem = undefined;
+    if (cell.hasEnded) instance.gate.end();
+    else this.alarms.set(instance);
+    return instance;
+  }
+
+  /** The stored keys from one on, in the store's order. @throws ActorError `STORE_UNAVAILABLE` */
+  async keys(from: string, limit: number): Promise<readonly string[]> {
+    const query = { collection: this.#collection, from: toStoredKey(from), limit };
+    try {
+      return ((await this.queue?.ask((store, request) => store.keys(query, request))) ?? []).map(fromStoredKey);
+    } catch (cause) {
+      const message = `The keys of ${this.#type.name} cannot be listed: ${describeThrown(cause)}`;
+      throw new Refusal("STORE_UNAVAILABLE", message, { cause });
+    }
+  }
+
+  alarmsChanged(instance: StoredInstance): void {
+    const { gate, name, shard } = instance;
+    if (this.queue === undefined) this.#slots[shard]?.states.alarms.set(name, gate.contents.sealedAlarms);
+    this.alarms.set(instance);
+  }
+
+  drop({ cell, name, shard }: StoredInstance): void {
+    this.#slots[shard]?.residents.get(name)?.passivate();
+    // Also if it was to handle the calls that wait before it stops.
+    detached(() => void cell.stop());
+  }
+
+  stop(): void {
+    this.alarms.stop();
+    if (this.queue === undefined) return;
+    for (const { residents } of this.#slots) for (const { stored } of residents.values()) stored?.gate.end();
+  }
+
+  async #claim(name: string, id: RecordId): Promise<StoredRecord> {
+    if (this.queue === undefined) {
+      return { version: 0, state: null, alarms: this.#slots[this.#type.slotOf(name)]?.states.alarms.of(name) ?? [] };
+    }
+    // A node that was downed while it stood still would take the record from its new owner.
+    const quietMs = this.node.quietMs();
+    if (quietMs > 0) await sleep(this.services.node.clock, quietMs, this.queue.stopped);
+    try {
+      return await this.queue.claim(id);
+    } catch (cause) {
+      this.problem = `the state cannot be loaded: ${describeThrown(cause).replace(/\.$/, "")}`;
+      throw new Refusal("STORE_UNAVAILABLE", `${name} cannot start: ${this.problem}.`, { actor: name, cause });
+    }
+  }
+}
+
+/** Databases refuse U+0000. U+FFFF is no character, so other keys stay as they are. */
+function toStoredKey(key: string): string {
+  return key.replace(/[\0\uffff]/g, (found) => (found === "\0" ? "\uffff0" : "\uffff1"));
+}
+
+function fromStoredKey(key: string): string {
+  return key.replace(/\uffff[01]/g, (found) => (found === "\uffff0" ? "\0" : "\uffff"));
+}

@@ -1,0 +1,174 @@
+import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/store";
+import type { Stored } from "../values/stored-values.js";
+
+/** The version of the stored form; see docs/reference/stored-form.md. */
+const FORMAT = 1;
+
+export interface StoredValue {
+  readonly stored: Stored;
+  /** Its size as JSON, with its name. */
+  readonly bytes: number;
+}
+
+/** An alarm. Setting it again creates another object. */
+export interface SetAlarm {
+  readonly at: number;
+  /** When it fires: later than `at` after `onAlarm` has thrown. */
+  nextAt: number;
+  failures: number;
+}
+
+export const storedValue = (name: string, stored: Stored): StoredValue => ({
+  stored,
+  bytes: Buffer.byteLength(name) + Buffer.byteLength(JSON.stringify(stored)),
+});
+
+export const setAlarm = (at: number): SetAlarm => ({ at, nextAt: at, failures: 0 });
+
+/** A map whose latest changes can be undone. */
+class DraftMap<Value> {
+  /** With the changes of the draft. */
+  readonly now = new Map<string, Value>();
+  /** What the draft has replaced. Undefined without a draft. */
+  before: Map<string, Value | undefined> | undefined;
+
+  put(name: string, value: Value | undefined): void {
+    this.before ??= new Map();
+    if (!this.before.has(name)) this.before.set(name, this.now.get(name));
+    this.#put(name, value);
+  }
+
+  /** Without the changes of the draft. */
+  get sealed(): ReadonlyMap<string, Value> {
+    if (this.before === undefined) return this.now;
+    const sealed = new Map(this.now);
+    for (const [name, value] of this.before) this.#put(name, value, sealed);
+    return sealed;
+  }
+
+  undo(): void {
+    for (const [name, value] of this.before ?? []) this.#put(name, value);
+    this.before = undefined;
+  }
+
+  #put(name: string, value: Value | undefined, map = this.now): void {
+    if (value === undefined) map.delete(name);
+    else map.set(name, value);
+  }
+}
+
+/**
+ * The values and alarms of one actor. A change is first part of the *draft*, which can be undone. Sealing the draft makes
+ * it part of the next write.
+ */
+export class Contents {
+  /** Size of all values. */
+  bytes = 0;
+  /** Number of migrations that the values have been through. */
+  migrations: number;
+  readonly #values = new DraftMap<StoredValue>();
+  readonly #alarms = new DraftMap<SetAlarm>();
+  #sealedBytes = 0;
+  #areValuesChanged = false;
+  #changedAlarms: Set<string> | undefined;
+
+  /**
+   * @param migrations the number that the program has
+   * @throws Error if the state cannot be read, or a later program has written it
+   */
+  constructor({ alarms, state }: Omit<StoredRecord, "version">, migrations: number) {
+    this.migrations = migrations;
+    for (const { at, name } of alarms) this.#alarms.now.set(name, setAlarm(at));
+    if (state === null) return;
+    const { format, migrations: done, values } = Object(JSON.parse(state)) as Record<string, unknown>;
+    if (typeof format === "number" && format > FORMAT) {
+      throw new Error(`it has the format ${format} of a later release. Upgrade Rollcall on this node`);
+    }
+    const isObject = typeof values === "object" && values !== null && !Array.isArray(values);
+    if (format !== FORMAT || !isObject || !Number.isSafeInteger(done) || (done as number) < 0) {
+      throw new Error('it is not of the form {"format":1,"migrations":0,"values":{…}}');
+    }
+    this.migrations = done as number;
+    if (this.migrations > migrations) {
+      throw new Error(`it has been through ${done} migrations, and this node has ${migrations}. Run the later program`);
+    }
+    for (const [name, stored] of Object.entries(values)) {
+      const value = storedValue(name, stored);
+      this.#values.now.set(name, value);
+      this.bytes += value.bytes;
+    }
+    this.#sealedBytes = this.bytes;
+  }
+
+  get values(): ReadonlyMap<string, StoredValue> {
+    return this.#values.now;
+  }
+
+  get alarms(): ReadonlyMap<string, SetAlarm> {
+    return this.#alarms.now;
+  }
+
+  get sealedAlarms(): StoredAlarm[] {
+    return Array.from(this.#alarms.sealed, ([name, { at }]) => ({ name, at }));
+  }
+
+  /** The sealed alarm that fires first. */
+  get nextAlarm(): readonly [name: string, alarm: SetAlarm] | undefined {
+    let next: [string, SetAlarm] | undefined;
+    for (const entry of this.#alarms.sealed) if (next === undefined || entry[1].nextAt < next[1].nextAt) next = entry;
+    return next;
+  }
+
+  hasDraft(): boolean {
+    return this.#values.before !== undefined || this.#alarms.before !== undefined;
+  }
+
+  putValue(name: string, value: StoredValue | undefined): void {
+    this.bytes += (value?.bytes ?? 0) - (this.values.get(name)?.bytes ?? 0);
+    this.#values.put(name, value);
+  }
+
+  putAlarm(name: string, alarm: SetAlarm | undefined): void {
+    this.#alarms.put(name, alarm);
+  }
+
+  /** Counts a migration as done, in the next write. */
+  migrated(): void {
+    this.migrations++;
+    this.#values.before ??= new Map();
+  }
+
+  undo(): void {
+    this.#values.undo();
+    this.#alarms.undo();
+    this.bytes = this.#sealedBytes;
+  }
+
+  seal(): void {
+    this.#areValuesChanged ||= this.#values.before !== undefined;
+    for (const name of this.#alarms.before?.keys() ?? []) {
+      this.#changedAlarms ??= new Set();
+      this.#changedAlarms.add(name);
+    }
+    this.#values.before = this.#alarms.before = undefined;
+    this.#sealedBytes = this.bytes;
+  }
+
+  /** What was sealed since the last call. */
+  takeChanges(): Pick<RecordWrite, "alarms" | "state"> {
+    const state = this.#areValuesChanged ? this.#state() : undefined;
+    const sealed = this.#changedAlarms && this.#alarms.sealed;
+    const alarms = Array.from(this.#changedAlarms ?? [], (name) => ({ name, at: sealed?.get(name)?.at ?? null }));
+    this.#areValuesChanged = false;
+    this.#changedAlarms = undefined;
+    return { state, alarms };
+  }
+
+  #state(): string | null {
+    let values = "";
+    for (const [name, { stored }] of this.#values.sealed) {
+      values += `${values === "" ? "" : ","}${JSON.stringify(name)}:${JSON.stringify(stored)}`;
+    }
+    return values === "" ? null : `{"format":${FORMAT},"migrations":${this.migrations},"values":{${values}}}`;
+  }
+}

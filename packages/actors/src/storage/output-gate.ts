@@ -1,0 +1,277 @@
+import type { RecordId, RecordWrite } from "@rollcall/core/store";
+import { Refusal } from "../actor-error.js";
+import type { CallEnd } from "../calls/delivery.js";
+import { CallerContext } from "../interception/call-context.js";
+import { inScope, type OutputScope, outputScope } from "../interception/output-scope.js";
+import { snapshot } from "../values/snapshot.js";
+import type { Contents } from "./contents.js";
+import type { StoreQueue, Writer } from "./store-queue.js";
+
+/** The actor of a gate. */
+export interface GateOwner {
+  readonly name: string;
+  /** Undefined without a store. Then a write counts as durable as soon as it is sealed. */
+  readonly queue: StoreQueue | undefined;
+  readonly id: RecordId;
+  readonly shard: number;
+  /** A write that has changed alarms is durable. */
+  alarmsChanged(): void;
+  /** The instance has to stop, because it may differ from its record. */
+  drop(): void;
+}
+
+/** Something that leaves the actor when the writes before it are durable. */
+interface Output {
+  release(): void;
+  fail(error: unknown): void;
+  /** Set if it follows writes of the draft, and fails if they are undone. */
+  isDrafted?: boolean;
+}
+
+/** One call or hook. Its writes are the draft until it ends, or until other work of the actor may have seen them. */
+export class Turn implements CallEnd, OutputScope {
+  isOver = false;
+  readonly gate: OutputGate;
+  readonly #end: CallEnd;
+
+  constructor(gate: OutputGate, end: CallEnd) {
+    this.gate = gate;
+    this.#end = end;
+  }
+
+  succeed(value: unknown): void {
+    const end = this.#end;
+    this.isOver = true;
+    if (this.gate.isOpen()) {
+      end.succeed(value);
+      return;
+    }
+    let held: unknown;
+    try {
+      held = snapshot(value);
+    } catch (error) {
+      // A getter of the result has thrown.
+      this.fail(error);
+      return;
+    }
+    this.gate.hold({ release: () => end.succeed(held), fail: (error) => end.fail(error) });
+  }
+
+  fail(thrown: unknown): void {
+    this.isOver = true;
+    this.gate.undo(this);
+    this.gate.hold({ release: () => this.#end.fail(thrown), fail: (error) => this.#end.fail(error) });
+  }
+
+  send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result> {
+    // A timer or a connection that the actor has created may outlive it, and serve others.
+    if (this.gate.isOpen() || (this.isOver && this.gate.hasEnded)) return inScope(undefined, act, value);
+    const { promise, reject, resolve } = Promise.withResolvers<Result>();
+    const held = snapshot(value);
+    const context = inScope(undefined, () => new CallerContext());
+    const fail = (error: unknown) => {
+      // The caller of the actor gets the error. A message that the actor does not await must not end the process.
+      promise.catch(() => {});
+      reject(error);
+    };
+    this.gate.hold({ release: () => resolve(context.runInAsyncScope(async () => await act(held))), fail }, this);
+    return promise;
+  }
+}
+
+/** Commits the writes of one instance, and holds all that leaves it until they are durable, in order. */
+export class OutputGate implements Writer {
+  readonly contents: Contents;
+  /** Why the instance can neither write nor send any more. */
+  failure: Refusal | undefined;
+  hasEnded = false;
+  readonly #owner: GateOwner;
+  #version: number;
+  /** The call that has written the draft. */
+  #author: Turn | undefined;
+  /** Whether a write has to follow the one in flight, and whether it has to include the draft. */
+  #isDirty = false;
+  #isDraftAwaited = false;
+  #isLast = false;
+  /** What waits for the next write, and for the one in flight. */
+  #next: Output[] = [];
+  #inFlight: { readonly outputs: Output[]; readonly hasAlarms: boolean } | undefined;
+
+  constructor(owner: GateOwner, contents: Contents, version: number) {
+    this.#owner = owner;
+    this.contents = contents;
+    this.#version = version;
+  }
+
+  /** Number of outputs that wait. */
+  get waiting(): number {
+    return this.#next.length + (this.#inFlight?.outputs.length ?? 0);
+  }
+
+  /** Whether all that the actor has written is durable, and nothing waits. */
+  isOpen(): boolean {
+    const isClean = !this.#isDirty && this.#inFlight === undefined && !this.contents.hasDraft();
+    return isClean && this.#next.length === 0 && this.failure === undefined;
+  }
+
+  /** Changes the contents. Outside a call or a hook, nothing would seal the change later. @throws the {@link failure} */
+  write(change: () => void): void {
+    if (this.failure !== undefined) throw this.failure;
+    const author = this.#current();
+    if (author !== this.#author) this.#seal();
+    this.#author = author;
+    change();
+    if (author === undefined) this.#seal();
+  }
+
+  /** Undoes the writes of a call that has thrown. */
+  undo(turn: Turn): void {
+    if (this.#author !== turn || !this.contents.hasDraft()) return;
+    this.contents.undo();
+    this.#author = undefined;
+    if (!this.#isDraftAwaited) return;
+    this.#isDraftAwaited = false;
+    const undone = this.#next.filter(({ isDrafted }) => isDrafted);
+    this.#next = this.#next.filter(({ isDrafted }) => !isDrafted);
+    const why = `${this.#owner.name} has thrown an error, so its writes were undone and what followed them was not sent.`;
+    this.#settle(undone, new Refusal("NOT_CONFIRMED", why));
+  }
+
+  /** @param turn the call that goes on. Its draft is sealed late, so that its writes up to the next `await` stay together */
+  hold(output: Output, turn?: Turn): void {
+    const { queue } = this.#owner;
+    const isAuthor = turn?.isOver === false && turn === this.#author;
+    output.isDrafted = queue !== undefined && isAuthor && this.contents.hasDraft();
+    if (this.failure === undefined && !output.isDrafted) this.#seal();
+    if (this.failure !== undefined) output.fail(this.failure);
+    else if (queue === undefined || this.isOpen()) output.release();
+    else {
+      queue.waiting++;
+      this.#isDraftAwaited ||= output.isDrafted;
+      const needsNext = output.isDrafted || this.#isDirty || this.#next.length > 0;
+      if (needsNext) queue.write(this);
+      (needsNext ? this.#next : this.#inFlight?.outputs)?.push(output);
+    }
+  }
+
+  /** Resolves when the writes so far are durable. */
+  flush(): Promise<void> {
+    return new Promise((release, fail) => this.hold({ release, fail }, this.#current()));
+  }
+
+  /** Runs a hook like a call. */
+  run<Result>(hook: () => Result): Promise<Awaited<Result>> {
+    return new Promise((succeed, fail) => {
+      const turn = new Turn(this, { succeed: succeed as CallEnd["succeed"], fail });
+      inScope(turn, async () => await hook()).then(
+        (value) => turn.succeed(value),
+        (error: unknown) => turn.fail(error),
+      );
+    });
+  }
+
+  /** Makes the next output wait until the store has confirmed that no other instance has loaded the record. */
+  verify(): void {
+    if (this.failure !== undefined || this.#owner.queue === undefined) return;
+    this.#isDirty = true;
+    this.#owner.queue.write(this);
+  }
+
+  /** Runs the last hook. Resolves when the writes are durable or have failed, and an empty record is removed. */
+  async finish(hook: () => unknown): Promise<void> {
+    const { contents } = this;
+    // A failed commit has been logged, and the callers that waited for it were told.
+    const unlessTold = (error: unknown) => (error === this.failure ? undefined : Promise.reject(error));
+    await this.run(hook).catch(unlessTold);
+    // While the store is away, the removal would only delay a move.
+    this.#isLast = contents.values.size + contents.alarms.size === 0 && this.#owner.queue?.problem === undefined;
+    if (this.#isLast) this.verify();
+    const flushed = this.flush();
+    this.failure ??= this.#stopped();
+    await flushed.catch(unlessTold);
+  }
+
+  /** Fails all that waits. Nothing is written afterwards. */
+  end(): void {
+    this.hasEnded = true;
+    this.#fail(this.failure ?? this.#stopped());
+  }
+
+  takeWrite(): RecordWrite | undefined {
+    if (this.#isDraftAwaited) {
+      this.contents.seal();
+      this.#isDraftAwaited = false;
+      this.#isDirty = true;
+    }
+    const outputs = this.#next;
+    this.#next = [];
+    if (!this.#isDirty) return void this.#settle(outputs);
+    this.#isDirty = false;
+    const { alarms, state } = this.contents.takeChanges();
+    const { id, shard } = this.#owner;
+    this.#inFlight = { outputs, hasAlarms: alarms.length > 0 };
+    return {
+      collection: id.collection,
+      key: id.key,
+      version: this.#version,
+      state,
+      alarms,
+      shard,
+      isLast: this.#isLast,
+    };
+  }
+
+  written(): void {
+    const written = this.#inFlight;
+    if (written === undefined) return;
+    this.#version++;
+    if (written.hasAlarms) this.#owner.alarmsChanged();
+    // What an output causes at once, such as a listener's message, joins the list and keeps the order.
+    while (written.outputs.length > 0) this.#settle(written.outputs.splice(0));
+    this.#inFlight = undefined;
+  }
+
+  notWritten(why: string): void {
+    if (this.hasEnded) return;
+    const { name } = this.#owner;
+    const message = `The writes of ${name} were not confirmed; ${why.replace(/\.$/, "")}.`;
+    this.#fail(new Refusal("NOT_CONFIRMED", message, { actor: name }));
+    this.#owner.drop();
+  }
+
+  #current(): Turn | undefined {
+    const scope = outputScope();
+    return scope instanceof Turn && scope.gate === this && !scope.isOver ? scope : undefined;
+  }
+
+  #seal(): void {
+    if (!this.contents.hasDraft()) return;
+    this.contents.seal();
+    this.#author = undefined;
+    if (this.#isDraftAwaited) for (const output of this.#next) output.isDrafted = false;
+    this.#isDraftAwaited = false;
+    if (this.#owner.queue !== undefined) this.verify();
+    else if (this.contents.takeChanges().alarms.length > 0) this.#owner.alarmsChanged();
+  }
+
+  #stopped(): Refusal {
+    const { name } = this.#owner;
+    return new Refusal("NOT_CONFIRMED", `${name} has stopped, so its storage takes no more writes.`, { actor: name });
+  }
+
+  #fail(failure: Refusal): void {
+    const outputs = [...(this.#inFlight?.outputs.splice(0) ?? []), ...this.#next.splice(0)];
+    this.failure = failure;
+    this.#inFlight = undefined;
+    this.#isDirty = this.#isDraftAwaited = false;
+    this.#settle(outputs, failure);
+  }
+
+  #settle(outputs: readonly Output[], failure?: Refusal): void {
+    for (const output of outputs) {
+      (this.#owner.queue as StoreQueue).waiting--;
+      if (failure === undefined) output.release();
+      else output.fail(failure);
+    }
+  }
+}

@@ -1,0 +1,155 @@
+import { types } from "node:util";
+import { describeThrown, describeValue } from "@rollcall/core";
+import { ActorError, Refusal } from "../actor-error.js";
+import type { ActorStorage, TypedStorage } from "../definition/actor-storage.js";
+import type { WireContext } from "../definition/wire-types.js";
+import { fromStored, type Stored, toStored } from "../values/stored-values.js";
+import { setAlarm, storedValue } from "./contents.js";
+import type { OutputGate } from "./output-gate.js";
+import type { StoreQueue } from "./store-queue.js";
+
+/** Limits for the alarms of one actor, which are loaded together. */
+const MAX_ALARMS = 1_000;
+const MAX_ALARM_NAME = 256;
+/** The latest time that a `Date` can have. */
+const LAST_TIME = 8.64e15;
+
+/** What the storages of one type share. */
+export interface StorageRules {
+  readonly wire: WireContext;
+  readonly maxDepth: number;
+  readonly maxBytes: number;
+  readonly queue: StoreQueue | undefined;
+}
+
+type Writable = Pick<OutputGate, "contents" | "flush" | "write">;
+
+/** `this.context.storage`. Checks what the program passes, and converts values. */
+export class StorageHandle implements ActorStorage {
+  readonly #gate: Writable;
+  readonly #rules: StorageRules;
+  readonly #actor: string;
+  readonly #hasOnAlarm: boolean;
+
+  constructor(gate: Writable, rules: StorageRules, actor: string, hasOnAlarm: boolean) {
+    this.#gate = gate;
+    this.#rules = rules;
+    this.#actor = actor;
+    this.#hasOnAlarm = hasOnAlarm;
+  }
+
+  get<Value>(name: string): Value | undefined {
+    const value = this.#gate.contents.values.get(name);
+    if (value === undefined) return void checkName(name);
+    try {
+      return fromStored(this.#rules.wire, value.stored) as Value;
+    } catch (cause) {
+      if (this.#rules.queue !== undefined) this.#rules.queue.refusals.unreadable++;
+      const message = `The value ${JSON.stringify(name)} of ${this.#actor} cannot be read: ${describeThrown(cause)}.`;
+      throw new ActorError("UNDECODABLE", message, { actor: this.#actor, cause });
+    }
+  }
+
+  set(name: string, given: unknown): void {
+    const { maxBytes, queue } = this.#rules;
+    const { contents } = this.#gate;
+    checkName(name);
+    if (queue === undefined) {
+      const advice = "Host its type with the option store, or keep the value in a field and return it from onPassivate";
+      throw new ActorError("INVALID_OPTION", `${this.#actor} has no store for values. ${advice}.`);
+    }
+    if (given === undefined) return void this.delete(name);
+    const value = storedValue(name, this.#encode(name, given));
+    const bytes = contents.bytes + value.bytes - (contents.values.get(name)?.bytes ?? 0);
+    // A state from before a lower limit can still shrink.
+    if (bytes > maxBytes && bytes > contents.bytes) {
+      const size = `With ${JSON.stringify(name)}, the values of ${this.#actor} would have ${bytes} bytes`;
+      throw this.#tooLarge(`${size}, and maxStorageBytes allows ${maxBytes}. Keep less in one actor, or raise it.`);
+    }
+    this.#gate.write(() => contents.putValue(name, value));
+  }
+
+  delete(name: string): boolean {
+    const { contents } = this.#gate;
+    checkName(name);
+    if (!contents.values.has(name)) return false;
+    this.#gate.write(() => contents.putValue(name, undefined));
+    return true;
+  }
+
+  names(): string[] {
+    return [...this.#gate.contents.values.keys()].sort();
+  }
+
+  clear(): void {
+    const { contents } = this.#gate;
+    this.#gate.write(() => {
+      for (const name of [...contents.values.keys()]) contents.putValue(name, undefined);
+      for (const name of [...contents.alarms.keys()]) contents.putAlarm(name, undefined);
+    });
+  }
+
+  flush(): Promise<void> {
+    const flushed = this.#gate.flush();
+    // The caller of the actor gets the error, too. A flush that the actor does not await must not end the process.
+    flushed.catch(() => {});
+    return flushed;
+  }
+
+  setAlarm(name: string, time: number | Date): void {
+    const { contents } = this.#gate;
+    const at = types.isDate(time) ? time.getTime() : time;
+    if (typeof name !== "string" || name === "" || name.length > MAX_ALARM_NAME || /[\0\p{Surrogate}]/u.test(name)) {
+      const wanted = `1 to ${MAX_ALARM_NAME} characters, without U+0000 and lone surrogates`;
+      throw new ActorError("INVALID_OPTION", `The name of an alarm is ${describeValue(name)}; it needs ${wanted}.`);
+    }
+    if (typeof at !== "number" || !(Math.abs(at) <= LAST_TIME)) {
+      const wanted = "a Date or milliseconds since 1970, such as this.context.now() + 60_000";
+      throw new ActorError("INVALID_OPTION", `The time of the alarm ${name} is ${describeValue(at)}; pass ${wanted}.`);
+    }
+    if (!this.#hasOnAlarm) {
+      throw new ActorError("INVALID_ACTOR", `${this.#actor} sets an alarm, but has no method onAlarm(name).`);
+    }
+    if (contents.alarms.size >= MAX_ALARMS && !contents.alarms.has(name)) {
+      throw this.#tooLarge(`${this.#actor} has ${MAX_ALARMS} alarms, and can have no more. Use one entity for each.`);
+    }
+    this.#gate.write(() => contents.putAlarm(name, setAlarm(Math.max(0, Math.ceil(at)))));
+  }
+
+  getAlarm(name: string): number | undefined {
+    return this.#gate.contents.alarms.get(name)?.at;
+  }
+
+  deleteAlarm(name: string): boolean {
+    const { contents } = this.#gate;
+    if (!contents.alarms.has(name)) return false;
+    this.#gate.write(() => contents.putAlarm(name, undefined));
+    return true;
+  }
+
+  as<Values extends object>(): TypedStorage<Values> {
+    return this as unknown as TypedStorage<Values>;
+  }
+
+  #encode(name: string, value: unknown): Stored {
+    try {
+      return toStored(this.#rules.wire, value, this.#rules.maxDepth);
+    } catch (cause) {
+      const message = `${this.#actor} cannot store ${JSON.stringify(name)}: ${describeThrown(cause)}.`;
+      throw new Refusal("NOT_SENDABLE", message, { actor: this.#actor, cause });
+    }
+  }
+
+  #tooLarge(message: string): Refusal {
+    if (this.#rules.queue !== undefined) this.#rules.queue.refusals.tooLarge++;
+    return new Refusal("TOO_LARGE", message, { actor: this.#actor });
+  }
+}
+
+function checkName(name: unknown): void {
+  if (typeof name === "string") return;
+  throw new ActorError(
+    "INVALID_OPTION",
+    `The name of a stored value is ${describeValue(name)}; it has to be a string.`,
+  );
+}

@@ -1,0 +1,238 @@
+import { describeThrown, isDiscoveryError, type Timer } from "@rollcall/core";
+import {
+  defineStore,
+  type RecordId,
+  type RecordWrite,
+  type Store,
+  type StoredRecord,
+  type StoreRequest,
+} from "@rollcall/core/store";
+import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
+import type { StoreExplanation } from "../definition/actor-storage.js";
+
+/** Limits of one request. A single state can be larger. */
+const BATCH_ENTRIES = 1_000;
+const BATCH_BYTES = 8 * 1024 * 1024;
+/** The sizes of states are unknown before they are loaded, so claims begin with so many, and follow the last sizes. */
+const FIRST_CLAIMS = 32;
+/** Minimum time between two warnings of one kind, in milliseconds. */
+const WARN_EVERY_MS = 60_000;
+
+/** An actor that has something to write. */
+export interface Writer {
+  /** Undefined if nothing is left to write. Otherwise exactly one of the other methods follows. */
+  takeWrite(): RecordWrite | undefined;
+  written(): void;
+  /** @param why as part of a sentence */
+  notWritten(why: string): void;
+}
+
+interface Claim extends PromiseWithResolvers<StoredRecord> {
+  readonly id: RecordId;
+}
+
+/**
+ * The requests of one node to one store. One claim and one commit are in flight; the next ones take all that has gathered
+ * meanwhile. So there is no timer to tune: a lone write waits for nothing, and many writes share a commit.
+ */
+export class StoreQueue {
+  /** Number of responses and messages that wait for a commit. */
+  waiting = 0;
+  /** The error of the last request, until one succeeds. */
+  problem: string | undefined;
+  readonly refusals = { fenced: 0, tooLarge: 0, congested: 0, unreadable: 0 };
+  readonly #totals = { loads: 0, commits: 0, writes: 0, bytes: 0, commitMs: 0, failures: 0 };
+  readonly #store: Store;
+  readonly #node: Pick<ActorRuntimeContext, "clock" | "logger">;
+  readonly #stopping = new AbortController();
+  readonly #claims = new Set<Claim>();
+  readonly #writers = new Set<Writer>();
+  /** Set from when a request is scheduled until it has ended. */
+  #claiming: Timer | undefined;
+  #committing: Timer | undefined;
+  #claimsAtOnce = FIRST_CLAIMS;
+  readonly #warnedAt = new Map<string, number>();
+  #hasWarned = false;
+
+  constructor(store: Store, node: Pick<ActorRuntimeContext, "clock" | "logger">) {
+    this.#node = node;
+    // The result of `defineStore` has its timeouts and checks already.
+    this.#store =
+      "timeoutMs" in store && Object.hasOwn(store, Symbol.asyncDispose)
+        ? store
+        : defineStore({
+            name: store.name,
+            clock: node.clock,
+            claim: (ids, request) => store.claim(ids, request),
+            commit: (writes, request) => store.commit(writes, request),
+            due: (query, request) => store.due(query, request),
+            keys: (query, request) => store.keys(query, request),
+          });
+  }
+
+  get name(): string {
+    return this.#store.name;
+  }
+
+  /** Aborts when the system stops. */
+  get stopped(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  claim(id: RecordId): Promise<StoredRecord> {
+    const claim = { ...Promise.withResolvers<StoredRecord>(), id };
+    if (this.#isStopped) claim.reject(this.#stopping.signal.reason);
+    else this.#claims.add(claim);
+    this.#claimSoon();
+    return claim.promise;
+  }
+
+  /** The writer is asked for its write when the next commit begins. */
+  write(writer: Writer): void {
+    this.#writers.add(writer);
+    this.#commitSoon();
+  }
+
+  /** Makes one request, and notes whether the store works. */
+  async ask<Result>(request: (store: Store, request: StoreRequest) => Promise<Result>): Promise<Result> {
+    const { name } = this.#store;
+    try {
+      const result = await request(this.#store, { signal: this.#stopping.signal });
+      if (this.#hasWarned) this.#node.logger.info({ store: name }, "the store works again");
+      this.#hasWarned = false;
+      this.problem = undefined;
+      return result;
+    } catch (err) {
+      if (this.#isStopped) throw err;
+      this.#totals.failures++;
+      this.problem = describeThrown(err);
+      if (this.#warn({ err }, "a request to the store failed, so calls that need it fail")) this.#hasWarned = true;
+      throw err;
+    }
+  }
+
+  explain(): StoreExplanation {
+    const { problem, refusals, waiting } = this;
+    return { name: this.#store.name, ...this.#totals, refusals: { ...refusals }, waiting, problem };
+  }
+
+  stop(): void {
+    this.#stopping.abort(new Error("the system has shut down"));
+    this.#claiming?.cancel();
+    this.#committing?.cancel();
+    for (const { reject } of this.#claims) reject(this.#stopping.signal.reason);
+    this.#claims.clear();
+    this.#writers.clear();
+  }
+
+  get #isStopped(): boolean {
+    return this.#stopping.signal.aborted;
+  }
+
+  /** At the end of the turn, so that the calls of one turn share a request. */
+  #claimSoon(): void {
+    if (this.#claims.size > 0) this.#claiming ??= this.#node.clock.schedule(0, () => void this.#claim());
+  }
+
+  #commitSoon(): void {
+    if (this.#committing !== undefined || this.#writers.size === 0 || this.#isStopped) return;
+    this.#committing = this.#node.clock.schedule(0, () => void this.#commit());
+  }
+
+  async #claim(): Promise<void> {
+    const batch = new Map<string, Claim>();
+    for (const claim of this.#claims) {
+      // An instance that was given up may still wait for the same record.
+      const name = `${claim.id.collection} ${claim.id.key}`;
+      if (batch.has(name)) continue;
+      this.#claims.delete(claim);
+      if (batch.set(name, claim).size >= this.#claimsAtOnce) break;
+    }
+    const claims = [...batch.values()];
+    const ids = claims.map(({ id }) => id);
+    try {
+      const records = await this.ask((store, request) => store.claim(ids, request));
+      const bytes = records.reduce((sum, { state }) => sum + (state?.length ?? 0), 1);
+      const fitting = Math.ceil((BATCH_BYTES * records.length) / bytes);
+      this.#claimsAtOnce = Math.min(fitting, Math.max(FIRST_CLAIMS, 4 * records.length), BATCH_ENTRIES);
+      this.#totals.loads += records.length;
+      for (const [at, record] of records.entries()) claims[at]?.resolve(record);
+    } catch (error) {
+      if (isTimeout(error)) this.#claimsAtOnce = Math.ceil(claims.length / 4);
+      for (const { reject } of [...claims, ...takeAfter(error, this.#claims)]) reject(error);
+    }
+    this.#claiming = undefined;
+    this.#claimSoon();
+  }
+
+  async #commit(): Promise<void> {
+    const writers: Writer[] = [];
+    const writes: RecordWrite[] = [];
+    let bytes = 0;
+    for (const writer of this.#writers) {
+      this.#writers.delete(writer);
+      const write = writer.takeWrite();
+      if (write === undefined) continue;
+      writers.push(writer);
+      bytes += Buffer.byteLength(write.state ?? "");
+      for (const { name } of write.alarms) bytes += write.key.length + name.length;
+      if (writes.push(write) >= BATCH_ENTRIES || bytes >= BATCH_BYTES) break;
+    }
+    if (writes.length > 0) await this.#send(writers, writes, bytes);
+    this.#committing = undefined;
+    this.#commitSoon();
+  }
+
+  async #send(writers: readonly Writer[], writes: readonly RecordWrite[], bytes: number): Promise<void> {
+    const { clock } = this.#node;
+    const begunAt = clock.now();
+    let results: readonly string[];
+    try {
+      results = await this.ask((store, request) => store.commit(writes, request));
+    } catch (error) {
+      const why = `they may be stored or not: ${describeThrown(error)}`;
+      for (const writer of [...writers, ...takeAfter(error, this.#writers)]) writer.notWritten(why);
+      return;
+    }
+    const totals = this.#totals;
+    totals.commits++;
+    totals.writes += writes.length;
+    totals.bytes += bytes;
+    totals.commitMs += clock.now() - begunAt;
+    for (const [at, writer] of writers.entries()) {
+      if (results[at] === "ok") writer.written();
+      else this.#fenced(writer, writes[at] as RecordWrite);
+    }
+  }
+
+  #fenced(writer: Writer, { collection, key }: RecordWrite): void {
+    this.refusals.fenced++;
+    const advice = "Expect this after a partition or a pause; otherwise, look for a second cluster of the same name";
+    this.#warn(
+      { collection, key },
+      `another instance has loaded the state of an actor, so this one restarts. ${advice}`,
+    );
+    writer.notWritten("another instance has loaded its state. The next call starts it again");
+  }
+
+  /** @returns whether the warning was due */
+  #warn(details: object, message: string): boolean {
+    const now = this.#node.clock.now();
+    if (now < (this.#warnedAt.get(message) ?? -Infinity) + WARN_EVERY_MS) return false;
+    this.#warnedAt.set(message, now);
+    this.#node.logger.warn({ store: this.#store.name, ...details }, message);
+    return true;
+  }
+}
+
+function isTimeout(error: unknown): boolean {
+  return isDiscoveryError(error) && error.code === "TIMED_OUT";
+}
+
+/** What waits behind a request that has timed out fails with it. Otherwise the waits of a stalled store would add up. */
+function takeAfter<Entry>(error: unknown, waiting: Set<Entry>): Entry[] {
+  if (!isTimeout(error)) return [];
+  const entries = [...waiting];
+  waiting.clear();
+  return entries;
+}

@@ -1,0 +1,141 @@
+import { detached, wallTime } from "@rollcall/core";
+import type { RecordId, StoredRecord } from "@rollcall/core/store";
+import { Refusal } from "../actor-error.js";
+import type { CallEnd } from "../calls/delivery.js";
+import type { ActorStorage } from "../definition/actor-storage.js";
+import type { ActorCell } from "../lifecycle/actor-cell.js";
+import type { ActorServices } from "../lifecycle/actor-services.js";
+import type { CellStorage } from "../lifecycle/cell-storage.js";
+import { snapshot } from "../values/snapshot.js";
+import type { Waking } from "./alarm-timers.js";
+import { Contents } from "./contents.js";
+import type { NodeStorage } from "./node-storage.js";
+import { type GateOwner, OutputGate, Turn } from "./output-gate.js";
+import { StorageHandle, type StorageRules } from "./storage-handle.js";
+import type { StoreQueue } from "./store-queue.js";
+
+/** Maximum number of responses and messages of one node that wait for one store. */
+const MAX_WAITING = 100_000;
+/** Pauses before an `onAlarm` that has thrown is called again, in milliseconds. */
+const FIRST_RETRY_MS = 1_000;
+export const LAST_RETRY_MS = 60_000;
+
+export interface AlarmHook {
+  onAlarm?(name: string): unknown;
+}
+
+/** What the instances of one type share. */
+export interface StoredType extends StorageRules {
+  readonly services: ActorServices;
+  readonly node: NodeStorage;
+  readonly migrations: readonly ((storage: ActorStorage) => unknown)[];
+  alarmsChanged(instance: StoredInstance): void;
+  /** Stops the instance after its current call, without a state for the next one. */
+  drop(instance: StoredInstance): void;
+}
+
+/** The storage of one running singleton or entity, as its cell, its hooks and its alarms use it. */
+export class StoredInstance implements CellStorage, GateOwner {
+  readonly id: RecordId;
+  readonly shard: number;
+  readonly gate: OutputGate;
+  readonly handle: ActorStorage;
+  readonly cell: ActorCell;
+  readonly #type: StoredType;
+  /** `NodeStorage.doubts` when the store last confirmed this instance. */
+  #doubts: number;
+
+  /** @throws Error if the state cannot be read */
+  constructor(type: StoredType, cell: ActorCell, actor: AlarmHook, id: RecordId, shard: number, record: StoredRecord) {
+    this.id = id;
+    this.shard = shard;
+    this.cell = cell;
+    this.#type = type;
+    this.#doubts = type.node.doubts;
+    this.gate = new OutputGate(this, new Contents(record, type.migrations.length), record.version);
+    this.handle = new StorageHandle(this.gate, type, cell.name, typeof actor.onAlarm === "function");
+  }
+
+  get name(): string {
+    return this.cell.name;
+  }
+
+  get queue(): StoreQueue | undefined {
+    return this.#type.queue;
+  }
+
+  get nextAlarm(): Waking | undefined {
+    return this.gate.contents.nextAlarm?.[1];
+  }
+
+  /** Runs the migrations that the values have not been through. All of them are one write. */
+  async migrate(): Promise<void> {
+    const { contents } = this.gate;
+    const pending = this.#type.migrations.slice(contents.migrations);
+    if (pending.length === 0) return;
+    // A gate without a store, so that nothing of an unfinished migration can be committed.
+    const drafting = { contents, write: (change: () => void) => change(), flush: async () => {} };
+    for (const migration of pending) {
+      await migration(new StorageHandle(drafting, this.#type, this.name, true));
+      contents.migrated();
+    }
+    this.gate.write(() => {});
+  }
+
+  arrives(): void {
+    const { doubts } = this.#type.node;
+    if (this.#doubts === doubts || this.queue === undefined) return;
+    this.#doubts = doubts;
+    this.gate.verify();
+    // Calls wait in the mailbox meanwhile, so the next instance can handle them if this one is out of date.
+    const invoke = () => this.gate.flush();
+    this.cell.notify({ method: "a check of its state", isPersonal: true, bytes: 0, invoke, succeed() {}, fail() {} });
+  }
+
+  begin(end: CallEnd): Turn | null {
+    const { queue } = this;
+    const { mailboxSize } = this.#type.services.node.settings;
+    if (queue === undefined || queue.waiting < Math.min(mailboxSize, MAX_WAITING)) return new Turn(this.gate, end);
+    if (queue.waiting < MAX_WAITING && this.gate.waiting < mailboxSize) return new Turn(this.gate, end);
+    queue.refusals.congested++;
+    const waiting =
+      queue.waiting < MAX_WAITING ? `${this.gate.waiting} responses of ${this.name}` : `${queue.waiting} responses`;
+    end.fail(
+      new Refusal("STORE_UNAVAILABLE", `${waiting} wait for ${queue.name}, which is too slow.`, { actor: this.name }),
+    );
+    return null;
+  }
+
+  pass<Value>(value: Value): Value | Promise<Value> {
+    if (this.gate.isOpen()) return value;
+    const held = snapshot(value);
+    return detached(() => this.gate.flush()).then(() => held);
+  }
+
+  /** Calls `onAlarm` for the first alarm, if that is due. Must run in a {@link Turn}. @returns its name */
+  async fire(actor: AlarmHook, onFailure: (alarm: string, error: unknown) => void): Promise<string | undefined> {
+    const { clock } = this.#type.services.node;
+    const { contents } = this.gate;
+    const [name, alarm] = contents.nextAlarm ?? [];
+    if (name === undefined || alarm === undefined || alarm.nextAt > wallTime(clock)) return undefined;
+    try {
+      if (actor.onAlarm === undefined) throw new Error("the class has no method onAlarm(name)");
+      await actor.onAlarm(name);
+    } catch (error) {
+      if (this.gate.failure !== undefined) throw error;
+      alarm.nextAt = wallTime(clock) + Math.min(FIRST_RETRY_MS * 2 ** alarm.failures++, LAST_RETRY_MS);
+      onFailure(name, error);
+      throw error;
+    }
+    if (contents.alarms.get(name) === alarm) this.handle.deleteAlarm(name);
+    return name;
+  }
+
+  alarmsChanged(): void {
+    this.#type.alarmsChanged(this);
+  }
+
+  drop(): void {
+    this.#type.drop(this);
+  }
+}

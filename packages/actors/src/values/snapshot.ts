@@ -1,0 +1,51 @@
+import { types } from "node:util";
+
+/** Deeper parts stay shared. */
+const LEVELS = 100;
+
+/**
+ * Copies a value that is sent later, so that it does not show what its actor changes meanwhile. Objects of the
+ * program's classes are shared, because a copy would lose their private fields.
+ */
+export function snapshot<Value>(value: Value): Value {
+  return typeof value === "object" && value !== null ? (copy(value, new Map(), LEVELS) as Value) : value;
+}
+
+function copy(value: unknown, copies: Map<object, unknown>, levels: number): unknown {
+  if (typeof value !== "object" || value === null || levels === 0 || types.isProxy(value)) return value;
+  const known = copies.get(value);
+  if (known !== undefined) return known;
+  const part = (each: unknown) => copy(each, copies, levels - 1);
+  const keep = <Copy>(made: Copy) => {
+    copies.set(value, made);
+    return made;
+  };
+  switch (Object.getPrototypeOf(value)) {
+    case Array.prototype: {
+      const made = keep<unknown[]>([]);
+      for (const each of value as unknown[]) made.push(part(each));
+      return made;
+    }
+    case Object.prototype: {
+      const made = keep<Record<string, unknown>>({ ...value });
+      for (const key of Object.keys(made)) made[key] = part(made[key]);
+      return made;
+    }
+    case Map.prototype: {
+      const made = keep(new Map());
+      for (const [key, each] of value as Map<unknown, unknown>) made.set(key, part(each));
+      return made;
+    }
+    case Set.prototype: {
+      const made = keep(new Set());
+      for (const each of value as Set<unknown>) made.add(part(each));
+      return made;
+    }
+    case Date.prototype:
+      return keep(new Date(Number(value)));
+    case Buffer.prototype:
+      return keep(Buffer.from(value as Buffer));
+    default:
+      return types.isTypedArray(value) ? keep(value.slice()) : value;
+  }
+}

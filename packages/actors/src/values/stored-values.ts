@@ -1,0 +1,155 @@
+import { types } from "node:util";
+import { describeThrown } from "@rollcall/core";
+import { ActorError } from "../actor-error.js";
+import { isActorRef, shapeOf } from "../definition/reference.js";
+import type { WireContext } from "../definition/wire-types.js";
+import { findObstacle } from "./find-obstacle.js";
+import { isBinary, sendable, TYPED_ARRAYS } from "./special-values.js";
+
+/**
+ * A value as a store keeps it: JSON, in which `{ "$": type, "value": … }` stands for what JSON lacks. Every later
+ * version has to read this form; see docs/reference/stored-form.md.
+ */
+export type Stored = null | boolean | number | string | readonly Stored[] | { readonly [key: string]: Stored };
+
+type Fields = Record<string, unknown>;
+
+const ERRORS = new Map<string, ErrorConstructor>(
+  [Error, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError].map((type) => [type.name, type]),
+);
+
+/** Shares nothing with the value but strings. @throws ActorError `NOT_SENDABLE` */
+export function toStored(context: WireContext, value: unknown, maxDepth: number): Stored {
+  try {
+    return encode(context, value, maxDepth);
+  } catch (cause) {
+    throw new ActorError("NOT_SENDABLE", findObstacle(value, context.types) ?? describeThrown(cause), { cause });
+  }
+}
+
+function encode(context: WireContext, value: unknown, levels: number): Stored {
+  if (typeof value === "string" || typeof value === "boolean" || value === null) return value;
+  if (typeof value === "number") {
+    if (Object.is(value, -0)) return tagged("Number", "-0");
+    return Number.isFinite(value) ? value : tagged("Number", String(value));
+  }
+  if (value === undefined) return { $: "undefined" };
+  if (typeof value === "bigint") return tagged("BigInt", String(value));
+  if (typeof value !== "object") throw new Error(`a ${typeof value} cannot be sent`);
+  if (isBinary(value)) return encodeBinary(value);
+  if (levels === 0) throw new Error("it is nested more deeply than settings.actors.maxDepth allows");
+  const part = (each: unknown) => encode(context, each, levels - 1);
+  if (Object.getPrototypeOf(value) === Object.prototype) return encodeFields(value as Fields, part);
+  if (isActorRef(value)) return { $: "Actor", value: String(value), methods: shapeOf(value).key };
+  const type = context.types.of(value);
+  if (type !== undefined) return { $: "Type", name: type.name, value: part(type.encode(value)) };
+  if (Array.isArray(value)) return Array.from(value, part);
+  const sent = sendable(value);
+  if (typeof sent !== "object" || sent === null) return part(sent);
+  if (sent instanceof Date) return tagged("Date", sent.toJSON());
+  if (sent instanceof RegExp) return { $: "RegExp", value: sent.source, flags: sent.flags };
+  if (sent instanceof Set) return tagged("Set", Array.from(sent, part));
+  if (sent instanceof Error) {
+    const { cause, errors, message, name } = sent as Partial<AggregateError>;
+    const fields = { name, message, ...(cause !== undefined && { cause }), ...(Array.isArray(errors) && { errors }) };
+    return tagged("Error", part(fields));
+  }
+  if (hasToJson(sent) && sent.constructor !== Map) return part(sent.toJSON());
+  if (!(sent instanceof Map)) return encodeFields(sent as Fields, part);
+  const entries = Array.from(sent, (entry) => entry.map(part));
+  return tagged("Map", entries);
+}
+
+function hasToJson(value: object): value is { toJSON(): unknown } {
+  return typeof Reflect.get(value, "toJSON") === "function";
+}
+
+function tagged(type: string, value: Stored): Stored {
+  return { $: type, value };
+}
+
+function encodeFields(value: Fields, part: (value: unknown) => Stored): Stored {
+  const fields = mapFields(value, part);
+  return Object.hasOwn(fields, "$") ? tagged("Object", fields) : fields;
+}
+
+function encodeBinary(value: ArrayBuffer | ArrayBufferView): Stored {
+  const [buffer, offset] = ArrayBuffer.isView(value) ? [value.buffer, value.byteOffset] : [value, 0];
+  const type = Buffer.isBuffer(value) ? "Buffer" : String(Reflect.get(value, Symbol.toStringTag));
+  if (types.isTypedArray(value) && type !== "Buffer" && !TYPED_ARRAYS.includes(type)) {
+    throw new Error(`a ${type} cannot be sent; make it a Float32Array`);
+  }
+  return tagged(type, Buffer.from(buffer, offset, value.byteLength).toString("base64"));
+}
+
+function mapFields<From, To>(from: Record<string, From>, convert: (value: From) => To): Record<string, To> {
+  const to: Record<string, To> = {};
+  for (const key of Object.keys(from)) {
+    if (key === "__proto__") throw new Error("an object has a key called __proto__");
+    to[key] = convert(from[key] as From);
+  }
+  return to;
+}
+
+/** Creates the value anew. @throws Error if this node does not know one of its types */
+export function fromStored(context: WireContext, stored: Stored): unknown {
+  if (typeof stored !== "object" || stored === null) return stored;
+  const part = (each: Stored) => fromStored(context, each);
+  if (Array.isArray(stored)) return stored.map(part);
+  if (!Object.hasOwn(stored, "$")) return mapFields(stored as Record<string, Stored>, part);
+  const {
+    $: type,
+    flags,
+    methods,
+    name,
+    value,
+  } = stored as Record<"$" | "flags" | "methods" | "name" | "value", never>;
+  switch (type as string) {
+    case "undefined":
+      return undefined;
+    case "Number":
+      return Number(value);
+    case "BigInt":
+      return BigInt(value);
+    case "Date":
+      return new Date(value ?? Number.NaN);
+    case "RegExp":
+      return new RegExp(value, flags);
+    case "Set":
+      return new Set(part(value) as unknown[]);
+    case "Map":
+      return new Map(part(value) as [unknown, unknown][]);
+    case "Object":
+      return mapFields(value, part);
+    case "Error":
+      return toError(part(value) as AggregateError);
+    case "Actor":
+      return context.toRef(value, methods);
+    case "Type": {
+      const known = context.types.named(name);
+      if (known !== undefined) return known.decode(part(value));
+      throw new Error(`the type ${JSON.stringify(name)} is missing in settings.actors.types of this node`);
+    }
+    default:
+      return toBinary(type, value);
+  }
+}
+
+function toError({ errors, message, name, ...options }: AggregateError): Error {
+  const error =
+    errors === undefined
+      ? new (ERRORS.get(name) ?? Error)(message, options)
+      : new AggregateError(errors, message, options);
+  return error.name === name ? error : Object.assign(error, { name });
+}
+
+function toBinary(type: string, base64: string): unknown {
+  if (!["Buffer", "ArrayBuffer", "DataView", ...TYPED_ARRAYS].includes(type)) {
+    throw new Error(`${JSON.stringify(type)} is not a type of the stored form`);
+  }
+  const bytes = Buffer.from(base64, "base64");
+  if (type === "Buffer") return bytes;
+  // A copy, because small buffers share their memory.
+  const { buffer } = new Uint8Array(bytes);
+  return type === "ArrayBuffer" ? buffer : new (Reflect.get(globalThis, type) as DataViewConstructor)(buffer);
+}

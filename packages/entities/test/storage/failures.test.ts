@@ -1,0 +1,286 @@
+import { isSafeToRepeat } from "@rollcall/cluster/actors";
+import { sleep } from "@rollcall/core";
+import type { Store } from "@rollcall/core/store";
+import { describe, expect, it } from "vitest";
+import { codeOf } from "../support/rude-world.js";
+import { Box, keysUpTo, StoredWorld, storeOf } from "../support/stored-world.js";
+
+const stateOf = (values: object, migrations = 0) => JSON.stringify({ format: 1, migrations, values });
+
+describe("an entity with a store", () => {
+  it("goes on from the stored state when a write has succeeded and its response was lost (orleans 6128)", async () => {
+    await using world = new StoredWorld();
+    const box = (await world.add()).boxes.get("a");
+    await world.outcome(box.add());
+    world.store.loseResponses(1);
+    const error = await world.clock.settle(box.add().catch((error: unknown) => error));
+    expect([codeOf(error), isSafeToRepeat(error)]).toEqual(["NOT_CONFIRMED", false]);
+    world.store.recover();
+    expect(await world.outcome(box.add())).toBe(3);
+  });
+
+  it("is not wedged after a conflict: it loads again, and the calls that waited succeed (orleans 4697, actor-ts 963)", async () => {
+    await using world = new StoredWorld();
+    const node = await world.add();
+    const box = node.boxes.get("a");
+    await world.outcome(box.add());
+    await world.plant("a", stateOf({ count: 100 }));
+    const slow = world.call(box, (_, { clock }) => sleep(clock, 500));
+    await world.outcome(slow);
+    const calls = [box.add(), world.call(box, (_, { clock }) => sleep(clock, 500)), box.add()];
+    const outcomes = await world.outcome(Promise.all(calls.map((call) => call.catch(codeOf))));
+    expect(outcomes).toEqual(["NOT_CONFIRMED", "NOT_CONFIRMED", 101]);
+    expect(storeOf(node).refusals.fenced).toBe(1);
+  });
+
+  it("hands no state of onPassivate to its next instance after a failed commit", async () => {
+    await using world = new StoredWorld();
+    let passivations = 0;
+    world.onPassivate = () => passivations++;
+    const box = (await world.add()).boxes.get("a");
+    await world.outcome(box.add());
+    world.store.fail();
+    await world.outcome(box.add());
+    world.store.recover();
+    expect([await world.outcome(box.add()), passivations]).toEqual([2, 0]);
+  });
+
+  it("has nothing cached when it moves from A to B and back (dapr/dotnet-sdk 986)", async () => {
+    await using world = new StoredWorld();
+    const box = (await world.add()).boxes.get("a");
+    await world.outcome(box.add());
+    const other = await world.add();
+    await world.outcome(box.add());
+    await world.clock.settle(other.system.shutdown());
+    expect([await world.outcome(box.add()), world.starts]).toEqual([3, ["a", "a", "a"]]);
+  });
+
+  it("finishes a method during which it has to move, and stores its writes (dapr 4768)", async () => {
+    await using world = new StoredWorld();
+    const box = (await world.add()).boxes.get("a");
+    const call = world.call(box, async (storage, { clock }) => {
+      await sleep(clock, 3_000);
+      storage.set("count", 41);
+      return "done";
+    });
+    await world.add();
+    expect([await world.outcome(call), await world.outcome(box.add())]).toEqual(["done", 42]);
+  });
+
+  it("can be written again after it was cleared and removed (pekko-persistence-r2dbc 85, orleans 4053)", async () => {
+    await using world = new StoredWorld({ idleMs: 1_000 });
+    const box = (await world.add()).boxes.get("a");
+    for (const idleMs of [0, 3_000]) {
+      await world.outcome(box.add(5));
+      await world.run(box, (storage) => storage.clear());
+      await world.clock.advance(idleMs);
+      expect(world.stored("a")).toBeUndefined();
+      expect(await world.outcome(box.add())).toBe(1);
+    }
+  });
+
+  it("confirms nothing when its frozen node thaws after another one has loaded the state", async () => {
+    await using world = new StoredWorld();
+    const [first] = [await world.add(), await world.add()];
+    const frozen = await world.add();
+    await world.outcome(frozen.boxes.get("a").add(10));
+    let late: Promise<unknown> | undefined;
+    world.clockOf(frozen.system).schedule(0, () => {
+      late = frozen.boxes.get("a").add(1_000).catch(codeOf);
+    });
+    world.pause(frozen.system, 20_000);
+    await world.clock.advance(19_000);
+    expect(await world.outcome(first.boxes.get("a").add(0))).toBe(10);
+    await world.clock.advance(10_000);
+    expect(await late).toBeTypeOf("string");
+    expect(await world.outcome(first.boxes.get("a").add(0))).toBe(10);
+    expect(world.stored("a")).toEqual({ count: 10 });
+  });
+
+  it("loses no write of either side of a partition, and reads none that is out of date afterwards", async () => {
+    await using world = new StoredWorld({}, { discovery: true });
+    const nodes = [await world.add(), await world.add()];
+    const [left, right] = nodes.map(({ boxes }) => boxes.get("a"));
+    world.network.partition(...nodes.map(({ system }) => [system.cluster.self.host]));
+    await world.clock.advance(60_000);
+    const outcomes: unknown[] = [];
+    for (const box of [left, right, left, left, right, right]) outcomes.push(await world.outcome(box!.add()));
+    expect(outcomes).toEqual([1, 2, "NOT_CONFIRMED", 3, "NOT_CONFIRMED", 4]);
+    world.kill(nodes[1]!.system);
+    world.network.heal();
+    await world.join([await world.start()], nodes[0]!.system);
+    expect(await world.outcome(left!.add(0))).toBe(4);
+  });
+});
+
+describe("a state that cannot be read (orleans 713)", () => {
+  it.each([
+    ["{", "JSON"],
+    ["[]", "is not of the form"],
+    ['{"format":2}', "format 2 of a later release"],
+    [stateOf({ count: 1 }, 3), "has been through 3 migrations, and this node has 0"],
+  ])("%s fails its key alone, and is never overwritten", async (state, why) => {
+    await using world = new StoredWorld({ idleMs: 1_000 });
+    const node = await world.add();
+    await world.plant("bad", state);
+    const [bad, good] = [node.boxes.get("bad").add(), node.boxes.get("good").add()];
+    await expect(world.clock.settle(bad)).rejects.toMatchObject({
+      code: "UNDECODABLE",
+      message: expect.stringContaining(why),
+    });
+    expect(await world.outcome(good)).toBe(1);
+    await world.clock.advance(5_000);
+    expect(world.store.read({ collection: "simulated/box", key: "bad" })?.state).toBe(state);
+    expect([world.starts, storeOf(node).refusals.unreadable]).toEqual([["good"], 1]);
+  });
+
+  it("a value of an unknown type fails when it is read, and stays when others are written", async () => {
+    await using world = new StoredWorld();
+    const box = (await world.add()).boxes.get("a");
+    const price = { $: "Type", name: "money", value: 5 };
+    await world.plant("a", stateOf({ price }));
+    expect(await world.run(box, (storage) => storage.get("price"))).toBe("UNDECODABLE");
+    await world.outcome(box.add());
+    expect(world.stored("a")).toEqual({ price, count: 1 });
+  });
+});
+
+describe("migrations", () => {
+  it("run once and in order for an older state, and not for a new key", async () => {
+    const runs: string[] = [];
+    await using world = new StoredWorld({
+      idleMs: 1_000,
+      migrations: [
+        () => void runs.push("done before"),
+        (storage) => void (runs.push("rename") && storage.set("count", storage.get("n"))),
+        async (storage) => void (runs.push("delete") && storage.delete("n")),
+      ],
+    });
+    const { boxes } = await world.add();
+    await world.plant("old", stateOf({ n: 41 }, 1));
+    for (const count of [42, 43]) {
+      expect(await world.outcome(Promise.all([boxes.get("old").add(), boxes.get("new").add()]))).toEqual([
+        count,
+        count - 41,
+      ]);
+      await world.clock.advance(3_000);
+    }
+    expect([runs, world.stored("old")]).toEqual([["rename", "delete"], { count: 43 }]);
+  });
+
+  it("store nothing if one of them throws, even after a flush", async () => {
+    await using world = new StoredWorld({
+      migrations: [
+        async (storage) => {
+          storage.set("count", 0);
+          await storage.flush();
+        },
+        () => Promise.reject(new Error("no such field")),
+      ],
+    });
+    const box = (await world.add()).boxes.get("a");
+    await world.plant("a", stateOf({ count: 41 }));
+    await expect(world.clock.settle(box.add())).rejects.toThrow(
+      "cannot be read or migrated, and stays unchanged: no such field",
+    );
+    await world.clock.advance(1_000);
+    expect(world.stored("a")).toEqual({ count: 41 });
+  });
+});
+
+describe("a store that is away", () => {
+  it.each(["fail", "stall"] as const)(
+    "(%s) gives coded errors in time and one warning, and all goes on afterwards",
+    async (fault) => {
+      await using world = new StoredWorld();
+      const node = await world.add();
+      const { boxes } = node;
+      await world.outcome(Promise.all([...keysUpTo(2_500), "reader"].map((key) => boxes.get(key).add())));
+      world.store[fault]();
+      const writes = keysUpTo(2_500).map((key) => boxes.get(key).add().catch(codeOf));
+      const cold = keysUpTo(2_500).map((key) =>
+        boxes
+          .get(`cold-${key}`)
+          .add()
+          .catch((error) => [codeOf(error), isSafeToRepeat(error)].join()),
+      );
+      expect(await world.outcome(boxes.get("reader").add(0))).toBe(1);
+      expect(new Set(await world.outcome(Promise.all(writes)))).toEqual(new Set(["NOT_CONFIRMED"]));
+      expect(new Set(await world.outcome(Promise.all(cold)))).toEqual(new Set(["STORE_UNAVAILABLE,true"]));
+      expect(storeOf(node)).toMatchObject({ waiting: 0, problem: expect.stringContaining("simulated") });
+      world.store.recover();
+      await world.clock.advance(2_000);
+      expect(await world.outcome(boxes.get("cold-k1").add())).toBe(1);
+      expect(await world.outcome(boxes.get("k2400").add())).toBe(2);
+      expect(world.logged.map(({ message }) => message)).toEqual([
+        expect.stringContaining("a request to the store failed"),
+      ]);
+      expect(storeOf(node).problem).toBeUndefined();
+    },
+  );
+
+  it("makes an entity refuse calls when too many of its responses wait", async () => {
+    await using world = new StoredWorld(
+      {},
+      { configure: ({ actors }) => void Object.assign(actors, { mailboxSize: 50 }) },
+    );
+    const node = await world.add();
+    const box = node.boxes.get("a");
+    await world.outcome(box.add(0));
+    world.store.stall();
+    const calls = Promise.all(keysUpTo(80).map(() => box.add().catch(codeOf)));
+    await world.clock.advance(1_000);
+    expect(storeOf(node)).toMatchObject({ waiting: 50, refusals: { congested: 30 } });
+    world.store.recover();
+    expect((await world.outcome(calls)).slice(49, 51)).toEqual([50, "STORE_UNAVAILABLE"]);
+    expect(world.stored("a")).toEqual({ count: 50 });
+  });
+
+  it("does not keep a node from leaving", async () => {
+    await using world = new StoredWorld();
+    world.onPassivate = (storage) => storage.set("stopped", true);
+    const [first, second] = [await world.add(), await world.add()];
+    await world.outcome(first.boxes.get("a").add());
+    world.store.stall();
+    await world.clock.settle(second.system.shutdown(), 10_000);
+    world.store.recover();
+    expect(await world.outcome(first.boxes.get("a").add())).toBe(2);
+  });
+
+  it.each([
+    ["hangs", () => new Promise(() => {}), "commit took longer than 4000 ms"],
+    ["throws", () => JSON.parse("{"), "JSON"],
+    ["returns nothing", async () => {}, 'commit has to return an array of one "ok" or "fenced" for each write'],
+  ])("a store of the program whose commit %s confirms nothing", async (_, commit, why) => {
+    await using world = new StoredWorld();
+    const { claim, due, keys } = world.store.connect();
+    const { boxes } = await world.add({ store: { name: "mine", claim, commit, due, keys } as Store });
+    await expect(world.clock.settle(boxes.get("a").add())).rejects.toMatchObject({
+      code: "NOT_CONFIRMED",
+      message: expect.stringContaining(why),
+    });
+  });
+});
+
+describe("a singleton with a store", () => {
+  it("keeps its values and alarms through a crash, and starts when the store is back", async () => {
+    await using world = new StoredWorld();
+    const start = async () => {
+      const system = await world.start();
+      return { system, one: system.singleton.host("one", { actor: Box, store: world.storeOf(system) }, "one", world) };
+    };
+    const first = await start();
+    await world.outcome(first.one.add(7));
+    await world.run(first.one, (storage) => storage.setAlarm("tick", world.now + 60_000));
+    world.kill(first.system);
+    world.store.fail();
+    const { one } = await start();
+    await expect(world.clock.settle(one.add())).rejects.toThrow(
+      "the state cannot be loaded: simulated: the database is unavailable",
+    );
+    world.store.recover();
+    expect(await world.outcome(one.add())).toBe(8);
+    await world.clock.advance(60_000);
+    expect(world.fired).toMatchObject([{ key: "one", name: "tick" }]);
+  });
+});

@@ -1,0 +1,148 @@
+import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
+import {
+  type ActorRef,
+  type ActorStorage,
+  DistributedActor,
+  type StoreExplanation,
+  type TimedActorContext,
+} from "@rollcall/cluster/actors";
+import { sleep } from "@rollcall/core";
+import type { SimulatedClusterOptions } from "@rollcall/testkit";
+import { Simulation } from "../../../testkit/test/support/simulation.js";
+import { type EntityRefs, type EntitySpec, entities, type Placement } from "../../src/index.js";
+import { codeOf } from "./rude-world.js";
+
+/** The body of a method. Functions cannot be sent, so calls carry its number. */
+export type Script<Result = unknown> = (storage: ActorStorage, context: TimedActorContext) => Result;
+
+/** Runs the scripts of a test. */
+export class Box extends DistributedActor.with("run", "add", "follow") {
+  readonly #key: string;
+  readonly #world: StoredWorld;
+
+  constructor(key: string, world: StoredWorld) {
+    super();
+    this.#key = key;
+    this.#world = world;
+  }
+
+  onActivate(): unknown {
+    this.#world.starts.push(this.#key);
+    return this.#world.onActivate?.(this.context.storage, this.context);
+  }
+
+  onPassivate(): unknown {
+    return this.#world.onPassivate?.(this.context.storage, this.context);
+  }
+
+  onAlarm(name: string): unknown {
+    const { id, storage } = this.context;
+    this.#world.fired.push({ key: this.#key, name, at: this.context.now(), host: id.node.host });
+    return this.#world.onAlarm?.(storage, name, this.#key);
+  }
+
+  run(script: number): unknown {
+    return this.#world.scripts[script]?.(this.context.storage, this.context);
+  }
+
+  add(by = 1): number {
+    const { storage } = this.context;
+    const count = (storage.get<number>("count") ?? 0) + by;
+    if (by !== 0) storage.set("count", count);
+    return count;
+  }
+
+  /** Yields the count ten times a second. */
+  async *follow(): AsyncGenerator<number> {
+    for (const { signal } = this.context; !signal.aborted; await sleep(this.context.clock, 100, signal)) {
+      yield this.add(0);
+    }
+  }
+}
+
+export interface StoredNode {
+  readonly system: ClusterSystem;
+  readonly boxes: EntityRefs<Box>;
+}
+
+/** All shards on the node that started last, so that each join moves all of them. */
+const ON_NEWEST: Placement = { name: "newest", choose: (_, nodes) => nodes.at(-1) as (typeof nodes)[0] };
+
+type BoxSpec = Omit<EntitySpec<typeof Box>, "actor">;
+
+/** Nodes whose entities keep their states in one simulated database. */
+export class StoredWorld extends Simulation {
+  readonly scripts: Script[] = [];
+  /** The keys of all activations, all calls of `onAlarm`, and all warnings and errors. */
+  readonly starts: string[] = [];
+  readonly fired: { key: string; name: string; at: number; host: string }[] = [];
+  readonly logged: Record<string, unknown>[] = [];
+  onActivate: Script | undefined;
+  onPassivate: Script | undefined;
+  onAlarm: ((storage: ActorStorage, name: string, key: string) => unknown) | undefined;
+  readonly #spec: BoxSpec;
+
+  constructor(spec: BoxSpec = {}, options: SimulatedClusterOptions = {}) {
+    const log = (details: object, message: string) => void this.logged.push({ ...details, message });
+    const configure = (settings: ClusterSettings) => {
+      settings.leadership.minimumMembers = 1;
+      settings.logger = { debug() {}, info() {}, warn: log, error: log };
+      return options.configure?.(settings);
+    };
+    super({ ...options, configure });
+    this.#spec = { placement: ON_NEWEST, ...spec };
+  }
+
+  get now(): number {
+    return this.clock.wallTime();
+  }
+
+  /** Starts a node that joins the first one that runs, and gives it time to take over. */
+  async add(spec: BoxSpec = {}): Promise<StoredNode> {
+    const [first] = this.running;
+    const system = await this.start();
+    if (first !== undefined) await this.join([system], first);
+    const boxes = this.host(system, spec);
+    await this.clock.advance(2_000);
+    return { system, boxes };
+  }
+
+  host(system: ClusterSystem, spec: BoxSpec = {}): EntityRefs<Box> {
+    return entities(system).host("box", { actor: Box, store: this.storeOf(system), ...this.#spec, ...spec }, this);
+  }
+
+  /** Begins a call that runs a script. */
+  call<Result>(box: ActorRef<Box>, script: Script<Result>): Promise<Awaited<Result>> {
+    return box.run(this.scripts.push(script) - 1) as Promise<Awaited<Result>>;
+  }
+
+  /** The result of a script, or the code of its error. */
+  run<Result>(box: ActorRef<Box>, script: Script<Result>): Promise<Awaited<Result> | string> {
+    return this.outcome(this.call(box, script));
+  }
+
+  /** The result of a call, or the code of its error. */
+  outcome<T>(call: Promise<T>): Promise<T | string> {
+    return this.clock.settle(call.catch(codeOf), 600_000);
+  }
+
+  /** The values of a key as the database has them. */
+  stored(key: string): Record<string, unknown> | undefined {
+    const state = this.store.read({ collection: "simulated/box", key })?.state;
+    return state == null ? undefined : JSON.parse(state).values;
+  }
+
+  /** Writes a record as another program would. */
+  async plant(key: string, state: string | null, alarms: { name: string; at: number }[] = [], shard = 0) {
+    const store = this.store.connect();
+    const id = { collection: "simulated/box", key };
+    const [record] = await this.clock.settle(store.claim([id]));
+    await this.clock.settle(store.commit([{ ...id, version: record?.version ?? 0, state, alarms, shard }]));
+  }
+}
+
+export function storeOf({ system }: StoredNode): StoreExplanation {
+  return system.cluster.explain().actors?.storage?.stores[0] as StoreExplanation;
+}
+
+export const keysUpTo = (count: number): string[] => Array.from({ length: count }, (_, at) => `k${at}`);
