@@ -103,9 +103,11 @@ export class TypeStorage implements StoredType {
       return { version: 0, state: null, alarms: this.#slots[this.#type.slotOf(name)]?.states.alarms.of(name) ?? [] };
     }
     // A node that was downed while it stood still would take the record from its new owner.
+    const { clock, self, standing } = this.services.node;
     const quietMs = this.node.quietMs();
-    if (quietMs > 0) await sleep(this.services.node.clock, quietMs, this.queue.stopped);
+    if (quietMs > 0) await sleep(clock, quietMs, this.queue.stopped);
     try {
+      if (standing(self.id) !== "member") throw new Error(`${self} is down, and another node owns it`);
       return await this.queue.claim(id);
     } catch (cause) {
       this.problem = `the state cannot be loaded: ${describeThrown(cause).replace(/\.$/, "")}`;

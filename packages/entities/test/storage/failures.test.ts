@@ -98,7 +98,7 @@ describe("an entity with a store", () => {
   });
 
   it("loses no write of either side of a partition, and reads none that is out of date afterwards", async () => {
-    await using world = new StoredWorld({}, { discovery: true });
+    await using world = new StoredWorld();
     const nodes = [await world.add(), await world.add()];
     const [left, right] = nodes.map(({ boxes }) => boxes.get("a"));
     world.network.partition(...nodes.map(({ system }) => [system.cluster.self.host]));
