@@ -34,8 +34,8 @@ for (const pkg of workspacePackages()) {
     target: "node22",
     packages: "external",
     legalComments: "none",
-    // For its size limit. Names stay, so stack traces can be read.
-    ...(pkg.folder === "adapters/kubernetes" && { minifyWhitespace: true, lineLimit: 120 }),
+    // For the size limit of the Kubernetes adapter. Names stay, so stack traces can be read.
+    ...(["adapters/kubernetes", "packages/core"].includes(pkg.folder) && { minifyWhitespace: true, lineLimit: 120 }),
     logLevel: "warning",
     plugins: [bundled()],
   });
