@@ -151,6 +151,7 @@ export default defineConfig({
         text: "One owner for each key",
         items: [
           { text: "Entities", link: "/guide/entities" },
+          { text: "Storage and alarms", link: "/guide/storage" },
           { text: "Documents with Yjs", link: "/guide/documents-with-yjs" },
           { text: "MCP sessions", link: "/guide/mcp-sessions" },
           { text: "Rate limits", link: "/guide/rate-limits" },
@@ -172,6 +173,7 @@ export default defineConfig({
           { text: "Downing", link: "/reference/downing" },
           { text: "The handshake", link: "/reference/handshake" },
           { text: "Limits", link: "/reference/limits" },
+          { text: "Stored form", link: "/reference/stored-form" },
           { text: "Packages", link: "/reference/packages" },
         ],
       },

@@ -25,20 +25,18 @@ class SharedDocument extends DistributedActor.with("change") {
 /** Three processes. `owner` has the document "minutes". */
 async function deploy() {
   const nodes = simulatedNodes(onTestFinished);
-  const rows: [string, Uint8Array][] = [];
-  const store = {
-    load: async (name: string) => rows.filter(([key]) => key === name).map(([, change]) => change),
-    append: async (name: string, change: Uint8Array) => void rows.push([name, change]),
-  };
+  const { store } = nodes.world;
+  const changes = (key: string): { value: string }[] =>
+    Object.values(JSON.parse(store.read({ collection: "simulated/document", key })?.state ?? "{}").values ?? {});
   const stored = async (name = "minutes") => {
     const doc = new Y.Doc();
-    for (const change of await store.load(name)) Y.applyUpdate(doc, change);
+    for (const { value } of changes(name)) Y.applyUpdate(doc, Buffer.from(value, "base64"));
     return doc.getText().toString();
   };
   const errors: unknown[] = [];
   const start = async () => {
     const system = await nodes.start();
-    const connect = shareDocuments(system, store, ({ cause }) => errors.push(cause));
+    const connect = shareDocuments(system, nodes.world.storeOf(system), ({ cause }) => errors.push(cause));
     const server = new WebSocketServer({ host: "127.0.0.1", port: 0 });
     server.on("connection", (socket, { url = "/" }) => connect(socket, url.slice(1)));
     onTestFinished(() => server.close());
@@ -50,7 +48,7 @@ async function deploy() {
   const documents = entities(servers[0].system).proxy("document", SharedDocument);
   const owns = ({ system }: { system: ClusterSystem }) => String(system.cluster.self) === documents.ownerOf("minutes");
   const [owner, left, right] = servers.toSorted((a, b) => Number(owns(b)) - Number(owns(a))) as typeof servers;
-  return { ...nodes, start, store, stored, errors, documents, owner, left, right };
+  return { ...nodes, start, store, changes, stored, errors, documents, owner, left, right };
 }
 
 function edit({ url }: { url: string }, name = "minutes") {
@@ -93,10 +91,10 @@ it("y-websocket clients of different processes share text and cursors, and a cur
 
 it("the changes of a browser that leaves while the document loads are stored", async () => {
   const { left, store, stored, errors } = await deploy();
+  store.stall();
   const ada = edit(left);
-  const loaded = once(ada.provider.ws as unknown as WebSocket, "close").then(() => []);
-  const load = vi.spyOn(store, "load").mockReturnValueOnce(loaded);
-  await vi.waitUntil(() => ada.provider.wsconnected && load.mock.calls.length > 0, { interval: 1 });
+  void once(ada.provider.ws as unknown as WebSocket, "close").then(() => store.recover());
+  await vi.waitUntil(() => ada.provider.wsconnected && store.requests.claim > 0, { interval: 1 });
   ada.write("a");
   ada.leave();
   await expect.poll(() => stored()).toBe("a");
@@ -142,11 +140,27 @@ it("a change that was sent to a process that crashed is stored by the next one, 
 it("a change that the database refuses is reported, and is stored when its browser sends it again", async () => {
   const { left, right, store, stored, errors } = await deploy();
   const editors = [edit(left), edit(right)] as const;
-  vi.spyOn(store, "append").mockRejectedValueOnce(new Error("The disk is full"));
+  await expect.poll(() => editors.every(({ provider }) => provider.synced)).toBe(true);
+  store.fail();
   editors[0].write("a");
+  await expect.poll(() => errors).toContainEqual(expect.objectContaining({ code: "NOT_CONFIRMED" }));
+  expect(editors[1].text()).toBe("");
+  store.recover();
   await allSee(editors, "a");
   expect(await stored()).toBe("a");
-  expect(String(errors)).toContain("The disk is full");
+});
+
+it("the stored changes of a document are merged, and the next process loads all of them", async () => {
+  const { world, owner, left, right, changes, stored } = await deploy();
+  const author = edit(left);
+  await expect.poll(() => author.provider.synced).toBe(true);
+  const text = "0123456789".repeat(13);
+  for (const digit of text) author.write(digit);
+  await expect.poll(() => stored()).toBe(text);
+  expect(changes("minutes").length).toBeLessThan(100);
+  author.leave();
+  world.kill(owner.system);
+  await allSee([edit(right)], text);
 });
 
 it("a malformed message or name closes its connection and is reported, and the document still loads", async () => {
