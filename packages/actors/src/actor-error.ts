@@ -139,3 +139,8 @@ export class Refusal extends ActorError {
     return isActorError(value) && Object.prototype.isPrototypeOf.call(Refusal.prototype, value);
   }
 }
+
+/** Whether the runtime has failed a call or a hook because of a store. */
+export function isStoreRefusal(error: unknown): error is Refusal {
+  return error instanceof Refusal && (error.code === "STORE_UNAVAILABLE" || error.code === "NOT_CONFIRMED");
+}

@@ -1,5 +1,5 @@
-import type { UniqueNode } from "@rollcall/membership";
-import { isActorError, Refusal } from "../actor-error.js";
+import { lacks, type UniqueNode } from "@rollcall/membership";
+import { ActorError, isActorError, isStoreRefusal, Refusal } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import { type Behaviour, checkArguments, type MethodTable } from "../definition/distributed-methods.js";
 import { isGenerator } from "../definition/stream-part.js";
@@ -85,7 +85,7 @@ export class RemoteCall implements Delivery {
   }
 }
 
-export interface AnswersContext extends Pick<ActorRuntimeContext, "clock" | "settings" | "turns"> {
+export interface AnswersContext extends Pick<ActorRuntimeContext, "clock" | "minorVersion" | "settings" | "turns"> {
   readonly wire: WireContext;
   readonly handling: Interception;
 }
@@ -146,7 +146,10 @@ export class Answers {
     }
   }
 
-  fail(number: number, thrown: unknown): void {
+  fail(number: number, error: unknown): void {
+    // An older node knows neither code. It gets REMOTE_ERROR, with the code and the message in `remote`.
+    const isUnknown = isStoreRefusal(error) && lacks(this.#context.minorVersion(this.peer.id), "storage");
+    const thrown = isUnknown ? new ActorError(error.code, error.message) : error;
     this.#outgoing.attempt(() => {
       try {
         this.#outgoing.failure(

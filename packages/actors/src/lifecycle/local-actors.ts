@@ -1,6 +1,6 @@
 import { type Clock, detached, wallTime } from "@rollcall/core";
 import type { TurnScheduler, UniqueNode } from "@rollcall/membership";
-import { ActorError, Refusal } from "../actor-error.js";
+import { ActorError, isStoreRefusal, Refusal } from "../actor-error.js";
 import { shutDown, unknownActor } from "../calls/call-errors.js";
 import type { CalledActors, Delivery, TerminationListener } from "../calls/delivery.js";
 import { adopt, scopeOf } from "../calls/received-calls.js";
@@ -94,8 +94,7 @@ export class LocalActors implements CalledActors, CellOwner {
     actor[CONTEXT] = new SpawnedContext(this.#runtime, cell);
     cell.start((err) => {
       // A store that is away is logged once, and not for each actor.
-      if (err instanceof Refusal && (err.code === "STORE_UNAVAILABLE" || err.code === "NOT_CONFIRMED")) return;
-      logger.error({ actor: name, err }, "cannot start an actor");
+      if (!isStoreRefusal(err)) logger.error({ actor: name, err }, "cannot start an actor");
     });
     return cell;
   }

@@ -186,7 +186,7 @@ export class SlotStates {
   #losesAlarms(): boolean {
     const { protocol, services, type } = this.#host;
     const { logger, minorVersion } = services.node;
-    if (![...protocol.hosts(type.name)].some((nodeId) => lacks(minorVersion(nodeId), "alarms"))) return false;
+    if (![...protocol.hosts(type.name)].some((nodeId) => lacks(minorVersion(nodeId), "storage"))) return false;
     logger.error({ singleton: type.name }, "the alarms of a singleton are lost: a node of an older release hosts it");
     return true;
   }

@@ -1,4 +1,4 @@
-import { describeThrown, detached, sleep } from "@rollcall/core";
+import { type Clock, describeThrown, detached, sleep } from "@rollcall/core";
 import type { RecordId, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
 import type { WireContext } from "../definition/wire-types.js";
@@ -18,6 +18,7 @@ export class TypeStorage implements StoredType {
   readonly services: ActorServices;
   readonly node: NodeStorage;
   readonly queue: StoreQueue | undefined;
+  readonly clock: Clock;
   readonly wire: WireContext;
   readonly maxDepth: number;
   readonly maxBytes: number;
@@ -35,6 +36,7 @@ export class TypeStorage implements StoredType {
     this.services = services;
     this.node = NodeStorage.of(services);
     this.queue = store && this.node.queueOf(store);
+    this.clock = services.node.clock;
     this.wire = services.wire;
     this.maxDepth = settings.maxDepth;
     this.maxBytes = maxStorageBytes;
@@ -103,9 +105,9 @@ export class TypeStorage implements StoredType {
       return { version: 0, state: null, alarms: this.#slots[this.#type.slotOf(name)]?.states.alarms.of(name) ?? [] };
     }
     // A node that was downed while it stood still would take the record from its new owner.
-    const { clock, self, standing } = this.services.node;
+    const { self, standing } = this.services.node;
     const quietMs = this.node.quietMs();
-    if (quietMs > 0) await sleep(clock, quietMs, this.queue.stopped);
+    if (quietMs > 0) await sleep(this.clock, quietMs, this.queue.stopped);
     try {
       if (standing(self.id) !== "member") throw new Error(`${self} is down, and another node owns it`);
       return await this.queue.claim(id);

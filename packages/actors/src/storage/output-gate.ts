@@ -93,6 +93,7 @@ export class OutputGate implements Writer {
   #isDirty = false;
   #isDraftAwaited = false;
   #isLast = false;
+  #isDropped = false;
   /** What waits for the next write, and for the one in flight. */
   #next: Output[] = [];
   #inFlight: { readonly outputs: Output[]; readonly hasAlarms: boolean } | undefined;
@@ -116,8 +117,10 @@ export class OutputGate implements Writer {
 
   /** Changes the contents. Outside a call or a hook, nothing would seal the change later. @throws the {@link failure} */
   write(change: () => void): void {
-    if (this.failure !== undefined) throw this.failure;
     const author = this.#current();
+    // An error in a timer would end the process, before `onStop` can cancel it. Nothing can learn of this write.
+    if (this.#isDropped && author === undefined && !this.hasEnded) return;
+    if (this.failure !== undefined) throw this.failure;
     if (author !== this.#author) this.#seal();
     this.#author = author;
     change();
@@ -236,6 +239,7 @@ export class OutputGate implements Writer {
     const { name } = this.#owner;
     const message = `The writes of ${name} were not confirmed; ${why.replace(/\.$/, "")}.`;
     this.#fail(new Refusal("NOT_CONFIRMED", message, { actor: name }));
+    this.#isDropped = true;
     this.#owner.drop();
   }
 

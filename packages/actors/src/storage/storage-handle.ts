@@ -1,5 +1,5 @@
 import { types } from "node:util";
-import { describeThrown, describeValue } from "@rollcall/core";
+import { type Clock, describeThrown, describeValue, wallTime } from "@rollcall/core";
 import { ActorError, Refusal } from "../actor-error.js";
 import type { ActorStorage, TypedStorage } from "../definition/actor-storage.js";
 import type { WireContext } from "../definition/wire-types.js";
@@ -11,11 +11,14 @@ import type { StoreQueue } from "./store-queue.js";
 /** Limits for the alarms of one actor, which are loaded together. */
 const MAX_ALARMS = 1_000;
 const MAX_ALARM_NAME = 256;
+/** A time in 1973. Smaller numbers are meant as durations, or as seconds. */
+const EARLY_TIME = 1e11;
 /** The latest time that a `Date` can have. */
 const LAST_TIME = 8.64e15;
 
 /** What the storages of one type share. */
 export interface StorageRules {
+  readonly clock: Clock;
   readonly wire: WireContext;
   readonly maxDepth: number;
   readonly maxBytes: number;
@@ -106,6 +109,10 @@ export class StorageHandle implements ActorStorage {
     if (typeof at !== "number" || !(Math.abs(at) <= LAST_TIME)) {
       const wanted = "a Date or milliseconds since 1970, such as this.context.now() + 60_000";
       throw new ActorError("INVALID_OPTION", `The time of the alarm ${name} is ${describeValue(at)}; pass ${wanted}.`);
+    }
+    if (at > 0 && at < EARLY_TIME && wallTime(this.#rules.clock) > EARLY_TIME) {
+      const advice = "Pass milliseconds since 1970, not seconds or a duration, such as this.context.now() + 60_000";
+      throw new ActorError("INVALID_OPTION", `The time of the alarm ${name} is ${at}, which is long ago. ${advice}.`);
     }
     if (!this.#hasOnAlarm) {
       throw new ActorError("INVALID_ACTOR", `${this.#actor} sets an alarm, but has no method onAlarm(name).`);

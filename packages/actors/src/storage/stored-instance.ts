@@ -116,11 +116,15 @@ export class StoredInstance implements CellStorage, GateOwner {
   async fire(actor: AlarmHook, onFailure: (alarm: string, error: unknown) => void): Promise<string | undefined> {
     const { clock } = this.#type.services.node;
     const { contents } = this.gate;
+    // Another call of a reentrant actor may have changed alarms. That is sealed now, like all that a call can see.
+    this.gate.write(() => {});
     const [name, alarm] = contents.nextAlarm ?? [];
     if (name === undefined || alarm === undefined || alarm.nextAt > wallTime(clock)) return undefined;
     try {
       if (actor.onAlarm === undefined) throw new Error("the class has no method onAlarm(name)");
-      await actor.onAlarm(name);
+      const result = actor.onAlarm(name);
+      // The deletion has to join the writes of a synchronous handler, whose message can begin their commit.
+      if (typeof Object(result).then === "function") await result;
     } catch (error) {
       if (this.gate.failure !== undefined) throw error;
       alarm.nextAt = wallTime(clock) + Math.min(FIRST_RETRY_MS * 2 ** alarm.failures++, LAST_RETRY_MS);

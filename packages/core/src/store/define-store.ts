@@ -81,7 +81,13 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
         reject(reason);
         controller.abort(reason);
       };
-      const cancel = after(clock, timeoutMs, () => abort(timedOut(name, method, timeoutMs)));
+      const timeOut = () => abort(timedOut(name, method, timeoutMs));
+      const dueAt = clock.now() + timeoutMs;
+      let cancel = after(clock, timeoutMs, () => {
+        // If the event loop was blocked, the response may be waiting to be read.
+        if (clock.now() - dueAt > timeoutMs / 20) cancel = after(clock, timeoutMs / 4, timeOut);
+        else timeOut();
+      });
       const leave = parent && onAbort(parent, () => abort(parent.reason));
       inFlight.add(abort);
       detached(() => ask(method, input, controller.signal))

@@ -130,6 +130,7 @@ describe.each([
     ["", 0, 'The name of an alarm is ""'],
     ["a\u0000", 0, "without U+0000"],
     ["a", Number.NaN, "The time of the alarm a is NaN"],
+    ["a", 60_000, "not seconds or a duration"],
     ["a", "2030-01-01", "pass a Date or milliseconds since 1970"],
   ])("named %j at %j is refused", async (name, at, message) => {
     await using world = new StoredWorld(spec);
@@ -152,6 +153,14 @@ describe("stored alarms", () => {
       await world.outcome(sleep(world.clock, 7).then(() => node.boxes.get("a").add()));
     expect(world.store.read({ collection: "simulated/box", key: "a" })?.alarms).toEqual([]);
     expect([world.stored("a"), world.starts]).toEqual([{ count: 130 }, ["a"]]);
+  });
+
+  it("do not fire after a call that is still running has cancelled them", async () => {
+    await using world = new StoredWorld({ reentrant: true });
+    const node = await world.add();
+    await setAll(world, node, ["a"], 1_000);
+    await world.run(node.boxes.get("a"), (storage) => storage.deleteAlarm("ring") && sleep(world.clock, 2_000));
+    expect(world.fired).toEqual([]);
   });
 
   it("fire once after the whole cluster was down for many periods (orleans 8867 and 4989, dapr 4500)", async () => {

@@ -1,5 +1,5 @@
 import { isSafeToRepeat } from "@rollcall/cluster/actors";
-import { sleep } from "@rollcall/core";
+import { detached, sleep } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import { describe, expect, it } from "vitest";
 import { codeOf } from "../support/rude-world.js";
@@ -43,6 +43,31 @@ describe("an entity with a store", () => {
     await world.outcome(box.add());
     world.store.recover();
     expect([await world.outcome(box.add()), passivations]).toEqual([2, 0]);
+  });
+
+  it("whose timer writes after a failed commit does not end the process", async () => {
+    await using world = new StoredWorld();
+    const box = (await world.add()).boxes.get("a");
+    await world.outcome(box.add());
+    world.store.fail();
+    const outcome = await world.run(box, async (storage, { clock }) => {
+      for (const afterMs of [10, 500]) detached(() => clock.schedule(afterMs, () => storage.set("count", afterMs)));
+      await sleep(clock, 1_000);
+    });
+    expect([outcome, world.stored("a")]).toEqual(["NOT_CONFIRMED", { count: 1 }]);
+  });
+
+  it("confirms a write whose response has waited for a blocked event loop", async () => {
+    await using world = new StoredWorld();
+    const { boxes, system } = await world.add();
+    await world.outcome(boxes.get("a").add());
+    for (let round = 0; round < 4; round++) {
+      world.store.onWrite = () => world.pause(system, 4_500);
+      expect(await world.outcome(boxes.get("a").add())).toBe(2 + round);
+      world.store.onWrite = undefined;
+      await world.clock.advance(2_000);
+      await world.outcome(boxes.get("a").add(0));
+    }
   });
 
   it("has nothing cached when it moves from A to B and back (dapr/dotnet-sdk 986)", async () => {

@@ -25,8 +25,8 @@ const FEATURES = Object.freeze({
   singletonNotes: 7,
   /** `has()` and `keys()` of entities, and shards that stay on their node. */
   shardQueries: 7,
-  /** Alarms travel with the state of a singleton. */
-  alarms: 7,
+  /** Alarms travel with the state of a singleton, and calls can fail with the codes of stores. */
+  storage: 7,
 });
 
 export type ProtocolFeature = keyof typeof FEATURES;

@@ -1,0 +1,71 @@
+import { VirtualClock } from "@rollcall/testkit";
+import { describe, expect, it, vi } from "vitest";
+import { defineStore, type StoreDefinition } from "../src/store/index.js";
+
+const ID = { collection: "shop/cart", key: "a" };
+const WRITE = { ...ID, version: 1, alarms: [], shard: 0 };
+const never = () => new Promise<never>(() => {});
+
+function storeWith(methods: object) {
+  const clock = new VirtualClock();
+  const definition = { name: "mine", clock, claim: never, commit: never, due: never, keys: never, ...methods };
+  return { clock, store: defineStore(definition as StoreDefinition) };
+}
+
+describe("a store of defineStore", () => {
+  it.each([
+    [{ name: "" }, "defineStore: name must be a string."],
+    [{ due: undefined }, "mine: due must be a function."],
+    [{ timeoutMs: "5s" }, "mine: timeoutMs must be more than 0 ms."],
+  ])("is refused with %o", (methods, message) => {
+    expect(() => storeWith(methods)).toThrow(message);
+  });
+
+  it("times out, aborts the signal of the method, and repeats nothing", async () => {
+    const commit = vi.fn((_: unknown, _request: { signal: AbortSignal }) => never());
+    const { clock, store } = storeWith({ commit });
+    await expect(clock.settle(store.commit([WRITE]))).rejects.toMatchObject({ code: "TIMED_OUT", adapter: "mine" });
+    expect(commit.mock.calls.map(([, { signal }]) => signal.aborted)).toEqual([true]);
+  });
+
+  it.each([
+    ["too few records", []],
+    ["a version that is a string, as drivers return bigint", [{ version: "1", state: null, alarms: [] }]],
+    ["a state that the driver has parsed", [{ version: 1, state: {}, alarms: [] }]],
+    ["a time that is a Date", [{ version: 1, state: null, alarms: [{ name: "a", at: new Date(0) }] }]],
+    ["a missing record", [undefined]],
+  ])("does not pass on %s", async (_, records) => {
+    const { clock, store } = storeWith({ claim: () => records });
+    await expect(store.claim([ID])).rejects.toMatchObject({ code: "INVALID_RESPONSE" });
+    await clock.advance(0);
+    expect(clock.pending).toBe(0);
+  });
+
+  it("gives an error of the driver a code, and keeps it as the cause", async () => {
+    const cause = new Error("disk full");
+    const { store } = storeWith({ commit: () => Promise.reject(cause) });
+    await expect(store.commit([WRITE])).rejects.toMatchObject({
+      code: "UNAVAILABLE",
+      message: "mine: disk full",
+      cause,
+    });
+  });
+
+  it("rejects with the reason of an abort", async () => {
+    const { clock, store } = storeWith({});
+    const controller = new AbortController();
+    const claiming = store.claim([ID], controller);
+    controller.abort("enough");
+    await expect(claiming).rejects.toBe("enough");
+    expect(clock.pending).toBe(0);
+  });
+
+  it("ends its requests when it is disposed, disposes once, and refuses later ones", async () => {
+    const dispose = vi.fn();
+    const { clock, store } = storeWith({ dispose });
+    const ended = expect(store.claim([ID])).rejects.toMatchObject({ code: "DISPOSED" });
+    await Promise.all([store[Symbol.asyncDispose](), store[Symbol.asyncDispose](), ended]);
+    await expect(store.claim([ID])).rejects.toMatchObject({ code: "DISPOSED" });
+    expect([dispose.mock.calls.length, clock.pending]).toEqual([1, 0]);
+  });
+});
