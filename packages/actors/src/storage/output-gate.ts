@@ -82,11 +82,13 @@ export class Turn implements CallEnd, OutputScope {
 /** Commits the writes of one instance, and holds all that leaves it until they are durable, in order. */
 export class OutputGate implements Writer {
   readonly contents: Contents;
-  /** Why the instance can neither write nor send any more. */
-  failure: Refusal | undefined;
   hasEnded = false;
   readonly #owner: GateOwner;
   #version: number;
+  #failure: Refusal | undefined;
+  #isClosed = false;
+  /** Saves calls that only read a look at the contents, which are rarely in the processor's cache. */
+  #isKnownOpen = false;
   /** The call that has written the draft. */
   #author: Turn | undefined;
   /** Whether a write has to follow the one in flight, and whether it has to include the draft. */
@@ -104,6 +106,16 @@ export class OutputGate implements Writer {
     this.#version = version;
   }
 
+  /** Why the instance can neither write nor send any more. */
+  get failure(): Refusal | undefined {
+    if (!this.#isClosed) return undefined;
+    const { name } = this.#owner;
+    this.#failure ??= new Refusal("NOT_CONFIRMED", `${name} has stopped, so its storage takes no more writes.`, {
+      actor: name,
+    });
+    return this.#failure;
+  }
+
   /** Number of outputs that wait. */
   get waiting(): number {
     return this.#next.length + (this.#inFlight?.outputs.length ?? 0);
@@ -111,8 +123,10 @@ export class OutputGate implements Writer {
 
   /** Whether all that the actor has written is durable, and nothing waits. */
   isOpen(): boolean {
+    if (this.#isClosed || this.#isKnownOpen) return !this.#isClosed;
     const isClean = !this.#isDirty && this.#inFlight === undefined && !this.contents.hasDraft();
-    return isClean && this.#next.length === 0 && this.failure === undefined;
+    this.#isKnownOpen = isClean && this.#next.length === 0;
+    return this.#isKnownOpen;
   }
 
   /** Changes the contents. Outside a call or a hook, nothing would seal the change later. @throws the {@link failure} */
@@ -123,6 +137,7 @@ export class OutputGate implements Writer {
     if (this.failure !== undefined) throw this.failure;
     if (author !== this.#author) this.#seal();
     this.#author = author;
+    this.#isKnownOpen = false;
     change();
     if (author === undefined) this.#seal();
   }
@@ -177,6 +192,7 @@ export class OutputGate implements Writer {
   verify(): void {
     if (this.failure !== undefined || this.#owner.queue === undefined) return;
     this.#isDirty = true;
+    this.#isKnownOpen = false;
     this.#owner.queue.write(this);
   }
 
@@ -190,14 +206,14 @@ export class OutputGate implements Writer {
     this.#isLast = contents.values.size + contents.alarms.size === 0 && this.#owner.queue?.problem === undefined;
     if (this.#isLast) this.verify();
     const flushed = this.flush();
-    this.failure ??= this.#stopped();
+    this.#isClosed = true;
     await flushed.catch(unlessTold);
   }
 
   /** Fails all that waits. Nothing is written afterwards. */
   end(): void {
     this.hasEnded = true;
-    this.#fail(this.failure ?? this.#stopped());
+    this.#close();
   }
 
   takeWrite(): RecordWrite | undefined {
@@ -238,7 +254,8 @@ export class OutputGate implements Writer {
     if (this.hasEnded) return;
     const { name } = this.#owner;
     const message = `The writes of ${name} were not confirmed; ${why.replace(/\.$/, "")}.`;
-    this.#fail(new Refusal("NOT_CONFIRMED", message, { actor: name }));
+    this.#failure = new Refusal("NOT_CONFIRMED", message, { actor: name });
+    this.#close();
     this.#isDropped = true;
     this.#owner.drop();
   }
@@ -258,17 +275,12 @@ export class OutputGate implements Writer {
     else if (this.contents.takeChanges().alarms.length > 0) this.#owner.alarmsChanged();
   }
 
-  #stopped(): Refusal {
-    const { name } = this.#owner;
-    return new Refusal("NOT_CONFIRMED", `${name} has stopped, so its storage takes no more writes.`, { actor: name });
-  }
-
-  #fail(failure: Refusal): void {
+  #close(): void {
     const outputs = [...(this.#inFlight?.outputs.splice(0) ?? []), ...this.#next.splice(0)];
-    this.failure = failure;
+    this.#isClosed = true;
     this.#inFlight = undefined;
     this.#isDirty = this.#isDraftAwaited = false;
-    this.#settle(outputs, failure);
+    if (outputs.length > 0) this.#settle(outputs, this.failure);
   }
 
   #settle(outputs: readonly Output[], failure?: Refusal): void {

@@ -4,7 +4,7 @@ import { ActorError, Refusal } from "../actor-error.js";
 import type { ActorStorage, TypedStorage } from "../definition/actor-storage.js";
 import type { WireContext } from "../definition/wire-types.js";
 import { fromStored, type Stored, toStored } from "../values/stored-values.js";
-import { setAlarm, storedValue } from "./contents.js";
+import { type StoredValue, setAlarm, storedValue } from "./contents.js";
 import type { OutputGate } from "./output-gate.js";
 import type { StoreQueue } from "./store-queue.js";
 
@@ -30,19 +30,21 @@ type Writable = Pick<OutputGate, "contents" | "flush" | "write">;
 /** `this.context.storage`. Checks what the program passes, and converts values. */
 export class StorageHandle implements ActorStorage {
   readonly #gate: Writable;
+  readonly #values: ReadonlyMap<string, StoredValue>;
   readonly #rules: StorageRules;
   readonly #actor: string;
   readonly #hasOnAlarm: boolean;
 
   constructor(gate: Writable, rules: StorageRules, actor: string, hasOnAlarm: boolean) {
     this.#gate = gate;
+    this.#values = gate.contents.values;
     this.#rules = rules;
     this.#actor = actor;
     this.#hasOnAlarm = hasOnAlarm;
   }
 
   get<Value>(name: string): Value | undefined {
-    const value = this.#gate.contents.values.get(name);
+    const value = this.#values.get(name);
     if (value === undefined) return void checkName(name);
     try {
       return fromStored(this.#rules.wire, value.stored) as Value;
@@ -81,7 +83,7 @@ export class StorageHandle implements ActorStorage {
   }
 
   names(): string[] {
-    return [...this.#gate.contents.values.keys()].sort();
+    return [...this.#values.keys()].sort();
   }
 
   clear(): void {
