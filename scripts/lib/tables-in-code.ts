@@ -1,7 +1,14 @@
 /** What pages repeat from the code. Node.js cannot load the sources directly, so `generated-tables.ts` bundles this file. */
 import { CLUSTER_ERROR_CODES, NODE_SITUATIONS, REJECTION_CODES } from "@rollcall/cluster";
 import { ACTOR_ERROR_CODES } from "@rollcall/cluster/actors";
-import { CAPABILITIES, CONFORMANCE_GROUPS, LEASE_CAPABILITIES, LEASE_CONFORMANCE_GROUPS } from "@rollcall/conformance";
+import {
+  CAPABILITIES,
+  CONFORMANCE_GROUPS,
+  LEASE_CAPABILITIES,
+  LEASE_CONFORMANCE_GROUPS,
+  STORE_CAPABILITIES,
+  STORE_CONFORMANCE_GROUPS,
+} from "@rollcall/conformance";
 import { DISCOVERY_ERROR_CODES } from "@rollcall/core";
 import { JOIN_ERROR_CODES, JOIN_SITUATIONS } from "@rollcall/join";
 import { MANAGEMENT_ERROR_CODES } from "@rollcall/management";
@@ -42,6 +49,8 @@ export const conformance = {
   capabilities: capabilities(CAPABILITIES),
   "lease cases": cases(LEASE_CONFORMANCE_GROUPS),
   "lease capabilities": capabilities(LEASE_CAPABILITIES),
+  "store cases": cases(STORE_CONFORMANCE_GROUPS),
+  "store capabilities": capabilities(STORE_CAPABILITIES),
 };
 
 function cases(groups: Groups): string {

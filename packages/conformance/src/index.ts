@@ -1,5 +1,5 @@
 /**
- * Conformance suites for discovery adapters and leases, for vitest, node:test and mocha.
+ * Conformance suites for discovery adapters, leases and stores, for vitest, node:test and mocha.
  *
  * @packageDocumentation
  */
@@ -36,3 +36,14 @@ export {
   faultProxy as tcpDoor,
 } from "./proxy/fault-proxy.js";
 export type { ConformanceIt, ConformanceRunner } from "./runner.js";
+export type { StoreCase, StoreGroup } from "./store/context/context.js";
+export {
+  STORE_CAPABILITIES,
+  STORE_TIMING_DEFAULTS,
+  type StoreBackend,
+  type StoreCapability,
+  type StoreDoor,
+  type StoreHarness,
+  type TestedStore,
+} from "./store/context/harness.js";
+export { type SkippedStoreCase, STORE_CONFORMANCE_GROUPS, storeConformance } from "./store/suite.js";

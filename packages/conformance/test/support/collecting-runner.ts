@@ -6,6 +6,9 @@ import {
   leaseConformance,
   type SkippedCase,
   type SkippedLeaseCase,
+  type SkippedStoreCase,
+  type StoreHarness,
+  storeConformance,
 } from "../../src/index.js";
 
 export interface CaseResult {
@@ -35,6 +38,11 @@ export function runSuite(harness: ConformanceHarness, wanted?: Wanted): Promise<
 /** The same for the suite for leases. */
 export function runLeaseSuite(harness: LeaseHarness, wanted?: Wanted): Promise<SuiteResult<SkippedLeaseCase>> {
   return collect((runner, options) => leaseConformance(runner, harness, options), wanted);
+}
+
+/** The same for the suite for stores. */
+export function runStoreSuite(harness: StoreHarness, wanted?: Wanted): Promise<SuiteResult<SkippedStoreCase>> {
+  return collect((runner, options) => storeConformance(runner, harness, options), wanted);
 }
 
 async function collect<Skipped>(

@@ -1,0 +1,58 @@
+import { type ConformanceRunner, checkRunner, defineSuite, type Skipped } from "../runner.js";
+import { within } from "../verdict.js";
+import { batches, races } from "./cases/batches.js";
+import { contents } from "./cases/contents.js";
+import { durability, failures } from "./cases/failures.js";
+import { due, keys } from "./cases/listings.js";
+import { versions } from "./cases/versions.js";
+import { type StoreCase, StoreContext, type StoreGroup } from "./context/context.js";
+import { checkStoreHarness, type StoreCapability, type StoreHarness, type StoreTiming } from "./context/harness.js";
+
+/** All cases, in the order in which an author should fix failures. */
+export const STORE_CONFORMANCE_GROUPS: readonly StoreGroup[] = Object.freeze([
+  contents,
+  versions,
+  batches,
+  due,
+  keys,
+  races,
+  durability,
+  failures,
+]);
+
+/** A skipped case with the missing capability. */
+export interface SkippedStoreCase extends Skipped<StoreCapability> {}
+
+/**
+ * Defines the suite for stores in a test runner, with one test for every case that the harness supports. After the last
+ * case, it prints the skipped ones with the reasons. Cases must run one after the other.
+ *
+ * @throws TypeError if a member of the runner or the harness is missing or invalid
+ */
+export function storeConformance(
+  runner: ConformanceRunner,
+  harness: StoreHarness,
+  { print = console.log }: { readonly print?: (line: string) => void } = {},
+): readonly SkippedStoreCase[] {
+  checkRunner(runner, "storeConformance");
+  const timing = checkStoreHarness(harness);
+  // For functions that never return.
+  const limitMs = 6 * timing.settleMs;
+  return defineSuite(runner, {
+    kind: "store",
+    harness,
+    groups: STORE_CONFORMANCE_GROUPS,
+    timeoutMs: limitMs + timing.settleMs,
+    print,
+    run: (one) => runCase(one, harness, timing, limitMs),
+  });
+}
+
+async function runCase(one: StoreCase, harness: StoreHarness, timing: StoreTiming, limitMs: number): Promise<void> {
+  const context = new StoreContext(await harness.open(), timing);
+  try {
+    await within(one.run(context), limitMs, "the case did not finish: a promise of the store or harness never settles");
+  } finally {
+    await context.close();
+  }
+}

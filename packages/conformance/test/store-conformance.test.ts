@@ -1,0 +1,53 @@
+import { systemClock } from "@rollcall/core";
+import { describe, expect, it } from "vitest";
+import { STORE_CONFORMANCE_GROUPS, type StoreHarness, storeConformance } from "../src/index.js";
+import { brokenRecords } from "./broken/store-records.js";
+import { brokenRequests } from "./broken/store-requests.js";
+import { runStoreSuite } from "./support/collecting-runner.js";
+import { MapStore, mapHarness } from "./support/map-store.js";
+import { inVirtualTime } from "./support/virtual-time.js";
+
+const HANDLES = "a disposed store leaves no handles open";
+const broken = [...brokenRecords, ...brokenRequests];
+const names = STORE_CONFORMANCE_GROUPS.flatMap(({ cases }) => cases.map(({ name }) => name));
+
+describe("the suite for stores", () => {
+  it("accepts a correct store", async () => {
+    const { failed, results } = await inVirtualTime(() => runStoreSuite(mapHarness(), (name) => name !== HANDLES));
+    expect(failed.map(({ name, error }) => `${name}: ${error?.message}`)).toEqual([]);
+    expect(results).toHaveLength(names.length - 1);
+  });
+
+  it.each(broken)("rejects a store that %s", async (_, rejectedBy, says, Kind) => {
+    const run = () => runStoreSuite(mapHarness(Kind), (name) => name.startsWith(rejectedBy));
+    const { results } = await inVirtualTime(run);
+    expect(results.map(({ error }) => error?.message)).toEqual([expect.stringContaining(says)]);
+  });
+
+  it("accepts the open handles of a correct store, and rejects a timer that is left", async (test) => {
+    class Leaking extends MapStore {
+      // More than one, because a timer of the test runner may end meanwhile.
+      readonly timers = [1, 2].map(() => {
+        const timer = systemClock.schedule(60_000, () => {});
+        test.onTestFinished(() => timer.cancel());
+        return timer;
+      });
+    }
+    const run = (harness: StoreHarness) => runStoreSuite({ ...harness, settleMs: 400 }, (name) => name === HANDLES);
+    expect((await run(mapHarness())).failed).toEqual([]);
+    const { failed } = await run(mapHarness(Leaking));
+    expect(failed[0]?.error?.message).toMatch(/still open after dispose: \d+ × Timeout/);
+  });
+
+  it("has a broken store for each case", () => {
+    expect(names.filter((name) => !broken.some(([, rejectedBy]) => name.startsWith(rejectedBy)))).toEqual([HANDLES]);
+  });
+
+  it.each<[string, Partial<StoreHarness>, RegExp]>([
+    ["a capability that does not exist", { without: { telepathy: "no" } as never }, /without\.telepathy is not a cap/],
+    ["a time limit of nothing", { settleMs: 0 }, /settleMs must be a number of milliseconds above 0/],
+  ])("rejects a harness with %s", (_, wrong, message) => {
+    const silent = { describe: () => {}, it: () => {}, after: () => {} };
+    expect(() => storeConformance(silent, { ...mapHarness(), ...wrong })).toThrow(message);
+  });
+});

@@ -1,0 +1,17 @@
+import { storeConformance } from "@rollcall/conformance";
+import { systemClock } from "@rollcall/core";
+import * as vitest from "vitest";
+import { SimulatedStore } from "../src/index.js";
+
+storeConformance(
+  vitest,
+  {
+    name: "SimulatedStore",
+    without: { door: "its faults affect all connections", restart: "it has no disk" },
+    open() {
+      const database = new SimulatedStore({ clock: systemClock, lagMs: [0, 2] });
+      return { create: () => ({ store: database.connect() }) };
+    },
+  },
+  { print: () => {} },
+);
