@@ -49,7 +49,7 @@ it.each(workspacePackages().filter(({ isAdapter }) => isAdapter))(
   async ({ shortName }) => {
     const exported = await import(`../../adapters/${shortName}/src/index.ts`);
     const row = page.split("\n").find((line) => line.startsWith(`| [\`@rollcall/${shortName}\`]`));
-    const factories = Object.keys(exported).filter((name) => name.endsWith("Discovery"));
+    const factories = Object.keys(exported).filter((name) => /^[a-z].*(Discovery|Store)$/.test(name));
     expect(factories).not.toEqual([]);
     for (const name of factories) expect(row).toContain(`\`${name}\``);
     expect(row).toMatch(`${shortName}Lease` in exported ? /\| yes \|$/ : /\| no \|$/);

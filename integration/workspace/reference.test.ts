@@ -11,6 +11,7 @@ import { MDNS_DEFAULTS } from "@rollcall/mdns";
 import { NATS_DEFAULTS } from "@rollcall/nats";
 import { POSTGRES_DEFAULTS, POSTGRES_LEASE_DEFAULTS } from "@rollcall/postgres";
 import { REDIS_DEFAULTS } from "@rollcall/redis";
+import { SQLITE_STORE_DEFAULTS } from "@rollcall/sqlite";
 import { STATIC_DEFAULTS } from "@rollcall/static";
 import { describe, expect, it } from "vitest";
 import { type Adapter, settingsPage, withOptions } from "../../scripts/lib/settings-page.ts";
@@ -170,6 +171,12 @@ describe("the defaults in docstrings", () => {
   ])("are those of the lease of %s", (name, values) => {
     using reader = openReader();
     const options = reader.functions(fileOf(`@rollcall/${name}`), /Lease$/).flatMap((each) => each.options);
+    expect(options.map((each) => differences(each, values))).toEqual([[]]);
+  });
+
+  it.each([["sqlite", SQLITE_STORE_DEFAULTS]])("are those of the store of %s", (name, values) => {
+    using reader = openReader();
+    const options = reader.functions(fileOf(`@rollcall/${name}`), /Store$/).flatMap((each) => each.options);
     expect(options.map((each) => differences(each, values))).toEqual([[]]);
   });
 });

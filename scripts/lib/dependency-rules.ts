@@ -130,6 +130,7 @@ export const ADAPTER_CLIENTS: Readonly<Record<string, readonly string[]>> = {
   nats: ["@nats-io/transport-node"],
   postgres: ["pg"],
   redis: ["@redis/client"],
+  sqlite: [],
 };
 
 /**

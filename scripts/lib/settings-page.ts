@@ -69,7 +69,8 @@ export function withOptions(text: string, { readme, factories }: Adapter): strin
   }, text);
 }
 
-function kindOf({ name }: FunctionOptions): "discovery" | "lease" {
+function kindOf({ name }: FunctionOptions): "discovery" | "lease" | "store" {
+  if (name.endsWith("Store")) return "store";
   return name.endsWith("Lease") ? "lease" : "discovery";
 }
 
@@ -81,7 +82,8 @@ function clusterSection({ settings, objects }: SettingsObject): string {
 function adaptersSection(adapters: readonly Adapter[]): string {
   const rows = adapters.map(({ name, readme, factories }) => {
     const links = factories.map((factory) => {
-      const anchor = kindOf(factory) === "lease" ? "leases" : "options";
+      // The only factory of a package has the heading "Options".
+      const anchor = kindOf(factory) === "discovery" || factories.length === 1 ? "options" : `${kindOf(factory)}s`;
       return `[${code(factory.name)}](../../${readme}#${anchor})`;
     });
     const aliases = factories

@@ -1,0 +1,75 @@
+import { Worker } from "node:worker_threads";
+import { toError } from "./errors.js";
+import {
+  type Problem,
+  type Request,
+  type Response,
+  type Step,
+  THREAD,
+  type ThreadData,
+  type Values,
+} from "./thread.js";
+
+/** The thread gives up before the request times out, so that its error can name the lock. */
+const SHARE_OF_TIMEOUT = 0.9;
+
+/** A SQLite file, which a worker thread has open. The first request starts the thread. */
+export class Database {
+  readonly #name: string;
+  readonly #data: ThreadData;
+  readonly #waitNs: bigint;
+  /** The requests in flight, oldest first. */
+  readonly #waiting: ((response: Response) => void)[] = [];
+  #worker: Worker | undefined;
+
+  constructor(name: string, path: string, timeoutMs: number) {
+    this.#name = name;
+    this.#data = { path, closing: new Int32Array(new SharedArrayBuffer(4)) };
+    this.#waitNs = BigInt(Math.round(timeoutMs * SHARE_OF_TIMEOUT * 1e6));
+  }
+
+  /** Runs the steps. Those of a write are one transaction. Returns the rows of each run of each step. */
+  async run(mode: Request["mode"], ...steps: readonly Step[]): Promise<Values[][][]> {
+    const response = await new Promise<Response>((resolve) => {
+      this.#worker ??= this.#start();
+      this.#worker.postMessage({ mode, steps, until: process.hrtime.bigint() + this.#waitNs } satisfies Request);
+      this.#waiting.push(resolve);
+      this.#worker.ref();
+    }).catch((problem: Problem) => ({ problem }));
+    if ("problem" in response) throw toError(this.#name, this.#data.path, response.problem);
+    return response.rows;
+  }
+
+  /** Resolves when the file is closed and the thread has ended. */
+  async close(): Promise<void> {
+    const worker = this.#worker;
+    if (worker === undefined) return;
+    Atomics.store(this.#data.closing, 0, 1);
+    Atomics.notify(this.#data.closing, 0);
+    // The end of the thread is the response.
+    await new Promise((resolve) => {
+      this.#waiting.push(resolve);
+      worker.ref();
+      worker.postMessage(null);
+    });
+  }
+
+  #start(): Worker {
+    // The thread needs none of the modules that the process preloads. Only Node.js 22.12 needs the flag for SQLite.
+    const execArgv = ["--no-warnings", ...(process.version.startsWith("v22.12.") ? ["--experimental-sqlite"] : [])];
+    const worker = new Worker(THREAD, { eval: true, workerData: this.#data, execArgv, env: {} });
+    let problem: Problem = { message: "its thread has ended" };
+    worker.on("message", (response: Response) => {
+      this.#waiting.shift()?.(response);
+      if (this.#waiting.length === 0) worker.unref();
+    });
+    worker.on("error", (error: Error) => {
+      problem = error;
+    });
+    worker.on("exit", () => {
+      this.#worker = undefined;
+      for (const respond of this.#waiting.splice(0)) respond({ problem });
+    });
+    return worker;
+  }
+}

@@ -1,0 +1,70 @@
+import { DiscoveryError, type DiscoveryErrorCode } from "@rollcall/core";
+import { SCHEMA_VERSION } from "./schema.js";
+import type { Problem } from "./thread.js";
+
+/** The primary result codes of SQLite, under the names that Node.js has for the same problems of a folder. */
+const NAMES: Readonly<Record<number, string>> = {
+  3: "EACCES",
+  5: "LOCKED",
+  8: "EROFS",
+  10: "EIO",
+  11: "CORRUPT",
+  13: "ENOSPC",
+  14: "CANTOPEN",
+  15: "LOCKED",
+  26: "NOTADB",
+};
+
+/** Says what a problem of the thread means for the file, and what to try. */
+export function toError(name: string, path: string, problem: Problem): DiscoveryError {
+  const [code, what] = explain(path, problem);
+  return new DiscoveryError(code, `${name}: ${what}`, { adapter: name, cause: problem });
+}
+
+function explain(path: string, { code, errcode = 0, message }: Problem): [DiscoveryErrorCode, string] {
+  switch (NAMES[errcode & 255] ?? code) {
+    case "LOCKED":
+      return [
+        "TIMED_OUT",
+        `another connection kept ${path} locked. Look for a paused process or an open transaction, or raise timeoutMs.`,
+      ];
+    case "LATE":
+      return ["TIMED_OUT", `earlier requests to ${path} took too long. Check the disk, or raise timeoutMs.`];
+    case "EACCES":
+    case "EPERM":
+    case "EROFS":
+      return ["FORBIDDEN", `${path} is read-only (${message}). Let this user write to the file and to its folder.`];
+    case "CANTOPEN":
+    case "EEXIST":
+    case "ENOENT":
+    case "ENOTDIR":
+      return [
+        "MISCONFIGURED",
+        `${path} cannot be opened (${message}). path must name a file in a folder to which this user may write.`,
+      ];
+    case "ENOSPC":
+    case "EDQUOT":
+      return ["UNAVAILABLE", `the disk of ${path} is full. Free some space; the store then continues.`];
+    case "EIO":
+      return ["UNAVAILABLE", `${path} cannot be read or written (${message}). Check the disk and its free space.`];
+    case "NOTADB":
+      return ["MISCONFIGURED", `${path} is not a SQLite database. Choose another path.`];
+    case "CORRUPT":
+      return ["MISCONFIGURED", `${path} is damaged (${message}). Stop all processes, and restore a backup.`];
+    case "DELETED":
+      return ["UNAVAILABLE", `${message} was deleted or moved while in use. Restart all processes that use the file.`];
+    case "NO_WAL":
+      return ["MISCONFIGURED", `the file system of ${path} does not support a write-ahead log. Use a local disk.`];
+    case "NEWER_SCHEMA":
+      return [
+        "MISCONFIGURED",
+        `the tables in ${path} have version ${message}, and this package knows ${SCHEMA_VERSION}. Upgrade @rollcall/sqlite.`,
+      ];
+    case "NO_SQLITE":
+      return ["MISCONFIGURED", `this runtime (${message}) lacks node:sqlite. Use an official build of Node.js.`];
+    case "ERR_ACCESS_DENIED":
+      return ["FORBIDDEN", `the permissions of Node.js forbid a worker or the folder of ${path}: ${message}`];
+    default:
+      return ["UNAVAILABLE", `a request to ${path} failed: ${message}.`];
+  }
+}

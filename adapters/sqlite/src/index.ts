@@ -1,0 +1,59 @@
+/**
+ * Keeps the states and alarms of entities and singletons in a SQLite file, for the processes of one machine.
+ *
+ * @packageDocumentation
+ */
+import { resolve } from "node:path";
+import { type OptionRules, readOptions } from "@rollcall/core";
+import { isText, millisecondsRule } from "@rollcall/core/adapter";
+import { type DefinedStore, defineStore, STORE_DEFAULTS } from "@rollcall/core/store";
+import { Database } from "./database.js";
+import { claim, commit, due, keys } from "./statements.js";
+
+/** Options of `sqliteStore`. */
+export interface SqliteStoreOptions {
+  /**
+   * The file of the database, on a local disk. A relative path starts at the working directory. The first request
+   * creates the file and its folder.
+   */
+  readonly path: string;
+  /** Timeout for each request, including the wait for other processes, in milliseconds. Default 4,000. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** The defaults of `sqliteStore`. */
+export const SQLITE_STORE_DEFAULTS: Readonly<Record<"timeoutMs", number>> = Object.freeze({
+  timeoutMs: STORE_DEFAULTS.timeoutMs,
+});
+
+const RULES: OptionRules<SqliteStoreOptions> = {
+  path: {
+    what:
+      'the path of a file, such as "data/shop.db", and neither a URL nor ":memory:". ' +
+      "For a store in memory, use SimulatedStore of @rollcall/testkit",
+    holds: (path) => isText(path) && !/^:memory:$|^file:|^\w{2,}:\/\/|\0/.test(path),
+    isRequired: true,
+  },
+  timeoutMs: millisecondsRule(1),
+};
+
+/**
+ * Creates a store in a SQLite file, which several processes of one machine can share. SQLite runs in a worker thread, so
+ * neither the disk nor a lock blocks the event loop. An idle store does not keep the process alive.
+ *
+ * @throws DiscoveryError `INVALID_OPTION` naming the option
+ */
+export function sqliteStore(options: SqliteStoreOptions): DefinedStore {
+  const { path, timeoutMs = SQLITE_STORE_DEFAULTS.timeoutMs } = readOptions("sqliteStore", options, RULES, {});
+  const name = `sqlite(${path})`;
+  const database = new Database(name, resolve(path), timeoutMs);
+  return defineStore({
+    name,
+    timeoutMs,
+    claim: (ids) => claim(database, ids),
+    commit: (writes) => commit(database, writes),
+    due: (query) => due(database, query),
+    keys: (query) => keys(database, query),
+    dispose: () => database.close(),
+  });
+}

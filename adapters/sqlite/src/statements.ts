@@ -1,0 +1,95 @@
+import type {
+  DueAlarm,
+  DueQuery,
+  KeysQuery,
+  RecordId,
+  RecordWrite,
+  StoredRecord,
+  WriteResult,
+} from "@rollcall/core/store";
+import type { Database } from "./database.js";
+
+const ID = "collection = :collection AND key = :key";
+const CURRENT = `${ID} AND version = :version`;
+const IS_CURRENT = `EXISTS (SELECT 1 FROM rollcall_states WHERE ${CURRENT})`;
+const HAS_ALARM = "EXISTS (SELECT 1 FROM rollcall_alarms a WHERE a.collection = s.collection AND a.key = s.key)";
+
+const CLAIM = `
+  INSERT INTO rollcall_states (collection, key, version)
+  VALUES (:collection, :key, (SELECT value + 1 FROM rollcall_meta WHERE name = 'removed'))
+  ON CONFLICT DO UPDATE SET version = version + 1
+  RETURNING version, state`;
+const ALARMS = `SELECT name, at FROM rollcall_alarms WHERE ${ID}`;
+
+export async function claim(database: Database, ids: readonly RecordId[]): Promise<StoredRecord[]> {
+  const runs = ids.map(({ collection, key }) => ({ collection, key }));
+  const [records = [], alarms = []] = await database.run("write", [CLAIM, runs], [ALARMS, runs]);
+  return records.map(([record], index) => ({
+    version: record?.version as number,
+    state: record?.state as string | null,
+    alarms: (alarms[index] ?? []).map(({ at, name }) => ({ name: name as string, at: at as number })),
+  }));
+}
+
+const SET_ALARM = `
+  INSERT INTO rollcall_alarms (collection, key, name, at, shard)
+  SELECT :collection, :key, :name, :at, :shard WHERE ${IS_CURRENT}
+  ON CONFLICT DO UPDATE SET at = :at, shard = :shard`;
+const DELETE_ALARM = `DELETE FROM rollcall_alarms WHERE ${ID} AND name = :name AND ${IS_CURRENT}`;
+const WRITE = `
+  UPDATE rollcall_states SET version = version + 1, state = iif(:keepsState, state, :state)
+  WHERE ${CURRENT} RETURNING 1`;
+const NOTE_REMOVAL = `UPDATE rollcall_meta SET value = max(value, :version + 1) WHERE name = 'removed' AND ${IS_CURRENT}`;
+const REMOVE = `
+  DELETE FROM rollcall_states AS s
+  WHERE ${CURRENT} AND iif(:keepsState, state, :state) IS NULL AND NOT ${HAS_ALARM} RETURNING 1`;
+
+/** Each statement checks the version. So those that change it come last. */
+export async function commit(database: Database, writes: readonly RecordWrite[]): Promise<WriteResult[]> {
+  const versionOf = ({ collection, key, version }: RecordWrite) => ({ collection, key, version });
+  const stateOf = (write: RecordWrite) => ({
+    ...versionOf(write),
+    keepsState: Number(write.state === undefined),
+    state: write.state ?? null,
+  });
+  const set = writes.flatMap((write) =>
+    write.alarms.flatMap(({ at, name }) => (at === null ? [] : { ...versionOf(write), name, at, shard: write.shard })),
+  );
+  const deleted = writes.flatMap((write) =>
+    write.alarms.flatMap(({ at, name }) => (at === null ? { ...versionOf(write), name } : [])),
+  );
+  const last = writes.filter(({ isLast }) => isLast);
+  const [, , , removals = [], written = []] = await database.run(
+    "write",
+    [SET_ALARM, set],
+    [DELETE_ALARM, deleted],
+    [NOTE_REMOVAL, last.map(versionOf)],
+    [REMOVE, last.map(stateOf)],
+    [WRITE, writes.map(stateOf)],
+  );
+  const removed = new Set(last.filter((_, index) => removals[index]?.length));
+  return writes.map((write, index) => (written[index]?.length || removed.has(write) ? "ok" : "fenced"));
+}
+
+const DUE = `
+  SELECT key, at FROM rollcall_alarms INDEXED BY rollcall_alarms_due
+  WHERE collection = :collection AND (at, key) > (:at, :key) AND at <= :until
+    AND shard IN (SELECT value FROM json_each(:shards))
+  ORDER BY at, key LIMIT :limit`;
+
+export async function due(database: Database, query: DueQuery): Promise<DueAlarm[]> {
+  const { after: { at, key } = { at: Number.MIN_SAFE_INTEGER, key: "" }, collection, limit, shards, until } = query;
+  const values = { collection, at, key, until, shards: JSON.stringify(shards), limit };
+  const rows = (await database.run("read", [DUE, [values]])).flat(2);
+  return rows.map((row) => ({ key: row.key as string, at: row.at as number }));
+}
+
+const KEYS = `
+  SELECT key FROM rollcall_states s
+  WHERE collection = :collection AND key >= :from AND (state IS NOT NULL OR ${HAS_ALARM})
+  ORDER BY key LIMIT :limit`;
+
+export async function keys(database: Database, { collection, from, limit }: KeysQuery): Promise<string[]> {
+  const rows = (await database.run("read", [KEYS, [{ collection, from, limit }]])).flat(2);
+  return rows.map(({ key }) => key as string);
+}
