@@ -1,4 +1,4 @@
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -58,6 +58,30 @@ it("the processes of rollcall demo rooms are restarted and killed in turn, and t
   expect(await demo.ended).toEqual([0, null]);
   expect(demo.stderr).toBe("");
   expect(demo.survivors).toEqual([]);
+});
+
+it("a killed process of rollcall demo rooms loses no confirmed message, and Ctrl-C removes the SQLite file", async () => {
+  await using demo = new DemoRun(["--pause", "3600"], { command });
+  const { url } = await demo.until(({ event }) => event === "page");
+  const ids = Array.from({ length: 20 }, (_, index) => `message-${index}`);
+  for (const id of ids) {
+    const body = JSON.stringify({ room: "lobby", message: { id, author: "Ada", text: "Hello" } });
+    const request = { method: "POST", headers: { "content-type": "application/json" }, body };
+    await expect.poll(async () => (await fetch(`${url}say`, request)).status).toBe(204);
+  }
+  const home = demo.events.findLast(({ event, room }) => event === "opened" && room === "lobby");
+  end(demo, String(home?.node), "SIGKILL");
+  const next = await demo.until(
+    ({ at, room, source }) => room === "lobby" && source === "file" && at > Number(home?.at),
+  );
+  // The demo writes a greeting, too.
+  expect([ids.length, ids.length + 1]).toContain(next.messages);
+  const files = () => readdirSync(demo.folder, { recursive: true });
+  expect(files()).toContainEqual(expect.stringMatching(/rooms\.db$/));
+
+  demo.pressCtrlC();
+  expect(await demo.ended).toEqual([0, null]);
+  expect(files()).toEqual([]);
 });
 
 describe.skipIf(chromium === undefined)("rollcall demo rooms", () => {

@@ -100,6 +100,7 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
       "nats",
       "postgres",
       "redis",
+      "sqlite",
     ],
     // Only `rollcall certs` loads these.
     external: { "@peculiar/x509": ["certs/authority.ts"], "reflect-metadata": ["certs/authority.ts"] },

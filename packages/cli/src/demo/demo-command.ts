@@ -15,7 +15,7 @@ node explains its state, and all nodes shut down. The demo sends nothing beyond 
 Exits with code 0 if every step succeeds, and with code 1 if one fails.
 
 With "rooms", starts a chat in three processes, and prints the address of its page. Each room lives in one process. The
-processes are restarted and killed in turn until Ctrl-C, and their rooms move with all messages.`,
+processes are restarted and killed in turn until Ctrl-C, and their rooms move. SQLite keeps their messages.`,
   argument: "rooms",
   isArgumentOptional: true,
   options: DEMO_OPTIONS,

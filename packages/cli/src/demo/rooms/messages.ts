@@ -13,7 +13,7 @@ export interface StartOrder {
   readonly name: string;
   /** The names of all processes. The chat opens when as many are up. */
   readonly processes: readonly string[];
-  /** Its folder also gets the files of the rooms. */
+  /** Its folder also gets the SQLite file of the rooms. */
   readonly discovery: FilePlan;
 }
 
@@ -26,7 +26,7 @@ export type ReportBody =
       readonly event: "opened";
       readonly room: string;
       readonly messages: number;
-      /** Where the messages come from. */
+      /** Whether the room was handed over, or had only the SQLite file, as after a crash. */
       readonly source: "new" | "handover" | "file";
     }
   | { readonly event: "closed"; readonly room: string; readonly messages: number }

@@ -19,7 +19,7 @@ export type RoomsEvent = { readonly at: number } & (
   | { readonly event: "closing" }
 );
 
-const SOURCES = { new: "", handover: ", handed over", file: ", read from its file" } as const;
+const SOURCES = { new: "", handover: " from SQLite, after a handover", file: " from SQLite, none lost" } as const;
 
 /** An event as text, with the end of its line. */
 export function roomsText(event: RoomsEvent, style: Palette = plainPalette): string {

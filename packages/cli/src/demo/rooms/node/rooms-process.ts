@@ -1,13 +1,15 @@
 /** The program of one process of the chat. It exits when it has left, or soon after the demo's own process has ended. */
 
+import { join } from "node:path";
 import { ClusterSystem } from "@rollcall/cluster";
 import { entities } from "@rollcall/entities";
+import { sqliteStore } from "@rollcall/sqlite";
 import { openDiscovery } from "../../discovery/open-discovery.js";
 import { runSupervised, sendReport } from "../../node/supervised-run.js";
 import type { ReportBody, RoomsOrder, StartOrder } from "../messages.js";
 import { ROOMS } from "../page/chat-state.js";
 import { ChatServer } from "./chat-server.js";
-import { MessageLog, Room } from "./room.js";
+import { Room } from "./room.js";
 
 const report: (body: ReportBody) => void = sendReport;
 const leaving = new AbortController();
@@ -33,13 +35,14 @@ function run(order: StartOrder): Promise<void> {
 /** Resolves when this process has left the cluster. */
 async function serve({ discovery: plan, name, processes }: StartOrder): Promise<void> {
   await using discovery = await openDiscovery(plan);
+  await using store = sqliteStore({ path: join(plan.folder, "rooms.db") });
   await using system = await ClusterSystem.start("rooms", (settings) => {
     settings.node.host = "127.0.0.1";
     settings.node.port = 0;
     settings.discovery = discovery;
   });
   report({ event: "listening", address: system.cluster.self.address, pid: process.pid });
-  const rooms = entities(system).host("room", Room, { process: name, log: new MessageLog(plan.folder), report });
+  const rooms = entities(system).host("room", { actor: Room, store }, { process: name, report });
   const { signal } = leaving;
   const left = new Promise((resolve) => signal.addEventListener("abort", resolve));
   try {
