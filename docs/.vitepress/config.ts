@@ -161,6 +161,7 @@ export default defineConfig({
         text: "Development",
         items: [
           { text: "Testing your cluster", link: "/guide/testing-your-cluster" },
+          { text: "Write your own store", link: "/guide/write-your-own-store" },
           { text: "Write your own extension", link: "/guide/write-your-own-extension" },
         ],
       },
