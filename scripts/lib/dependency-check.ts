@@ -18,6 +18,7 @@ import { type Manifest, readJson, SCOPE, type WorkspacePackage, workspacePackage
 const OTHER_PROJECTS = [
   "packages/management/src/page/client",
   "packages/cli/src/demo/rooms/page",
+  "examples/auction",
   "examples/nestjs",
   "tsconfig.tests.json",
 ];

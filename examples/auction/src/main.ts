@@ -1,0 +1,44 @@
+import { createServer, type IncomingMessage } from "node:http";
+import { ClusterSystem } from "@rollcall/cluster";
+import { gracefulShutdown } from "@rollcall/cluster/shutdown";
+import { entities } from "@rollcall/entities";
+import { sqliteStore } from "@rollcall/sqlite";
+import { staticDiscovery } from "@rollcall/static";
+import { Auction } from "./auction.js";
+
+const [port = "3001", nodePort = "7001", peers = `127.0.0.1:${nodePort}`, path = "auctions.db"] = process.argv.slice(2);
+
+const store = sqliteStore({ path });
+const system = await ClusterSystem.start("auctions", (settings) => {
+  settings.node.port = Number(nodePort);
+  settings.discovery = staticDiscovery(peers.split(","));
+  if (!peers.includes(",")) settings.leadership.minimumMembers = 1;
+});
+const auctions = entities(system).host("auction", { actor: Auction, store });
+
+async function respond({ method, url = "/" }: IncomingMessage): Promise<[status: number, body: unknown]> {
+  const { pathname, searchParams: query } = new URL(url, "http://localhost");
+  if (!/^\/[\w-]{1,100}$/.test(pathname)) return [404, { error: "Name an auction, such as /vase." }];
+  const auction = auctions.get(pathname.slice(1));
+  if (method === "POST") {
+    const bidder = query.get("bidder");
+    if (!bidder || bidder.length > 100) return [400, { error: "bidder must have 1 to 100 characters." }];
+    const isAccepted = await auction.bid(bidder, Number(query.get("cents")));
+    return [isAccepted ? 200 : 409, { isAccepted }];
+  }
+  if (method === "PUT") {
+    const seconds = Number(query.get("seconds"));
+    if (!(seconds > 0 && seconds < 1e9)) return [400, { error: "seconds must be a positive number." }];
+    await auction.closeAt(Date.now() + Math.ceil(seconds * 1_000));
+  }
+  return [200, await auction.status()];
+}
+
+const server = createServer(async (request, response) => {
+  // After an error, a bid may or may not be stored. The status tells.
+  const [status, body] = await respond(request).catch((error: Error) => [503, { error: error.message }] as const);
+  response.writeHead(status, { "content-type": "application/json" }).end(`${JSON.stringify(body)}\n`);
+});
+gracefulShutdown(system, { servers: [server], close: () => store[Symbol.asyncDispose]() });
+await system.cluster.joined();
+server.listen(Number(port), "127.0.0.1", () => console.log(`http://127.0.0.1:${port}`));
