@@ -19,7 +19,7 @@ export interface Row extends RecordId {
 
 export const wait = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
 export const order = (one: string, other: string) => Number(one > other) - Number(one < other);
-export const byTime = (one: DueAlarm, other: DueAlarm) => one.at - other.at || order(one.key, other.key);
+const byTime = (one: DueAlarm, other: DueAlarm) => one.at - other.at || order(one.key, other.key);
 
 /** A correct store in small steps, so that a subclass can break one. It is also the door of its connection. */
 export class MapStore implements Store {

@@ -3,11 +3,11 @@ import type { DueAlarm, DueQuery, RecordId, RecordWrite, Store, StoredRecord } f
 import { check, fail } from "../../verdict.js";
 
 /** The collection and key of most cases. */
-export const COLLECTION = "shop/cart";
+const COLLECTION = "shop/cart";
 export const KEY = "alice";
 /** A time in 2027. It needs more than 32 bits. */
 export const AT = 1_800_000_000_000;
-export const ALL_SHARDS: readonly number[] = Array.from({ length: 1_024 }, (_, shard) => shard);
+const ALL_SHARDS: readonly number[] = Array.from({ length: 1_024 }, (_, shard) => shard);
 
 /** The state and alarms of a record, with the times by name. */
 export interface Content {
@@ -22,7 +22,7 @@ export interface Change extends Partial<Omit<RecordWrite, "alarms" | "version">>
 
 export const EMPTY: Content = { state: null, alarms: {} };
 
-export function idOf({ collection = COLLECTION, key = KEY }: Change = {}): RecordId {
+function idOf({ collection = COLLECTION, key = KEY }: Change = {}): RecordId {
   return { collection, key };
 }
 
