@@ -1,5 +1,6 @@
 import { type Clock, detached, sleep, type Timer, wallTime } from "@rollcall/core";
 import type { CronTimes } from "./cron-times.js";
+import { type JobRecord, latest, type Standing } from "./job-record.js";
 import { MAX_AHEAD_MS, MAX_UNFINISHED, type Progress, type RunOutcome } from "./progress.js";
 import type { RunHistory } from "./run-history.js";
 import type { ResolvedOptions } from "./schedule-options.js";
@@ -26,6 +27,16 @@ export interface Definition {
   readonly job: (run: ScheduledRun) => unknown;
 }
 
+/** The store of a job, as its runner sees it. */
+export interface RunClaims {
+  /** Whether a change is on its way to a store that works. */
+  readonly isSaving: boolean;
+  /** Resolves with whether the runner may run the time that it wants. Waits while the store is away. */
+  claim(): Promise<boolean>;
+  /** Whether the store may have granted a time. */
+  mayHold(at: number): boolean;
+}
+
 export interface JobRunnerContext extends Omit<Definition, "expression"> {
   readonly clock: Clock;
   readonly fence: () => number;
@@ -39,6 +50,7 @@ export interface JobRunnerContext extends Omit<Definition, "expression"> {
    * @param fence whether no run is in progress, so that the fence may change; and whether the last run has failed
    */
   readonly announce: (progress: Progress, fence: { isUnused: boolean; hasFailed: boolean }) => Promise<boolean>;
+  readonly claims?: RunClaims | undefined;
   /** Called again and again while {@link JobRunner.stop} waits. */
   readonly onWait: () => void;
 }
@@ -48,6 +60,8 @@ const LOOK_AGAIN_MS = 30_000;
 /** Maximum number of runs at a time with `overlap`. */
 const MAX_RUNS = 100;
 const WAIT_STEP_MS = 100;
+/** How long a node that leaves waits for its last commit, in milliseconds. */
+const LAST_SAVE_MS = 2_000;
 /** An announcement that takes longer waits for an unreachable member, in milliseconds. */
 const SLOW_ANNOUNCEMENT_MS = 5_000;
 /** The range of the default of `overdueMs`. */
@@ -67,7 +81,7 @@ export class JobRunner {
   skipped = 0;
   readonly #context: JobRunnerContext;
   readonly #running = new Set<Run>();
-  readonly #again: number[] = [];
+  #again: number[] = [];
   #after = 0;
   #last: number | undefined;
   #timer: Timer | undefined;
@@ -75,6 +89,8 @@ export class JobRunner {
   #isAnnouncing = false;
   /** The time that is being announced. */
   #announced = 0;
+  /** The time that is being claimed in the store. */
+  #wanted: { readonly at: number; readonly isRepeated: boolean } | undefined;
   #missedSince: number | undefined;
   #hasFailed = false;
   /** Whether late times have been waiting for a run since the job was last on time. */
@@ -90,9 +106,7 @@ export class JobRunner {
 
   /** The first time that was missed since the last run began. Also one that waits too long for an unreachable member. */
   get missedSince(): number | undefined {
-    const { clock, options } = this.#context;
-    const isTooLate = wallTime(clock) - this.#announced > options.lateMs + SLOW_ANNOUNCEMENT_MS;
-    const isBlocked = this.#isAnnouncing && isTooLate && this.#again[0] !== this.#announced;
+    const isBlocked = this.#isAnnouncing && this.#isTooLate(this.#announced) && this.#again[0] !== this.#announced;
     return this.#missedSince ?? (isBlocked ? this.#announced : undefined);
   }
 
@@ -109,21 +123,56 @@ export class JobRunner {
     return { runningMs, isOverdue: runningMs > overdueMs };
   }
 
+  /** What the store has to know. */
+  get standing(): Standing {
+    const { history, times } = this.#context;
+    const wanted = this.#wanted && {
+      at: this.#wanted.at,
+      isTooLate: !this.#wanted.isRepeated && this.#isTooLate(this.#wanted.at),
+    };
+    const running = [...this.#running].map(({ at }) => at);
+    const again = [...this.#again];
+    return {
+      after: this.#after,
+      last: this.#last,
+      of: times.fingerprint,
+      running,
+      again,
+      result: history.last,
+      wanted,
+    };
+  }
+
+  /** Continues from what the store has after it has got `sent`. */
+  adopt({ after, again, last }: JobRecord, sent: Standing): void {
+    const isNews = after !== sent.after || last !== sent.last || String(again) !== String(sent.again);
+    if (!isNews) return;
+    this.#again = [...new Set([...again, ...this.#again.filter((at) => !sent.again.includes(at))])];
+    this.#after = Math.max(this.#after, after);
+    this.#last = latest(this.#last, last);
+    this.#publish();
+    this.#tick();
+  }
+
+  /** Reports a run of another node whose end is unknown. */
+  lose(at: number): void {
+    const { logger, name, options } = this.#context;
+    const runsAgain = options.guarantee === "at-least-once";
+    if (runsAgain) this.#again.push(at);
+    const details = { schedule: name, scheduledAt: new Date(at), runsAgain };
+    logger.warn(details, "the node of a scheduled job is gone, and did not report the end of a run");
+    this.#record("lost");
+  }
+
   start({ after, last, again = [], lost = 0, of, unfinished = [] }: Progress): void {
     this.#context.history.totals.lost += lost;
-    const { clock, logger, name, options, times } = this.#context;
+    const { clock, times } = this.#context;
     // Earlier times of a changed expression were never due.
     const isChanged = of !== undefined && of !== times.fingerprint;
     this.#after = isChanged ? Math.max(after, wallTime(clock)) : after;
     this.#last = last;
     this.#again.push(...again);
-    const runsAgain = options.guarantee === "at-least-once";
-    if (runsAgain) this.#again.push(...unfinished);
-    for (const at of unfinished) {
-      const details = { schedule: name, scheduledAt: new Date(at), runsAgain };
-      logger.warn(details, "the node of a scheduled job is gone, and did not report the end of a run");
-      this.#record("lost");
-    }
+    for (const at of unfinished) this.lose(at);
     this.#publish();
     this.#tick();
   }
@@ -145,13 +194,12 @@ export class JobRunner {
 
   /** Ends, and waits for the runs in progress. @returns where the next node continues */
   async stop(): Promise<Progress> {
-    const { clock, logger, name, onWait, options } = this.#context;
+    const { claims, logger, name, options } = this.#context;
     this.end();
-    const giveUpAt = clock.now() + options.stopWithinMs;
-    while (this.#running.size > 0 && clock.now() < giveUpAt) {
-      onWait();
-      await sleep(clock, Math.min(WAIT_STEP_MS, giveUpAt - clock.now()));
-    }
+    const unbegun = this.#wanted?.at;
+    this.#wanted = undefined;
+    if (unbegun !== undefined && claims?.mayHold(unbegun)) this.#again.push(unbegun);
+    if (this.#running.size > 0) await this.#waitWhile(() => this.#running.size > 0, options.stopWithinMs);
     for (const { at } of this.#running) {
       const details = { schedule: name, scheduledAt: new Date(at) };
       this.#record("lost");
@@ -165,7 +213,22 @@ export class JobRunner {
     this.#context.history.totals.lost -= lost;
     this.#running.clear();
     this.#publish();
+    if (claims !== undefined) await this.#waitWhile(() => claims.isSaving, LAST_SAVE_MS);
     return { ...this.#progress, unfinished: [], ...(lost > 0 && { lost }) };
+  }
+
+  async #waitWhile(holds: () => boolean, atMostMs: number): Promise<void> {
+    const { clock, onWait } = this.#context;
+    const giveUpAt = clock.now() + atMostMs;
+    while (holds() && clock.now() < giveUpAt) {
+      onWait();
+      await sleep(clock, Math.min(WAIT_STEP_MS, giveUpAt - clock.now()));
+    }
+  }
+
+  #isTooLate(at: number): boolean {
+    const { clock, options } = this.#context;
+    return wallTime(clock) - at > options.lateMs + SLOW_ANNOUNCEMENT_MS;
   }
 
   get #isBusy(): boolean {
@@ -219,7 +282,7 @@ export class JobRunner {
 
   /** Runs the job when the other nodes know that, so that none of them runs the same time, whatever happens here. */
   async #announce(at: number): Promise<void> {
-    const { announce, clock, logger, name, options } = this.#context;
+    const { announce, claims, clock, logger, name } = this.#context;
     const { after, unfinished = [], ...rest } = this.#progress;
     const progress = { ...rest, after: Math.max(after, at), last: at, unfinished: [...new Set([...unfinished, at])] };
     this.#isAnnouncing = true;
@@ -228,15 +291,32 @@ export class JobRunner {
       const why = "a scheduled job waits until all members respond, or are down";
       logger.warn({ schedule: name, scheduledAt: new Date(at) }, why);
     });
-    const isOwner = await announce(progress, { isUnused: this.#running.size === 0, hasFailed: this.#hasFailed });
-    this.#isAnnouncing = false;
+    const fence = { isUnused: this.#running.size === 0, hasFailed: this.#hasFailed };
+    // With a store, a time has not begun before the store has granted it.
+    const isOwner = await announce(claims === undefined ? progress : this.#progress, fence);
     this.#timer.cancel();
+    if (claims !== undefined && isOwner && !this.#isStopped) return this.#claim(claims, at);
+    this.#isAnnouncing = false;
     if (this.#isStopped) return;
     const now = wallTime(clock);
     const isRepeated = this.#again[0] === at;
     if (isOwner && isRepeated) this.#again.shift();
-    if (isOwner && (isRepeated || now - at <= options.lateMs + SLOW_ANNOUNCEMENT_MS)) this.#run(at, now);
+    if (isOwner && (isRepeated || !this.#isTooLate(at))) this.#run(at, now);
     if (!this.#isStopped) this.#timer = clock.schedule(isOwner ? 0 : WAIT_STEP_MS, this.#tick);
+  }
+
+  /** Runs the job if no other node has claimed the time in the store. */
+  async #claim(claims: RunClaims, at: number): Promise<void> {
+    const { clock } = this.#context;
+    const isRepeated = this.#again.includes(at);
+    this.#wanted = { at, isRepeated };
+    const isGranted = await claims.claim();
+    this.#isAnnouncing = false;
+    if (this.#isStopped) return;
+    this.#wanted = undefined;
+    if (isGranted && (isRepeated || !this.#isTooLate(at))) this.#run(at, wallTime(clock));
+    else if (isGranted) this.#miss(at, wallTime(clock));
+    if (!this.#isStopped) this.#timer = clock.schedule(0, this.#tick);
   }
 
   #skip(at: number, { at: inProgress }: Run): void {
@@ -252,11 +332,11 @@ export class JobRunner {
     // A job that is slower than its times would otherwise stay late for good.
     const until = this.#isBehind ? now : now - options.lateMs - 1;
     const isLateRunDue = (times.after(until) ?? Number.POSITIVE_INFINITY) <= now;
-    const latest = options.missed === "run-once" && !isLateRunDue ? times.before(until) : undefined;
-    logger.warn({ schedule: name, since: new Date(first), runs: latest !== undefined }, "a scheduled job was missed");
+    const once = options.missed === "run-once" && !isLateRunDue ? times.before(until) : undefined;
+    logger.warn({ schedule: name, since: new Date(first), runs: once !== undefined }, "a scheduled job was missed");
     this.#missedSince ??= first;
-    this.#after = Math.max(first, until);
-    if (latest !== undefined) this.#again.push(latest);
+    this.#after = Math.max(this.#after, first, until);
+    if (once !== undefined) this.#again.push(once);
     this.#publish();
   }
 

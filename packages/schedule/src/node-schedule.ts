@@ -1,9 +1,10 @@
 import type { ActorRuntime } from "@rollcall/cluster/actors";
-import { DistributedActor } from "@rollcall/cluster/extension";
+import { ActorError, DistributedActor } from "@rollcall/cluster/extension";
 import { wallTime } from "@rollcall/core";
 import { type Definition, JobRunner } from "./job-runner.js";
 import { fromText, MAX_AHEAD_MS, type Progress, type RunOutcome, type RunResult, toNote, toText } from "./progress.js";
 import { RunHistory } from "./run-history.js";
+import { StoredJob } from "./stored-job.js";
 
 /** A job whose fence may be outdated gets a new one before a run, but at most once in this time. In milliseconds. */
 const NEW_FENCE_MS = 5_000;
@@ -40,6 +41,8 @@ export interface ScheduleExplanation {
     readonly runningMs?: number;
     /** Whether that is more than `overdueMs`. */
     readonly isOverdue?: boolean;
+    /** Why the job cannot use its `store`. It does not run until that is over. */
+    readonly storeProblem?: string;
   };
 }
 
@@ -51,6 +54,8 @@ export class NodeSchedule {
   /** The latest progress that any node has told. */
   #known: Progress | undefined;
   #runner: JobRunner | undefined;
+  #stored: StoredJob | undefined;
+  #handedOver: Progress | undefined;
   #withdraw = () => {};
   #fencedAt = Number.NEGATIVE_INFINITY;
   #stopping: Promise<void> | undefined;
@@ -85,11 +90,14 @@ export class NodeSchedule {
   activate(handedOver: Progress | undefined, fence: () => number): void {
     const { clock, logger } = this.#services.node;
     const { lastRun } = this.#definition.options;
+    this.#handedOver = handedOver;
+    this.#stored = this.#openStore();
     this.#history.learn(handedOver?.result, false);
     this.#runner = new JobRunner({
       ...this.#definition,
       clock,
       fence,
+      claims: this.#stored,
       history: this.#history,
       logger,
       publish: (progress) => this.#publish(progress),
@@ -105,17 +113,38 @@ export class NodeSchedule {
     });
     const first = { after: lastRun?.getTime() ?? wallTime(clock), ...(lastRun && { last: lastRun.getTime() }) };
     if (this.isStopped) this.#runner.end();
-    this.#runner.start(handedOver ?? this.#known ?? first);
+    if (this.#stored === undefined) this.#runner.start(handedOver ?? this.#known ?? first);
+    else this.#stored.start(this.#runner, handedOver ?? this.#known, first);
   }
 
-  runNow(): boolean {
+  #openStore(): StoredJob | undefined {
+    const { clock, logger, random, self } = this.#services.node;
+    const { name, options } = this.#definition;
+    const { store } = options;
+    if (store === undefined) return undefined;
+    const id = `${self.id}.${Math.floor(random() * 2 ** 32).toString(36)}`;
+    const system = self.system;
+    return new StoredJob({ clock, history: this.#history, id, logger, name, options, random, store, system });
+  }
+
+  /** @throws ActorError `STORE_UNAVAILABLE` */
+  async runNow(): Promise<boolean> {
+    const stored = this.#stored;
+    if (stored !== undefined) await stored.firstStep;
+    if (stored?.problem !== undefined) {
+      const { name } = this.#definition;
+      throw new ActorError("STORE_UNAVAILABLE", `The job ${name} cannot use its store: ${stored.problem}`);
+    }
     return this.#runner?.runNow() ?? false;
   }
 
   async passivate(): Promise<Progress | undefined> {
-    const runner = this.#runner;
-    const progress = await runner?.stop();
-    this.#runner = undefined;
+    const stored = this.#stored;
+    // If the record was never read, the next node gets what this one has got.
+    const stopped = stored?.hasStarted === false ? undefined : await this.#runner?.stop();
+    const progress = stopped === undefined ? this.#handedOver : { ...stopped, ...(stored && { by: stored.id }) };
+    stored?.close();
+    this.#runner = this.#stored = undefined;
     // A job that no node has any more begins anew when it is scheduled again.
     if (!this.isStopped || this.#services.singletons.isHostedElsewhere(this.singleton)) return progress;
     this.#services.singletons.tell(this.singleton, "");
@@ -128,13 +157,14 @@ export class NodeSchedule {
       await this.#services.singletons.unhost(this.singleton);
       this.#withdraw();
     });
-    this.end();
+    this.#runner?.end();
     return this.#stopping;
   }
 
-  /** Begins no more runs. */
+  /** The node has ended. */
   end(): void {
     this.#runner?.end();
+    this.#stored?.close();
   }
 
   /** Remembers what the other nodes tell, because that goes with a node that crashes. */
@@ -157,6 +187,7 @@ export class NodeSchedule {
     const { expression, name, options } = this.#definition;
     const { running = 0, skipped = 0, missedSince, oldest } = this.#runner ?? {};
     const missed = missedSince !== undefined && { missedSince: new Date(missedSince).toISOString() };
+    const trouble = this.#stored?.problem !== undefined && { storeProblem: this.#stored.problem };
     const { last, totals } = this.#history;
     return {
       name,
@@ -166,7 +197,7 @@ export class NodeSchedule {
       nextRun: this.nextRun?.toISOString(),
       ...(last && { lastResult: explainResult(last) }),
       totals: { ...totals },
-      ...(this.#runner && { here: { running, skipped, ...missed, ...oldest } }),
+      ...(this.#runner && { here: { running, skipped, ...missed, ...oldest, ...trouble } }),
     };
   }
 
@@ -177,6 +208,7 @@ export class NodeSchedule {
     before();
     // Nodes that do not have the job keep it, too. All that have it may crash before the next one starts.
     this.#services.singletons.tell(this.singleton, toNote(progress));
+    this.#stored?.save();
   }
 }
 
@@ -211,7 +243,7 @@ export class ScheduleActor extends DistributedActor.with("runNow") {
     return this.#schedule.passivate();
   }
 
-  runNow(): boolean {
+  runNow(): Promise<boolean> {
     return this.#schedule.runNow();
   }
 }

@@ -35,6 +35,8 @@ export interface Progress {
   readonly unfinished?: readonly number[];
   /** Number of runs that outlasted a leave. Only in a handover: the metrics of the next node count them. */
   readonly lost?: number;
+  /** The id under which the instance has claimed runs in a store. Only in a handover. */
+  readonly by?: string;
   /** The `fingerprint` of the times that `after` refers to. Older nodes leave it out. */
   readonly of?: number;
   /** Older nodes leave it out. */

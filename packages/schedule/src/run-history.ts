@@ -19,7 +19,7 @@ export class RunHistory {
       outcome,
       endedAt,
       failures: outcome === "succeeded" ? 0 : failures + 1,
-      ...(outcome === "failed" && { error: describe(thrown) }),
+      ...(outcome === "failed" && { error: describeError(thrown) }),
     };
   }
 
@@ -35,7 +35,8 @@ export class RunHistory {
   }
 }
 
-function describe(thrown: unknown): string {
+/** The message, without secrets and of limited length. */
+export function describeError(thrown: unknown): string {
   const text = withoutSecrets(describeThrown(thrown));
   return (
     text.length > MAX_ERROR_LENGTH ? `${text.slice(0, MAX_ERROR_LENGTH).replace(/\p{Surrogate}$/u, "")}…` : text

@@ -1,5 +1,6 @@
 import { ActorError } from "@rollcall/cluster/extension";
 import { checkValues, listNames, type OptionRules, optionRule } from "@rollcall/core";
+import type { Store } from "@rollcall/core/store";
 
 /** Options of a schedule, the same on all nodes. Durations are milliseconds. */
 export interface ScheduleOptions {
@@ -31,6 +32,11 @@ export interface ScheduleOptions {
    * none, and the schedule begins when the cluster starts.
    */
   readonly lastRun?: Date | undefined;
+  /**
+   * Such as `postgresStore({ … })`. Each time is claimed there before it runs, so none runs twice in a partition, and the
+   * last run survives a restart of all nodes. While the store is away, the job does not run. The program disposes it.
+   */
+  readonly store?: Store | undefined;
 }
 
 /** The options with their defaults. */
@@ -43,6 +49,7 @@ export interface ResolvedOptions {
   readonly stopWithinMs: number;
   readonly overdueMs: number | undefined;
   readonly lastRun: Date | undefined;
+  readonly store: Store | undefined;
 }
 
 const RULES: OptionRules<ScheduleOptions> = {
@@ -61,7 +68,14 @@ const RULES: OptionRules<ScheduleOptions> = {
     what: "a valid Date",
     holds: (value) => value instanceof Date && !Number.isNaN(value.getTime()),
   },
+  // A connection string in its place would contain a password.
+  store: { what: "a Store, such as postgresStore({ … })", holds: isStore, isSecret: true },
 };
+
+function isStore(value: unknown): boolean {
+  const { claim, commit, name } = (value ?? {}) as Partial<Store>;
+  return typeof name === "string" && name !== "" && typeof claim === "function" && typeof commit === "function";
+}
 
 /** `Intl` accepts these, but takes BST for Dhaka and AST for Anchorage, and EST and MST never have summer time. */
 const AMBIGUOUS = /^(ACT|ART|AST|BST|CST|ECT|EST|IST|MST|NST|PST|SST)$/i;
@@ -80,8 +94,10 @@ export function resolveOptions(name: string, given: ScheduleOptions): ResolvedOp
   const refuse = (why: string) => new ActorError("INVALID_OPTION", `schedule ${name}: ${why}`);
   const unknown = Object.keys(given).find((option) => !Object.hasOwn(RULES, option));
   if (unknown !== undefined) throw refuse(`there is no option ${unknown}: ${listNames(unknown, Object.keys(RULES))}`);
-  checkValues(given, RULES, (option, what, shown) => refuse(`${option} is ${shown}; it has to be ${what}.`));
+  checkValues(given, RULES, (option, what, shown) =>
+    refuse(`${option} is ${shown || "invalid"}; it has to be ${what}.`),
+  );
   const { timezone = "UTC", missed = "skip", lateMs = 60_000, overlap = false, stopWithinMs = 5_000, lastRun } = given;
-  const { guarantee = "at-most-once", overdueMs } = given;
-  return { timezone, missed, lateMs, overlap, guarantee, stopWithinMs, overdueMs, lastRun };
+  const { guarantee = "at-most-once", overdueMs, store } = given;
+  return { timezone, missed, lateMs, overlap, guarantee, stopWithinMs, overdueMs, lastRun, store };
 }

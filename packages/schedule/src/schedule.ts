@@ -14,7 +14,7 @@ export interface Schedule {
   readonly nextRun: Date | undefined;
   /**
    * Starts an additional run, on the node that runs the job. Resolves when it has begun, with false if another run is in
-   * progress and runs may not overlap.
+   * progress and runs may not overlap. Rejects with `STORE_UNAVAILABLE` while the job cannot use its `store`.
    */
   runNow(): Promise<boolean>;
 }
@@ -107,5 +107,5 @@ function schedulesOf(services: ActorRuntime): Map<string, NodeSchedule | undefin
 }
 
 function hasTrouble({ here, lastResult }: ScheduleExplanation): boolean {
-  return here?.isOverdue === true || (lastResult?.failures ?? 0) > 0;
+  return here?.isOverdue === true || here?.storeProblem !== undefined || (lastResult?.failures ?? 0) > 0;
 }

@@ -51,7 +51,11 @@ export class JobWorld extends SimulatedCluster {
       this.runs.push({ at: run.scheduledAt.toISOString().slice(11, 19), on: system });
       return this.work(run);
     };
-    this.schedules.set(system, schedule(system, "job", this.#expression, job, this.#options));
+    this.schedules.set(system, schedule(system, "job", this.#expression, job, this.optionsOf(system)));
+  }
+
+  protected optionsOf(_system: ClusterSystem): ScheduleOptions {
+    return this.#options;
   }
 
   get times(): string[] {

@@ -1,0 +1,217 @@
+import { type Clock, detached, type Random, sleep, wallTime } from "@rollcall/core";
+import { defineStore, type RecordId, type Store, type StoredRecord } from "@rollcall/core/store";
+import { type JobRecord, latest, merge, parseRecord, type StoredRun, type Writer } from "./job-record.js";
+import type { JobRunner, JobRunnerContext, RunClaims } from "./job-runner.js";
+import type { Progress } from "./progress.js";
+import { describeError } from "./run-history.js";
+
+/** The range of the backoff after a failed request, in milliseconds. */
+const RETRY_MS = { least: 100, most: 5_000 };
+/** This many fenced commits in a row are reported. */
+const MAX_CONFLICTS = 10;
+/** A run of another instance counts as lost after this time, or after `overdueMs` if that is longer. */
+const FOREIGN_RUN_MS = 3_600_000;
+
+export interface StoredJobContext extends Pick<JobRunnerContext, "clock" | "history" | "logger" | "name" | "options"> {
+  readonly store: Store;
+  readonly system: string;
+  /** Unique among all instances of the job, in all clusters. */
+  readonly id: string;
+  readonly random: Random;
+}
+
+/**
+ * Keeps the record of a job and its runner in step. Each step claims the record, merges and commits, so that it
+ * takes effect only if no other instance has read the record meanwhile.
+ */
+export class StoredJob implements RunClaims {
+  /** Why the last step has failed. */
+  problem: string | undefined;
+  readonly #context: StoredJobContext;
+  readonly #store: Store;
+  readonly #recordId: RecordId;
+  readonly #closed = new AbortController();
+  readonly #firstStep = Promise.withResolvers<void>();
+  /** The runs of instances that are gone, until a commit has removed them. */
+  readonly #takenOver = new Set<string>();
+  #runner: JobRunner | undefined;
+  #begin: ((stored: JobRecord | undefined) => void) | undefined;
+  /** As of the last step that succeeded. */
+  #record: JobRecord | undefined;
+  #onClaim: ((isGranted: boolean) => void) | undefined;
+  /** The last time that a commit has tried to claim. */
+  #asked: number | undefined;
+  #isWorking = false;
+
+  constructor(context: StoredJobContext) {
+    this.#context = context;
+    this.#store = guarded(context.store, context.clock);
+    this.#recordId = { collection: `${context.system}/job`, key: context.name };
+  }
+
+  get id(): string {
+    return this.#context.id;
+  }
+
+  get hasStarted(): boolean {
+    return this.#runner !== undefined && this.#begin === undefined;
+  }
+
+  get isSaving(): boolean {
+    return this.#isWorking && this.problem === undefined;
+  }
+
+  /** Resolves when the store has responded or failed for the first time. */
+  get firstStep(): Promise<void> {
+    return this.#firstStep.promise;
+  }
+
+  /**
+   * Starts the runner when the record has been read.
+   *
+   * @param known how far the job has come as far as the cluster knows
+   * @param first where the job begins if neither the cluster nor the store knows it
+   */
+  start(runner: JobRunner, known: Progress | undefined, first: Progress): void {
+    this.#runner = runner;
+    this.#begin = (stored) => runner.start(stored === undefined ? (known ?? first) : this.#resume(stored, known));
+    this.save();
+  }
+
+  claim(): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.#onClaim = resolve;
+      this.save();
+    });
+  }
+
+  mayHold(at: number): boolean {
+    return this.#asked === at;
+  }
+
+  /** Stores what has changed in the runner, and tries until that succeeds. */
+  save(): void {
+    const runner = this.#runner;
+    if (this.#isWorking || runner === undefined) return;
+    this.#isWorking = true;
+    void detached(() => this.#work(runner));
+  }
+
+  /** Sends no more requests. */
+  close(): void {
+    this.#closed.abort();
+    this.#firstStep.resolve();
+  }
+
+  async #work(runner: JobRunner): Promise<void> {
+    const { clock, random } = this.#context;
+    const { signal } = this.#closed;
+    let attempts = 0;
+    while (!signal.aborted && (attempts > 0 || this.#isDue(runner))) {
+      const startedAt = clock.now();
+      let mostMs = RETRY_MS.most;
+      try {
+        if (await this.#step(runner)) {
+          this.problem = undefined;
+          attempts = 0;
+        } else {
+          // Two instances stop fencing each other only if one of them waits for longer than a step takes.
+          mostMs = Math.max(mostMs, 8 * (clock.now() - startedAt));
+          if (++attempts >= MAX_CONFLICTS) this.#report(new Error("The store fences each commit of the job."));
+        }
+      } catch (error) {
+        attempts++;
+        if (!signal.aborted) this.#report(error);
+      }
+      if (this.hasStarted || this.problem !== undefined) this.#firstStep.resolve();
+      const baseMs = Math.max(RETRY_MS.least, clock.now() - startedAt);
+      if (attempts > 0) await sleep(clock, random() * Math.min(baseMs * 2 ** attempts, mostMs), signal);
+    }
+    this.#isWorking = false;
+  }
+
+  #isDue(runner: JobRunner): boolean {
+    if (this.#record === undefined || this.#onClaim !== undefined) return true;
+    // The time of the last run is stored with its end.
+    const merged = { ...merge(this.#record, runner.standing, this.#writer), last: this.#record.last };
+    return JSON.stringify(merged) !== JSON.stringify(this.#record);
+  }
+
+  /** @returns false if the commit was fenced */
+  async #step(runner: JobRunner): Promise<boolean> {
+    const request = { signal: this.#closed.signal };
+    const [{ state, version }] = (await this.#store.claim([this.#recordId], request)) as [StoredRecord];
+    request.signal.throwIfAborted();
+    const stored = state === null ? undefined : parseRecord(state);
+    this.#learn(runner, stored);
+    const { standing } = runner;
+    const record = merge(stored, standing, this.#writer);
+    const isGranted = record.runs.some(({ at, by }) => at === standing.wanted?.at && by === this.id);
+    if (isGranted) this.#asked = standing.wanted?.at;
+    const write = { ...this.#recordId, version, state: JSON.stringify(record), alarms: [], shard: 0 };
+    if (write.state !== state && (await this.#store.commit([write], request))[0] === "fenced") return false;
+    request.signal.throwIfAborted();
+    this.#record = record;
+    this.#takenOver.clear();
+    runner.adopt(record, standing);
+    if (standing.wanted !== undefined) {
+      this.#onClaim?.(isGranted);
+      this.#onClaim = undefined;
+    }
+    return true;
+  }
+
+  #learn(runner: JobRunner, stored: JobRecord | undefined): void {
+    const { clock, history, options } = this.#context;
+    if ((stored?.result?.number ?? 0) > (history.last?.number ?? 0)) history.learn(stored?.result, false);
+    const begin = this.#begin;
+    this.#begin = undefined;
+    begin?.(stored);
+    // A run that has appeared since the start belongs to the other side of a partition, which may have ended.
+    const lostBefore = wallTime(clock) - Math.max(FOREIGN_RUN_MS, options.overdueMs ?? 0);
+    for (const run of stored?.runs ?? []) {
+      if (run.by === this.id || run.since >= lostBefore || this.#takenOver.has(keyOf(run))) continue;
+      this.#takenOver.add(keyOf(run));
+      runner.lose(run.at);
+    }
+  }
+
+  /** Takes over all stored runs. Those of an instance that has handed over have ended, or are in its `again`. */
+  #resume(stored: JobRecord, known: Progress | undefined): Progress {
+    for (const run of stored.runs) this.#takenOver.add(keyOf(run));
+    const unfinished = stored.runs.filter(({ by }) => by !== known?.by).map(({ at }) => at);
+    const { after, of = stored.of } = known !== undefined && known.after > stored.after ? known : stored;
+    const last = latest(stored.last, known?.last, ...unfinished);
+    const again = [...new Set([...stored.again, ...(known?.again ?? [])])];
+    return { after, of, again, unfinished, lost: known?.lost ?? 0, ...(last !== undefined && { last }) };
+  }
+
+  get #writer(): Writer {
+    const now = Math.floor(wallTime(this.#context.clock));
+    return { id: this.id, now, hasTakenOver: (run) => this.#takenOver.has(keyOf(run)) };
+  }
+
+  #report(err: unknown): void {
+    const { logger, name } = this.#context;
+    const details = { schedule: name, store: this.#store.name, err };
+    if (this.problem === undefined) logger.warn(details, "a scheduled job does not run until it can use its store");
+    this.problem = describeError(err);
+  }
+}
+
+function keyOf({ at, by, since }: StoredRun): string {
+  return `${at} ${since} ${by}`;
+}
+
+/** A store that `defineStore` has not made may hang, or return anything. */
+function guarded(store: Store, clock: Clock): Store {
+  if ("timeoutMs" in store && typeof store.timeoutMs === "number") return store;
+  return defineStore({
+    name: store.name,
+    clock,
+    claim: (ids, request) => store.claim(ids, request),
+    commit: (writes, request) => store.commit(writes, request),
+    due: (query, request) => store.due(query, request),
+    keys: (query, request) => store.keys(query, request),
+  });
+}
