@@ -217,6 +217,44 @@ tests:
       - expr: ALERTS{alertname="RollcallJobFailing"}
         eval_time: 9m
 
+  - name: a store that keeps failing for actors or for a job, and one that has failed once
+    interval: 30s
+    input_series:
+      - series: rollcall_store_failures_total{system="shop", address="a:1", store="postgres(shop)"}
+        values: 0+3x12 36x30
+      - series: rollcall_store_failures_total{system="shop", address="b:1", store="postgres(shop)"}
+        values: 0 0 5x40
+      - series: rollcall_job_store_failing{system="shop", address="c:1", schedule="report"}
+        values: 1x12 0x30
+    promql_expr_test:
+      - expr: count by (alertname, address) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - labels: '{alertname="RollcallStoreFailing", address="a:1"}'
+            value: 1
+          - labels: '{alertname="RollcallStoreFailing", address="c:1"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 10m
+
+  - name: an alarm that stays overdue while it moves, and alarms that are a little late
+    interval: 30s
+    input_series:
+      - series: rollcall_alarm_delay_seconds{system="shop", address="a:1", actor_type="cart"}
+        values: 0+30x6 stale
+      - series: rollcall_alarm_delay_seconds{system="shop", address="b:1", actor_type="cart"}
+        values: 0x6 210+30x10 0x10
+      - series: rollcall_alarm_delay_seconds{system="shop", address="b:1", actor_type="auction"}
+        values: 8x30
+    promql_expr_test:
+      - expr: count by (alertname, actor_type) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - labels: '{alertname="RollcallAlarmsOverdue", actor_type="cart"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 11m
+
   - name: a job that has missed its time
     interval: 30s
     input_series:

@@ -121,6 +121,28 @@ groups:
           description: "The actors are slower than their callers. A full mailbox refuses calls with MAILBOX_FULL."
           runbook_url: docs/guide/metrics.md#rollcallcallswaiting
 
+      - alert: RollcallStoreFailing
+        expr: >-
+          sum by (system, address) (increase(rollcall_store_failures_total[2m])) > 0
+          or max by (system, address) (rollcall_job_store_failing) == 1
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Requests of {{ $labels.address }} to a store fail."
+          description: "`rollcall explain {{ $labels.address }}` has the error. Check the database, and the rights of the node."
+          runbook_url: docs/guide/metrics.md#rollcallstorefailing
+
+      - alert: RollcallAlarmsOverdue
+        expr: max by (system, actor_type) (rollcall_alarm_delay_seconds) > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Alarms of {{ $labels.actor_type }} are up to {{ $value | humanizeDuration }} late."
+          description: "`rollcall explain` names the nodes. Read their log: onAlarm throws or is slow, or the store fails."
+          runbook_url: docs/guide/metrics.md#rollcallalarmsoverdue
+
       - alert: RollcallJobFailing
         expr: max by (system, schedule) (rollcall_job_consecutive_failures) > 0
         for: 5m

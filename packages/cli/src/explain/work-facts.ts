@@ -1,4 +1,5 @@
 import type { ClusterExplanation, LeaseExplanation } from "@rollcall/cluster";
+import type { AlarmsExplanation, StoreExplanation } from "@rollcall/cluster/actors";
 import { columns, count, seconds } from "../terminal/text.js";
 
 type Fact = [label: string, value: string, list?: string[]];
@@ -9,7 +10,7 @@ interface Job {
   readonly lastRun?: string;
   readonly nextRun?: string;
   readonly lastResult?: { readonly outcome: string; readonly failures: number; readonly error?: string };
-  readonly here?: { readonly runningMs?: number; readonly isOverdue?: boolean };
+  readonly here?: { readonly runningMs?: number; readonly isOverdue?: boolean; readonly storeProblem?: string };
 }
 
 interface Topics {
@@ -24,10 +25,12 @@ const MAX_JOBS = 50;
 const MAX_NAME = 100;
 const MAX_MESSAGE = 300;
 
-/** Lines for scheduled jobs, leases and topics, if the node uses them. */
+/** Lines for stores, alarms, scheduled jobs, leases and topics, if the node uses them. */
 export function workFacts({ actors, leases = [] }: ClusterExplanation): Fact[] {
   const { schedule: jobs = [], topics } = (actors?.extensions ?? {}) as { schedule?: readonly Job[]; topics?: Topics };
-  const facts: Fact[] = [];
+  const { alarms = [], stores = [] } = actors?.storage ?? {};
+  const facts = stores.map(storeFact);
+  if (alarms.length > 0) facts.push(["alarms", count(alarms.length, "type"), columns(alarms.map(alarmsRow))]);
   if (jobs.length > 0) {
     const shown = jobs.length > MAX_JOBS ? `, the first ${MAX_JOBS} below` : "";
     facts.push(["jobs", `${jobs.length}${shown}`, columns(jobs.slice(0, MAX_JOBS).map(jobRow))]);
@@ -37,9 +40,32 @@ export function workFacts({ actors, leases = [] }: ClusterExplanation): Fact[] {
   return facts;
 }
 
+function storeFact({ bytes, commitMs, commits, failures, name, problem, refusals, waiting }: StoreExplanation): Fact {
+  const mean =
+    commits === 0
+      ? ""
+      : ` of ${(commitMs / commits).toFixed(1)} ms and ${Math.round(bytes / commits)} bytes on average`;
+  const { congested, fenced, tooLarge, unreadable } = refusals;
+  const refused = Object.entries({ fenced, "too large": tooLarge, congested, unreadable })
+    .flatMap(([reason, number]) => (number > 0 ? `${number} ${reason}` : []))
+    .join(", ");
+  const details = [
+    `${count(commits, "commit")}${mean}`,
+    `${count(failures, "failure")}, ${count(waiting, "response")} waiting`,
+    ...(refused === "" ? [] : [`refused: ${refused}`]),
+  ];
+  return ["store", `${plain(name)}${problem === undefined ? "" : `; fails: ${plain(problem, MAX_MESSAGE)}`}`, details];
+}
+
+function alarmsRow({ failed, fired, overdue, overdueMs, type }: AlarmsExplanation): string[] {
+  const late = overdue === 0 ? "none overdue" : `${overdue} overdue, by up to ${seconds(overdueMs)}`;
+  return [plain(type), `${fired} fired, ${failed} failed`, late];
+}
+
 function jobRow({ here, lastResult, lastRun, name, nextRun }: Job): string[] {
   const { error, failures = 0, outcome } = lastResult ?? {};
   const details = [
+    ...(here?.storeProblem === undefined ? [] : [`waits for its store: ${plain(here.storeProblem, MAX_MESSAGE)}`]),
     ...(here?.runningMs === undefined
       ? []
       : [`${here.isOverdue ? "overdue: " : ""}running for ${seconds(here.runningMs)}`]),

@@ -22,3 +22,20 @@ it("an explanation shows jobs, lost leases and dropped messages, without the con
   expect(text).toMatch(/0 held, 0 waiting, 1 lost; check: passed\n +simulated\/請求 {2}lost .* ago/);
   expect(text).toMatch(/1 subscriber here, 1 message waiting\n +bids {2}2 messages dropped \(overflow\)/);
 });
+
+it("an explanation shows the commits and the trouble of stores, and overdue alarms", async () => {
+  await using world = new SimulatedCluster();
+  const node = await world.start();
+  topic(node, "bids");
+  const explanation = node.cluster.explain();
+  const refusals = { fenced: 2, tooLarge: 1, congested: 0, unreadable: 0 };
+  const figures = { loads: 9, commits: 4, writes: 8, bytes: 1_200, commitMs: 10, failures: 1, waiting: 3 };
+  const stores = [{ ...figures, name: "postgres(shop)", refusals, problem: "no\n\u001bconnection" }];
+  const alarms = [{ type: "cart", fired: 5, failed: 1, overdue: 2, overdueMs: 7_000 }];
+  const actors = explanation.actors && { ...explanation.actors, storage: { stores, alarms } };
+
+  const text = formatExplanation({ ...explanation, ...(actors && { actors }) });
+  expect(text).toMatch(/postgres\(shop\); fails: no connection\n +4 commits of 2\.5 ms and 300 bytes on average\n/);
+  expect(text).toMatch(/1 failure, 3 responses waiting\n +refused: 2 fenced, 1 too large\n/);
+  expect(text).toMatch(/cart {2}5 fired, 1 failed {2}2 overdue, by up to 7/);
+});

@@ -7,6 +7,7 @@ import { loadFindings } from "./load-findings.js";
 import { lossFindings } from "./losses.js";
 import { reachabilityFindings } from "./reachability-findings.js";
 import { singletonFindings } from "./singletons.js";
+import { storageFindings } from "./storage.js";
 import { addressOf, enumerate } from "./text.js";
 import { topicFindings } from "./topics.js";
 
@@ -19,6 +20,7 @@ export function findAll(clusterReport: ClusterReport): Finding[] {
     ...joinFindings(clusterReport),
     ...reachabilityFindings(clusterReport),
     ...lossFindings(clusterReport),
+    ...storageFindings(clusterReport),
     ...singletonFindings(clusterReport),
     ...entityFindings(clusterReport),
     ...leaseFindings(clusterReport),

@@ -21,6 +21,7 @@ export interface ReportedJob {
     readonly runningMs?: number;
     readonly isOverdue?: boolean;
     readonly missedSince?: string;
+    readonly storeProblem?: string;
   };
 }
 
@@ -50,15 +51,26 @@ export function findJobs({ reports }: ClusterReport): JobSummary[] {
 }
 
 function hasTrouble({ here, lastResult }: JobSummary): boolean {
-  return here?.isOverdue === true || here?.missedSince !== undefined || (lastResult?.failures ?? 0) > 0;
+  const isStuck = here?.isOverdue === true || here?.storeProblem !== undefined;
+  return isStuck || here?.missedSince !== undefined || (lastResult?.failures ?? 0) > 0;
 }
 
 export function jobFindings(clusterReport: ClusterReport): Finding[] {
   const troubled = findJobs(clusterReport).filter(hasTrouble);
-  const findings = troubled.map((job) =>
-    job.here?.isOverdue ? overdue(job) : job.here?.missedSince ? missed(job) : failing(job),
-  );
+  const findings = troubled.map((job) => {
+    if (job.here?.storeProblem !== undefined) return withoutStore(job);
+    return job.here?.isOverdue ? overdue(job) : job.here?.missedSince ? missed(job) : failing(job);
+  });
   return firstFindings(findings, "More jobs fail or are overdue.", "The metrics rollcall_job_* name them.");
+}
+
+function withoutStore({ here, name, runsOn }: JobSummary): Finding {
+  return {
+    severity: "warning",
+    what: `The job ${excerpt(name)} on ${runsOn} cannot use its store.`,
+    todo: "Check the database, and the record of the job in it. No run begins until then.",
+    more: excerpt(here?.storeProblem ?? "", MAX_MESSAGE),
+  };
 }
 
 function overdue({ here, name, runsOn }: JobSummary): Finding {

@@ -57,6 +57,12 @@ export function megabytes(bytes: number): string {
   return `${grouped(Math.round(bytes / 1_000_000))} MB`;
 }
 
+/** `300 B`, `12 kB`, `84 MB`. */
+export function size(bytes: number): string {
+  if (bytes < 10_000) return `${grouped(Math.round(bytes))} B`;
+  return bytes < 10_000_000 ? `${grouped(Math.round(bytes / 1_000))} kB` : megabytes(bytes);
+}
+
 /** `part` of `whole` in percent, without rounding a few to none. */
 export function percent(part: number, whole: number): string {
   const share = whole === 0 ? 0 : (100 * part) / whole;

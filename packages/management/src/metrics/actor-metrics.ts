@@ -10,7 +10,7 @@ const MAX_NAME_LENGTH = 100;
 /** Codes of errors that callers receive. */
 const CALL_CODES: readonly ActorErrorCode[] = [
   ...(["TIMED_OUT", "NODE_DOWN", "UNKNOWN_ACTOR", "UNKNOWN_METHOD", "ACTOR_STOPPED", "MAILBOX_FULL"] as const),
-  ...(["TOO_MANY_CALLS", "CONGESTED", "REMOTE_ERROR"] as const),
+  ...(["TOO_MANY_CALLS", "CONGESTED", "REMOTE_ERROR", "STORE_UNAVAILABLE", "NOT_CONFIRMED"] as const),
 ];
 
 /** Actors, and the calls that they handle and make. */

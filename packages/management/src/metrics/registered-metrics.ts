@@ -5,12 +5,14 @@ import { ACTOR_METRICS } from "./actor-metrics.js";
 import type { Labels, MetricDefinition, Reading } from "./definition.js";
 import { EventLoopDelay } from "./event-loop-delay.js";
 import { NODE_METRICS } from "./node-metrics.js";
+import { STORAGE_METRICS } from "./storage-metrics.js";
 import { TRAFFIC_METRICS } from "./traffic-metrics.js";
 import { WORK_METRICS } from "./work-metrics.js";
 
 export const METRICS: readonly MetricDefinition[] = [
   ...NODE_METRICS,
   ...ACTOR_METRICS,
+  ...STORAGE_METRICS,
   ...WORK_METRICS,
   ...TRAFFIC_METRICS,
 ];

@@ -46,6 +46,13 @@ export const WORK_METRICS: readonly MetricDefinition[] = [
     read: byJob(({ here }) => Number(here?.missedSince !== undefined)),
   },
   {
+    name: "rollcall_job_store_failing",
+    type: "gauge",
+    help: "1 if this node has the job and cannot use its store, else 0.",
+    labels: ["schedule"],
+    read: byJob(({ here }) => Number(here?.storeProblem !== undefined)),
+  },
+  {
     name: "rollcall_job_last_run_timestamp_seconds",
     type: "gauge",
     help: "The scheduled time of the last run that any node has begun or is about to begin, in seconds since 1970.",

@@ -30,7 +30,7 @@ describe("the page on metrics", () => {
   it("has metrics for all that the dashboard and the alerts read", () => {
     const files = ["packages/management/grafana/rollcall.json", "packages/management/prometheus/rollcall.rules.yaml"];
     const used = files.flatMap((file) => read(file).match(/\brollcall_\w+/g) ?? []);
-    const known = METRICS.flatMap(({ name }) => [name, `${name}_count`, `${name}_bucket`]);
+    const known = METRICS.flatMap(({ name }) => [name, `${name}_count`, `${name}_sum`, `${name}_bucket`]);
     expect(used.filter((name) => !known.includes(name))).toEqual([]);
   });
 });

@@ -2,7 +2,8 @@ import type { ClusterReport } from "../../../findings/cluster-report.js";
 import { excerpt, MAX_MESSAGE } from "../../../findings/excerpts.js";
 import { findJobs, type JobSummary } from "../../../findings/jobs.js";
 import { findLeases, isRecent, type LeaseSummary } from "../../../findings/leases.js";
-import { clockTime, count, duration, enumerate, grouped } from "../../../findings/text.js";
+import { type AlarmsSummary, findAlarms, findStores, type StoreSummary } from "../../../findings/storage.js";
+import { clockTime, count, duration, enumerate, grouped, latency, size } from "../../../findings/text.js";
 import { findTopics, type TopicSummary } from "../../../findings/topics.js";
 import { type Child, element } from "./dom.js";
 import { type Column, type TableOptions, table } from "./table.js";
@@ -13,9 +14,11 @@ const MAX_ROWS = 100;
 /** A node's report has at most this many jobs or keys. */
 const REPORTED = 20;
 
-/** A section each for jobs, leases and topics, if the members use them. */
+/** A section each for stores, alarms, jobs, leases and topics, if the members use them. */
 export function workView(clusterReport: ClusterReport): Child[] {
   return [
+    section({ caption: "Stores", columns: STORES, rows: findStores(clusterReport), keyOf: ({ name }) => name }),
+    section({ caption: "Alarms", columns: ALARMS, rows: findAlarms(clusterReport), keyOf: ({ type }) => type }),
     section({ caption: "Jobs", columns: JOBS, rows: findJobs(clusterReport), keyOf: ({ name }) => name }),
     section({ caption: "Leases", columns: LEASES, rows: findLeases(clusterReport), keyOf: ({ key }) => key }),
     section({ caption: "Topics", columns: TOPICS, rows: findTopics(clusterReport), keyOf: ({ name }) => name }),
@@ -43,6 +46,39 @@ function section<Row>(options: TableOptions<Row>): Child {
   );
 }
 
+const STORES: readonly Column<StoreSummary>[] = [
+  { title: "Store", cell: ({ name }) => given(name) },
+  {
+    title: "State",
+    cell: ({ failsOn, problem }) =>
+      problem === undefined ? "works" : [bad("fails"), " for ", addresses(failsOn), detail(problem)],
+  },
+  { title: "Refused", cell: refused },
+  { title: "Commits", isNumber: true, cell: ({ commits }) => grouped(commits) },
+  { title: "Mean time", isNumber: true, cell: ({ commitMs, commits }) => commits > 0 && latency(commitMs / commits) },
+  { title: "Mean size", isNumber: true, cell: ({ bytes, commits }) => commits > 0 && size(bytes / commits) },
+  { title: "Failures", isNumber: true, cell: ({ failures }) => grouped(failures) },
+  { title: "Waiting", isNumber: true, cell: ({ waiting }) => grouped(waiting) },
+];
+
+function refused({ refusals: { congested, fenced, tooLarge, unreadable } }: StoreSummary): string {
+  const reasons = Object.entries({ fenced, "too large": tooLarge, congested, unreadable });
+  return reasons.flatMap(([reason, number]) => (number > 0 ? `${grouped(number)} ${reason}` : [])).join(", ");
+}
+
+const ALARMS: readonly Column<AlarmsSummary>[] = [
+  { title: "Type", cell: ({ type }) => given(type) },
+  {
+    title: "Overdue",
+    cell: ({ overdue, overdueMs, overdueOn }) =>
+      overdue === 0
+        ? "none"
+        : [bad(`${grouped(overdue)}, by up to ${duration(overdueMs)}`), " on ", addresses(overdueOn)],
+  },
+  { title: "Fired", isNumber: true, cell: ({ fired }) => grouped(fired) },
+  { title: "Failed", isNumber: true, cell: ({ failed }) => grouped(failed) },
+];
+
 const JOBS: readonly Column<JobSummary>[] = [
   { title: "Job", cell: ({ name }) => given(name) },
   { title: "Times", cell: ({ expression }) => element("span", { class: "times" }, excerpt(expression, 30)) },
@@ -54,6 +90,7 @@ const JOBS: readonly Column<JobSummary>[] = [
 
 function result({ here, lastResult }: JobSummary): Child[] {
   const running = here?.runningMs === undefined ? undefined : `running for ${duration(here.runningMs)}`;
+  if (here?.storeProblem !== undefined) return [bad("waits for its store"), detail(here.storeProblem)];
   if (here?.isOverdue) return [bad("overdue"), `, ${running}`];
   if (lastResult === undefined) return [running];
   const { error, failures, outcome } = lastResult;

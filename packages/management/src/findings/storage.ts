@@ -1,0 +1,119 @@
+import type { AlarmsExplanation, StoreExplanation } from "@rollcall/cluster/actors";
+import type { ClusterReport, Finding } from "./cluster-report.js";
+import { excerpt, firstFindings, MAX_MESSAGE } from "./excerpts.js";
+import { addressOf, count, duration, enumerate } from "./text.js";
+
+/** The sums of all members for one store. */
+export interface StoreSummary extends StoreExplanation {
+  /** Addresses of the nodes whose last request has failed. */
+  readonly failsOn: readonly string[];
+}
+
+/** The sums of all members for the alarms of one type. */
+export interface AlarmsSummary extends AlarmsExplanation {
+  /** Addresses of the nodes that have overdue alarms. */
+  readonly overdueOn: readonly string[];
+}
+
+/** Adds up the entries of one store: those of several nodes, or of several objects with the same name. */
+export function sumStores(name: string, entries: readonly StoreExplanation[]): StoreExplanation {
+  const sum = (of: (entry: StoreExplanation) => number) => entries.reduce((total, entry) => total + of(entry), 0);
+  return {
+    name,
+    loads: sum(({ loads }) => loads),
+    commits: sum(({ commits }) => commits),
+    writes: sum(({ writes }) => writes),
+    bytes: sum(({ bytes }) => bytes),
+    commitMs: sum(({ commitMs }) => commitMs),
+    failures: sum(({ failures }) => failures),
+    refusals: {
+      fenced: sum(({ refusals }) => refusals.fenced),
+      tooLarge: sum(({ refusals }) => refusals.tooLarge),
+      congested: sum(({ refusals }) => refusals.congested),
+      unreadable: sum(({ refusals }) => refusals.unreadable),
+    },
+    waiting: sum(({ waiting }) => waiting),
+    problem: entries.find(({ problem }) => problem !== undefined)?.problem,
+  };
+}
+
+/** Adds up the entries of one type. An entity and a singleton can have the same name. */
+export function sumAlarms(type: string, entries: readonly AlarmsExplanation[]): AlarmsExplanation {
+  const sum = (field: "fired" | "failed" | "overdue") => entries.reduce((total, entry) => total + entry[field], 0);
+  const overdueMs = Math.max(...entries.map((entry) => entry.overdueMs));
+  return { type, fired: sum("fired"), failed: sum("failed"), overdue: sum("overdue"), overdueMs };
+}
+
+/** Stores that fail first, then by name. */
+export function findStores({ reports }: ClusterReport): StoreSummary[] {
+  const entries = reports.flatMap(({ node, explanation }) =>
+    (explanation?.actors?.storage?.stores ?? []).map((store) => ({ ...store, node })),
+  );
+  const stores = Array.from(
+    Map.groupBy(entries, ({ name }) => name),
+    ([name, known]) => ({ ...sumStores(name, known), failsOn: addresses(known.filter(({ problem }) => problem)) }),
+  );
+  return stores.sort((a, b) => b.failsOn.length - a.failsOn.length || (a.name < b.name ? -1 : 1));
+}
+
+/** The latest first, then by type. */
+export function findAlarms({ reports }: ClusterReport): AlarmsSummary[] {
+  const entries = reports.flatMap(({ node, explanation }) =>
+    (explanation?.actors?.storage?.alarms ?? []).map((alarms) => ({ ...alarms, node })),
+  );
+  const types = Array.from(
+    Map.groupBy(entries, ({ type }) => type),
+    ([type, known]) => ({ ...sumAlarms(type, known), overdueOn: addresses(known.filter(({ overdue }) => overdue)) }),
+  );
+  return types.sort((a, b) => b.overdueMs - a.overdueMs || (a.type < b.type ? -1 : 1));
+}
+
+export function storageFindings(clusterReport: ClusterReport): Finding[] {
+  const stores = findStores(clusterReport);
+  const late = findAlarms(clusterReport).filter(({ overdue }) => overdue > 0);
+  return [
+    ...firstFindings(stores.flatMap(failing), "More stores fail.", "The metric rollcall_store_failing names them."),
+    ...firstFindings(late.map(overdue), "More alarms are overdue.", "The metric rollcall_alarms_overdue names them."),
+    ...stores.flatMap(unreadable),
+  ];
+}
+
+function failing({ failsOn, name, problem }: StoreSummary): Finding[] {
+  if (failsOn.length === 0) return [];
+  return [
+    {
+      severity: "warning",
+      what: `The store ${excerpt(name)} fails for ${enumerate(failsOn)}.`,
+      todo: "Check that the database runs, and the rights of these nodes. Until then, calls that load or write fail, and alarms wait.",
+      more: excerpt(problem ?? "", MAX_MESSAGE),
+    },
+  ];
+}
+
+function overdue({ failed, overdue, overdueMs, overdueOn, type }: AlarmsSummary): Finding {
+  const failures =
+    failed === 0 ? "" : ` ${count(failed, "attempt has", "attempts have")} failed since the nodes started.`;
+  return {
+    severity: "warning",
+    what: `Alarms of ${excerpt(type)} are overdue on ${enumerate(overdueOn)}.`,
+    todo: "Read the log there: onAlarm throws or is slow, or the store fails. The alarms are kept, and fire later.",
+    more: `${count(overdue, "actor waits", "actors wait")}, for up to ${duration(overdueMs)}.${failures}`,
+  };
+}
+
+/** A notice, because the count stays after a repair. */
+function unreadable({ name, refusals }: StoreSummary): Finding[] {
+  if (refusals.unreadable === 0) return [];
+  return [
+    {
+      severity: "notice",
+      what: `States in the store ${excerpt(name)} could not be read or migrated.`,
+      todo: "The errors of the calls name the actors. Correct the migration or the stored state; it has not been overwritten.",
+      more: `${count(refusals.unreadable, "refusal")} since the nodes started.`,
+    },
+  ];
+}
+
+function addresses(entries: readonly { readonly node: string }[]): string[] {
+  return [...new Set(entries.map(({ node }) => addressOf(node)))].sort();
+}
