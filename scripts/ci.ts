@@ -49,6 +49,7 @@ const discoveryBenchmarks: Step[] = [
 const nightlySteps: Step[] = [
   { name: "fuzzing", command: run("fuzz", "--", "--seconds", "5") },
   { name: "all shards", command: run("simulate", "--", "--seeds", "60", "--shards", "1024") },
+  { name: "more stored actors", command: run("simulate", "--", "--stored", "--seeds", "17-200") },
   { name: "large simulation", command: run("simulate", "--", "--seeds", "2", "--nodes", "100") },
   { name: "benchmark", command: run("bench", "--", "formation", "--quick") },
   ...discoveryBenchmarks,
@@ -73,6 +74,7 @@ const results = await runSteps([
   { name: "small clusters", command: run("simulate", "--", "--seeds", "1000", "--nodes", "2-5", "--steps", "8") },
   { name: "planned moves", command: run("simulate", "--", "--planned", "--seeds", "200") },
   { name: "rude programs", command: run("simulate", "--", "--rude", "--seeds", "24", "--twice", "24") },
+  { name: "stored actors", command: run("simulate", "--", "--stored", "--seeds", "16", "--twice", "16") },
   { name: "servers", command: run("test:servers"), env },
   // After the servers, because it needs Consul.
   { name: "packages", command: run("check:packages"), env },

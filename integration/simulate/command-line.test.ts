@@ -79,6 +79,7 @@ describe("npm run simulate", () => {
     [["--nodes", "1-5"], "--nodes takes numbers from 2"],
     [["--seed", "1-5"], "--seed takes one number"],
     [["--rude", "--planned"], "--rude excludes --planned"],
+    [["--stored", "--rude"], "--stored excludes --rude"],
     [["--workers", "0"], "--workers takes a number"],
   ])("rejects the arguments %j and prints the usage", async (args, complaint) => {
     const { code, stderr } = await run(args);

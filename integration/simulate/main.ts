@@ -7,6 +7,7 @@ import { Progress } from "./lib/progress.ts";
 import type { Report, Task } from "./lib/protocol.ts";
 import { parseRange, parseSeeds, type SeedRange } from "./lib/seed-range.ts";
 import { makePlan } from "./rude/plan.ts";
+import { makeStoredPlan } from "./stored/stored-steps.ts";
 
 const HELP = `npm run simulate -- [options]
 
@@ -15,6 +16,7 @@ const HELP = `npm run simulate -- [options]
   --about TEXT     only scenarios whose description contains this: "first start", "actors", "keep-majority", "9 nodes"
   --planned        only scenarios without faults: rolling restarts, nodes that start or leave together
   --rude           scenarios whose programs hang, throw, block and give up; counts the kinds of violations
+  --stored         scenarios whose actors and job have a store that stalls, fails and loses responses
   --check TEXT     checks only the invariants whose name contains this text: "state", "no call"
   --trace          with --seed: prints each event with time and node; for a failing scenario, only the necessary ones
   --nodes 5-9      size of the clusters (default: 5-9; with --planned 3-6)
@@ -34,6 +36,7 @@ const { values: options } = parseArgs({
     about: { type: "string" },
     planned: { type: "boolean", default: false },
     rude: { type: "boolean", default: false },
+    stored: { type: "boolean", default: false },
     check: { type: "string" },
     trace: { type: "boolean", default: false },
     nodes: { type: "string" },
@@ -62,9 +65,12 @@ async function main(): Promise<number> {
     twice: number;
   };
   try {
-    const { check, planned, rude } = options;
+    const { check, planned, rude, stored } = options;
     if (rude && (planned || options.nodes !== undefined || options.steps !== undefined)) {
       throw new Error("--rude excludes --planned, --nodes and --steps");
+    }
+    if (stored && (rude || planned || options.nodes !== undefined || options.steps !== undefined)) {
+      throw new Error("--stored excludes --rude, --planned, --nodes and --steps");
     }
     const nodes = parseRange("--nodes", options.nodes ?? (planned ? "3-6" : "5-9"));
     if (nodes.least < 2) throw new Error(`--nodes takes numbers from 2, not ${options.nodes}`);
@@ -76,6 +82,7 @@ async function main(): Promise<number> {
         steps,
         ...(planned ? { plannedMoves: true } : {}),
         ...(rude ? { rude } : {}),
+        ...(stored ? { stored } : {}),
         ...(check === undefined ? {} : { check }),
       },
       shards: parseRange("--shards", options.shards ?? `${rude ? 1_024 : FEW_SHARDS}`).most,
@@ -132,13 +139,14 @@ function chooseSeeds({ first, last }: SeedRange, about: string | undefined, task
 }
 
 function describe(seed: number, task: StoryOptions): string {
+  if (options.stored) return makeStoredPlan(seed).about;
   return options.rude ? makePlan(seed).about : describeStory(seed, task);
 }
 
 /** The given options that a command needs to repeat a scenario. */
 function scenarioFlags(): string {
   const given = (["nodes", "steps", "shards"] as const).filter((name) => options[name] !== undefined);
-  const profile = options.rude ? "--rude " : options.planned ? "--planned " : "";
+  const profile = (["rude", "stored", "planned"] as const).map((name) => (options[name] ? `--${name} ` : "")).join("");
   return `${profile}${given.map((name) => `--${name} ${options[name]} `).join("")}--trace `;
 }
 
@@ -166,7 +174,7 @@ async function runMutants(): Promise<number> {
     const { seed, invariant } = await runMutant(mutant, 1_000);
     if (invariant !== mutant.invariant) missed++;
     const detected = invariant === mutant.invariant ? seed : `none; seed ${seed} violated "${invariant}"`;
-    const scenarios = mutant.plannedMoves ? " (planned moves)" : "";
+    const scenarios = mutant.plannedMoves ? " (planned moves)" : mutant.stored ? " (with a store)" : "";
     console.log(`| ${mutant.invariant} | ${mutant.fault} | ${detected}${scenarios} |`);
   }
   return missed === 0 ? 0 : 1;

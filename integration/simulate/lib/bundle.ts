@@ -21,6 +21,8 @@ export interface Mutant extends Patch {
   readonly fault: string;
   /** Whether scenarios without other faults have to detect it. Default: scenarios with faults. */
   readonly plannedMoves?: boolean;
+  /** Whether scenarios with a store have to detect it. */
+  readonly stored?: boolean;
 }
 
 /** The default number of shards. Keys share them, and no time goes into the thousand that would stay empty. */

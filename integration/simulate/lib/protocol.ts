@@ -8,6 +8,8 @@ export interface Task {
   readonly plannedMoves?: boolean;
   /** Whether the programs are rude. The seed alone decides the size and the steps then. */
   readonly rude?: boolean;
+  /** Whether the actors have a store with faults. The seed alone decides the size and the steps then. */
+  readonly stored?: boolean;
   /** Checks only the invariants whose name contains this text. */
   readonly check?: string;
   /** The events of the scenario. Default: generated from the seed. */

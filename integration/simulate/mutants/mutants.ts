@@ -1,11 +1,13 @@
 import type { Mutant } from "../lib/bundle.ts";
 import { ENTITY_MUTANTS } from "./entity-mutants.ts";
 import { LEASE_MUTANTS } from "./lease-mutants.ts";
+import { STORE_MUTANTS } from "./store-mutants.ts";
 
 /** At least one mutant for each invariant, which proves that each can fail. */
 export const MUTANTS: readonly Mutant[] = [
   ...ENTITY_MUTANTS,
   ...LEASE_MUTANTS,
+  ...STORE_MUTANTS,
   {
     invariant: "statuses only move forward, and to removed only from down",
     fault: "the last message wins instead of the latest status",

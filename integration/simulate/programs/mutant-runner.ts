@@ -3,6 +3,7 @@
  * its own process.
  */
 import { runScenario } from "../lib/run-scenario.ts";
+import { runStored } from "../stored/run-stored.ts";
 
 export interface MutantTask {
   readonly lastSeed: number;
@@ -10,6 +11,8 @@ export interface MutantTask {
   readonly twice: boolean;
   /** Whether the scenarios contain only planned moves. */
   readonly plannedMoves: boolean;
+  /** Whether the actors have a store with faults. */
+  readonly stored?: boolean;
   /** The only invariant to check. Default: all. */
   readonly check?: string;
 }
@@ -23,12 +26,12 @@ export interface Finding {
 // The pipe closes when the parent process ends, even if it is killed.
 process.stdin.on("end", () => process.exit(1)).resume();
 
-async function firstFailure({ lastSeed, plannedMoves, ...task }: MutantTask): Promise<Finding> {
+async function firstFailure({ lastSeed, plannedMoves, stored, ...task }: MutantTask): Promise<Finding> {
   const scenario = plannedMoves
     ? ({ nodes: [3, 6], steps: 8, plannedMoves } as const)
     : ({ nodes: [5, 9], steps: 25 } as const);
   for (let seed = 1; seed <= lastSeed; seed++) {
-    const report = await runScenario({ ...scenario, ...task, seed, shrinkAttempts: 0 });
+    const report = await (stored ? runStored : runScenario)({ ...scenario, ...task, seed, shrinkAttempts: 0 });
     if (report.kind === "failed") return { seed, invariant: report.invariant };
   }
   return {};

@@ -3,6 +3,7 @@
 import type { Task } from "../lib/protocol.ts";
 import { runScenario } from "../lib/run-scenario.ts";
 import { runRude } from "../rude/run-rude.ts";
+import { runStored } from "../stored/run-stored.ts";
 
 // Ctrl-C reaches the whole process group. The parent decides when this process ends.
 process.on("SIGINT", () => {});
@@ -10,8 +11,9 @@ process.on("disconnect", () => process.exit());
 process.on("message", async (task: Task) => {
   // Scenarios make thousands of expected errors. Their stacks are only recorded when a failure is repeated.
   Error.stackTraceLimit = 0;
-  let report = await (task.rude ? runRude(task, task.trace ? console.log : undefined) : runScenario(task));
-  if (!task.rude && (task.trace || report.kind === "failed")) {
+  const runWhole = task.stored ? runStored : task.rude ? runRude : undefined;
+  let report = await (runWhole?.(task, task.trace ? console.log : undefined) ?? runScenario(task));
+  if (runWhole === undefined && (task.trace || report.kind === "failed")) {
     Error.stackTraceLimit = 10;
     const operations = report.kind === "failed" ? report.operations : undefined;
     const again = { ...task, ...(operations && { operations }), shrinkAttempts: 0 };

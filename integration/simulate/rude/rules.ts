@@ -28,7 +28,18 @@ export const RULES = Object.freeze({
   waitsForOwner: "after a crash: calls that were never sent wait for the next owner",
 });
 
-export type Rule = (typeof RULES)[keyof typeof RULES];
+/** The invariants of scenarios with a store. */
+export const STORE_RULES = Object.freeze({
+  kept: "store: no confirmed write is lost",
+  durable: "store: no write is seen before it is durable",
+  undone: "store: a call that throws writes nothing",
+  alarmKept: "store: no alarm is lost",
+  alarmDue: "store: only an alarm that is set and due fires",
+  writable: "store: after the faults, every actor can write again",
+  jobOnce: "store: no time of a job runs twice",
+});
+
+export type Rule = (typeof RULES)[keyof typeof RULES] | (typeof STORE_RULES)[keyof typeof STORE_RULES];
 
 /** The first violation of a rule in a scenario. */
 export interface Violation {

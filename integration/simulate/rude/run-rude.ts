@@ -13,11 +13,24 @@ import { StreamsProgram } from "./streams-program.ts";
 const REST_MS = { planned: 45_000, faults: 10_000 };
 
 /** Runs the scenario with rude programs of one seed to its end, and reports each rule that it violates. */
-export async function runRude({ check = "", seed, twice }: Task, onTrace?: (line: string) => void): Promise<Report> {
-  const plan = makePlan(seed);
-  const { frames, now, violations } = await play(plan, onTrace);
+export function runRude(task: Task, onTrace?: (line: string) => void): Promise<Report> {
+  return report(task, (tell) => play(makePlan(task.seed), tell), onTrace);
+}
+
+/** A scenario that has ended. Two runs of a seed have the same digest. */
+export interface Played extends Pick<RudeWorld, "now" | "plan" | "violations"> {
+  readonly frames: { readonly frames: number; readonly digest: string };
+}
+
+/** Plays a scenario that continues after a violation. */
+export async function report(
+  { check = "", seed, twice }: Task,
+  playOnce: (onTrace?: (line: string) => void) => Promise<Played>,
+  onTrace?: (line: string) => void,
+): Promise<Report> {
+  const { frames, now, plan, violations } = await playOnce(onTrace);
   const found: Violation[] = [...violations.values()].filter(({ invariant }) => invariant.includes(check));
-  if (twice && (await play(plan)).frames.digest !== frames.digest) {
+  if (twice && (await playOnce()).frames.digest !== frames.digest) {
     found.push({ invariant: "the same seed gives the same trace", message: "Two runs differ." });
   }
   const { about } = plan;

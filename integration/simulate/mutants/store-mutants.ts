@@ -1,0 +1,90 @@
+import type { Mutant } from "../lib/bundle.ts";
+import { STORE_RULES } from "../rude/rules.ts";
+
+const STORAGE = "packages/actors/src/storage";
+
+const FAULTS: readonly Mutant[] = [
+  {
+    invariant: STORE_RULES.kept,
+    fault: "a fenced write counts as written",
+    file: `${STORAGE}/store-queue.ts`,
+    edits: [['if (results[at] === "ok") writer.written();', "if (results[at]) writer.written();"]],
+  },
+  {
+    invariant: STORE_RULES.kept,
+    fault: "a commit that has failed counts as written",
+    file: `${STORAGE}/store-queue.ts`,
+    edits: [["writer.notWritten(why);", "writer.written();"]],
+  },
+  {
+    invariant: STORE_RULES.durable,
+    fault: "a response waits for the commit in flight, and not for its own",
+    file: `${STORAGE}/output-gate.ts`,
+    edits: [
+      ["(needsNext ? this.#next : this.#inFlight?.outputs)?.push(", "(this.#inFlight?.outputs ?? this.#next).push("],
+    ],
+  },
+  {
+    invariant: STORE_RULES.durable,
+    fault: "the error of a method does not wait for earlier writes",
+    file: `${STORAGE}/output-gate.ts`,
+    edits: [["this.gate.undo(this);", "this.gate.undo(this);\nreturn this.#end.fail(thrown);"]],
+  },
+  {
+    invariant: STORE_RULES.durable,
+    fault: "the values of a stream do not wait for the commit",
+    file: `${STORAGE}/stored-instance.ts`,
+    edits: [["if (this.gate.isOpen()) return value;", "return value;"]],
+  },
+  {
+    invariant: STORE_RULES.durable,
+    fault: "calls to other actors do not wait for the commit",
+    file: "packages/actors/src/definition/reference.ts",
+    edits: [["const scope = outputScope();", "const scope = undefined;"]],
+  },
+  {
+    invariant: STORE_RULES.durable,
+    fault: "topic messages do not wait for the commit",
+    file: "packages/topics/src/topic.ts",
+    edits: [["const scope = outputScope();", "const scope = undefined;"]],
+  },
+  {
+    invariant: STORE_RULES.undone,
+    fault: "the writes of a method that throws are committed",
+    file: `${STORAGE}/output-gate.ts`,
+    edits: [["this.gate.undo(this);", ""]],
+  },
+  {
+    invariant: STORE_RULES.alarmKept,
+    fault: "an alarm that its handler has set again is deleted",
+    file: `${STORAGE}/stored-instance.ts`,
+    edits: [["if (contents.alarms.get(name) === alarm) this.handle.deleteAlarm(", "this.handle.deleteAlarm("]],
+  },
+  {
+    invariant: STORE_RULES.alarmKept,
+    fault: "the alarms in the store do not wake their actors",
+    file: "packages/actors/src/ownership/type-alarms.ts",
+    edits: [["this.#timers.list(nameOf(key), at);", ""]],
+  },
+  {
+    invariant: STORE_RULES.alarmDue,
+    fault: "a deleted alarm stays in the store",
+    file: `${STORAGE}/contents.ts`,
+    edits: [["return { state, alarms };", "return { state, alarms: alarms.filter(({ at }) => at !== null) };"]],
+  },
+  {
+    invariant: STORE_RULES.writable,
+    fault: "an instance keeps running after a failed commit",
+    file: `${STORAGE}/output-gate.ts`,
+    edits: [["this.#owner.drop();", ""]],
+  },
+  {
+    invariant: STORE_RULES.jobOnce,
+    fault: "a job claims a time without comparing it with the stored one",
+    file: "packages/schedule/src/job-record.ts",
+    edits: [["|| wanted.at > before", "|| true"]],
+  },
+];
+
+/** The faults that the invariants of scenarios with a store have to detect. */
+export const STORE_MUTANTS: readonly Mutant[] = FAULTS.map((mutant) => ({ ...mutant, stored: true }));

@@ -1,0 +1,46 @@
+import { SimulatedStore, seededRandom } from "@rollcall/testkit";
+import type { Report, Task } from "../lib/protocol.ts";
+import { pick } from "../rude/plan.ts";
+import { RudeWorld } from "../rude/rude-world.ts";
+import { STORE_RULES } from "../rude/rules.ts";
+import { type Played, report } from "../rude/run-rude.ts";
+import { LedgersProgram } from "./ledgers-program.ts";
+import { makeStoredPlan, type StoredPlan, StoredSteps } from "./stored-steps.ts";
+
+/** The time without calls at the end, in milliseconds. It outlasts the latest alarm by more than a minute. */
+const REST_MS = 100_000;
+
+/** Runs the scenario with a store of one seed to its end, and reports each rule that it violates. */
+export function runStored(task: Task, onTrace?: (line: string) => void): Promise<Report> {
+  return report(task, (tell) => play(task.seed, tell), onTrace);
+}
+
+async function play(seed: number, onTrace?: (line: string) => void): Promise<Played> {
+  const plan = makeStoredPlan(seed);
+  const world = new RudeWorld(plan, onTrace);
+  const { clock } = world.cluster;
+  const random = seededRandom(`${seed} store`);
+  const store = new SimulatedStore({ clock, random, lagMs: [1, pick(random, [5, 30, 300])] });
+  const program = new LedgersProgram(world, store);
+  world.programs.push(program);
+  await perform(plan, world, new StoredSteps(world, store), program);
+  // Frames contain the names of streams, whose numbers go on from one scenario of a process to the next.
+  const frames = { frames: world.frames.frames, digest: program.history.writes.digest };
+  return { frames, plan, now: world.now, violations: world.violations };
+}
+
+async function perform(plan: StoredPlan, world: RudeWorld, steps: StoredSteps, program: LedgersProgram): Promise<void> {
+  const { clock } = world.cluster;
+  for (let count = 0; count < plan.size; count++) await world.start();
+  if (!(await steps.recover())) return;
+  program.begin();
+  await clock.advance(3_000);
+  for (const step of plan.events) await steps.perform(step);
+  world.isOver = true;
+  if (!(await steps.recover())) return;
+  world.tell("the cluster rests");
+  await clock.advance(REST_MS);
+  // The other checks hold for a program that never gets a response.
+  if (program.history.confirmed === 0) world.violate(STORE_RULES.writable, "no write was confirmed before the rest");
+  if (await steps.recover()) await program.checkAtRest();
+}

@@ -1,0 +1,111 @@
+import { type SimulatedStore, seededRandom } from "@rollcall/testkit";
+import { between, type Plan, pick, type Strategy } from "../rude/plan.ts";
+import type { RudeNode, RudeWorld } from "../rude/rude-world.ts";
+import { RULES } from "../rude/rules.ts";
+
+const EVENTS = ["join", "leave", "kill", "kill all", "pause", "partition", "partition", "calm"] as const;
+const STORE_FAULTS = ["works", "works", "stalls", "fails", "loses responses", "is cut off"] as const;
+const STEPS = 5;
+const RECOVERY_MS = 180_000;
+
+/** Something that happens to the nodes, and what the store does meanwhile. */
+type Step = readonly [event: (typeof EVENTS)[number], store: (typeof STORE_FAULTS)[number]];
+
+export interface StoredPlan extends Plan {
+  readonly events: readonly Step[];
+}
+
+/** In most scenarios, both sides of a partition go on. */
+export function makeStoredPlan(seed: number): StoredPlan {
+  const random = seededRandom(`${seed} stored plan`);
+  const strategy = pick<Strategy>(random, ["timeoutDowning", "timeoutDowning", "timeoutDowning", "keepMajority"]);
+  const size = pick(random, [3, 4, 4, 5]);
+  const events = Array.from({ length: STEPS }, (): Step => [pick(random, EVENTS), pick(random, STORE_FAULTS)]);
+  const told = events.map(([event, store]) => (store === "works" ? event : `${event} while the store ${store}`));
+  const about = `${size} nodes, ${strategy}; ${told.join(", ")}`;
+  return { seed, about, size, strategy, isPlanned: false, habits: new Set(), steps: [], events };
+}
+
+/** Carries out the steps of a scenario. The next one may begin before the cluster has recovered. */
+export class StoredSteps {
+  readonly #world: RudeWorld;
+  readonly #store: SimulatedStore;
+  /** The number of nodes that have to be up. */
+  #size: number;
+
+  constructor(world: RudeWorld, store: SimulatedStore) {
+    this.#world = world;
+    this.#store = store;
+    this.#size = world.plan.size;
+  }
+
+  async perform([event, fault]: Step): Promise<void> {
+    const world = this.#world;
+    const { active, cluster, random } = world;
+    const victim = pick<RudeNode | undefined>(random, active);
+    world.tell(`step: ${event}`);
+    // The fault of the store begins before or after the event.
+    const timer = cluster.clock.schedule(between(random, 0, 3_000), () => this.#breakStore(fault));
+    await this.#pass(0, 2_000);
+    if (event === "join" || (event === "leave" && this.#size <= 3)) {
+      this.#size++;
+      await world.start();
+    }
+    if (victim !== undefined && cluster.isRunning(victim.system)) this.#strike(event, victim);
+    await this.#pass(2_000, event === "partition" ? 30_000 : 8_000);
+    timer.cancel();
+    world.tell("the store works");
+    this.#store.recover();
+    if (event === "partition") await this.#pass(0, 15_000);
+    cluster.network.heal();
+    await this.#pass(500, 5_000);
+  }
+
+  /** Waits until all nodes have been up in all views for three seconds. @returns whether that happened in time */
+  async recover(): Promise<boolean> {
+    const world = this.#world;
+    const since = world.now;
+    const isComplete = ({ system: { cluster } }: RudeNode) => cluster.membership.withStatus("up").length === this.#size;
+    for (let agreedMs = 0; agreedMs < 3_000; ) {
+      if (world.now - since > RECOVERY_MS) {
+        world.violate(RULES.recovers, `${world.active.filter(isComplete).length} of ${this.#size} nodes see all`);
+        return false;
+      }
+      await this.#pass(500, 500);
+      agreedMs = world.active.filter(isComplete).length === this.#size ? agreedMs + 500 : 0;
+    }
+    return true;
+  }
+
+  #strike(event: Step[0], victim: RudeNode): void {
+    const world = this.#world;
+    if (event === "kill") world.kill(victim);
+    if (event === "kill all") for (const node of world.running) if (node.leavesAt === undefined) world.kill(node);
+    if (event === "pause") void world.pause(victim, between(world.random, 3_000, 20_000));
+    if (event === "leave") {
+      world.tell(`${victim.host} begins to leave`);
+      victim.leavesAt = world.now;
+      this.#size--;
+      void victim.system.shutdown();
+    }
+    if (event === "partition") {
+      const hosts = [victim, ...world.running.filter((node) => node !== victim)].map(({ host }) => host);
+      const count = Math.floor(hosts.length / 2);
+      world.tell(`${hosts.slice(0, count).join(", ")} cannot reach the others`);
+      world.cluster.network.partition(hosts.slice(0, count), hosts.slice(count));
+    }
+  }
+
+  #breakStore(fault: Step[1]): void {
+    const { random, running } = this.#world;
+    this.#world.tell(`the store ${fault}`);
+    if (fault === "stalls") this.#store.stall();
+    if (fault === "fails") this.#store.fail();
+    if (fault === "loses responses") this.#store.loseResponses(pick(random, [0.1, 0.5]));
+    if (fault === "is cut off") this.#store.cutOff(running.filter(() => random() < 0.5).map(({ host }) => host));
+  }
+
+  #pass(leastMs: number, mostMs: number): Promise<void> {
+    return this.#world.cluster.clock.advance(between(this.#world.random, leastMs, mostMs));
+  }
+}
