@@ -1,14 +1,16 @@
 /**
- * A node with metrics that calls actors, and has a job, a lease and a topic. The argument is its options as JSON. It prints the address of its
+ * A node with metrics that calls actors, and has a store, a job, a lease and a topic. The argument is its options as JSON. It prints the address of its
  * management server when it is up.
  */
 import { ClusterSystem, lease, noDowning } from "@rollcall/cluster";
 import { type ActorRef, DistributedActor, receptionKey } from "@rollcall/cluster/actors";
+import { systemClock } from "@rollcall/core";
 import { inMemoryLease } from "@rollcall/core/lease";
 import { entities } from "@rollcall/entities";
 import { managementServer } from "@rollcall/management";
 import { schedule } from "@rollcall/schedule";
 import { staticDiscovery } from "@rollcall/static";
+import { SimulatedStore } from "@rollcall/testkit";
 import { topic } from "@rollcall/topics";
 import type { NodeOptions } from "../metered-cluster.ts";
 
@@ -36,6 +38,22 @@ class Auction extends DistributedActor.with("bid") {
   }
 }
 
+/** Writes in an alarm that it sets again and again. */
+class Heartbeat extends DistributedActor.with("beat") {
+  override onStart(): void {
+    this.beat();
+  }
+
+  onAlarm(): void {
+    this.beat();
+  }
+
+  beat(): void {
+    this.context.storage.set("at", this.context.now());
+    this.context.storage.setAlarm("beat", this.context.now() + 500);
+  }
+}
+
 const { isBroken, managementPort, port, ports, token } = JSON.parse(process.argv[2] ?? "") as NodeOptions;
 const system = await ClusterSystem.start("shop", (settings) => {
   settings.node.port = port;
@@ -47,6 +65,9 @@ const server = await managementServer(system, { port: managementPort, token, req
 const clerks = receptionKey<Clerk>("clerks");
 system.receptionist.register(clerks, system.spawn(Clerk));
 const auctions = entities(system).host("auction", Auction);
+// The store is in this process, so the singleton begins anew on each node.
+const store = new SimulatedStore({ clock: systemClock }).connect();
+system.singleton.host("heartbeat", { actor: Heartbeat, store });
 const bids = topic<number>(system, "bids");
 schedule(system, "report", "* * * * * *", () => {
   if (isBroken) throw new Error("the disk is full");
