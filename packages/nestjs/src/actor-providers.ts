@@ -68,14 +68,17 @@ export function provideSingleton<Class extends ActorClass>(
   actor: (Class & Sound<Class>) | (SingletonSpec<Class & Sound<Class>> & HostOption),
 ): Provider[] {
   const given: SingletonSpec<ActorClass> & HostOption = typeof actor === "object" ? actor : { actor };
-  const { host = true, ...spec } = given;
+  const { host = true, storeToken, ...spec } = given;
   const injected = host ? new InjectedActor(spec.actor, false) : undefined;
-  const useFactory = (system: ClusterSystem, lifecycle: Lifecycle, module: ModuleRef) => {
+  const useFactory = (system: ClusterSystem, lifecycle: Lifecycle, module: ModuleRef, store = spec.store) => {
     if (injected !== undefined) {
-      lifecycle.whenInitialized(name, () => system.singleton.host(name, { ...spec, actor: injected.bind(module) }));
+      lifecycle.whenInitialized(name, () =>
+        system.singleton.host(name, { ...spec, store, actor: injected.bind(module) }),
+      );
     }
     return system.singleton.proxy(name, spec.actor as CheckedClass);
   };
-  const reference = { provide: singletonToken(name), inject: [ClusterSystem, Lifecycle, ModuleRef], useFactory };
+  const inject = [ClusterSystem, Lifecycle, ModuleRef, ...(host && storeToken ? [storeToken] : [])];
+  const reference = { provide: singletonToken(name), inject, useFactory };
   return injected === undefined ? [reference] : [injected.provider, reference];
 }

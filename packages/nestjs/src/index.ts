@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { ActorErrorFilter } from "./actor-error-filter.js";
 export {
   type Actors,
   actorsToken,

@@ -1,12 +1,14 @@
-import { Inject, type Provider, Scope, type Type } from "@nestjs/common";
+import { Inject, type InjectionToken, type Provider, Scope, type Type } from "@nestjs/common";
 import { ModuleRef } from "@nestjs/core";
 import { type ActorClass, ActorError, type DistributedActor } from "@rollcall/cluster/actors";
 import { describeValue } from "@rollcall/core";
 
-/** Whether a process runs actors that it provides. */
+/** Whether a process runs actors that it provides, and with which store. */
 export interface HostOption {
   /** With false, this process only calls them, and needs none of their dependencies. Default true. */
   readonly host?: boolean | undefined;
+  /** The token of a provider that is the `store`, such as one whose factory injects a pool. Replaces `store`. */
+  readonly storeToken?: InjectionToken | undefined;
 }
 
 /** An actor class whose methods the compiler has checked where the program provided it. */

@@ -33,15 +33,18 @@ export function provideEntities<Class extends EntityClass>(
   actor: (Class & Sound<Class>) | (EntitySpec<Class & Sound<Class>> & HostOption),
 ): Provider[] {
   const given: EntitySpec<EntityClass> & HostOption = typeof actor === "object" ? actor : { actor };
-  const { host = true, ...spec } = given;
+  const { host = true, storeToken, ...spec } = given;
   const injected = host ? new InjectedActor(spec.actor, true) : undefined;
   // The references do not depend on the providers of the entity, so these can inject the references.
-  const useFactory = (system: ClusterSystem, lifecycle: Lifecycle, module: ModuleRef) => {
+  const useFactory = (system: ClusterSystem, lifecycle: Lifecycle, module: ModuleRef, store = spec.store) => {
     if (injected !== undefined) {
-      lifecycle.whenInitialized(type, () => entities(system).host(type, { ...spec, actor: injected.bind(module) }));
+      lifecycle.whenInitialized(type, () =>
+        entities(system).host(type, { ...spec, store, actor: injected.bind(module) }),
+      );
     }
     return entities(system).proxy(type, spec.actor as CheckedClass, { placement: spec.placement });
   };
-  const references = { provide: entitiesToken(type), inject: [ClusterSystem, Lifecycle, ModuleRef], useFactory };
+  const inject = [ClusterSystem, Lifecycle, ModuleRef, ...(host && storeToken ? [storeToken] : [])];
+  const references = { provide: entitiesToken(type), inject, useFactory };
   return injected === undefined ? [references] : [injected.provider, references];
 }

@@ -1,0 +1,77 @@
+import { Controller, Get, Injectable, Param } from "@nestjs/common";
+import { APP_FILTER } from "@nestjs/core";
+import {
+  ActorError,
+  type ActorErrorCode,
+  type ActorRef,
+  type ActorStorage,
+  DistributedActor,
+} from "@rollcall/cluster/actors";
+import type { RecordWrite, Store } from "@rollcall/core/store";
+import type { EntityRefs } from "@rollcall/entities";
+import { ActorErrorFilter, provideSingleton, singletonToken } from "@rollcall/nestjs";
+import { entitiesToken, provideEntities } from "@rollcall/nestjs/entities";
+import { alone, get, listen, PLATFORMS, shop, started } from "./support";
+
+@Injectable()
+class Database {
+  readonly writes: RecordWrite[] = [];
+}
+
+@Injectable()
+class Note extends DistributedActor.with("append") {
+  append(text: string): string {
+    const whole = `${this.context.storage.get("text")}${text}`;
+    this.context.storage.set("text", whole);
+    return whole;
+  }
+}
+
+async function storeIn({ writes }: Database): Promise<Store> {
+  const state = JSON.stringify({ format: 1, migrations: 0, values: { text: "old" } });
+  return {
+    name: "test",
+    claim: async (ids) => ids.map(() => ({ version: 1, state, alarms: [] })),
+    commit: async (given) => given.map((write) => (writes.push(write) > 0 ? "ok" : "fenced")),
+    due: async () => [],
+    keys: async () => [],
+  };
+}
+
+it("entities and singletons get a store from an async factory, with their migrations and their limit", async () => {
+  const migrations = [(storage: ActorStorage) => storage.set("text", "migrated")];
+  const options = { storeToken: "store", migrations, maxStorageBytes: 100 };
+  const store = { provide: "store", inject: [Database], useFactory: storeIn };
+  const providers = [
+    Database,
+    store,
+    ...provideEntities("note", { ...options, actor: Note }),
+    ...provideSingleton("motto", { ...options, actor: Note }),
+  ];
+  const module = await started(alone({ providers }));
+  const entity = module.get<EntityRefs<Note>>(entitiesToken("note")).get("a");
+  for (const note of [entity, module.get<ActorRef<Note>>(singletonToken("motto"))]) {
+    expect(await note.append("!")).toBe("migrated!");
+    await expect(note.append("!".repeat(100))).rejects.toThrow(/maxStorageBytes/);
+  }
+  expect(new Set(module.get(Database).writes.map(({ collection }) => collection)).size).toBe(2);
+});
+
+@Controller("code")
+class CodeController {
+  @Get(":code")
+  fail(@Param("code") code: string): never {
+    throw new ActorError(code as ActorErrorCode, "on 10.0.0.7");
+  }
+}
+
+it.each(PLATFORMS)("with %s, the filter gives failed calls a status, and hides their message", async (platform) => {
+  const providers = [{ provide: APP_FILTER, useClass: ActorErrorFilter }];
+  const app = await shop(platform, { singleProcess: true }, { controllers: [CodeController], providers });
+  app.useLogger(false);
+  const url = await listen(app);
+  for (const [code, expected] of Object.entries({ STORE_UNAVAILABLE: 503, NOT_CONFIRMED: 504, UNKNOWN_METHOD: 500 })) {
+    const [status, body] = await get(`${url}/code/${code}`);
+    expect([status, body.includes(code), body.includes("10.0.0.7")]).toEqual([expected, expected !== 500, false]);
+  }
+});

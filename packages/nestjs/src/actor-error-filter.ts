@@ -1,0 +1,36 @@
+import { type ArgumentsHost, Catch, HttpException, HttpStatus, Injectable } from "@nestjs/common";
+import { BaseExceptionFilter } from "@nestjs/core";
+import { ActorError, type ActorErrorCode, isSafeToRepeat } from "@rollcall/cluster/actors";
+
+/** Failures that pass by themselves. The others are faults of the program. */
+const PASSING: ReadonlySet<ActorErrorCode> = new Set([
+  "TIMED_OUT",
+  "NODE_DOWN",
+  "SHUT_DOWN",
+  "MAILBOX_FULL",
+  "TOO_MANY_CALLS",
+  "CONGESTED",
+  "STORE_UNAVAILABLE",
+  "NOT_CONFIRMED",
+]);
+
+/**
+ * Responds to a failed call with 503 if its method has not begun, and with 504 if its outcome is unknown. Faults of the
+ * program stay 500. Provide it as `APP_FILTER`, or name it in `@UseFilters`.
+ */
+export class ActorErrorFilter extends BaseExceptionFilter<unknown> {
+  override catch(error: ActorError, host: ArgumentsHost): void {
+    if (host.getType() !== "http") throw error;
+    super.catch(PASSING.has(error.code) ? toHttpException(error) : error, host);
+  }
+}
+Injectable()(ActorErrorFilter);
+Catch(ActorError)(ActorErrorFilter);
+
+/** Without the message, which names nodes and stores. */
+function toHttpException(error: ActorError): HttpException {
+  const [statusCode, message] = isSafeToRepeat(error)
+    ? [HttpStatus.SERVICE_UNAVAILABLE, "Service Unavailable"]
+    : [HttpStatus.GATEWAY_TIMEOUT, "Gateway Timeout"];
+  return new HttpException({ statusCode, message, code: error.code }, statusCode, { cause: error });
+}
