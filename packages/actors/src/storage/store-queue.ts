@@ -143,7 +143,7 @@ export class StoreQueue {
     const batch = new Map<string, Claim>();
     for (const claim of this.#claims) {
       // An instance that was given up may still wait for the same record.
-      const name = `${claim.id.collection} ${claim.id.key}`;
+      const name = nameOf(claim.id);
       if (batch.has(name)) continue;
       this.#claims.delete(claim);
       if (batch.set(name, claim).size >= this.#claimsAtOnce) break;
@@ -159,7 +159,11 @@ export class StoreQueue {
       for (const [at, record] of records.entries()) claims[at]?.resolve(record);
     } catch (error) {
       if (isTimeout(error)) this.#claimsAtOnce = Math.ceil(claims.length / 4);
-      for (const { reject } of [...claims, ...takeAfter(error, this.#claims)]) reject(error);
+      const isLocked = lockedAmong(error, ids);
+      for (const claim of [...claims, ...takeAfter(error, this.#claims)]) {
+        if (isLocked === undefined || isLocked(claim.id) || this.#isStopped) claim.reject(error);
+        else this.#claims.add(claim);
+      }
     }
     this.#claiming = undefined;
     this.#claimSoon();
@@ -174,30 +178,34 @@ export class StoreQueue {
       const write = writer.takeWrite();
       if (write === undefined) continue;
       writers.push(writer);
-      bytes += Buffer.byteLength(write.state ?? "");
-      for (const { name } of write.alarms) bytes += write.key.length + name.length;
+      bytes += sizeOf(write);
       if (writes.push(write) >= BATCH_ENTRIES || bytes >= BATCH_BYTES) break;
     }
-    if (writes.length > 0) await this.#send(writers, writes, bytes);
+    if (writes.length > 0) await this.#send(writers, writes);
     this.#committing = undefined;
     this.#commitSoon();
   }
 
-  async #send(writers: readonly Writer[], writes: readonly RecordWrite[], bytes: number): Promise<void> {
+  async #send(writers: readonly Writer[], writes: readonly RecordWrite[]): Promise<void> {
     const { clock } = this.#node;
     const begunAt = clock.now();
     let results: readonly string[];
     try {
       results = await this.ask((store, request) => store.commit(writes, request));
     } catch (error) {
-      const why = `they may be stored or not: ${describeThrown(error)}`;
-      for (const writer of [...writers, ...takeAfter(error, this.#writers)]) writer.notWritten(why);
+      const isLocked = lockedAmong(error, writes);
+      const why = `they ${isLocked ? "are not stored" : "may be stored or not"}: ${describeThrown(error)}`;
+      const isFree = writes.map((write) => isLocked?.(write) === false);
+      const failed = writers.filter((_, at) => !isFree[at]);
+      for (const writer of [...failed, ...takeAfter(error, this.#writers)]) writer.notWritten(why);
+      const free = <Entry>(entries: readonly Entry[]) => entries.filter((_, at) => isFree[at]);
+      if (failed.length < writers.length) await this.#send(free(writers), free(writes));
       return;
     }
     const totals = this.#totals;
     totals.commits++;
     totals.writes += writes.length;
-    totals.bytes += bytes;
+    for (const write of writes) totals.bytes += sizeOf(write);
     totals.commitMs += clock.now() - begunAt;
     for (const [at, writer] of writers.entries()) {
       if (results[at] === "ok") writer.written();
@@ -223,6 +231,23 @@ export class StoreQueue {
     this.#node.logger.warn({ store: this.#store.name, ...details }, message);
     return true;
   }
+}
+
+function nameOf({ collection, key }: RecordId): string {
+  return `${collection} ${key}`;
+}
+
+function sizeOf({ alarms, key, state }: RecordWrite): number {
+  return alarms.reduce((sum, { name }) => sum + key.length + name.length, Buffer.byteLength(state ?? ""));
+}
+
+/** Undefined unless the store says that it has changed nothing, because some of these records are locked. */
+function lockedAmong(error: unknown, ids: readonly RecordId[]): ((id: RecordId) => boolean) | undefined {
+  // `defineStore` wraps an error that has no code.
+  const { cause, locked = Object(cause).locked } = Object(error) as { cause?: unknown; locked?: unknown };
+  const names = new Set(Array.isArray(locked) ? locked.map((id) => nameOf(Object(id))) : []);
+  const isLocked = (id: RecordId) => names.has(nameOf(id));
+  return ids.some(isLocked) ? isLocked : undefined;
 }
 
 function isTimeout(error: unknown): boolean {

@@ -1,6 +1,6 @@
 import { isSafeToRepeat } from "@rollcall/cluster/actors";
 import { detached, sleep } from "@rollcall/core";
-import type { Store } from "@rollcall/core/store";
+import type { RecordId, Store } from "@rollcall/core/store";
 import { describe, expect, it } from "vitest";
 import { codeOf } from "../support/rude-world.js";
 import { Box, keysUpTo, StoredWorld, storeOf } from "../support/stored-world.js";
@@ -259,6 +259,25 @@ describe("a store that is away", () => {
     world.store.recover();
     expect((await world.outcome(calls)).slice(49, 51)).toEqual([50, "STORE_UNAVAILABLE"]);
     expect(world.stored("a")).toEqual({ count: 50 });
+  });
+
+  it("for one record, which is locked, fails no other key of the same request", async () => {
+    await using world = new StoredWorld();
+    const store = world.store.connect();
+    let isLocked = false;
+    const check = (ids: readonly RecordId[]) => {
+      const locked = ids.filter(({ key }) => isLocked && key === "k3");
+      if (locked.length > 0) throw Object.assign(new Error("k3 is locked"), { locked });
+    };
+    const claim: Store["claim"] = async (ids) => check(ids) ?? store.claim(ids);
+    const commit: Store["commit"] = async (writes) => check(writes) ?? store.commit(writes);
+    const { boxes } = await world.add({ store: { name: "mine", claim, commit, due: store.due, keys: store.keys } });
+    const addTo = (count: number) =>
+      world.outcome(Promise.all(keysUpTo(count).map((key) => boxes.get(key).add().catch(codeOf))));
+    await addTo(5);
+    isLocked = true;
+    expect(await addTo(5)).toEqual([2, 2, 2, "NOT_CONFIRMED", 2]);
+    expect(await addTo(7)).toEqual([3, 3, 3, "STORE_UNAVAILABLE", 3, 1, 1]);
   });
 
   it("does not keep a node from leaving", async () => {
