@@ -38,7 +38,7 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
   actors: {
     packages: ["core", "membership"],
     // Values use functions of `node:util` that detect their type.
-    builtins: ["calls/local-calls.ts", "interception/", "storage/storage-handle.ts", "values/"],
+    builtins: ["calls/local-calls.ts", "interception/", "storage/instance-alarms.ts", "values/"],
     external: { msgpackr: ["values/special-values.ts", "values/value-codec.ts"] },
     // Subscribers of the diagnostics channels learn when a call began. Nothing is decided by that.
     nondeterminism: ["interception/interception.ts"],

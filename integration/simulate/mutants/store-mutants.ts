@@ -57,8 +57,8 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: STORE_RULES.alarmKept,
     fault: "an alarm that its handler has set again is deleted",
-    file: `${STORAGE}/stored-instance.ts`,
-    edits: [["if (contents.alarms.get(name) === alarm) this.handle.deleteAlarm(", "this.handle.deleteAlarm("]],
+    file: `${STORAGE}/instance-alarms.ts`,
+    edits: [["firing.next === alarm ? undefined : firing.next", "undefined"]],
   },
   {
     invariant: STORE_RULES.alarmKept,

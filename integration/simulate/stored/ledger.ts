@@ -128,7 +128,7 @@ export class Ledger extends DistributedActor.with(...METHODS) {
     const { world } = this.#around;
     const at = this.#pending[name];
     world.tell(`${this.#name} handles the alarm ${name} of ${at}`);
-    // In a reentrant actor, a call that has not ended can change the alarm, or commit the writes of its handler.
+    // In a reentrant actor, another call can commit the writes of a handler before that has returned.
     if (!(this instanceof ReentrantLedger) && (at === undefined || at > this.context.now())) {
       world.violate(STORE_RULES.alarmDue, `${this.#name} handles ${name}, which is set to ${at}`);
     }
@@ -146,7 +146,7 @@ export class Ledger extends DistributedActor.with(...METHODS) {
     const choice = world.isOver ? 1 : world.random();
     if (choice < 0.1 && name === "a") throw new Error("the alarm fails");
     if (choice < 0.4) this.remind(name);
-    else if (choice < 0.7 && name !== "a") void Promise.allSettled([this.#around.publish(entry)]);
+    else if (choice < 0.7) void Promise.allSettled([this.#around.publish(entry)]);
   }
 
   #forget(name: string): void {

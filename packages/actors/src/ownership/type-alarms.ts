@@ -7,9 +7,10 @@ import type { AlarmsExplanation } from "../definition/actor-storage.js";
 import { inScope } from "../interception/output-scope.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { AlarmTimers, HORIZON_MS, type Woken } from "../storage/alarm-timers.js";
+import { type AlarmHook, LAST_RETRY_MS } from "../storage/instance-alarms.js";
 import type { NodeStorage } from "../storage/node-storage.js";
 import type { StoreQueue } from "../storage/store-queue.js";
-import { type AlarmHook, LAST_RETRY_MS, type StoredInstance } from "../storage/stored-instance.js";
+import type { StoredInstance } from "../storage/stored-instance.js";
 import type { SlotAlarms } from "./slot-alarms.js";
 import type { SlotType } from "./slot-type.js";
 
@@ -171,7 +172,7 @@ export class TypeAlarms {
         instance = slot.residents.get(name)?.stored;
         if (instance === undefined) throw new Error(`${name} has an alarm, but no method onAlarm(name).`);
         const running = instance;
-        const fired = await inScope(scope, () => running.fire(actor as AlarmHook, report));
+        const fired = await inScope(scope, () => running.alarms.fire(actor as AlarmHook, report));
         // The store may have an alarm that this instance does not know.
         if (fired === undefined) running.gate.verify();
         return fired;

@@ -4,9 +4,10 @@ import { Refusal } from "../actor-error.js";
 import type { WireContext } from "../definition/wire-types.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import type { AlarmHook } from "../storage/instance-alarms.js";
 import { NodeStorage } from "../storage/node-storage.js";
 import type { StoreQueue } from "../storage/store-queue.js";
-import { type AlarmHook, StoredInstance, type StoredType } from "../storage/stored-instance.js";
+import { StoredInstance, type StoredType } from "../storage/stored-instance.js";
 import type { SlotType } from "./slot-type.js";
 import { type AlarmedSlot, TypeAlarms } from "./type-alarms.js";
 

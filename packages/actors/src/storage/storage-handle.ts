@@ -1,20 +1,14 @@
-import { types } from "node:util";
-import { type Clock, describeThrown, describeValue, wallTime } from "@rollcall/core";
+import { type Clock, describeThrown, describeValue } from "@rollcall/core";
 import { ActorError, Refusal } from "../actor-error.js";
 import type { ActorStorage, TypedStorage } from "../definition/actor-storage.js";
 import type { WireContext } from "../definition/wire-types.js";
 import { fromStored, type Stored, toStored } from "../values/stored-values.js";
-import { type StoredValue, setAlarm, storedValue } from "./contents.js";
-import type { OutputGate } from "./output-gate.js";
+import { type StoredValue, storedValue } from "./contents.js";
+import type { InstanceAlarms, Writable } from "./instance-alarms.js";
 import type { StoreQueue } from "./store-queue.js";
 
-/** Limits for the alarms of one actor, which are loaded together. */
+/** Maximum number of alarms of one actor, which are loaded together. */
 const MAX_ALARMS = 1_000;
-const MAX_ALARM_NAME = 256;
-/** A time in 1973. Smaller numbers are meant as durations, or as seconds. */
-const EARLY_TIME = 1e11;
-/** The latest time that a `Date` can have. */
-const LAST_TIME = 8.64e15;
 
 /** What the storages of one type share. */
 export interface StorageRules {
@@ -25,19 +19,19 @@ export interface StorageRules {
   readonly queue: StoreQueue | undefined;
 }
 
-type Writable = Pick<OutputGate, "contents" | "flush" | "write">;
-
 /** `this.context.storage`. Checks what the program passes, and converts values. */
 export class StorageHandle implements ActorStorage {
   readonly #gate: Writable;
   readonly #values: ReadonlyMap<string, StoredValue>;
+  readonly #alarms: InstanceAlarms;
   readonly #rules: StorageRules;
   readonly #actor: string;
   readonly #hasOnAlarm: boolean;
 
-  constructor(gate: Writable, rules: StorageRules, actor: string, hasOnAlarm: boolean) {
+  constructor(gate: Writable, alarms: InstanceAlarms, rules: StorageRules, actor: string, hasOnAlarm: boolean) {
     this.#gate = gate;
     this.#values = gate.contents.values;
+    this.#alarms = alarms;
     this.#rules = rules;
     this.#actor = actor;
     this.#hasOnAlarm = hasOnAlarm;
@@ -90,8 +84,8 @@ export class StorageHandle implements ActorStorage {
     const { contents } = this.#gate;
     this.#gate.write(() => {
       for (const name of [...contents.values.keys()]) contents.putValue(name, undefined);
-      for (const name of [...contents.alarms.keys()]) contents.putAlarm(name, undefined);
     });
+    for (const name of [...contents.alarms.keys()]) this.#alarms.put(name, undefined);
   }
 
   flush(): Promise<void> {
@@ -103,36 +97,23 @@ export class StorageHandle implements ActorStorage {
 
   setAlarm(name: string, time: number | Date): void {
     const { contents } = this.#gate;
-    const at = types.isDate(time) ? time.getTime() : time;
-    if (typeof name !== "string" || name === "" || name.length > MAX_ALARM_NAME || /[\0\p{Surrogate}]/u.test(name)) {
-      const wanted = `1 to ${MAX_ALARM_NAME} characters, without U+0000 and lone surrogates`;
-      throw new ActorError("INVALID_OPTION", `The name of an alarm is ${describeValue(name)}; it needs ${wanted}.`);
-    }
-    if (typeof at !== "number" || !(Math.abs(at) <= LAST_TIME)) {
-      const wanted = "a Date or milliseconds since 1970, such as this.context.now() + 60_000";
-      throw new ActorError("INVALID_OPTION", `The time of the alarm ${name} is ${describeValue(at)}; pass ${wanted}.`);
-    }
-    if (at > 0 && at < EARLY_TIME && wallTime(this.#rules.clock) > EARLY_TIME) {
-      const advice = "Pass milliseconds since 1970, not seconds or a duration, such as this.context.now() + 60_000";
-      throw new ActorError("INVALID_OPTION", `The time of the alarm ${name} is ${at}, which is long ago. ${advice}.`);
-    }
+    const alarm = this.#alarms.checked(name, time);
     if (!this.#hasOnAlarm) {
       throw new ActorError("INVALID_ACTOR", `${this.#actor} sets an alarm, but has no method onAlarm(name).`);
     }
     if (contents.alarms.size >= MAX_ALARMS && !contents.alarms.has(name)) {
       throw this.#tooLarge(`${this.#actor} has ${MAX_ALARMS} alarms, and can have no more. Use one entity for each.`);
     }
-    this.#gate.write(() => contents.putAlarm(name, setAlarm(Math.max(0, Math.ceil(at)))));
+    this.#alarms.put(name, alarm);
   }
 
   getAlarm(name: string): number | undefined {
-    return this.#gate.contents.alarms.get(name)?.at;
+    return this.#alarms.get(name)?.at;
   }
 
   deleteAlarm(name: string): boolean {
-    const { contents } = this.#gate;
-    if (!contents.alarms.has(name)) return false;
-    this.#gate.write(() => contents.putAlarm(name, undefined));
+    if (this.#alarms.get(name) === undefined) return false;
+    this.#alarms.put(name, undefined);
     return true;
   }
 

@@ -1,4 +1,4 @@
-import { detached, wallTime } from "@rollcall/core";
+import { detached } from "@rollcall/core";
 import type { RecordId, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
 import type { CallEnd } from "../calls/delivery.js";
@@ -9,6 +9,7 @@ import type { CellStorage } from "../lifecycle/cell-storage.js";
 import { snapshot } from "../values/snapshot.js";
 import type { Waking } from "./alarm-timers.js";
 import { Contents } from "./contents.js";
+import { type AlarmHook, InstanceAlarms } from "./instance-alarms.js";
 import type { NodeStorage } from "./node-storage.js";
 import { type GateOwner, OutputGate, Turn } from "./output-gate.js";
 import { StorageHandle, type StorageRules } from "./storage-handle.js";
@@ -16,13 +17,6 @@ import type { StoreQueue } from "./store-queue.js";
 
 /** Maximum number of responses and messages of one node that wait for one store. */
 const MAX_WAITING = 100_000;
-/** Pauses before an `onAlarm` that has thrown is called again, in milliseconds. */
-const FIRST_RETRY_MS = 1_000;
-export const LAST_RETRY_MS = 60_000;
-
-export interface AlarmHook {
-  onAlarm?(name: string): unknown;
-}
 
 /** What the instances of one type share. */
 export interface StoredType extends StorageRules {
@@ -39,6 +33,7 @@ export class StoredInstance implements CellStorage, GateOwner {
   readonly id: RecordId;
   readonly shard: number;
   readonly gate: OutputGate;
+  readonly alarms: InstanceAlarms;
   readonly handle: ActorStorage;
   readonly cell: ActorCell;
   readonly #type: StoredType;
@@ -53,7 +48,8 @@ export class StoredInstance implements CellStorage, GateOwner {
     this.#type = type;
     this.#doubts = type.node.doubts;
     this.gate = new OutputGate(this, new Contents(record, type.migrations.length), record.version);
-    this.handle = new StorageHandle(this.gate, type, cell.name, typeof actor.onAlarm === "function");
+    this.alarms = new InstanceAlarms(this.gate, type.clock);
+    this.handle = new StorageHandle(this.gate, this.alarms, type, cell.name, typeof actor.onAlarm === "function");
   }
 
   get name(): string {
@@ -74,9 +70,11 @@ export class StoredInstance implements CellStorage, GateOwner {
     const pending = this.#type.migrations.slice(contents.migrations);
     if (pending.length === 0) return;
     // A gate without a store, so that nothing of an unfinished migration can be committed.
-    const drafting = { contents, write: (change: () => void) => change(), flush: async () => {} };
+    const drafting = { contents, failure: undefined, write: (change: () => void) => change(), flush: async () => {} };
     for (const migration of pending) {
-      await migration(new StorageHandle(drafting, this.#type, this.name, true));
+      await migration(
+        new StorageHandle(drafting, new InstanceAlarms(drafting, this.#type.clock), this.#type, this.name, true),
+      );
       contents.migrated();
     }
     this.gate.write(() => {});
@@ -110,29 +108,6 @@ export class StoredInstance implements CellStorage, GateOwner {
     if (this.gate.isOpen()) return value;
     const held = snapshot(value);
     return detached(() => this.gate.flush()).then(() => held);
-  }
-
-  /** Calls `onAlarm` for the first alarm, if that is due. Must run in a {@link Turn}. @returns its name */
-  async fire(actor: AlarmHook, onFailure: (alarm: string, error: unknown) => void): Promise<string | undefined> {
-    const { clock } = this.#type.services.node;
-    const { contents } = this.gate;
-    // Another call of a reentrant actor may have changed alarms. That is sealed now, like all that a call can see.
-    this.gate.write(() => {});
-    const [name, alarm] = contents.nextAlarm ?? [];
-    if (name === undefined || alarm === undefined || alarm.nextAt > wallTime(clock)) return undefined;
-    try {
-      if (actor.onAlarm === undefined) throw new Error("the class has no method onAlarm(name)");
-      const result = actor.onAlarm(name);
-      // The deletion has to join the writes of a synchronous handler, whose message can begin their commit.
-      if (typeof Object(result).then === "function") await result;
-    } catch (error) {
-      if (this.gate.failure !== undefined) throw error;
-      alarm.nextAt = wallTime(clock) + Math.min(FIRST_RETRY_MS * 2 ** alarm.failures++, LAST_RETRY_MS);
-      onFailure(name, error);
-      throw error;
-    }
-    if (contents.alarms.get(name) === alarm) this.handle.deleteAlarm(name);
-    return name;
   }
 
   alarmsChanged(): void {

@@ -79,6 +79,27 @@ describe.each([
     expect(world.fired).toHaveLength(4);
   });
 
+  it.each(["setAlarm", "clear"] as const)(
+    "is repeated if its handler calls %s, commits, and then throws",
+    async (method) => {
+      await using world = new StoredWorld(spec);
+      const node = await world.add();
+      const next = Math.ceil(world.now + DAY_MS);
+      const seen: unknown[] = [];
+      world.onAlarm = async (storage, name) => {
+        storage[method](name, next);
+        seen.push(storage.getAlarm(name));
+        await storage.flush();
+        if (world.fired.length < 3) throw new Error("the other entity is away");
+      };
+      await setAll(world, node, ["a"], 100);
+      await world.clock.advance(20_000);
+      const after = method === "clear" ? undefined : next;
+      expect(seen).toEqual([after, after, after]);
+      expect(await world.run(node.boxes.get("a"), (storage) => storage.getAlarm("ring"))).toBe(after);
+    },
+  );
+
   it("that was cancelled or replaced does not return, on any node (dapr 2705)", async () => {
     await using world = new StoredWorld(spec);
     const node = await world.add();
@@ -128,7 +149,7 @@ describe.each([
 
   it.each([
     ["", 0, 'The name of an alarm is ""'],
-    ["a\u0000", 0, "without U+0000"],
+    ["a\u0000", 0, "contains U+0000"],
     ["a", Number.NaN, "The time of the alarm a is NaN"],
     ["a", 60_000, "not seconds or a duration"],
     ["a", "2030-01-01", "pass a Date or milliseconds since 1970"],
