@@ -1,8 +1,11 @@
+import type { RecordId, RecordWrite, Store } from "@rollcall/core/store";
 import {
   type PostgresDiscoveryOptions,
   type PostgresLeaseOptions,
+  type PostgresStoreOptions,
   postgresDiscovery,
   postgresLease,
+  postgresStore,
 } from "@rollcall/postgres";
 import pg from "pg";
 import { afterAll, onTestFinished } from "vitest";
@@ -23,6 +26,30 @@ export function leaseWith(options: Partial<PostgresLeaseOptions>) {
   const lease = postgresLease({ service: "orders", ttlMs: 60_000, timeoutMs: 10_000, ...options });
   onTestFinished(() => lease[Symbol.asyncDispose]());
   return lease;
+}
+
+/** A store that is disposed after the test. */
+export function storeWith(options: PostgresStoreOptions) {
+  const store = postgresStore({ timeoutMs: 20_000, ...options });
+  onTestFinished(() => store[Symbol.asyncDispose]());
+  return store;
+}
+
+/** A pool of the application, which is closed after the test. */
+export function poolWith(config: pg.PoolConfig) {
+  const pool = new pg.Pool(config).on("error", () => {});
+  onTestFinished(() => pool.end());
+  return pool;
+}
+
+export const cart = (key: string | number): RecordId => ({ collection: "shop/cart", key: String(key) });
+
+/** Claims records, and returns a write for each. */
+export async function writesTo(store: Store, ids: readonly RecordId[], change: Partial<RecordWrite> = {}) {
+  const records = await store.claim(ids);
+  return ids.map(
+    (id, at): RecordWrite => ({ ...id, version: records[at]?.version ?? 0, alarms: [], shard: 0, ...change }),
+  );
 }
 
 /** The code and the message of the error, or "fine". */

@@ -33,9 +33,11 @@ const RULES: readonly Rule[] = [
   [
     /^(42|23502|22P02)/,
     "MISCONFIGURED",
-    "Another program has a table with this name. Choose another one with the option table",
+    "Another program has a table with this name. Choose another one with the option $OPTION",
   ],
   [/^3D000/, "MISCONFIGURED", "Correct the database in the option url"],
+  [/^The encoding/, "MISCONFIGURED", "Use a database that was created with ENCODING 'UTF8'"],
+  [/^53100/, "UNAVAILABLE", "Free space on the disk of the server"],
   [/^57P03/, "UNAVAILABLE", "The server is starting or stopping, and answers when it is ready"],
   [/^57P05/, "UNAVAILABLE", "The adapter connects again. To avoid this, turn idle_session_timeout off for its user"],
   [/^53300/, "UNAVAILABLE", "Raise max_connections, or close connections of other programs"],
@@ -81,10 +83,12 @@ export function toPostgresError(thrown: unknown, { name, address, table }: Serve
   } = Object(thrown) as Partial<Record<"message" | "code" | "routine", string>>;
   const said = (message || code || String(thrown)).replace(/[.\s]+$/, "");
   const [, kind, advice] = RULES.find(([pattern]) => pattern.test(`${code} ${said} ${routine}`.trim())) as Rule;
-  const text = advice.replace(
-    /\$\w+/,
-    (part) => ({ $GRANT: table.grantSql, $TABLE: table.createSql })[part] ?? table.sql,
-  );
+  const parts: Record<string, string> = {
+    $GRANT: table.grantSql,
+    $OPTION: table.option ?? "table",
+    $TABLE: table.createSql,
+  };
+  const text = advice.replace(/\$\w+/, (part) => parts[part] ?? table.sql);
   const cause = Object.assign(new Error(said), code && { code });
   return new DiscoveryError(kind, `${name}: ${address}: ${said}. ${text}.`, { adapter: name, cause });
 }

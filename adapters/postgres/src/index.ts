@@ -1,5 +1,6 @@
 /**
- * Rollcall discovery with PostgreSQL: a row for each instance, and a notification for each change.
+ * Rollcall discovery with PostgreSQL: a row for each instance, and a notification for each change. Also leases,
+ * and a store for the states and alarms of actors.
  *
  * @packageDocumentation
  */
@@ -16,6 +17,8 @@ export { POSTGRES_LEASE_DEFAULTS, type PostgresLeaseOptions, postgresLease } fro
 export { POSTGRES_DEFAULTS, type PostgresDiscoveryOptions } from "./options.js";
 export type { PostgresClient } from "./server/server.js";
 export { createLeaseTableSql, createTableSql, type PostgresTable } from "./server/table.js";
+export { POSTGRES_STORE_DEFAULTS, type PostgresStoreOptions, postgresStore } from "./store/store.js";
+export { createStoreTablesSql, type PostgresStoreTables } from "./store/tables.js";
 export type { PostgresTls } from "./url/encryption.js";
 
 /**

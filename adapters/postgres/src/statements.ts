@@ -7,10 +7,10 @@ import { literal, quoted } from "./server/table.js";
 const LETTERS = { SELECT: "r", INSERT: "a", UPDATE: "w", DELETE: "d" };
 
 /** `CREATE TABLE IF NOT EXISTS` fails if two sessions run it at the same time. */
-const LOCK = "SELECT pg_advisory_xact_lock(hashtext('@rollcall/postgres'));";
+export const LOCK = "SELECT pg_advisory_xact_lock(hashtext('@rollcall/postgres'));";
 
 /** `serialization_failure` under a stricter default isolation level, and `deadlock_detected`. Both are rolled back. */
-const CONFLICTS = ["40001", "40P01"];
+export const CONFLICTS = ["40001", "40P01"];
 const MAX_RETRIES = 8;
 
 /** Runs a statement whose first parameter is the service. Returns the rows. */
@@ -48,7 +48,7 @@ export function statementsOn(sessions: Sessions, server: Server): Run {
 }
 
 /** They last for the transaction of one message, so they work through poolers and do not affect the application. */
-function settingsOf({ timeoutMs, table, destination, client }: Server): string {
+export function settingsOf({ timeoutMs, table, destination, client }: Server): string {
   // A single client may be inside a transaction of the application, whose commit has to stay as safe as it is.
   const isShared = client !== undefined && !("totalCount" in client);
   const first = destination?.schema && literal(`${quoted(destination.schema)},`);

@@ -1,12 +1,16 @@
 import { readFile } from "node:fs/promises";
 import {
   createLeaseTableSql,
+  createStoreTablesSql,
   createTableSql,
   type PostgresDiscoveryOptions,
   type PostgresLeaseOptions,
+  type PostgresStoreOptions,
   postgresDiscovery,
   postgresLease,
+  postgresStore,
 } from "@rollcall/postgres";
+import pg from "pg";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { toPostgresError } from "../src/failures.js";
 import { checkOptions } from "../src/options.js";
@@ -133,3 +137,27 @@ function clientLike() {
   const method = () => {};
   return { connect: method, on: method, query: method };
 }
+
+describe("the options of postgresStore", () => {
+  it.each([
+    ["a single client", "pool must be a Pool of the package pg, not a Client", { pool: new pg.Client() }],
+    ["a URL beside a pool", "url must be left out with pool", { pool: new pg.Pool(), url: "postgres://a" }],
+    [
+      "a prefix that PostgreSQL would shorten",
+      "tablePrefix must be a name of 1 to 48",
+      { tablePrefix: "x".repeat(49) },
+    ],
+    ["an option of discovery", "service", { service: "orders" }],
+  ])("refuse %s", (_, message, options) => {
+    expect(() => postgresStore(options as PostgresStoreOptions)).toThrow(message);
+  });
+
+  it("name the store after its table", async () => {
+    await using store = postgresStore({ pool: new pg.Pool(), schema: "shop" });
+    expect(store.name).toBe("postgres(shop.rollcall_states)");
+  });
+
+  it("have by default the tables that the README shows", async () => {
+    expect(await readFile(new URL("../README.md", import.meta.url), "utf8")).toContain(createStoreTablesSql());
+  });
+});

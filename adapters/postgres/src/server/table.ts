@@ -14,6 +14,8 @@ export interface Table {
   readonly alias: string;
   /** Whether its rows are instances, which are only hints. */
   readonly isListing?: boolean;
+  /** The option that names it, unless that is `table`. */
+  readonly option?: string;
   /** The statement that creates it. It can be run again. */
   readonly createSql: string;
   /** The statement that gives a user the necessary rights, without its end. */
@@ -29,7 +31,7 @@ export function literal(value: unknown): string {
   return `E'${String(value).replace(/['\\]/g, "$&$&").replaceAll("\0", "\\000")}'`;
 }
 
-function tableOf(schema: string | undefined, table: string, rights: string, columns: string): Table {
+export function tableOf(schema: string | undefined, table: string, rights: string, columns: string): Table {
   const sql = [schema, table].flatMap((name) => (name === undefined ? [] : quoted(name))).join(".");
   return {
     sql,

@@ -1,0 +1,123 @@
+import { type OptionRules, readOptions, requireOption } from "@rollcall/core";
+import { ADAPTER_RULES } from "@rollcall/core/adapter";
+import { type DefinedStore, defineStore, type StoredRecord, type WriteResult } from "@rollcall/core/store";
+import { sessionsOf } from "../connections/borrowed.js";
+import { sessionsTo } from "../connections/pool.js";
+import { endSessions, type Row } from "../connections/sessions.js";
+import { type PostgresDiscoveryOptions, RULES } from "../options.js";
+import { type PostgresClient, serverOf } from "../server/server.js";
+import { claimQuery, commitQuery, dueQuery, keysQuery, type Query } from "./queries.js";
+import { type PostgresStoreTables, storeTables } from "./tables.js";
+import { transactionsOn } from "./transactions.js";
+
+type Shared = "clock" | "password" | "random" | "tls" | "url";
+
+/** Options of {@link postgresStore}. Durations are milliseconds. */
+export interface PostgresStoreOptions extends PostgresStoreTables, Pick<PostgresDiscoveryOptions, Shared> {
+  /**
+   * `Pool` of the package `pg` to use instead of new connections. The store takes up to three of its connections at a
+   * time, and leaves it open. Excludes `url`, `password` and `tls`. Default: none.
+   */
+  readonly pool?: PostgresClient;
+  /** Whether to create the tables if they are missing. Default `true`. */
+  readonly createTable?: boolean;
+  /** Timeout for connecting to each host and for each response. A request may take a third longer. Default 3,000. */
+  readonly timeoutMs?: number;
+}
+
+/** What is used for options that are not given; durations in milliseconds. */
+export const POSTGRES_STORE_DEFAULTS = Object.freeze({
+  url: "postgres://127.0.0.1:5432",
+  tablePrefix: "rollcall",
+  createTable: true,
+  timeoutMs: 3_000,
+});
+
+const OWNER = "postgresStore";
+/** One each for a claim, a commit and a listing. */
+const CONNECTIONS = 3;
+
+const STORE_RULES: OptionRules<PostgresStoreOptions> = {
+  url: RULES.url,
+  password: RULES.password,
+  tls: RULES.tls,
+  pool: {
+    // A single client does not connect again, and could be in a transaction of the application.
+    what: "a Pool of the package pg, not a Client",
+    holds: (value) => RULES.client.holds(value) && "totalCount" in Object(value),
+    isSecret: true,
+  },
+  schema: RULES.schema,
+  tablePrefix: {
+    what: "a name of 1 to 48 bytes",
+    holds: (value) => RULES.table.holds(value) && Buffer.byteLength(String(value)) <= 48,
+  },
+  createTable: RULES.createTable,
+  timeoutMs: RULES.timeoutMs,
+  ...ADAPTER_RULES,
+};
+
+/**
+ * Keeps the states and alarms of entities and singletons in two tables. Each request is one transaction in one round
+ * trip, so it works through PgBouncer in transaction mode and with the pool of the application.
+ *
+ * @throws DiscoveryError `INVALID_OPTION`, naming the option
+ */
+export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore {
+  const checked = readOptions(OWNER, options, STORE_RULES, POSTGRES_STORE_DEFAULTS);
+  const { pool, schema, tablePrefix, timeoutMs } = checked;
+  for (const name of ["url", "password", "tls"] as const) {
+    requireOption(OWNER, name, !pool || options[name] === undefined, "left out with pool: give it to that pool");
+  }
+  const tables = storeTables(checked);
+  const service = `${schema === undefined ? "" : `${schema}.`}${tablePrefix}_states`;
+  const found = serverOf(OWNER, options, { ...checked, service, ...(pool && { client: pool }) }, tables);
+  const server = pool ? { ...found, address: "the option pool" } : found;
+  const sessions = pool ? sessionsOf(pool, server) : sessionsTo(server, CONNECTIONS);
+  const transact = transactionsOn(sessions, server, tables);
+
+  let lastListing: Promise<unknown> = Promise.resolve();
+  /** Listings take turns, so that they leave connections for claims and commits. */
+  const list = (signal: AbortSignal, query: Query) => {
+    const rows = lastListing.then(() => transact(signal, query));
+    // The caller has the error.
+    lastListing = rows.catch(() => {});
+    return rows;
+  };
+
+  return defineStore({
+    name: server.name,
+    clock: server.clock,
+    // Longer than that of the client, whose error names the server.
+    timeoutMs: Math.max(timeoutMs, server.connectTimeoutMs * (server.destination?.hosts.length ?? 1)) + timeoutMs / 3,
+    async claim(ids, { signal }) {
+      const records: StoredRecord[] = [];
+      const rows = await transact(signal, claimQuery(tables, ids));
+      for (const row of rows) records[Number(row.place)] = recordOf(row);
+      // Without holes, so that a missing row is noticed.
+      return [...records];
+    },
+    async commit(writes, { signal }) {
+      // A commit is one transaction. So if a repeated one applies a write, the interrupted one has applied none.
+      const rows = await transact(signal, commitQuery(tables, writes), (again) => placesIn(again).length > 0);
+      const results = writes.map((): WriteResult => "fenced");
+      for (const place of placesIn(rows)) results[place] = "ok";
+      return results;
+    },
+    async due(query, { signal }) {
+      const rows = await list(signal, dueQuery(tables, query));
+      return rows.map(({ key, time }) => ({ key: key as string, at: Number(time) }));
+    },
+    keys: async (query, { signal }) => (await list(signal, keysQuery(tables, query))).map(({ key }) => key as string),
+    dispose: () => endSessions(sessions),
+  });
+}
+
+/** All columns are text, because the application may have replaced the parsers of `pg` for other types. */
+function recordOf({ alarms, state, version }: Row): StoredRecord {
+  return { version: Number(version), state: state as string | null, alarms: JSON.parse(String(alarms ?? "[]")) };
+}
+
+function placesIn([row]: Row[]): number[] {
+  return row?.places ? String(row.places).split(",").map(Number) : [];
+}

@@ -1,0 +1,78 @@
+import { type Ask, type Row, type Sessions, withSession } from "../connections/sessions.js";
+import { toPostgresError } from "../failures.js";
+import type { Server } from "../server/server.js";
+import { literal } from "../server/table.js";
+import { CONFLICTS, LOCK, settingsOf } from "../statements.js";
+import type { Query } from "./queries.js";
+import type { StoreTables } from "./tables.js";
+
+/** Errors of a connection that a restart, a timeout of the server or a proxy has closed. */
+const CLOSED = /^(57P0[125]|ECONNRESET|EPIPE)|Connection terminated|not queryable|server conn crashed/;
+/** More than the idle connections of a usual pool, which may all be closed. */
+const MAX_RETRIES = 32;
+/** Others cannot hold all strings, so one key would fail the batch of many. `SQL_ASCII` keeps the bytes as they are. */
+const ENCODINGS = ["UTF8", "SQL_ASCII"];
+
+/**
+ * Runs a query as one transaction, and returns its rows. Errors are DiscoveryErrors.
+ *
+ * @param isProof says whether the rows of a repeated query prove that the interrupted one had no effect
+ */
+export type Transact = (signal: AbortSignal, query: Query, isProof?: (rows: Row[]) => boolean) => Promise<Row[]>;
+
+/** Checks the database before the first query, and creates missing tables unless the options forbid that. */
+export function transactionsOn(sessions: Sessions, server: Server, tables: StoreTables): Transact {
+  // At a stricter level, a statement would not see the transaction for which it has waited.
+  const begin = `BEGIN ISOLATION LEVEL READ COMMITTED; ${settingsOf(server)}`;
+  let isPrepared = false;
+
+  const prepare = async (ask: Ask) => {
+    const results = await ask(`${begin} ${inspection(tables)}; COMMIT`);
+    const rows = results.at(-2) ?? [];
+    const encoding = String(rows[0]?.encoding);
+    if (!ENCODINGS.includes(encoding)) throw new Error(`The encoding of the database is ${encoding}`);
+    const hidden = rows.find(({ problem }) => problem === "hidden")?.name;
+    if (hidden) {
+      const error = new Error(`No row-level security policy allows all commands on ${hidden}`);
+      throw toPostgresError(error, { ...server, table: { ...tables, sql: String(hidden) } });
+    }
+    const missing = rows.find(({ problem }) => problem === "missing")?.name;
+    if (missing && !server.createTable) throw Object.assign(new Error(`${missing} does not exist`), { code: "42P01" });
+    if (missing) await ask(`${begin} ${LOCK} ${tables.createSql} COMMIT`);
+    isPrepared = true;
+  };
+
+  return async (signal, { text, trailing }, isProof) => {
+    let interruption: unknown;
+    for (let retries = 0; ; retries++) {
+      let isConnected = false;
+      let rows: Row[];
+      try {
+        rows = await withSession(sessions, server, signal, async (ask) => {
+          isConnected = true;
+          if (!isPrepared) await prepare(ask);
+          return (await ask(`${begin} ${text}`)).at(-1 - trailing) ?? [];
+        });
+      } catch (error) {
+        const { code = "", message } = Object(error) as { code?: string; message?: string };
+        const isClosed = isConnected && CLOSED.test(`${code} ${message}`);
+        const isDropped = isPrepared && code === "42P01";
+        if (isClosed) interruption = error;
+        if (isDropped) isPrepared = false;
+        if (retries < MAX_RETRIES && (isClosed || isDropped || CONFLICTS.includes(code))) continue;
+        throw toPostgresError(error, server);
+      }
+      if (interruption && isProof?.(rows) === false) throw toPostgresError(interruption, server);
+      return rows;
+    }
+  };
+}
+
+/** One row for each table. Row security without a policy would hide alarms, without an error. */
+function inspection({ alarms, states }: StoreTables): string {
+  const policy = `SELECT FROM pg_policy, unnest(polroles) AS role WHERE polrelid = to_regclass(name)
+    AND polpermissive AND polcmd = '*' AND CASE role WHEN 0 THEN true ELSE pg_has_role(role, 'USAGE') END`;
+  return `SELECT name, current_setting('server_encoding') AS encoding, CASE WHEN to_regclass(name) IS NULL THEN 'missing'
+      WHEN row_security_active(to_regclass(name)) AND NOT EXISTS (${policy}) THEN 'hidden' END AS problem
+    FROM unnest(ARRAY[${literal(states)}, ${literal(alarms)}]) AS name`;
+}

@@ -1,0 +1,145 @@
+import type { Socket } from "node:net";
+import { faultProxy } from "@rollcall/conformance";
+import { createStoreTablesSql } from "@rollcall/postgres";
+import pg from "pg";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { ADMIN, PostgresServer } from "../servers/postgres.ts";
+import { postgres } from "./programs.ts";
+import { cart, outcome, poolWith, storeWith, writesTo } from "./support.ts";
+
+describe.skipIf(!postgres)("the connections and locks of postgresStore", async () => {
+  if (!postgres) return;
+  const settings = { default_transaction_isolation: "serializable", synchronous_commit: "off" };
+  // A deadlock would outlast the timeout of its request.
+  const server = await PostgresServer.start(postgres, { ...settings, deadlock_timeout: "1min" });
+  const url = server.url();
+  const admin = new pg.Client(url);
+  await admin.connect();
+  await admin.query(createStoreTablesSql());
+  afterAll(async () => {
+    await admin.end();
+    await server[Symbol.asyncDispose]();
+  });
+  const sessions = async (condition: string) =>
+    (await admin.query(`SELECT FROM pg_stat_activity WHERE ${condition}`)).rowCount;
+  const waiting = () => sessions("wait_event_type = 'Lock'");
+  /** Runs statements in a transaction. @returns a function that commits it */
+  const hold = async (text: string) => {
+    const client = new pg.Client(url);
+    await client.connect();
+    onTestFinished(() => client.end());
+    await client.query(`BEGIN; ${text}`);
+    return () => client.query("COMMIT");
+  };
+  const lock = (key: string) => hold(`SELECT FROM rollcall_states WHERE key = '${key}' FOR UPDATE`);
+
+  it("let a claim see the state and the alarms of a commit for which it has waited", async () => {
+    const [old, next] = [storeWith({ url }), storeWith({ url })];
+    const writes = await writesTo(old, [cart("a1"), cart("a2")], { state: "new", alarms: [{ name: "n", at: 7 }] });
+    const release = await lock("a2");
+    const committed = old.commit(writes);
+    await expect.poll(waiting).toBe(1);
+    const claimed = next.claim([cart("a1")]);
+    await expect.poll(waiting).toBe(2);
+    await release();
+    expect(await committed).toEqual(["ok", "ok"]);
+    expect(await claimed).toMatchObject([{ state: "new", alarms: [{ name: "n", at: 7 }] }]);
+  });
+
+  it("cause no deadlock between batches with opposite orders", async () => {
+    const ids = Array.from({ length: 300 }, (_, at) => cart(`b${at}`));
+    const nodes = [ids, ids.toReversed(), ids, ids.toReversed()].map(async (order, node) => {
+      const store = storeWith({ url });
+      const change =
+        node < 2 ? { alarms: [{ name: "n", at: node }] } : { alarms: [{ name: "n", at: null }], isLast: true };
+      for (let round = 0; round < 10; round++) await store.commit(await writesTo(store, order, change));
+    });
+    expect(await outcome(Promise.all(nodes))).toBe("fine");
+  });
+
+  it("hold no row lock while a paused node does not read a large response", async () => {
+    const pool = poolWith({ connectionString: url, max: 1 });
+    const [paused, other] = [storeWith({ pool }), storeWith({ url })];
+    await paused.commit(await writesTo(paused, [cart("c1")], { state: "x".repeat(24_000_000) }));
+    await paused.claim([cart("c2")]);
+    const client = await pool.connect();
+    const socket = (client as unknown as pg.Client).connection.stream as Socket;
+    client.release();
+    socket.pause();
+    const claimed = paused.claim([cart("c1"), cart("c2")]);
+    await expect.poll(() => sessions("wait_event = 'ClientWrite'")).toBe(1);
+    expect(await outcome(other.claim([cart("c2")]))).toBe("fine");
+    socket.resume();
+    expect((await claimed)[0]?.state?.length).toBe(24_000_000);
+  });
+
+  it("commit synchronously, and leave the settings of the application's connection as they were", async () => {
+    const pool = poolWith({ connectionString: url, max: 1 });
+    const store = storeWith({ pool, tablePrefix: "durable" });
+    await store.claim([cart(1)]);
+    await admin.query(`CREATE TABLE seen (setting text);
+      CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS
+        $$ BEGIN INSERT INTO seen VALUES (current_setting('synchronous_commit')); RETURN NULL; END $$;
+      CREATE CONSTRAINT TRIGGER note AFTER UPDATE ON durable_states INITIALLY DEFERRED
+        FOR EACH ROW EXECUTE FUNCTION note()`);
+    const state = async () =>
+      (await pool.query("SELECT name, setting FROM pg_settings UNION ALL SELECT name, '' FROM pg_cursors")).rows;
+    await pool.query("LOAD 'plpgsql'");
+    const before = await state();
+    for (const ids of [[cart(1)], [cart(1), cart(2)]]) await store.commit(await writesTo(store, ids, { state: "" }));
+    expect((await admin.query("SELECT DISTINCT setting FROM seen")).rows).toEqual([{ setting: "on" }]);
+    expect(await state()).toEqual(before);
+  });
+
+  it("serve a commit while many listings wait", async () => {
+    const store = storeWith({ pool: poolWith({ connectionString: url, max: 2 }) });
+    const writes = await writesTo(store, [cart("d")], { state: "" });
+    const release = await hold("LOCK rollcall_alarms");
+    const listings = Array.from({ length: 5 }, () => store.due({ collection: "x", shards: [0], until: 1, limit: 1 }));
+    await expect.poll(waiting).toBeGreaterThan(0);
+    expect(await store.commit(writes)).toEqual(["ok"]);
+    await release();
+    await Promise.all(listings);
+  });
+
+  it("leave no statement on the server after a timeout, and work again", async () => {
+    const patient = storeWith({ url });
+    const writes = await writesTo(patient, [cart("e")], { state: "" });
+    const release = await lock("e");
+    expect(await outcome(storeWith({ url, timeoutMs: 500 }).commit(writes))).toMatch(/^TIMED_OUT/);
+    await expect.poll(waiting).toBe(0);
+    await release();
+    expect(await patient.commit(writes)).toEqual(["ok"]);
+  });
+
+  it.each(["url", "pool"])("repeat a request whose idle connection turns out to be closed, with %s", async (kind) => {
+    await using door = await faultProxy({ port: server.port });
+    const through = server.url(ADMIN, door.port);
+    const store = storeWith(kind === "url" ? { url: through } : { pool: poolWith({ connectionString: through }) });
+    await store.claim([cart("f")]);
+    door.cut("next");
+    const writes = await writesTo(store, [cart("f")], { state: kind });
+    door.cut("next");
+    expect(await store.commit(writes)).toEqual(["ok"]);
+    expect(door.accepted).toBeGreaterThanOrEqual(3);
+  });
+
+  it("do not report a write as fenced if only its response was lost", async () => {
+    await using door = await faultProxy({ port: server.port });
+    const store = storeWith({ pool: poolWith({ connectionString: server.url(ADMIN, door.port) }) });
+    const writes = await writesTo(store, [cart("g")], { state: "written" });
+    const release = await lock("g");
+    const result = outcome(store.commit(writes));
+    await expect.poll(waiting).toBe(1);
+    door.cut();
+    await expect.poll(waiting).toBe(2);
+    await release();
+    expect(await result).toMatch(/^UNAVAILABLE/);
+    expect(await store.claim([cart("g")])).toMatchObject([{ state: "written" }]);
+  });
+
+  it("name a read-only server as the reason for a failed claim", async () => {
+    const store = storeWith({ url: `${url}?options=${encodeURIComponent("-c default_transaction_read_only=on")}` });
+    expect(await outcome(store.claim([cart("h")]))).toMatch(/^UNAVAILABLE.*This is a replica/);
+  });
+});
