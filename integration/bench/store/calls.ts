@@ -1,0 +1,64 @@
+import { fork } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { ask, endAll } from "../lib/children.ts";
+import { median, spread } from "../lib/statistics.ts";
+import { Table } from "../lib/table.ts";
+import type { Verdicts } from "../lib/verdicts.ts";
+import type { CandidateName, Load, Loaded } from "./child.ts";
+
+const PROGRAM = fileURLToPath(new URL("child.ts", import.meta.url));
+const ROUND_MS = 500;
+const WARM_UP_MS = 1_500;
+
+/** The results of one candidate, in the order of the rounds. */
+type Rounds = readonly Loaded[];
+
+export async function measureWrites(url: string, rounds: number, verdicts: Verdicts): Promise<void> {
+  await using candidates = start(url, ["a statement for each write", "grouped statements", "writes of entities"]);
+  const [single, grouped, entities] = await candidates.compare(64, rounds);
+  verdicts.atLeast("writes of entities", speedUp(entities, single), 3, " × a statement for each write");
+  verdicts.atLeast("writes of entities", speedUp(entities, grouped), 0.5, " × grouped statements");
+  const [statement, , alone] = await candidates.compare(1, rounds);
+  verdicts.atMost("a write of one caller alone", speedUp(statement, alone), 1.5, " × the time of one statement");
+}
+
+export async function measureReads(url: string, rounds: number, verdicts: Verdicts): Promise<void> {
+  await using candidates = start(url, ["a field, without a store", "a field, with a store", "storage.get"]);
+  const [plain, field, stored] = await candidates.compare(64, rounds);
+  verdicts.atMost("a call that reads a field", speedUp(plain, field), 1.1, " × the time without a store");
+  verdicts.atMost("a call that reads with storage.get", speedUp(plain, stored), 1.1, " × the time without a store");
+}
+
+/** Each candidate has a process and a table of its own. They take turns in each round. */
+function start(url: string, names: readonly CandidateName[]) {
+  const children = names.map((name) => ({ name, process: fork(PROGRAM, [name, url]) }));
+  return {
+    async compare(callers: number, rounds: number): Promise<Rounds[]> {
+      const entries = children.map((child) => ({ ...child, results: [] as Loaded[] }));
+      const load = (ms: number): Load => ({ kind: "load", callers, ms });
+      for (const { process } of entries) await ask(process, load(WARM_UP_MS));
+      for (let round = 0; round < rounds; round++) {
+        for (const { process, results } of round % 2 === 0 ? entries : entries.toReversed()) {
+          results.push(await ask<Loaded>(process, load(ROUND_MS)));
+        }
+      }
+      const title = callers === 1 ? "one caller" : `${callers} callers`;
+      const table = new Table(title, ["calls/s", "slowest round", "fastest round", "µs per call", "of Node.js"]);
+      for (const { name, results } of entries) {
+        const rates = results.map(({ rate }) => rate);
+        const processorUs = median(results.map((result) => result.processorUs));
+        table.row(name, [median(rates), Math.min(...rates), Math.max(...rates), 1e6 / median(rates), processorUs]);
+      }
+      table.print();
+      return entries.map(({ results }) => results);
+    },
+    [Symbol.asyncDispose]: () => endAll(children.map(({ process }) => process)),
+  };
+}
+
+/** The median of the ratios in each round. Prints their range. */
+function speedUp(one: Rounds = [], other: Rounds = []): number {
+  const ratios = one.map(({ rate }, round) => rate / (other[round]?.rate ?? Number.NaN));
+  console.log(`         in single rounds ${spread(ratios)}:`);
+  return median(ratios);
+}
