@@ -115,6 +115,8 @@ export class PostgresServer implements AsyncDisposable {
   }
 
   kill = () => this.#process.kill();
+  /** The shutdown mode `immediate`: all processes end without a checkpoint. */
+  stopImmediately = () => this.#process.quit();
   start = () => this.#process.start();
 
   /** Also pauses the processes that serve connections. */

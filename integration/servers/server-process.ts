@@ -62,6 +62,11 @@ export class ServerProcess implements AsyncDisposable {
     await this.#child.kill("SIGKILL");
   }
 
+  /** Sends SIGQUIT, and waits until the process has ended. */
+  async quit(): Promise<void> {
+    await this.#child.kill("SIGQUIT");
+  }
+
   /** Pauses the process. Its connections stay open without answers. */
   pause(): void {
     this.#child.signal("SIGSTOP");

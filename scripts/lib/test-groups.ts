@@ -49,6 +49,8 @@ export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
   "integration/http/": ["nginx", "nomad"],
   "integration/kubernetes/": ["etcd-new", "kubernetes", "kubectl"],
   "integration/leases/": ["consul", "etcd-old", "postgres"],
+  "integration/ledger/full.test.ts": ["postgres"],
+  "integration/ledger/short.test.ts": ["postgres"],
   "integration/management/incidents.test.ts": ["redis"],
   "integration/management/page.test.ts": [],
   "integration/management/proxy.test.ts": ["nginx"],
@@ -110,6 +112,7 @@ export const NIGHTLY_TESTS: readonly string[] = [
   "packages/conformance/test/broken-adapters.test.ts",
   // Many nodes, or a long time under load.
   "integration/cluster/fifty-systems.test.ts",
+  "integration/ledger/full.test.ts",
   "integration/prometheus/rolling-restarts.test.ts",
   "integration/nestjs/without-pauses.test.ts",
   "integration/soak/",
