@@ -42,7 +42,12 @@ describe.skipIf(!postgres)("the tables of postgresStore", async () => {
 
   it("are created by many nodes at once, and their SQL can run again", async () => {
     const stores = Array.from({ length: 8 }, () => storeWith({ url, tablePrefix: 'many "nodes"' }));
-    await Promise.all(stores.map((store, at) => store.claim([cart(at)])));
+    // Holds each node just before it creates a table.
+    await admin.query("BEGIN; LOCK pg_type IN SHARE MODE");
+    const claims = Promise.all(stores.map((store, at) => store.claim([cart(at)])));
+    await expect.poll(async () => (await admin.query("SELECT FROM pg_locks WHERE NOT granted")).rowCount).toBe(8);
+    await admin.query("COMMIT");
+    await claims;
     await admin.query(createStoreTablesSql({ tablePrefix: 'many "nodes"' }));
     expect((await admin.query('SELECT FROM "many ""nodes""_states"')).rowCount).toBe(8);
   });
@@ -77,15 +82,22 @@ describe.skipIf(!postgres)("the tables of postgresStore", async () => {
     expect(await outcome(store.claim([cart(1)]))).toMatch(/^MISCONFIGURED.*is LATIN1.*UTF8/);
   });
 
-  it("keep strings that look like the quotes of SQL", async () => {
+  it("keep strings that look like quotes or separators", async () => {
     const store = storeWith({ url, tablePrefix: "quotes" });
-    for (const text of ["$r$; SELECT 1; --", "$r", "a$", "$$", "\\'; --", "$1"]) {
+    for (const text of ["$r$; SELECT 1; --", "$r", "a$", "$$", "\\'; --", "$1", "\x01", "NULL", ""]) {
       for (const ids of [[cart(text)], [cart(text), cart("other")]]) {
         await store.commit(await writesTo(store, ids, { state: text + ids.length + text }));
         expect(await store.claim([cart(text)])).toMatchObject([{ state: text + ids.length + text }]);
       }
       expect(await store.keys({ collection: "shop/cart", from: text, limit: 1 })).toEqual([text]);
     }
+  });
+
+  it("keep the empty key with an empty state as the only write of a commit", async () => {
+    const store = storeWith({ url, tablePrefix: "empty" });
+    const change = { state: "", alarms: [{ name: "a", at: 1 }] };
+    expect(await store.commit(await writesTo(store, [cart("")], change))).toEqual(["ok"]);
+    expect(await store.claim([cart("")])).toMatchObject([change]);
   });
 
   it("repeat no version after a backup was restored", async () => {

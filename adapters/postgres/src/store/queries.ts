@@ -48,12 +48,21 @@ export function claimQuery({ alarms, states }: StoreTables, ids: readonly Record
 export function commitQuery(tables: StoreTables, writes: readonly RecordWrite[]): Query {
   const [first] = writes;
   if (first && writes.length === 1 && first.alarms.length === 0 && !first.isLast) return singleQuery(tables, first);
-  const rows = writes.map(({ collection, key, state, version }, place) => {
-    return { collection, key, version, state, keeps: state === undefined || undefined, place };
-  });
-  const update = `UPDATE ${tables.states} AS stored
-    SET version = stored.version + 1, state = CASE WHEN keeps THEN stored.state ELSE given.state END
-    FROM ${recordset(rows.sort(byId), "version bigint, state text, keeps boolean, place integer")}
+  const rows = writes
+    .map(({ collection, key, state, version }, place) => ({ collection, key, version, state, place }))
+    .sort(byId);
+  // Columns, because both sides would spend a fifth of their time on the states as strings inside JSON.
+  const columns = [
+    textArray(rows.map(({ collection }) => collection)),
+    textArray(rows.map(({ key }) => key)),
+    textArray(rows.map(({ state }) => state ?? "")),
+    `'{${rows.map(({ state }) => (state === undefined ? "keep" : state === null ? "delete" : "set"))}}'::text[]`,
+    `'{${rows.map(({ version }) => integer(version))}}'::bigint[]`,
+    `'{${rows.map(({ place }) => place)}}'::integer[]`,
+  ];
+  const update = `UPDATE ${tables.states} AS stored SET version = stored.version + 1,
+      state = CASE change WHEN 'set' THEN given.state WHEN 'keep' THEN stored.state END
+    FROM unnest(${columns}) AS given (collection, key, state, change, version, place)
     WHERE ${SAME_ID} AND stored.version = given.version RETURNING place`;
   const steps = [`written AS (${update})`, ...alarmSteps(tables, writes)];
   const removal = removalOf(tables, writes);
@@ -132,13 +141,23 @@ function recordset(rows: readonly RecordId[], columns?: string): string {
   return `json_to_recordset(${constant(JSON.stringify(rows))}) AS given (${all})`;
 }
 
+/** The strings, and an empty one at the end. Without that, a single empty string would give no element. */
+function textArray(values: readonly string[]): string {
+  const separator = values.some((value) => value.includes("\x01")) ? `\x01${absentFrom(values.join())}` : "\x01";
+  return `string_to_array(${constant(values.join(separator) + separator)}, '${separator}')`;
+}
+
 /** A string in dollar quotes, which need no escapes. The tag does not occur in the string. */
 function constant(value: string): string {
   // A zero byte would end the message.
   if (value.includes("\0")) throw new TypeError("A string for the store contains U+0000");
-  // A string cannot contain its own hash.
-  const tag = value.includes("$r") ? `$r${hash("sha256", value).slice(0, 32)}` : "$r";
+  const tag = value.includes("$r") ? `$r${absentFrom(value)}` : "$r";
   return `${tag}$${value}${tag}$`;
+}
+
+/** A string cannot contain its own hash. */
+function absentFrom(value: string): string {
+  return hash("sha256", value).slice(0, 32);
 }
 
 function integer(value: number): number {
