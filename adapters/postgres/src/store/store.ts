@@ -15,8 +15,8 @@ type Shared = "clock" | "password" | "random" | "tls" | "url";
 /** Options of {@link postgresStore}. Durations are milliseconds. */
 export interface PostgresStoreOptions extends PostgresStoreTables, Pick<PostgresDiscoveryOptions, Shared> {
   /**
-   * `Pool` of the package `pg` to use instead of new connections. The store takes up to three of its connections at a
-   * time, and leaves it open. Excludes `url`, `password` and `tls`. Default: none.
+   * `Pool` of the package `pg` to use instead of new connections. The store takes a connection for each request in
+   * flight, and leaves the pool open. Excludes `url`, `password` and `tls`. Default: none.
    */
   readonly pool?: PostgresClient;
   /** Whether to create the tables if they are missing. Default `true`. */
@@ -34,8 +34,8 @@ export const POSTGRES_STORE_DEFAULTS = Object.freeze({
 });
 
 const OWNER = "postgresStore";
-/** One each for a claim, a commit and a listing. */
-const CONNECTIONS = 3;
+/** For a listing, and for the claims and commits in flight. Each is opened when it is needed. */
+const CONNECTIONS = 4;
 
 const STORE_RULES: OptionRules<PostgresStoreOptions> = {
   url: RULES.url,
