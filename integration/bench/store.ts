@@ -35,8 +35,12 @@ if (options.help) {
   const verdicts = new Verdicts();
   const load = loadavg().map((average) => average.toFixed(1));
   console.log(`${cpus().length} × ${cpus()[0]?.model}, Node.js ${process.version}, load ${load.join(" ")}`);
-  // The defaults of PostgreSQL, which the tests turn off.
-  await using server = await PostgresServer.start(await findPostgres(), { fsync: "on", jit: "on" });
+  // `fsync` and `jit` are defaults of PostgreSQL, which the tests turn off.
+  await using server = await PostgresServer.start(await findPostgres(), {
+    fsync: "on",
+    jit: "on",
+    max_connections: 200,
+  });
   const has = (part: string) => options.only === undefined || options.only === part;
   if (has("writes")) await measureWrites(server.url(), rounds, verdicts);
   if (has("reads")) await measureReads(server.url(), rounds, verdicts);

@@ -1,4 +1,4 @@
-/** The floors: prepared statements on a table with room for HOT updates. Like a store, they check a version. */
+/** The floors: statements on a table with room for HOT updates. Like a store, they check a version. */
 import pg from "pg";
 import { type Call, documentOf, KEYS } from "./workload.ts";
 
@@ -9,13 +9,14 @@ interface Write {
 }
 
 /** A connection for each caller, so that the server can flush their commits together. */
-export async function singleStatements(url: string): Promise<Call> {
-  const { pool, versions } = await open(url, "single", 64);
-  const text = "UPDATE single SET version = version + 1, state = $3 WHERE key = $1 AND version = $2";
+export async function singleStatements(url: string, isPrepared: boolean): Promise<Call> {
+  const table = isPrepared ? "prepared" : "unprepared";
+  const { pool, versions } = await open(url, table, 64);
+  const text = `UPDATE ${table} SET version = version + 1, state = $3 WHERE key = $1 AND version = $2`;
   return async (key, revision) => {
     const version = versions.get(key) ?? 0;
     const values = [key, version, JSON.stringify(documentOf(revision))];
-    const { rowCount } = await pool.query({ name: "write", text, values });
+    const { rowCount } = await pool.query(isPrepared ? { name: "write", text, values } : { text, values });
     if (rowCount !== 1) throw new Error(`${key} has another version`);
     versions.set(key, version + 1);
   };

@@ -14,11 +14,16 @@ const WARM_UP_MS = 1_500;
 type Rounds = readonly Loaded[];
 
 export async function measureWrites(url: string, rounds: number, verdicts: Verdicts): Promise<void> {
-  await using candidates = start(url, ["a statement for each write", "grouped statements", "writes of entities"]);
-  const [single, grouped, entities] = await candidates.compare(64, rounds);
+  await using candidates = start(url, [
+    "a statement for each write",
+    "the same, not prepared",
+    "grouped statements",
+    "writes of entities",
+  ]);
+  const [single, , grouped, entities] = await candidates.compare(64, rounds);
   verdicts.atLeast("writes of entities", speedUp(entities, single), 3, " × a statement for each write");
   verdicts.atLeast("writes of entities", speedUp(entities, grouped), 0.5, " × grouped statements");
-  const [statement, , alone] = await candidates.compare(1, rounds);
+  const [statement, , , alone] = await candidates.compare(1, rounds);
   verdicts.atMost("a write of one caller alone", speedUp(statement, alone), 1.5, " × the time of one statement");
 }
 

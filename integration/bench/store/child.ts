@@ -17,7 +17,8 @@ export interface Loaded {
 }
 
 const CANDIDATES = {
-  "a statement for each write": singleStatements,
+  "a statement for each write": (url) => singleStatements(url, true),
+  "the same, not prepared": (url) => singleStatements(url, false),
   "grouped statements": groupedStatements,
   "writes of entities": writesOfEntities,
   "a field, without a store": (url) => readsOfEntities(url, "plain"),
