@@ -41,12 +41,13 @@ for (const [name, connect, isPooled] of [
     continue;
   }
   const server = await PostgresServer.start(postgres);
-  const pooler = isPooled && pgbouncer ? await startPgBouncer(pgbouncer, server) : undefined;
   let places = 0;
 
   storeConformance(vitest, {
     name,
-    open() {
+    async open() {
+      // One for each case, because PgBouncer 1.18 can crash if a door cuts off a request to cancel.
+      const pooler = isPooled && pgbouncer ? await startPgBouncer(pgbouncer, server) : undefined;
       const tablePrefix = `c${++places}`;
       return {
         async create() {
@@ -59,10 +60,10 @@ for (const [name, connect, isPooled] of [
           await server.start();
           await pooler?.process.start();
         },
+        dispose: () => pooler?.process[Symbol.asyncDispose](),
       };
     },
     async dispose() {
-      await pooler?.process[Symbol.asyncDispose]();
       await server[Symbol.asyncDispose]();
     },
   });
