@@ -105,11 +105,24 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
   it("leave no statement on the server after a timeout, and work again", async () => {
     const patient = storeWith({ url });
     const writes = await writesTo(patient, [cart("e")], { state: "" });
-    const release = await lock("e");
+    const release = await hold("LOCK rollcall_states");
     expect(await outcome(storeWith({ url, timeoutMs: 500 }).commit(writes))).toMatch(/^TIMED_OUT/);
     await expect.poll(waiting).toBe(0);
     await release();
     expect(await patient.commit(writes)).toEqual(["ok"]);
+  });
+
+  it("name the records that another transaction keeps locked, and change none", async () => {
+    const patient = storeWith({ url });
+    const ids = [cart("i1"), cart("i2"), cart("i3")];
+    const writes = await writesTo(patient, ids, { state: "" });
+    const release = await lock("i2");
+    const store = storeWith({ url, timeoutMs: 3_000 });
+    const refusal = { code: "UNAVAILABLE", locked: [cart("i2")] };
+    await expect(store.commit(writes)).rejects.toMatchObject(refusal);
+    await expect(store.claim([cart("i0"), ...ids])).rejects.toMatchObject(refusal);
+    await release();
+    expect(await patient.commit(writes)).toEqual(["ok", "ok", "ok"]);
   });
 
   it.each(["url", "pool"])("repeat a request whose idle connection turns out to be closed, with %s", async (kind) => {

@@ -109,6 +109,15 @@ function removalOf({ states }: StoreTables, writes: readonly RecordWrite[]): str
     WHERE ${SAME_ID} AND stored.xmin = pg_current_xact_id()::xid AND version < ${MICROSECONDS};`;
 }
 
+/** One row: `places` in `ids` of the records that another transaction has locked, with commas, or null. */
+export function lockedQuery({ states }: StoreTables, ids: readonly RecordId[]): Query {
+  const rows = ids.map(({ collection, key }, place) => ({ collection, key, place }));
+  const row = `SELECT true FROM ${states} WHERE collection = given.collection AND key = given.key`;
+  const text = `${BY_INDEX} SELECT string_agg(place, ',') AS places FROM ${recordset(rows, "place text")}
+    WHERE (${row}) AND (${row} FOR NO KEY UPDATE SKIP LOCKED) IS NULL; COMMIT`;
+  return { text, trailing: 1 };
+}
+
 /** Rows: `key` and `time`. */
 export function dueQuery({ alarms }: StoreTables, { after, collection, limit, shards, until }: DueQuery): Query {
   const later = after ? `AND (at, key) > (${integer(after.at)}, ${constant(after.key)})` : "";

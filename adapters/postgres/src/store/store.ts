@@ -1,14 +1,20 @@
-import { type OptionRules, readOptions, requireOption } from "@rollcall/core";
+import { DiscoveryError, type OptionRules, readOptions, requireOption } from "@rollcall/core";
 import { ADAPTER_RULES } from "@rollcall/core/adapter";
-import { type DefinedStore, defineStore, type StoredRecord, type WriteResult } from "@rollcall/core/store";
+import {
+  type DefinedStore,
+  defineStore,
+  type RecordId,
+  type StoredRecord,
+  type WriteResult,
+} from "@rollcall/core/store";
 import { sessionsOf } from "../connections/borrowed.js";
 import { sessionsTo } from "../connections/pool.js";
 import { endSessions, type Row } from "../connections/sessions.js";
 import { type PostgresDiscoveryOptions, RULES } from "../options.js";
 import { type PostgresClient, serverOf } from "../server/server.js";
-import { claimQuery, commitQuery, dueQuery, keysQuery, type Query } from "./queries.js";
+import { claimQuery, commitQuery, dueQuery, keysQuery, lockedQuery, type Query } from "./queries.js";
 import { type PostgresStoreTables, storeTables } from "./tables.js";
-import { transactionsOn } from "./transactions.js";
+import { LOCK_TIMEOUT, type Transact, transactionsOn } from "./transactions.js";
 
 type Shared = "clock" | "password" | "random" | "tls" | "url";
 
@@ -76,6 +82,24 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
   const sessions = pool ? sessionsOf(pool, server) : sessionsTo(server, CONNECTIONS);
   const transact = transactionsOn(sessions, server, tables);
 
+  const lockTimeout = `SET LOCAL lock_timeout = ${Math.ceil(timeoutMs / 3)};`;
+  /** Names the records that stay locked, so that one open transaction of a person does not fail all actors of a node. */
+  const change = async (ids: readonly RecordId[], ...[signal, query, isProof]: Parameters<Transact>) => {
+    try {
+      return await transact(signal, { ...query, text: `${lockTimeout} ${query.text}` }, isProof);
+    } catch (error) {
+      const { cause } = error as DiscoveryError;
+      if (Object(cause).code !== LOCK_TIMEOUT) throw error;
+      const locked = placesIn(await transact(signal, lockedQuery(tables, ids))).map((place) => {
+        const { collection, key } = ids[place] as RecordId;
+        return { collection, key };
+      });
+      if (locked.length === 0) throw error;
+      const message = `${server.name}: ${server.address}: another transaction keeps rows locked. Look for an open one in pg_stat_activity, and end it.`;
+      throw Object.assign(new DiscoveryError("UNAVAILABLE", message, { adapter: server.name, cause }), { locked });
+    }
+  };
+
   let lastListing: Promise<unknown> = Promise.resolve();
   /** Listings take turns, so that they leave connections for claims and commits. */
   const list = (signal: AbortSignal, query: Query) => {
@@ -92,14 +116,14 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
     timeoutMs: Math.max(timeoutMs, server.connectTimeoutMs * (server.destination?.hosts.length ?? 1)) + timeoutMs / 3,
     async claim(ids, { signal }) {
       const records: StoredRecord[] = [];
-      const rows = await transact(signal, claimQuery(tables, ids));
+      const rows = await change(ids, signal, claimQuery(tables, ids));
       for (const row of rows) records[Number(row.place)] = recordOf(row);
       // Without holes, so that a missing row is noticed.
       return [...records];
     },
     async commit(writes, { signal }) {
       // A commit is one transaction. So if a repeated one applies a write, the interrupted one has applied none.
-      const rows = await transact(signal, commitQuery(tables, writes), (again) => placesIn(again).length > 0);
+      const rows = await change(writes, signal, commitQuery(tables, writes), (again) => placesIn(again).length > 0);
       const results = writes.map((): WriteResult => "fenced");
       for (const place of placesIn(rows)) results[place] = "ok";
       return results;

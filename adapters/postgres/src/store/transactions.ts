@@ -8,6 +8,8 @@ import type { StoreTables } from "./tables.js";
 
 /** Errors of a connection that a restart, a timeout of the server or a proxy has closed. */
 const CLOSED = /^(57P0[125]|ECONNRESET|EPIPE)|Connection terminated|not queryable|server conn crashed/;
+/** `lock_not_available`. The transaction is rolled back. */
+export const LOCK_TIMEOUT = "55P03";
 /** More than the idle connections of a usual pool, which may all be closed. */
 const MAX_RETRIES = 32;
 /** Others cannot hold all strings, so one key would fail the batch of many. `SQL_ASCII` keeps the bytes as they are. */
@@ -60,7 +62,8 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
         if (isClosed) interruption = error;
         if (isDropped) isPrepared = false;
         if (retries < MAX_RETRIES && (isClosed || isDropped || CONFLICTS.includes(code))) continue;
-        throw toPostgresError(error, server);
+        // The lock may be that of the interrupted query, whose outcome is unknown.
+        throw toPostgresError(code === LOCK_TIMEOUT ? (interruption ?? error) : error, server);
       }
       if (interruption && isProof?.(rows) === false) throw toPostgresError(interruption, server);
       return rows;
