@@ -153,6 +153,6 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
 
   it("name a read-only server as the reason for a failed claim", async () => {
     const store = storeWith({ url: `${url}?options=${encodeURIComponent("-c default_transaction_read_only=on")}` });
-    expect(await outcome(store.claim([cart("h")]))).toMatch(/^UNAVAILABLE.*This is a replica/);
+    expect(await outcome(store.claim([cart("h")]))).toMatch(/^UNAVAILABLE.*The server is read-only. If it is a replica/);
   });
 });

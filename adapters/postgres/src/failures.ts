@@ -44,7 +44,7 @@ const RULES: readonly Rule[] = [
   [
     /^25006/,
     "UNAVAILABLE",
-    "This is a replica. Name the primary in the option url, or several hosts with target_session_attrs=read-write",
+    "The server is read-only. If it is a replica, name the primary in the option url, or several hosts with target_session_attrs=read-write. If not, check default_transaction_read_only and the disk",
   ],
   [/target_session_attrs/, "UNAVAILABLE", "Wait for the failover, or correct the hosts in the option url"],
   [/not support SSL/, "MISCONFIGURED", "Leave out the option tls and sslmode, or set up TLS in the server"],

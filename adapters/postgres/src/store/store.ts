@@ -95,7 +95,9 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
         return { collection, key };
       });
       if (locked.length === 0) throw error;
-      const message = `${server.name}: ${server.address}: another transaction keeps rows locked. Look for an open one in pg_stat_activity, and end it.`;
+      const more = locked.length > 1 ? ` and ${locked.length - 1} more` : "";
+      const what = `the row of ${JSON.stringify(locked[0]?.key)} in ${locked[0]?.collection}${more}`;
+      const message = `${server.name}: ${server.address}: another transaction keeps ${what} locked. Look for an open one in pg_stat_activity, and end it.`;
       throw Object.assign(new DiscoveryError("UNAVAILABLE", message, { adapter: server.name, cause }), { locked });
     }
   };
