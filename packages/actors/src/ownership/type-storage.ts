@@ -121,7 +121,9 @@ export class TypeStorage implements StoredType {
 
 /** Databases refuse U+0000. U+FFFF is no character, so other keys stay as they are. */
 function toStoredKey(key: string): string {
-  return key.replace(/[\0\uffff]/g, (found) => (found === "\0" ? "\uffff0" : "\uffff1"));
+  const escaped = key.replace(/[\0\uffff]/g, (found) => (found === "\0" ? "\uffff0" : "\uffff1"));
+  // A key is a slice of its actor's name, which V8 compares and copies slowly in each commit.
+  return Buffer.from(escaped).toString();
 }
 
 function fromStoredKey(key: string): string {

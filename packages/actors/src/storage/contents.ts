@@ -8,6 +8,8 @@ export interface StoredValue {
   readonly stored: Stored;
   /** Its size as JSON, with its name. */
   readonly bytes: number;
+  /** Its JSON, until it is written for the first time. */
+  json: string | undefined;
 }
 
 /** An alarm. Setting it again creates another object. */
@@ -18,10 +20,10 @@ export interface SetAlarm {
   failures: number;
 }
 
-export const storedValue = (name: string, stored: Stored): StoredValue => ({
-  stored,
-  bytes: Buffer.byteLength(name) + Buffer.byteLength(JSON.stringify(stored)),
-});
+export function storedValue(name: string, stored: Stored): StoredValue {
+  const json = JSON.stringify(stored);
+  return { stored, bytes: Buffer.byteLength(name) + Buffer.byteLength(json), json };
+}
 
 export const setAlarm = (at: number): SetAlarm => ({ at, nextAt: at, failures: 0 });
 
@@ -94,6 +96,7 @@ export class Contents {
     }
     for (const [name, stored] of Object.entries(values)) {
       const value = storedValue(name, stored);
+      value.json = undefined;
       this.#values.now.set(name, value);
       this.bytes += value.bytes;
     }
@@ -158,7 +161,7 @@ export class Contents {
   takeChanges(): Pick<RecordWrite, "alarms" | "state"> {
     const state = this.#areValuesChanged ? this.#state() : undefined;
     const sealed = this.#changedAlarms && this.#alarms.sealed;
-    const alarms = Array.from(this.#changedAlarms ?? [], (name) => ({ name, at: sealed?.get(name)?.at ?? null }));
+    const alarms = [...(this.#changedAlarms ?? [])].map((name) => ({ name, at: sealed?.get(name)?.at ?? null }));
     this.#areValuesChanged = false;
     this.#changedAlarms = undefined;
     return { state, alarms };
@@ -166,8 +169,9 @@ export class Contents {
 
   #state(): string | null {
     let values = "";
-    for (const [name, { stored }] of this.#values.sealed) {
-      values += `${values === "" ? "" : ","}${JSON.stringify(name)}:${JSON.stringify(stored)}`;
+    for (const [name, value] of this.#values.sealed) {
+      values += `${values === "" ? "" : ","}${JSON.stringify(name)}:${value.json ?? JSON.stringify(value.stored)}`;
+      value.json = undefined;
     }
     return values === "" ? null : `{"format":${FORMAT},"migrations":${this.migrations},"values":{${values}}}`;
   }

@@ -217,13 +217,14 @@ export class OutputGate implements Writer {
   }
 
   takeWrite(): RecordWrite | undefined {
+    if (this.#inFlight !== undefined) return undefined;
     if (this.#isDraftAwaited) {
       this.contents.seal();
       this.#isDraftAwaited = false;
       this.#isDirty = true;
     }
-    const outputs = this.#next;
-    this.#next = [];
+    // A new list for each write would live long enough to burden the garbage collector.
+    const outputs = this.#next.splice(0);
     if (!this.#isDirty) return void this.#settle(outputs);
     this.#isDirty = false;
     const { alarms, state } = this.contents.takeChanges();
@@ -248,6 +249,7 @@ export class OutputGate implements Writer {
     // What an output causes at once, such as a listener's message, joins the list and keeps the order.
     while (written.outputs.length > 0) this.#settle(written.outputs.splice(0));
     this.#inFlight = undefined;
+    if (this.#isDirty || this.#next.length > 0) this.#owner.queue?.write(this);
   }
 
   notWritten(why: string): void {

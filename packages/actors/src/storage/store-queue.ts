@@ -15,12 +15,14 @@ const BATCH_ENTRIES = 1_000;
 const BATCH_BYTES = 8 * 1024 * 1024;
 /** The sizes of states are unknown before they are loaded, so claims begin with so many, and follow the last sizes. */
 const FIRST_CLAIMS = 32;
+/** From so many writes on, two commits share them. The process then prepares one while the database works on the other. */
+const SPLIT_WRITES = 16;
 /** Minimum time between two warnings of one kind, in milliseconds. */
 const WARN_EVERY_MS = 60_000;
 
 /** An actor that has something to write. */
 export interface Writer {
-  /** Undefined if nothing is left to write. Otherwise exactly one of the other methods follows. */
+  /** Undefined if nothing is left to write, or its last write is in flight. Otherwise exactly one of the other methods follows. */
   takeWrite(): RecordWrite | undefined;
   written(): void;
   /** @param why as part of a sentence */
@@ -32,8 +34,8 @@ interface Claim extends PromiseWithResolvers<StoredRecord> {
 }
 
 /**
- * The requests of one node to one store. One claim and one commit are in flight; the next ones take all that has gathered
- * meanwhile. So there is no timer to tune: a lone write waits for nothing, and many writes share a commit.
+ * The requests of one node to one store. One claim and one or two commits are in flight; the next ones take what has
+ * gathered meanwhile. So there is no timer to tune: a lone write waits for nothing, and many writes share a commit.
  */
 export class StoreQueue {
   /** Number of responses and messages that wait for a commit. */
@@ -47,9 +49,11 @@ export class StoreQueue {
   readonly #stopping = new AbortController();
   readonly #claims = new Set<Claim>();
   readonly #writers = new Set<Writer>();
-  /** Set from when a request is scheduled until it has ended. */
+  /** Set from when a claim is scheduled until it has ended. */
   #claiming: Timer | undefined;
+  /** Set while a commit is scheduled. */
   #committing: Timer | undefined;
+  readonly #inFlight = { commits: 0, writes: 0 };
   #claimsAtOnce = FIRST_CLAIMS;
   readonly #warnedAt = new Map<string, number>();
   #hasWarned = false;
@@ -135,8 +139,17 @@ export class StoreQueue {
   }
 
   #commitSoon(): void {
-    if (this.#committing !== undefined || this.#writers.size === 0 || this.#isStopped) return;
-    this.#committing = this.#node.clock.schedule(0, () => void this.#commit());
+    if (this.#committing !== undefined || !this.#mayCommit()) return;
+    this.#committing = this.#node.clock.schedule(0, () => {
+      while (this.#mayCommit()) void this.#commit();
+      this.#committing = undefined;
+    });
+  }
+
+  #mayCommit(): boolean {
+    const { commits, writes } = this.#inFlight;
+    const hasRoom = commits === 0 || (commits === 1 && writes + this.#writers.size >= SPLIT_WRITES);
+    return hasRoom && this.#writers.size > 0 && !this.#isStopped;
   }
 
   async #claim(): Promise<void> {
@@ -172,6 +185,9 @@ export class StoreQueue {
   async #commit(): Promise<void> {
     const writers: Writer[] = [];
     const writes: RecordWrite[] = [];
+    const inFlight = this.#inFlight;
+    const all = inFlight.writes + this.#writers.size;
+    const most = all < SPLIT_WRITES ? all : Math.min(all / 2, BATCH_ENTRIES);
     let bytes = 0;
     for (const writer of this.#writers) {
       this.#writers.delete(writer);
@@ -179,14 +195,18 @@ export class StoreQueue {
       if (write === undefined) continue;
       writers.push(writer);
       bytes += sizeOf(write);
-      if (writes.push(write) >= BATCH_ENTRIES || bytes >= BATCH_BYTES) break;
+      if (writes.push(write) >= most || bytes >= BATCH_BYTES) break;
     }
-    if (writes.length > 0) await this.#send(writers, writes);
-    this.#committing = undefined;
+    if (writes.length === 0) return;
+    inFlight.commits++;
+    inFlight.writes += writes.length;
+    await this.#send(writers, writes, bytes);
+    inFlight.commits--;
+    inFlight.writes -= writes.length;
     this.#commitSoon();
   }
 
-  async #send(writers: readonly Writer[], writes: readonly RecordWrite[]): Promise<void> {
+  async #send(writers: readonly Writer[], writes: readonly RecordWrite[], bytes: number): Promise<void> {
     const { clock } = this.#node;
     const begunAt = clock.now();
     let results: readonly string[];
@@ -199,13 +219,14 @@ export class StoreQueue {
       const failed = writers.filter((_, at) => !isFree[at]);
       for (const writer of [...failed, ...takeAfter(error, this.#writers)]) writer.notWritten(why);
       const free = <Entry>(entries: readonly Entry[]) => entries.filter((_, at) => isFree[at]);
-      if (failed.length < writers.length) await this.#send(free(writers), free(writes));
+      const freeBytes = free(writes).reduce((sum, write) => sum + sizeOf(write), 0);
+      if (failed.length < writers.length) await this.#send(free(writers), free(writes), freeBytes);
       return;
     }
     const totals = this.#totals;
     totals.commits++;
     totals.writes += writes.length;
-    for (const write of writes) totals.bytes += sizeOf(write);
+    totals.bytes += bytes;
     totals.commitMs += clock.now() - begunAt;
     for (const [at, writer] of writers.entries()) {
       if (results[at] === "ok") writer.written();

@@ -69,7 +69,11 @@ function tagged(type: string, value: Stored): Stored {
 }
 
 function encodeFields(value: Fields, part: (value: unknown) => Stored): Stored {
-  const fields = mapFields(value, part);
+  const fields: Record<string, Stored> = {};
+  for (const key of Object.keys(value)) {
+    if (key === "__proto__") throw new Error("an object has a key called __proto__");
+    fields[key] = part(value[key]);
+  }
   return Object.hasOwn(fields, "$") ? tagged("Object", fields) : fields;
 }
 
@@ -82,21 +86,25 @@ function encodeBinary(value: ArrayBuffer | ArrayBufferView): Stored {
   return tagged(type, Buffer.from(buffer, offset, value.byteLength).toString("base64"));
 }
 
-function mapFields<From, To>(from: Record<string, From>, convert: (value: From) => To): Record<string, To> {
-  const to: Record<string, To> = {};
-  for (const key of Object.keys(from)) {
-    if (key === "__proto__") throw new Error("an object has a key called __proto__");
-    to[key] = convert(from[key] as From);
-  }
-  return to;
-}
-
 /** Creates the value anew. @throws Error if this node does not know one of its types */
 export function fromStored(context: WireContext, stored: Stored): unknown {
   if (typeof stored !== "object" || stored === null) return stored;
+  if (Array.isArray(stored)) return stored.map((each) => fromStored(context, each));
+  return "$" in stored ? fromTagged(context, stored) : fromFields(context, stored as Record<string, Stored>);
+}
+
+function fromFields(context: WireContext, stored: Record<string, Stored>): Fields {
+  // V8 copies a whole object much faster than it adds fields one by one.
+  const fields: Fields = { ...stored };
+  for (const key in stored) {
+    const field = stored[key] as Stored;
+    if (typeof field === "object") fields[key] = fromStored(context, field);
+  }
+  return fields;
+}
+
+function fromTagged(context: WireContext, stored: object): unknown {
   const part = (each: Stored) => fromStored(context, each);
-  if (Array.isArray(stored)) return stored.map(part);
-  if (!Object.hasOwn(stored, "$")) return mapFields(stored as Record<string, Stored>, part);
   const {
     $: type,
     flags,
@@ -120,7 +128,7 @@ export function fromStored(context: WireContext, stored: Stored): unknown {
     case "Map":
       return new Map(part(value) as [unknown, unknown][]);
     case "Object":
-      return mapFields(value, part);
+      return fromFields(context, value);
     case "Error":
       return toError(part(value) as AggregateError);
     case "Actor":
