@@ -48,17 +48,20 @@ export function statementsOn(sessions: Sessions, server: Server): Run {
 }
 
 /** They last for the transaction of one message, so they work through poolers and do not affect the application. */
-export function settingsOf({ timeoutMs, table, destination, client }: Server): string {
+export function settingsOf(
+  { timeoutMs, table, destination, client }: Server,
+  scope: "LOCAL" | "SESSION" = "LOCAL",
+): string {
   // A single client may be inside a transaction of the application, whose commit has to stay as safe as it is.
   const isShared = client !== undefined && !("totalCount" in client);
   const first = destination?.schema && literal(`${quoted(destination.schema)},`);
   return [
     // Ends the statement even if the process has crashed, or a proxy drops the request to cancel.
-    `SET LOCAL statement_timeout = ${Math.ceil(timeoutMs)};`,
+    `SET ${scope} statement_timeout = ${Math.ceil(timeoutMs)};`,
     // A row that a failover loses is written again, so discovery need not wait for a standby.
     table.isListing && !isShared ? "SET LOCAL synchronous_commit = local;" : "",
     // The rest of the path stays, so that all nodes use a table that exists there.
-    first ? `SELECT set_config('search_path', ${first} || current_setting('search_path'), true);` : "",
+    first ? `SELECT set_config('search_path', ${first} || current_setting('search_path'), ${scope === "LOCAL"});` : "",
   ].join(" ");
 }
 

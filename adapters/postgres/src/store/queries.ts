@@ -20,11 +20,29 @@ const IN_ORDER = `${BY_INDEX} SET LOCAL enable_sort = off; SET LOCAL jit = off;`
 /** The application or the administrator may have turned it off. */
 const DURABLE = "SET LOCAL synchronous_commit = on;";
 
+const PLACES = "SELECT string_agg(place::text, ',') AS places FROM written";
+
 /** Statements for a transaction that has begun. They end it. */
 export interface Query {
   readonly text: string;
   /** The number of statements after the one whose rows are the result. */
   readonly trailing: number;
+  /** The same as one statement, for a connection that has run {@link preparation}. */
+  readonly prepared?: string | undefined;
+}
+
+/** Settings and plans for the most frequent commits, which then need neither. Not for connections that others share. */
+export function preparation({ states }: StoreTables): string {
+  const arrays = ["text[]", "text[]", "text[]", "text[]", "bigint[]", "integer[]"];
+  const update = updateOf(
+    states,
+    arrays.map((_, at) => `$${at + 1}`),
+  );
+  return `${`${DURABLE} ${BY_INDEX}`.replaceAll("LOCAL", "SESSION")} SET jit = off; SET plan_cache_mode = force_generic_plan;
+    SET default_transaction_isolation = 'read committed';
+    PREPARE rollcall_write (text, text, bigint, text) AS UPDATE ${states} SET version = version + 1, state = $4
+      WHERE collection = $1 AND key = $2 AND version = $3 RETURNING '0' AS places;
+    PREPARE rollcall_writes (${arrays}) AS WITH written AS (${update}) ${PLACES};`;
 }
 
 /** Rows: `place` in `ids`, `version`, `state`, and `alarms` as JSON or null. */
@@ -60,24 +78,40 @@ export function commitQuery(tables: StoreTables, writes: readonly RecordWrite[])
     `'{${rows.map(({ version }) => integer(version))}}'::bigint[]`,
     `'{${rows.map(({ place }) => place)}}'::integer[]`,
   ];
-  const update = `UPDATE ${tables.states} AS stored SET version = stored.version + 1,
-      state = CASE change WHEN 'set' THEN given.state WHEN 'keep' THEN stored.state END
-    FROM unnest(${columns}) AS given (collection, key, state, change, version, place)
-    WHERE ${SAME_ID} AND stored.version = given.version RETURNING place`;
-  const steps = [`written AS (${update})`, ...alarmSteps(tables, writes)];
+  const steps = [`written AS (${updateOf(tables.states, columns)})`, ...alarmSteps(tables, writes)];
   const removal = removalOf(tables, writes);
-  const text = `${DURABLE} ${BY_INDEX}
-    WITH ${steps.join(", ")} SELECT string_agg(place::text, ',') AS places FROM written; ${removal} COMMIT`;
-  return { text, trailing: removal ? 2 : 1 };
+  const text = `${DURABLE} ${BY_INDEX} WITH ${listOf(steps)} ${PLACES}; ${removal} COMMIT`;
+  const prepared = steps.length === 1 && !removal ? `EXECUTE rollcall_writes (${listOf(columns)})` : undefined;
+  return { text, trailing: removal ? 2 : 1, prepared };
+}
+
+function updateOf(states: string, columns: readonly string[]): string {
+  return `UPDATE ${states} AS stored SET version = stored.version + 1,
+      state = CASE change WHEN 'set' THEN given.state WHEN 'keep' THEN stored.state END
+    FROM unnest(${listOf(columns)}) AS given (collection, key, state, change, version, place)
+    WHERE ${SAME_ID} AND stored.version = given.version RETURNING place`;
+}
+
+/** Unlike `join`, this copies nothing until the result is used. Only one form of each query is. */
+function listOf(parts: readonly string[]): string {
+  return parts.reduce((all, part) => `${all}, ${part}`);
 }
 
 /** A node with little load commits its writes one by one, and planning a join would take longer than the write. */
 function singleQuery({ states }: StoreTables, { collection, key, state, version }: RecordWrite): Query {
-  const change = state === undefined ? "" : `, state = ${state === null ? "NULL" : constant(state)}`;
-  const text = `${DURABLE} UPDATE ${states} SET version = version + 1${change}
-    WHERE collection = ${constant(collection)} AND key = ${constant(key)} AND version = ${integer(version)}
-    RETURNING '0' AS places; COMMIT`;
-  return { text, trailing: 1 };
+  const values = [
+    constant(collection),
+    constant(key),
+    String(integer(version)),
+    state == null ? "NULL" : constant(state),
+  ];
+  const text = `${DURABLE} UPDATE ${states} SET version = version + 1${state === undefined ? "" : `, state = ${values[3]}`}
+    WHERE collection = ${values[0]} AND key = ${values[1]} AND version = ${values[2]} RETURNING '0' AS places; COMMIT`;
+  return {
+    text,
+    trailing: 1,
+    prepared: state === undefined ? undefined : `EXECUTE rollcall_write (${listOf(values)})`,
+  };
 }
 
 /** The lock on the row of a record also protects its alarms. */

@@ -14,7 +14,7 @@ import { type PostgresDiscoveryOptions, RULES } from "../options.js";
 import { type PostgresClient, serverOf } from "../server/server.js";
 import { claimQuery, commitQuery, dueQuery, keysQuery, lockedQuery, type Query } from "./queries.js";
 import { type PostgresStoreTables, storeTables } from "./tables.js";
-import { LOCK_TIMEOUT, type Transact, transactionsOn } from "./transactions.js";
+import { LOCK_TIMEOUT, lockTimeoutOf, type Transact, transactionsOn } from "./transactions.js";
 
 type Shared = "clock" | "password" | "random" | "tls" | "url";
 
@@ -82,7 +82,7 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
   const sessions = pool ? sessionsOf(pool, server) : sessionsTo(server, CONNECTIONS);
   const transact = transactionsOn(sessions, server, tables);
 
-  const lockTimeout = `SET LOCAL lock_timeout = ${Math.ceil(timeoutMs / 3)};`;
+  const lockTimeout = lockTimeoutOf(server, "LOCAL");
   /** Names the records that stay locked, so that one open transaction of a person does not fail all actors of a node. */
   const change = async (ids: readonly RecordId[], ...[signal, query, isProof]: Parameters<Transact>) => {
     try {

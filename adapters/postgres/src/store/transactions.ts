@@ -1,9 +1,9 @@
-import { type Ask, type Row, type Sessions, withSession } from "../connections/sessions.js";
+import { type Ask, type Row, type Session, type Sessions, withSession } from "../connections/sessions.js";
 import { toPostgresError } from "../failures.js";
 import type { Server } from "../server/server.js";
 import { literal } from "../server/table.js";
 import { CONFLICTS, LOCK, settingsOf } from "../statements.js";
-import type { Query } from "./queries.js";
+import { preparation, type Query } from "./queries.js";
 import type { StoreTables } from "./tables.js";
 
 /** Errors of a connection that a restart, a timeout of the server or a proxy has closed. */
@@ -26,9 +26,18 @@ export type Transact = (signal: AbortSignal, query: Query, isProof?: (rows: Row[
 export function transactionsOn(sessions: Sessions, server: Server, tables: StoreTables): Transact {
   // At a stricter level, a statement would not see the transaction for which it has waited.
   const begin = `BEGIN ISOLATION LEVEL READ COMMITTED; ${settingsOf(server)}`;
-  let isPrepared = false;
+  let isChecked = false;
+  const isDirect = new WeakMap<object, boolean>();
 
-  const prepare = async (ask: Ask) => {
+  /** Only a connection of its own keeps settings and plans. A pooler gives its clients process ids that it makes up. */
+  const prepare = async (ask: Ask, { client }: Session) => {
+    const [[row] = []] = await ask("SELECT pg_backend_pid()::text AS id");
+    const holds = row?.id === String(client.processID);
+    if (holds) await ask(`${settingsOf(server, "SESSION")} ${lockTimeoutOf(server, "SESSION")} ${preparation(tables)}`);
+    isDirect.set(client, holds);
+  };
+
+  const check = async (ask: Ask) => {
     const results = await ask(`${begin} ${inspection(tables)}; COMMIT`);
     const rows = results.at(-2) ?? [];
     const encoding = String(rows[0]?.encoding);
@@ -41,26 +50,30 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
     const missing = rows.find(({ problem }) => problem === "missing")?.name;
     if (missing && !server.createTable) throw Object.assign(new Error(`${missing} does not exist`), { code: "42P01" });
     if (missing) await ask(`${begin} ${LOCK} ${tables.createSql} COMMIT`);
-    isPrepared = true;
+    isChecked = true;
   };
 
-  return async (signal, { text, trailing }, isProof) => {
+  return async (signal, { prepared, text, trailing }, isProof) => {
     let interruption: unknown;
     for (let retries = 0; ; retries++) {
       let isConnected = false;
       let rows: Row[];
       try {
-        rows = await withSession(sessions, server, signal, async (ask) => {
+        rows = await withSession(sessions, server, signal, async (ask, session) => {
           isConnected = true;
-          if (!isPrepared) await prepare(ask);
+          if (!isChecked) await check(ask);
+          if (prepared !== undefined && server.client === undefined) {
+            if (!isDirect.has(session.client)) await prepare(ask, session);
+            if (isDirect.get(session.client)) return (await ask(prepared))[0] ?? [];
+          }
           return (await ask(`${begin} ${text}`)).at(-1 - trailing) ?? [];
         });
       } catch (error) {
         const { code = "", message } = Object(error) as { code?: string; message?: string };
         const isClosed = isConnected && CLOSED.test(`${code} ${message}`);
-        const isDropped = isPrepared && code === "42P01";
+        const isDropped = isChecked && code === "42P01";
         if (isClosed) interruption = error;
-        if (isDropped) isPrepared = false;
+        if (isDropped) isChecked = false;
         if (retries < MAX_RETRIES && (isClosed || isDropped || CONFLICTS.includes(code))) continue;
         // The lock may be that of the interrupted query, whose outcome is unknown.
         throw toPostgresError(code === LOCK_TIMEOUT ? (interruption ?? error) : error, server);
@@ -69,6 +82,11 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
       return rows;
     }
   };
+}
+
+/** A row that stays locked fails the statement early, so that there is time to repeat it without that row. */
+export function lockTimeoutOf({ timeoutMs }: Server, scope: "LOCAL" | "SESSION"): string {
+  return `SET ${scope} lock_timeout = ${Math.ceil(timeoutMs / 3)};`;
 }
 
 /** One row for each table. Row security without a policy would hide alarms, without an error. */

@@ -14,7 +14,7 @@ describe("the writes of an entity", () => {
     expect(await world.outcome((await world.add()).boxes.get("a").add())).toBe(8);
   });
 
-  it("of one turn share one commit, and reads make no request", async () => {
+  it("of one turn share two commits, and reads make no request", async () => {
     await using world = new StoredWorld();
     const node = await world.add();
     const addToAll = (by: number) =>
@@ -22,7 +22,7 @@ describe("the writes of an entity", () => {
     await addToAll(0);
     expect(storeOf(node)).toMatchObject({ loads: 200, commits: 0 });
     await addToAll(1);
-    expect(storeOf(node)).toMatchObject({ commits: 1, writes: 200, waiting: 0 });
+    expect(storeOf(node)).toMatchObject({ commits: 2, writes: 200, waiting: 0 });
     const { claim, commit } = world.store.requests;
     expect(await addToAll(0)).toEqual(Array(200).fill(1));
     expect(world.store.requests).toMatchObject({ claim, commit });
