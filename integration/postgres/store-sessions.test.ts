@@ -91,6 +91,26 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     expect(await state()).toEqual(before);
   });
 
+  it("make a prepared commit durable, and prepare it again on a new connection", async () => {
+    const store = storeWith({ url, tablePrefix: "prepared" });
+    await store.claim([cart(1)]);
+    await admin.query(`CREATE TABLE commits (statement text, setting text);
+      CREATE FUNCTION note_commit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        IF NEW.state = current_setting('transaction_isolation') AND current_query() NOT LIKE '%INSERT%' THEN
+          INSERT INTO commits VALUES (split_part(current_query(), ' (', 1), current_setting('synchronous_commit'));
+        END IF; RETURN NULL; END $$;
+      CREATE TRIGGER note AFTER UPDATE ON prepared_states FOR EACH ROW EXECUTE FUNCTION note_commit()`);
+    for (const ids of [[cart(1)], [cart(1), cart(2)]]) {
+      const writes = await writesTo(store, ids, { state: "read committed" });
+      expect(await store.commit(writes)).toEqual(ids.map(() => "ok"));
+      await admin.query("SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE query LIKE 'EXECUTE%'");
+    }
+    expect((await admin.query("SELECT DISTINCT * FROM commits ORDER BY 1")).rows).toEqual([
+      { statement: "EXECUTE rollcall_write", setting: "on" },
+      { statement: "EXECUTE rollcall_writes", setting: "on" },
+    ]);
+  });
+
   it("serve a commit while many listings wait", async () => {
     const store = storeWith({ pool: poolWith({ connectionString: url, max: 2 }) });
     const writes = await writesTo(store, [cart("d")], { state: "" });
@@ -153,6 +173,8 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
 
   it("name a read-only server as the reason for a failed claim", async () => {
     const store = storeWith({ url: `${url}?options=${encodeURIComponent("-c default_transaction_read_only=on")}` });
-    expect(await outcome(store.claim([cart("h")]))).toMatch(/^UNAVAILABLE.*The server is read-only. If it is a replica/);
+    expect(await outcome(store.claim([cart("h")]))).toMatch(
+      /^UNAVAILABLE.*The server is read-only. If it is a replica/,
+    );
   });
 });
