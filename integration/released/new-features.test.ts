@@ -54,6 +54,16 @@ for (const commit of RELEASES) {
       },
     );
 
+    it.for(commit === FIRST_RELEASE ? [] : [commit])(
+      "tell a caller of %s that a store is away",
+      async (_, { onTestFinished }) => {
+        const nodes = await startCluster([TODAY, release], { newPackages: true }, onTestFinished);
+        const [current, released] = nodes as [NodeProcess, NodeProcess];
+        await current.ask("hostStored");
+        await released.answers(["REMOTE_ERROR", "STORE_UNAVAILABLE", true], "callStored");
+      },
+    );
+
     it.for(commit === FIRST_RELEASE ? orders : [])(
       "form a cluster led by %s, in which current nodes use entities, topics, schedules, Socket.IO and a lease",
       async ([, one, other], { expect, onTestFinished }) => {

@@ -56,6 +56,19 @@ export function newPackages(system: ClusterSystem) {
     last: (keys: readonly string[]) => Promise.all(keys.map((key) => counters.get(key).last())),
     /** Counts each of these entities up. */
     count: (keys: readonly string[]) => Promise.all(keys.map((key) => counters.get(key).next())),
+    /** Only for current nodes: hosts entities whose store is away. */
+    hostStored(): void {
+      const away = () => Promise.reject(new Error("the database is away"));
+      const options: object = { store: { name: "away", claim: away, commit: away, due: async () => [], keys: away } };
+      entities(system).host("stored", { actor: Counter, ...options });
+    },
+    /** The codes and the message of a call to one of them. */
+    callStored: () =>
+      entities(system)
+        .proxy("stored", Counter)
+        .get("a")
+        .next()
+        .catch(({ code, message, remote }) => [code, remote?.code, /the database is away/.test(message)]),
     /** Sends a text to all subscribers. @returns the number of nodes that have received it */
     async publish(text: string): Promise<number> {
       await subscription.ready;

@@ -1,4 +1,5 @@
 import type { UniqueNode } from "@rollcall/membership";
+import type { ActorStorage } from "../definition/actor-storage.js";
 import type { TerminationReason } from "../definition/distributed-actor.js";
 import type { Behaviour, MethodTable } from "../definition/distributed-methods.js";
 import type { OutputScope } from "../interception/output-scope.js";
@@ -34,6 +35,18 @@ export interface Delivery extends CallEnd {
    * @param scope in which the method has to run, if the actor has a storage
    */
   invoke(actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown;
+}
+
+/** The storage of a singleton or an entity, as its calls and streams see it. */
+export interface CellStorage {
+  /** `this.context.storage`. */
+  readonly handle: ActorStorage;
+  /** Called before a call enters the mailbox. */
+  arrives(): void;
+  /** A call starts. @returns the scope of its method, which ends it when its writes are durable; null if it was refused */
+  begin(end: CallEnd): (CallEnd & OutputScope) | null;
+  /** Holds a value of a stream until the writes before it are durable. */
+  pass<Value>(value: Value): Value | Promise<Value>;
 }
 
 export type TerminationListener = (reason: TerminationReason) => void;

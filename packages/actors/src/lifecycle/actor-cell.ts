@@ -1,12 +1,11 @@
 import { callSafely } from "@rollcall/core";
 import type { TurnScheduler, Work } from "@rollcall/membership";
 import { Refusal } from "../actor-error.js";
-import type { CallEnd, Delivery, TerminationListener } from "../calls/delivery.js";
+import type { CallEnd, CellStorage, Delivery, TerminationListener } from "../calls/delivery.js";
 import type { AnyActor } from "../definition/distributed-actor.js";
 import type { Behaviour } from "../definition/distributed-methods.js";
 import { isGenerator } from "../definition/stream-part.js";
 import type { ActorGroup, CallObserver } from "./actor-group.js";
-import type { CellStorage } from "./cell-storage.js";
 import { Mailbox } from "./mailbox.js";
 import type { OpenStreams } from "./open-streams.js";
 

@@ -1,8 +1,8 @@
 import { detached, type Timer } from "@rollcall/core";
 import { Refusal } from "../actor-error.js";
+import type { CellStorage } from "../calls/delivery.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { CallerContext } from "../interception/call-context.js";
-import type { CellStorage } from "./cell-storage.js";
 import type { OpenStream, OpenStreams, Streaming } from "./open-streams.js";
 
 /** Time that a generator has to end after its signal has aborted, in milliseconds. */

@@ -1,11 +1,10 @@
 import { detached } from "@rollcall/core";
 import type { RecordId, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
-import type { CallEnd } from "../calls/delivery.js";
+import type { CallEnd, CellStorage } from "../calls/delivery.js";
 import type { ActorStorage } from "../definition/actor-storage.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
-import type { CellStorage } from "../lifecycle/cell-storage.js";
 import { snapshot } from "../values/snapshot.js";
 import type { Waking } from "./alarm-timers.js";
 import { Contents } from "./contents.js";
