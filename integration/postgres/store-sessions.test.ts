@@ -145,6 +145,15 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     expect(await patient.commit(writes)).toEqual(["ok", "ok", "ok"]);
   });
 
+  it("name the record of an alarm that another transaction keeps locked", async () => {
+    const store = storeWith({ url, timeoutMs: 3_000 });
+    const ids = [cart("j1"), cart("j2")];
+    await store.commit(await writesTo(store, ids, { alarms: [{ name: "n", at: 1 }] }));
+    const writes = await writesTo(store, ids, { alarms: [{ name: "n", at: 2 }] });
+    await hold("DELETE FROM rollcall_alarms WHERE key = 'j2'");
+    await expect(store.commit(writes)).rejects.toMatchObject({ locked: [cart("j2")] });
+  });
+
   it.each(["url", "pool"])("repeat a request whose idle connection turns out to be closed, with %s", async (kind) => {
     await using door = await faultProxy({ port: server.port });
     const through = server.url(ADMIN, door.port);

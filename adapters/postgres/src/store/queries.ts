@@ -144,11 +144,14 @@ function removalOf({ states }: StoreTables, writes: readonly RecordWrite[]): str
 }
 
 /** One row: `places` in `ids` of the records that another transaction has locked, with commas, or null. */
-export function lockedQuery({ states }: StoreTables, ids: readonly RecordId[]): Query {
+export function lockedQuery({ alarms, states }: StoreTables, ids: readonly RecordId[]): Query {
   const rows = ids.map(({ collection, key }, place) => ({ collection, key, place }));
-  const row = `SELECT true FROM ${states} WHERE collection = given.collection AND key = given.key`;
-  const text = `${BY_INDEX} SELECT string_agg(place, ',') AS places FROM ${recordset(rows, "place text")}
-    WHERE (${row}) AND (${row} FOR NO KEY UPDATE SKIP LOCKED) IS NULL; COMMIT`;
+  const hasLockedRow = (table: string) => {
+    const all = `SELECT FROM ${table} WHERE collection = given.collection AND key = given.key`;
+    return `(SELECT count(*) FROM (${all}) AS visible) > (SELECT count(*) FROM (${all} FOR UPDATE SKIP LOCKED) AS free)`;
+  };
+  const text = `${BY_INDEX} SET LOCAL jit = off; SELECT string_agg(place, ',') AS places FROM ${recordset(rows, "place text")}
+    WHERE ${hasLockedRow(states)} OR ${hasLockedRow(alarms)}; COMMIT`;
   return { text, trailing: 1 };
 }
 

@@ -96,7 +96,7 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
       });
       if (locked.length === 0) throw error;
       const more = locked.length > 1 ? ` and ${locked.length - 1} more` : "";
-      const what = `the row of ${JSON.stringify(locked[0]?.key)} in ${locked[0]?.collection}${more}`;
+      const what = `a row of ${JSON.stringify(locked[0]?.key)} in ${locked[0]?.collection}${more}`;
       const message = `${server.name}: ${server.address}: another transaction keeps ${what} locked. Look for an open one in pg_stat_activity, and end it.`;
       throw Object.assign(new DiscoveryError("UNAVAILABLE", message, { adapter: server.name, cause }), { locked });
     }
