@@ -58,7 +58,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: STORE_RULES.alarmKept,
     fault: "an alarm that its handler has set again is deleted",
     file: `${STORAGE}/instance-alarms.ts`,
-    edits: [["firing.next === alarm ? undefined : firing.next", "undefined"]],
+    edits: [["firing.next === alarm ? alarm.successor : firing.next", "undefined"]],
   },
   {
     invariant: STORE_RULES.alarmKept,

@@ -113,6 +113,7 @@ export class Resident {
     } finally {
       host.hooks.ended(this);
     }
+    if (this.stored !== undefined) this.stored.alarms.isStarting = false;
     if (this.cell.hasEnded) return;
     states.delete(this.name);
     this.holdsState = instance.onPassivate !== undefined;

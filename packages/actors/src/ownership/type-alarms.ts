@@ -6,7 +6,9 @@ import type { Delivery } from "../calls/delivery.js";
 import type { AlarmsExplanation } from "../definition/actor-storage.js";
 import { inScope } from "../interception/output-scope.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import { SlowHooks } from "../lifecycle/slow-hooks.js";
 import { AlarmTimers, HORIZON_MS, type Woken } from "../storage/alarm-timers.js";
+import type { SetAlarm } from "../storage/contents.js";
 import { type AlarmHook, LAST_RETRY_MS } from "../storage/instance-alarms.js";
 import type { NodeStorage } from "../storage/node-storage.js";
 import type { StoreQueue } from "../storage/store-queue.js";
@@ -52,6 +54,9 @@ export class TypeAlarms {
   readonly #listing: Alarm;
   readonly #stopping = new AbortController();
   readonly #open = new Set<number>();
+  /** By actor, the alarms whose handlers have thrown. They outlive the instance, which may stop between two attempts. */
+  readonly #failing = new Map<string, readonly (readonly [name: string, SetAlarm])[]>();
+  readonly #slow: SlowHooks<string>;
   #isListing = false;
   #hasNewSlots = false;
   #isUsed: boolean;
@@ -65,6 +70,13 @@ export class TypeAlarms {
     const quietMs = () => context.node.quietMs();
     this.#timers = new AlarmTimers({ clock, quietMs, wake: (name, done) => this.#wake(name, done) });
     this.#listing = new Alarm(clock, () => void this.#list());
+    const { services, type } = context;
+    const warn = (name: string, afterMs: number) =>
+      services.node.logger.warn(
+        { ...type.about(name), hook: "onAlarm", afterMs },
+        "a hook of an actor has not ended, and its calls wait",
+      );
+    this.#slow = new SlowHooks(clock, warn, type.hookTimeoutMs);
     context.node.alarms.add(this);
     for (const slot of context.slots) this.settled(slot);
   }
@@ -79,9 +91,19 @@ export class TypeAlarms {
     }
   }
 
-  /** An instance has started, or has changed its alarms. */
-  set({ name, nextAlarm }: StoredInstance): void {
-    this.#timers.set(name, nextAlarm);
+  /** An instance has loaded its alarms. Those that keep failing continue their backoff. */
+  loaded(instance: StoredInstance): void {
+    for (const [name, { at, failures, nextAt }] of this.#failing.get(instance.name) ?? []) {
+      const alarm = instance.gate.contents.alarms.get(name);
+      if (alarm?.at === at) Object.assign(alarm, { failures, nextAt });
+    }
+    this.changed(instance);
+  }
+
+  /** An instance has changed its alarms. */
+  changed(instance: StoredInstance): void {
+    if (this.#failing.has(instance.name)) this.#noteFailing(instance);
+    this.#timers.set(instance.name, instance.nextAlarm);
   }
 
   explain(): AlarmsExplanation | undefined {
@@ -93,7 +115,14 @@ export class TypeAlarms {
     this.#stopping.abort();
     this.#listing.stop();
     this.#timers.stop();
+    this.#slow.stop();
     this.#context.node.alarms.delete(this);
+  }
+
+  #noteFailing({ gate, name }: StoredInstance): void {
+    const failing = [...gate.contents.alarms].filter(([, { failures }]) => failures > 0);
+    if (failing.length === 0) this.#failing.delete(name);
+    else this.#failing.set(name, failing);
   }
 
   async #list(): Promise<void> {
@@ -148,6 +177,7 @@ export class TypeAlarms {
     this.#isUsed = true;
     // The slot is listed again when it opens. A singleton starts by itself, and then knows its alarms.
     const isHere = slot.isOpen && (type.single === undefined || slot.residents.has(name));
+    if (!slot.isOpen) this.#failing.delete(name);
     if (!isHere) {
       done({ next: undefined });
       return;
@@ -162,6 +192,7 @@ export class TypeAlarms {
     let hasThrown = false;
     const report = (alarm: string, err: unknown) => {
       hasThrown = true;
+      if (instance !== undefined) this.#noteFailing(instance);
       services.node.logger.error({ ...type.about(name), alarm, err }, "onAlarm failed, and is called again later");
     };
     return {
@@ -172,7 +203,9 @@ export class TypeAlarms {
         instance = slot.residents.get(name)?.stored;
         if (instance === undefined) throw new Error(`${name} has an alarm, but no method onAlarm(name).`);
         const running = instance;
-        const fired = await inScope(scope, () => running.alarms.fire(actor as AlarmHook, report));
+        this.#slow.began(name);
+        const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report));
+        const fired = await firing.finally(() => this.#slow.ended(name));
         // The store may have an alarm that this instance does not know.
         if (fired === undefined) running.gate.verify();
         return fired;

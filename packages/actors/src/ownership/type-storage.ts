@@ -68,7 +68,7 @@ export class TypeStorage implements StoredType {
     }
     this.problem = undefined;
     if (cell.hasEnded) instance.gate.end();
-    else this.alarms.set(instance);
+    else this.alarms.loaded(instance);
     return instance;
   }
 
@@ -86,7 +86,7 @@ export class TypeStorage implements StoredType {
   alarmsChanged(instance: StoredInstance): void {
     const { gate, name, shard } = instance;
     if (this.queue === undefined) this.#slots[shard]?.states.alarms.set(name, gate.contents.sealedAlarms);
-    this.alarms.set(instance);
+    this.alarms.changed(instance);
   }
 
   drop({ cell, name, shard }: StoredInstance): void {

@@ -18,6 +18,8 @@ export interface SetAlarm {
   /** When it fires: later than `at` after `onAlarm` has thrown. */
   nextAt: number;
   failures: number;
+  /** What takes its place when its handler has not set it again. */
+  successor?: SetAlarm;
 }
 
 export function storedValue(name: string, stored: Stored): StoredValue {

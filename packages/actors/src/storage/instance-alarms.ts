@@ -34,6 +34,8 @@ interface Firing {
  * for a call that the handler awaits, would otherwise end the retries of a handler that then fails or crashes.
  */
 export class InstanceAlarms {
+  /** Until `onActivate` has returned. */
+  isStarting = true;
   readonly #gate: Writable;
   readonly #clock: Clock;
   #firing: Firing | undefined;
@@ -52,8 +54,11 @@ export class InstanceAlarms {
   put(name: string, next: SetAlarm | undefined): void {
     const { contents } = this.#gate;
     const own = this.#own(name);
+    // The hooks of the start run before the handler of the alarm that has caused it, and would replace it each time.
+    const due = this.isStarting && next !== undefined && !this.#isDue(next) ? contents.alarms.get(name) : undefined;
     this.#gate.write(() => {
-      if (own === undefined) contents.putAlarm(name, next);
+      if (due !== undefined && this.#isDue(due)) due.successor = next as SetAlarm;
+      else if (own === undefined) contents.putAlarm(name, next);
       else Object.assign(own, { next, over: contents.alarms.get(name) });
     });
   }
@@ -106,8 +111,13 @@ export class InstanceAlarms {
     } finally {
       this.#firing = undefined;
     }
-    if (contents.alarms.get(name) === firing.over) this.put(name, firing.next === alarm ? undefined : firing.next);
+    if (contents.alarms.get(name) === firing.over)
+      this.put(name, firing.next === alarm ? alarm.successor : firing.next);
     return name;
+  }
+
+  #isDue({ at }: SetAlarm): boolean {
+    return at <= wallTime(this.#clock);
   }
 
   /** Undefined unless the running code is the handler of that alarm. */

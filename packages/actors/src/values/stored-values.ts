@@ -1,5 +1,5 @@
 import { types } from "node:util";
-import { describeThrown } from "@rollcall/core";
+import { describeThrown, describeValue } from "@rollcall/core";
 import { ActorError } from "../actor-error.js";
 import { isActorRef, shapeOf } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
@@ -17,6 +17,20 @@ type Fields = Record<string, unknown>;
 const ERRORS = new Map<string, ErrorConstructor>(
   [Error, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError].map((type) => [type.name, type]),
 );
+
+const isString = (value: unknown): value is string => typeof value === "string";
+
+/** Checks for the types whose constructors would accept a damaged value. */
+const IS_VALUE_OF = new Map<string, (value: unknown) => boolean>([
+  ["Number", (value) => isString(value) && /^(NaN|-?Infinity|-0)$/.test(value)],
+  ["BigInt", (value) => isString(value) && value !== ""],
+  ["Date", (value) => value === null || (isString(value) && !Number.isNaN(Date.parse(value)))],
+  ["RegExp", isString],
+  ["Set", Array.isArray],
+  ["Map", Array.isArray],
+  ["Object", (value) => typeof value === "object" && value !== null],
+  ["Error", (value) => isString(Object(value).message)],
+]);
 
 /** Shares nothing with the value but strings. @throws ActorError `NOT_SENDABLE` */
 export function toStored(context: WireContext, value: unknown, maxDepth: number): Stored {
@@ -112,6 +126,8 @@ function fromTagged(context: WireContext, stored: object): unknown {
     name,
     value,
   } = stored as Record<"$" | "flags" | "methods" | "name" | "value", never>;
+  if (IS_VALUE_OF.get(type)?.(value) === false)
+    throw new Error(`${describeValue(value)} is not the value of a ${type}`);
   switch (type as string) {
     case "undefined":
       return undefined;
@@ -156,6 +172,8 @@ function toBinary(type: string, base64: string): unknown {
     throw new Error(`${JSON.stringify(type)} is not a type of the stored form`);
   }
   const bytes = Buffer.from(base64, "base64");
+  // Node.js skips other characters.
+  if (bytes.length !== Buffer.byteLength(base64, "base64")) throw new Error(`the value of a ${type} is not Base64`);
   if (type === "Buffer") return bytes;
   // A copy, because small buffers share their memory.
   const { buffer } = new Uint8Array(bytes);

@@ -100,6 +100,30 @@ describe.each([
     },
   );
 
+  it("that has woken its entity fires, although onActivate sets it again", async () => {
+    await using world = new StoredWorld({ ...spec, idleMs: 1_000 });
+    world.onActivate = (storage) => storage.setAlarm("tick", world.now + 10_000);
+    await world.outcome((await world.add()).boxes.get("a").add(0));
+    await world.clock.advance(35_000);
+    expect([world.fired.length, world.starts.length]).toEqual([3, 4]);
+  });
+
+  it("keeps its backoff when its entity stops between the attempts", async () => {
+    await using world = new StoredWorld({ ...spec, idleMs: 200 });
+    world.onAlarm = () => Promise.reject(new Error("the mail server is away"));
+    const at = await setAll(world, await world.add(), ["a"], 0);
+    await world.clock.advance(40_000);
+    expect(world.fired.map((fired) => Math.round((fired.at - at) / 1_000))).toEqual([0, 1, 3, 7, 15, 31]);
+  });
+
+  it("whose handler hangs is reported", async () => {
+    await using world = new StoredWorld(spec);
+    world.onAlarm = () => sleep(world.clock, 31_000);
+    await setAll(world, await world.add(), ["a"], 0);
+    await world.clock.advance(32_000);
+    expect(world.logged).toMatchObject([{ key: "a", hook: "onAlarm", afterMs: 30_000 }]);
+  });
+
   it("that was cancelled or replaced does not return, on any node (dapr 2705)", async () => {
     await using world = new StoredWorld(spec);
     const node = await world.add();

@@ -51,6 +51,16 @@ describe("the stored form", () => {
     expect(await world.run(boxes.get("a"), (storage) => storage.get<ActorRef<Box>>("reference")?.add())).toBe(6);
   });
 
+  it("with a damaged value is an error, not another value", async () => {
+    await using world = newWorld();
+    const { boxes } = await world.add();
+    const damaged = ["Date", "Number", "BigInt", "Set", "Map", "Object", "Error", "Buffer", "Function"];
+    const values = Object.fromEntries(damaged.map(($) => [$, { $, value: "no, thanks!" }]));
+    await world.plant("a", JSON.stringify({ format: 1, migrations: 0, values }));
+    for (const name of damaged)
+      expect(await world.run(boxes.get("a"), (storage) => storage.get(name)), name).toBe("UNDECODABLE");
+  });
+
   it("is written as that file has it", async () => {
     await using world = newWorld();
     const { boxes } = await world.add();
