@@ -1,7 +1,8 @@
-import { Refusal } from "../actor-error.js";
+import { isStoreRefusal, Refusal } from "../actor-error.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { MOVING_HOOKS, type SlowHooks } from "../lifecycle/slow-hooks.js";
+import type { OutputGate } from "../storage/output-gate.js";
 import type { StoredInstance } from "../storage/stored-instance.js";
 import type { SlotStates } from "./slot-states.js";
 import type { OwnershipProtocol, SlotType } from "./slot-type.js";
@@ -134,13 +135,13 @@ export class Resident {
       states.set(this.name, state);
       this.holdsState = false;
     } catch (error) {
-      // The failed commit has been logged, and the fields of the instance may contain what it did not store.
-      if (gate?.failure !== undefined) return;
-      goesOn = goOn(this, this.#slot, error);
+      // After a failed commit, the fields of the instance may contain what it did not store.
+      goesOn = gate?.failure === undefined && goOn(this, this.#slot, error);
       if (!goesOn) throw error;
     } finally {
       try {
-        if (!goesOn) await (gate === undefined ? onStop?.call(instance) : gate.finish(() => onStop?.call(instance)));
+        if (!goesOn)
+          await (gate === undefined ? onStop?.call(instance) : this.#finish(gate, () => onStop?.call(instance)));
       } finally {
         host.hooks.ended(this);
       }
@@ -161,6 +162,16 @@ export class Resident {
     this.cell.forceOnStop((err) =>
       services.node.logger.error({ actor: name, err }, "an actor failed while it stopped"),
     );
+  }
+
+  async #finish(gate: OutputGate, onStop: () => unknown): Promise<void> {
+    try {
+      await gate.finish(onStop);
+    } catch (error) {
+      // A node that leaves counts what `onStop` could not store as a lost state.
+      this.holdsState ||= isStoreRefusal(error);
+      throw error;
+    }
   }
 
   #run(hook: () => unknown): unknown {

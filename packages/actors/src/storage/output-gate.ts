@@ -94,6 +94,7 @@ export class OutputGate implements Writer {
   /** Whether a write has to follow the one in flight, and whether it has to include the draft. */
   #isDirty = false;
   #isDraftAwaited = false;
+  #changes = 0;
   #isLast = false;
   #isDropped = false;
   /** What waits for the next write, and for the one in flight. */
@@ -138,6 +139,7 @@ export class OutputGate implements Writer {
     if (author !== this.#author) this.#seal();
     this.#author = author;
     this.#isKnownOpen = false;
+    this.#changes++;
     change();
     if (author === undefined) this.#seal();
   }
@@ -196,12 +198,13 @@ export class OutputGate implements Writer {
     this.#owner.queue.write(this);
   }
 
-  /** Runs the last hook. Resolves when the writes are durable or have failed, and an empty record is removed. */
+  /** Runs the last hook. Resolves when an empty record is removed. Rejects if the hook throws, or its writes fail. */
   async finish(hook: () => unknown): Promise<void> {
     const { contents } = this;
-    // A failed commit has been logged, and the callers that waited for it were told.
+    const changes = this.#changes;
+    // A failed commit has been logged, and the callers that waited for it were told. The hook has no caller.
     const unlessTold = (error: unknown) => (error === this.failure ? undefined : Promise.reject(error));
-    await this.run(hook).catch(unlessTold);
+    await this.run(hook).catch((error) => (this.#changes > changes ? Promise.reject(error) : unlessTold(error)));
     // While the store is away, the removal would only delay a move.
     this.#isLast = contents.values.size + contents.alarms.size === 0 && this.#owner.queue?.problem === undefined;
     if (this.#isLast) this.verify();

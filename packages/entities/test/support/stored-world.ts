@@ -35,6 +35,10 @@ export class Box extends DistributedActor.with("run", "add", "follow") {
     return this.#world.onPassivate?.(this.context.storage, this.context);
   }
 
+  override onStop(): void {
+    this.#world.onStop?.(this.context.storage, this.context);
+  }
+
   onAlarm(name: string): unknown {
     const { id, storage } = this.context;
     this.#world.fired.push({ key: this.#key, name, at: this.context.now(), host: id.node.host });
@@ -79,6 +83,7 @@ export class StoredWorld extends Simulation {
   readonly logged: Record<string, unknown>[] = [];
   onActivate: Script | undefined;
   onPassivate: Script | undefined;
+  onStop: Script | undefined;
   onAlarm: ((storage: ActorStorage, name: string, key: string) => unknown) | undefined;
   readonly #spec: BoxSpec;
 
