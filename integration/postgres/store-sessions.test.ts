@@ -154,6 +154,21 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     await expect(store.commit(writes)).rejects.toMatchObject({ locked: [cart("j2")] });
   });
 
+  it("say that an index or a constraint of the application has rejected a write", async () => {
+    const store = storeWith({ url, tablePrefix: "indexed" });
+    const writes = await writesTo(store, [cart(1), cart(2)], { state: "{}" });
+    await admin.query(`CREATE INDEX ON indexed_states ((state::jsonb ->> 'v'));
+      ALTER TABLE indexed_states ADD CHECK (state <> '[]')`);
+    for (const state of ['{"v":"\\u0000"}', "[]"]) {
+      const rejected = store.commit(writes.map((write, at) => (at === 0 ? write : { ...write, state })));
+      await expect(rejected).rejects.toMatchObject({
+        isRejected: true,
+        message: expect.stringContaining("an index, a constraint"),
+      });
+    }
+    expect(await store.commit(writes)).toEqual(["ok", "ok"]);
+  });
+
   it.each(["url", "pool"])("repeat a request whose idle connection turns out to be closed, with %s", async (kind) => {
     await using door = await faultProxy({ port: server.port });
     const through = server.url(ADMIN, door.port);

@@ -1,6 +1,9 @@
 import { DiscoveryError, type DiscoveryErrorCode, isDiscoveryError } from "@rollcall/core";
 import type { Server } from "./server/server.js";
 
+/** The classes of errors about data: invalid, against a constraint, too large, or refused by a trigger. */
+export const REJECTED = /^(22|23|54|P0)[0-9A-Z]{3}\b/;
+
 type Rule = readonly [pattern: RegExp, code: DiscoveryErrorCode, advice: string];
 
 /** For codes of PostgreSQL and Node.js, and for messages of `pg` without a code. The first one that matches counts. */
@@ -34,6 +37,11 @@ const RULES: readonly Rule[] = [
     /^(42|23502|22P02)/,
     "MISCONFIGURED",
     "Another program has a table with this name. Choose another one with the option $OPTION",
+  ],
+  [
+    REJECTED,
+    "UNAVAILABLE",
+    "The server rejects the data. Look for an index, a constraint or a trigger that was added to the table",
   ],
   [/^3D000/, "MISCONFIGURED", "Correct the database in the option url"],
   [/^The encoding/, "MISCONFIGURED", "Use a database that was created with ENCODING 'UTF8'"],

@@ -29,7 +29,10 @@ function explain(path: string, { code, errcode = 0, message }: Problem): [Discov
         `another connection kept ${path} locked. Look for a paused process or an open transaction, or raise timeoutMs.`,
       ];
     case "LATE":
-      return ["TIMED_OUT", `earlier requests to ${path} took too long. Check the disk, or raise timeoutMs.`];
+      return [
+        "TIMED_OUT",
+        `earlier requests to ${path} took too long. Look for a connection that keeps it locked, check the disk, or raise timeoutMs.`,
+      ];
     case "EACCES":
     case "EPERM":
     case "EROFS":

@@ -10,6 +10,7 @@ import {
 import { sessionsOf } from "../connections/borrowed.js";
 import { sessionsTo } from "../connections/pool.js";
 import { endSessions, type Row } from "../connections/sessions.js";
+import { REJECTED } from "../failures.js";
 import { type PostgresDiscoveryOptions, RULES } from "../options.js";
 import { type PostgresClient, serverOf } from "../server/server.js";
 import { claimQuery, commitQuery, dueQuery, keysQuery, lockedQuery, type Query } from "./queries.js";
@@ -89,7 +90,9 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
       return await transact(signal, { ...query, text: `${lockTimeout} ${query.text}` }, isProof);
     } catch (error) {
       const { cause } = error as DiscoveryError;
-      if (Object(cause).code !== LOCK_TIMEOUT) throw error;
+      const { code = "" } = Object(cause) as { code?: string };
+      if (REJECTED.test(code)) throw Object.assign(error as DiscoveryError, { isRejected: true });
+      if (code !== LOCK_TIMEOUT) throw error;
       const locked = placesIn(await transact(signal, lockedQuery(tables, ids))).map((place) => {
         const { collection, key } = ids[place] as RecordId;
         return { collection, key };

@@ -1,4 +1,4 @@
-import { describeThrown, isDiscoveryError, type Timer } from "@rollcall/core";
+import { describeThrown, type Timer } from "@rollcall/core";
 import {
   defineStore,
   type RecordId,
@@ -9,6 +9,7 @@ import {
 } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { StoreExplanation } from "../definition/actor-storage.js";
+import { isTimeout, judge, nameOf, takeAfter, type Verdict } from "./failed-requests.js";
 
 /** Limits of one request. A single state can be larger. */
 const BATCH_ENTRIES = 1_000;
@@ -27,6 +28,12 @@ export interface Writer {
   written(): void;
   /** @param why as part of a sentence */
   notWritten(why: string): void;
+}
+
+interface TakenWrite {
+  readonly writer: Writer;
+  readonly write: RecordWrite;
+  readonly size: number;
 }
 
 interface Claim extends PromiseWithResolvers<StoredRecord> {
@@ -161,7 +168,12 @@ export class StoreQueue {
       this.#claims.delete(claim);
       if (batch.set(name, claim).size >= this.#claimsAtOnce) break;
     }
-    const claims = [...batch.values()];
+    await this.#load([...batch.values()]);
+    this.#claiming = undefined;
+    this.#claimSoon();
+  }
+
+  async #load(claims: readonly Claim[]): Promise<void> {
     const ids = claims.map(({ id }) => id);
     try {
       const records = await this.ask((store, request) => store.claim(ids, request));
@@ -172,19 +184,14 @@ export class StoreQueue {
       for (const [at, record] of records.entries()) claims[at]?.resolve(record);
     } catch (error) {
       if (isTimeout(error)) this.#claimsAtOnce = Math.ceil(claims.length / 4);
-      const isLocked = lockedAmong(error, ids);
-      for (const claim of [...claims, ...takeAfter(error, this.#claims)]) {
-        if (isLocked === undefined || isLocked(claim.id) || this.#isStopped) claim.reject(error);
-        else this.#claims.add(claim);
-      }
+      const { again, failed } = this.#judge(error, claims, ({ id }) => id);
+      for (const { reject } of [...failed, ...takeAfter(error, this.#claims)]) reject(error);
+      for (const part of again) await this.#load(part);
     }
-    this.#claiming = undefined;
-    this.#claimSoon();
   }
 
   async #commit(): Promise<void> {
-    const writers: Writer[] = [];
-    const writes: RecordWrite[] = [];
+    const writes: TakenWrite[] = [];
     const inFlight = this.#inFlight;
     const all = inFlight.writes + this.#writers.size;
     const most = all < SPLIT_WRITES ? all : Math.min(all / 2, BATCH_ENTRIES);
@@ -193,45 +200,52 @@ export class StoreQueue {
       this.#writers.delete(writer);
       const write = writer.takeWrite();
       if (write === undefined) continue;
-      writers.push(writer);
-      bytes += sizeOf(write);
-      if (writes.push(write) >= most || bytes >= BATCH_BYTES) break;
+      const size = sizeOf(write);
+      bytes += size;
+      if (writes.push({ writer, write, size }) >= most || bytes >= BATCH_BYTES) break;
     }
     if (writes.length === 0) return;
     inFlight.commits++;
     inFlight.writes += writes.length;
-    await this.#send(writers, writes, bytes);
+    await this.#send(writes);
     inFlight.commits--;
     inFlight.writes -= writes.length;
     this.#commitSoon();
   }
 
-  async #send(writers: readonly Writer[], writes: readonly RecordWrite[], bytes: number): Promise<void> {
+  async #send(taken: readonly TakenWrite[]): Promise<void> {
     const { clock } = this.#node;
+    const writes = taken.map(({ write }) => write);
     const begunAt = clock.now();
     let results: readonly string[];
     try {
       results = await this.ask((store, request) => store.commit(writes, request));
     } catch (error) {
-      const isLocked = lockedAmong(error, writes);
-      const why = `they ${isLocked ? "are not stored" : "may be stored or not"}: ${describeThrown(error)}`;
-      const isFree = writes.map((write) => isLocked?.(write) === false);
-      const failed = writers.filter((_, at) => !isFree[at]);
-      for (const writer of [...failed, ...takeAfter(error, this.#writers)]) writer.notWritten(why);
-      const free = <Entry>(entries: readonly Entry[]) => entries.filter((_, at) => isFree[at]);
-      const freeBytes = free(writes).reduce((sum, write) => sum + sizeOf(write), 0);
-      if (failed.length < writers.length) await this.#send(free(writers), free(writes), freeBytes);
+      const { again, areToBlame, failed } = this.#judge(error, taken, ({ write }) => write);
+      const why = `they ${areToBlame ? "are not stored" : "may be stored or not"}: ${describeThrown(error)}`;
+      const writers = [...failed.map(({ writer }) => writer), ...takeAfter(error, this.#writers)];
+      for (const writer of writers) writer.notWritten(why);
+      for (const part of again) await this.#send(part);
       return;
     }
     const totals = this.#totals;
     totals.commits++;
     totals.writes += writes.length;
-    totals.bytes += bytes;
     totals.commitMs += clock.now() - begunAt;
-    for (const [at, writer] of writers.entries()) {
+    for (const [at, { size, write, writer }] of taken.entries()) {
+      totals.bytes += size;
       if (results[at] === "ok") writer.written();
-      else this.#fenced(writer, writes[at] as RecordWrite);
+      else this.#fenced(writer, write);
     }
+  }
+
+  #judge<Entry>(err: unknown, entries: readonly Entry[], idOf: (entry: Entry) => RecordId): Verdict<Entry> {
+    const verdict = judge(err, entries, idOf);
+    const [first] = verdict.failed;
+    if (first === undefined || !verdict.areToBlame) return verdict;
+    const { collection, key } = idOf(first);
+    this.#warn({ collection, key, err }, "the store refuses the record of an actor, so its calls fail");
+    return verdict;
   }
 
   #fenced(writer: Writer, { collection, key }: RecordWrite): void {
@@ -254,31 +268,6 @@ export class StoreQueue {
   }
 }
 
-function nameOf({ collection, key }: RecordId): string {
-  return `${collection} ${key}`;
-}
-
 function sizeOf({ alarms, key, state }: RecordWrite): number {
   return alarms.reduce((sum, { name }) => sum + key.length + name.length, Buffer.byteLength(state ?? ""));
-}
-
-/** Undefined unless the store says that it has changed nothing, because some of these records are locked. */
-function lockedAmong(error: unknown, ids: readonly RecordId[]): ((id: RecordId) => boolean) | undefined {
-  // `defineStore` wraps an error that has no code.
-  const { cause, locked = Object(cause).locked } = Object(error) as { cause?: unknown; locked?: unknown };
-  const names = new Set(Array.isArray(locked) ? locked.map((id) => nameOf(Object(id))) : []);
-  const isLocked = (id: RecordId) => names.has(nameOf(id));
-  return ids.some(isLocked) ? isLocked : undefined;
-}
-
-function isTimeout(error: unknown): boolean {
-  return isDiscoveryError(error) && error.code === "TIMED_OUT";
-}
-
-/** What waits behind a request that has timed out fails with it. Otherwise the waits of a stalled store would add up. */
-function takeAfter<Entry>(error: unknown, waiting: Set<Entry>): Entry[] {
-  if (!isTimeout(error)) return [];
-  const entries = [...waiting];
-  waiting.clear();
-  return entries;
 }

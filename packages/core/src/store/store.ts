@@ -5,8 +5,8 @@
  * A *record* has an id, a version, a state and alarms. All strings are valid Unicode without U+0000, and are compared
  * exactly. A method rejects if the database refuses or does not respond; the caller then assumes either outcome.
  *
- * If `claim` or `commit` has changed nothing because something else keeps some of the records locked, its error can have
- * their ids as `locked`. Only their actors fail then, and the request is repeated for the others.
+ * If `claim` or `commit` has changed nothing because of some of its records, only their actors need fail. Its error then has
+ * `locked`, the ids that something else keeps locked; or `isRejected: true`, and the request is repeated in parts.
  */
 export interface Store extends Partial<AsyncDisposable> {
   /** Mechanism and place, such as `postgres(orders)`. Appears in logs and in `cluster.explain()`. */

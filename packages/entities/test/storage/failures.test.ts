@@ -280,6 +280,35 @@ describe("a store that is away", () => {
     expect(await addTo(7)).toEqual([3, 3, 3, "STORE_UNAVAILABLE", 3, 1, 1]);
   });
 
+  it("for the content of one record fails no other key of the same request, and that key is logged", async () => {
+    await using world = new StoredWorld();
+    const store = world.store.connect();
+    const check = (isBad: boolean) => {
+      if (isBad) throw Object.assign(new Error("against a constraint"), { isRejected: true });
+    };
+    const claim: Store["claim"] = async (ids) => check(ids.some(({ key }) => key === "k7")) ?? store.claim(ids);
+    const commit: Store["commit"] = async (writes) =>
+      check(writes.some(({ key }) => key === "k30")) ?? store.commit(writes);
+    const { boxes } = await world.add({ store: { name: "mine", claim, commit, due: store.due, keys: store.keys } });
+    const outcomes = await world.outcome(Promise.all(keysUpTo(50).map((key) => boxes.get(key).add().catch(codeOf))));
+    expect(outcomes).toEqual(Object.assign(Array(50).fill(1), { 7: "STORE_UNAVAILABLE", 30: "NOT_CONFIRMED" }));
+    expect(world.logged).toContainEqual(expect.objectContaining({ key: "k7" }));
+  });
+
+  it.each(["onPassivate", "onStop"] as const)(
+    "while a node leaves loses the writes of %s, and the node says so",
+    async (hook) => {
+      await using world = new StoredWorld();
+      const [first, second] = [await world.add(), await world.add()];
+      await world.outcome(first.boxes.get("a").add());
+      world[hook] = (storage) => storage.set("stopped", true);
+      world.store.fail();
+      await world.clock.settle(second.system.shutdown());
+      expect(await second.system.terminated).toMatchObject({ lostStates: 1 });
+      expect(world.logged).toContainEqual(expect.objectContaining({ message: "an actor failed while it stopped" }));
+    },
+  );
+
   it("does not keep a node from leaving", async () => {
     await using world = new StoredWorld();
     world.onPassivate = (storage) => storage.set("stopped", true);
