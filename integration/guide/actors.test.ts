@@ -1,12 +1,16 @@
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { afterAll, afterEach, describe, expect, it, vi } from "vitest";
 import { examplesIn } from "../../scripts/lib/examples.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
-// Runs the programs of the pages with three changes: any free port, no wait for a second node, and a shutdown at the end.
+// Runs the programs of the pages with four changes: any free port, no wait for a second node, a new database, and a
+// shutdown at the end.
 const START = 'const system = await ClusterSystem.start("shop");';
 const folder = join(REPOSITORY, ".cache/guide");
+const data = mkdtempSync(join(tmpdir(), "rollcall-guide-"));
+afterAll(() => rmSync(data, { recursive: true }));
 
 /** The programs on a page, each as the path of a module. */
 function programsOf(page: string): string[] {
@@ -20,7 +24,9 @@ function programsOf(page: string): string[] {
         '"shop"',
         '"shop", (settings) => { settings.node.port = 0; settings.leadership.minimumMembers = 1; }',
       );
-      writeFileSync(file, `${code.replace(START, anyPort)}\nawait system.shutdown();\n`);
+      const changed = code.replace(START, anyPort).replace('"shop.db"', JSON.stringify(join(data, "shop.db")));
+      const dispose = code.includes("const store =") ? "await store[Symbol.asyncDispose]();\n" : "";
+      writeFileSync(file, `${changed}\nawait system.shutdown();\n${dispose}`);
       return file;
     });
 }
