@@ -109,7 +109,8 @@ export class HttpTraffic {
       const check = (acceptedBefore: number, before: number) => {
         const now = performance.now();
         const accepted = traffic.reduce((sum, server) => sum + server.accepted, 0);
-        const isShort = now - before < SHORT_TURN_MS + SHORT_TURN_GROWTH * (now - begun);
+        // An overloaded process must not wait for the deadline, at which many connections may be waiting.
+        const isShort = now - before < SHORT_TURN_MS + SHORT_TURN_GROWTH * (now - begun) || now - begun > withinMs / 4;
         if ((accepted === acceptedBefore && isShort) || now - begun >= withinMs) {
           for (const server of servers) stopAccepting(server);
           resolve(accepted === acceptedBefore || acceptedBefore < 0);
