@@ -7,6 +7,9 @@ import type { SelfAnnouncement } from "./self-announcement.js";
 /** How long another node has to be listed at this address before each new announcement, in milliseconds. */
 const ANNOUNCE_AFTER_MS = [2_000, 8_000, 50_000];
 
+/** Maximum number of announcements for the sake of other nodes. */
+const MAX_TOLD = 16;
+
 const ADVICE =
   'set settings.node.host of each node to its own address, with "auto" or { subnet }, and give nodes on one machine different ports';
 
@@ -22,6 +25,8 @@ export class SharedAddress {
   #listing: Listing = [];
   /** The first two node ids that were listed at this address since this node was announced. */
   readonly #listedIds = new Set<string>();
+  /** The nodes that this one has displaced since it knows of the conflict. */
+  readonly #told: (string | undefined)[] = [];
   #rounds = 0;
   #timer: Timer | undefined;
   #found: AddressExplanation["shared"];
@@ -72,15 +77,23 @@ export class SharedAddress {
     return this.#listedIds.size > 1;
   }
 
+  /** A node that starts later has to be displaced too. It may miss the first listing with its own id, so twice. */
+  get #isOtherTold(): boolean {
+    return this.#told.length >= MAX_TOLD || this.#told.filter((id) => id === this.#other).length >= 2;
+  }
+
   #watch(): void {
-    if (this.#timer !== undefined || this.#found !== undefined || this.#announcement.state === "off") return;
+    if (this.#timer !== undefined || this.#isOtherTold || this.#announcement.state === "off") return;
     const { clock, random } = this.#parts;
     // With jitter, so that each of several nodes is listed for a while.
-    const delayMs = (ANNOUNCE_AFTER_MS[this.#isCertain ? 0 : this.#rounds] ?? 0) * (1 + random() / 2);
+    const delayMs =
+      (ANNOUNCE_AFTER_MS[this.#isCertain || this.#found !== undefined ? 0 : this.#rounds] ?? 0) * (1 + random() / 2);
     this.#timer = clock.schedule(delayMs, () => {
       this.#timer = undefined;
       if (this.#announcement.state === "announced") {
-        if (++this.#rounds === ANNOUNCE_AFTER_MS.length || this.#isCertain) this.#report();
+        const isDue = this.#found === undefined && (++this.#rounds === ANNOUNCE_AFTER_MS.length || this.#isCertain);
+        if (isDue) this.#report();
+        if (this.#found !== undefined) this.#told.push(this.#other);
         this.#announcement.repeat();
       }
       this.#watch();

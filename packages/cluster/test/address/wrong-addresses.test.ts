@@ -172,6 +172,22 @@ describe("another node id at the address of this node", () => {
     expect(node.cluster.explain().join.situation.message).toContain("settings.node.host");
   });
 
+  it("is also told to a node that comes after this one has reported it, but not without end", async () => {
+    await using world = new Simulation();
+    const discovery = inMemoryDiscovery();
+    const node = await start(world, 1, (settings) => void Object.assign(settings, { discovery }));
+    await world.clock.advance(1_000);
+    const late = { ...other, id: "00000000000000cd" };
+    const listed: unknown[] = [];
+    for (const announcement of [other, late, late, late]) {
+      await discovery.announce(announcement);
+      await world.clock.advance(3_500);
+      listed.push(discovery.listing[0]?.id);
+    }
+    const { id } = node.cluster.self;
+    expect(listed).toEqual([id, id, id, late.id]);
+  });
+
   it("is not reported if it is that of a crashed predecessor, even if that is listed first until it expires", async () => {
     await using world = new Simulation();
     const discovery = inMemoryDiscovery([other]);
