@@ -27,9 +27,9 @@ export function notifications(
 
   const listen = async (ask: Ask, session: Session) => {
     const { client } = session;
-    const [rows] = await ask("SELECT pg_backend_pid() AS pid WHERE NOT pg_is_in_recovery()");
+    const [result] = await ask("SELECT pg_backend_pid() AS pid WHERE NOT pg_is_in_recovery()");
     // Poolers give their clients process ids of their own.
-    if (!client.processID || Number(rows?.[0]?.pid) !== client.processID) return;
+    if (!client.processID || Number(result?.rows[0]?.pid) !== client.processID) return;
     const onNotification = (sent: { readonly channel: string; readonly payload?: string | undefined }) => {
       if (sent.channel === channel && sent.payload === payload) hints.push(undefined);
     };
@@ -58,6 +58,6 @@ function share(session: Session, subject: Subject): () => void {
     subjects.delete(subject);
     if ([...subjects].some(({ channel }) => channel === subject.channel)) return;
     // It fails if the client is closed, which has the same effect.
-    session.query(`UNLISTEN ${quoted(subject.channel)}`, new AbortController().signal).catch(() => {});
+    session.query(`UNLISTEN ${quoted(subject.channel)}`, new AbortController()).catch(() => {});
   };
 }

@@ -29,9 +29,9 @@ export function statementsOn(sessions: Sessions, server: Server): Run {
     const run = async (ask: Ask) => {
       const probe = `SELECT 1 WHERE row_security_active(${literal(table.sql)}::text);`;
       const results = await ask(`${settings} ${probe} ${withValues(text, [service, ...values])}`);
-      const [secured = [], rows = []] = results.slice(-2);
+      const [secured = [], rows = []] = results.slice(-2).map((result) => result.rows);
       if (secured.length > 0 && rows.length === 0) {
-        await checkPolicies(async (check) => (await ask(`${settings} ${check}`)).slice(-1), server, text);
+        await checkPolicies(async (check) => (await ask(`${settings} ${check}`)).at(-1)?.rows ?? [], server, text);
       }
       return rows;
     };
@@ -76,10 +76,14 @@ function withValues(text: string, values: readonly unknown[]): string {
  * @param text the statement that has found no rows
  * @throws Error if they do not let one of its commands through
  */
-async function checkPolicies(ask: Ask, { service, table }: Server, text: string): Promise<void> {
+async function checkPolicies(
+  ask: (text: string) => Promise<Row[]>,
+  { service, table }: Server,
+  text: string,
+): Promise<void> {
   const words = text.replace(/"[^"]*"/g, "").split(/\W+/);
   const commands = Object.entries(LETTERS).filter(([command]) => command === "SELECT" || words.includes(command));
-  const [policies = []] = await ask(`SELECT polcmd::text AS letter, polpermissive::text AS permissive,
+  const policies = await ask(`SELECT polcmd::text AS letter, polpermissive::text AS permissive,
       pg_get_expr(polqual, polrelid) AS "using", pg_get_expr(polwithcheck, polrelid) AS "check",
       EXISTS (SELECT FROM pg_depend JOIN pg_attribute ON (attrelid, attnum) = (refobjid, refobjsubid)
         WHERE (classid, objid, refobjid) = ('pg_policy'::regclass, policy.oid, polrelid)
@@ -100,7 +104,7 @@ async function checkPolicies(ask: Ask, { service, table }: Server, text: string)
     return `CASE WHEN ${allowed} THEN NULL ELSE '${command}' END`;
   });
   const sample = `json_build_object('service', ${literal(service)}::text, 'expires_at', now() + interval '1 second')`;
-  const [[{ refused } = {}] = []] = await ask(`SELECT concat_ws(', ', ${refusals.join(", ")}) AS refused
+  const [{ refused } = {}] = await ask(`SELECT concat_ws(', ', ${refusals.join(", ")}) AS refused
     FROM json_populate_record(NULL::${table.sql}, ${sample}) AS ${table.alias}`);
   if (refused) throw new Error(`No row-level security policy allows ${refused} on the rows of this service`);
 }

@@ -52,7 +52,7 @@ function ofPool(pool: Pool, timing: Timing): Sessions {
 /** Only `statement_timeout` ends its statements, because a request to cancel could hit one of the application. */
 function ofClient(client: Client & Session["client"], { timeoutMs }: Timing): Sessions {
   let last: Promise<unknown> = Promise.resolve();
-  const query: Session["query"] = (text, signal) => {
+  const query: Session["query"] = (text, { signal }) => {
     // The queue of the client itself is deprecated. `query_timeout` removes a statement from there.
     const response = last.then(() => {
       signal.throwIfAborted();

@@ -46,14 +46,17 @@ export function sessionsTo(server: Server, max: number): Sessions {
     idle.delete(connection);
     hangUp(connection.client);
   };
-  const connection = async (signal: AbortSignal) => {
+  const reuse = () => {
     // The newest one, so that a second connection becomes idle.
     const kept = [...idle].at(-1);
-    if (kept) {
-      idle.delete(kept);
-      kept.socket.ref().setTimeout(0);
-      return kept;
-    }
+    if (!kept) return undefined;
+    idle.delete(kept);
+    kept.socket.ref().setTimeout(0);
+    return kept;
+  };
+  const connection = async (signal: AbortSignal) => {
+    const kept = reuse();
+    if (kept) return kept;
     const opened = await open({ server, destination, sockets, Client: (await library).Client }, signal);
     opened.client.on("error", () => idle.has(opened) && close(opened));
     opened.socket.on("timeout", () => close(opened));
@@ -80,6 +83,11 @@ export function sessionsTo(server: Server, max: number): Sessions {
 
   return {
     uses: new Set(),
+    takeIdle() {
+      const kept = lent < max ? reuse() : undefined;
+      if (kept) lent++;
+      return kept && lend(kept);
+    },
     async connect(signal) {
       await takeTurn(signal);
       return connection(signal).then(lend, (error) => {

@@ -4,13 +4,19 @@ import type { Client } from "pg";
 
 export type Row = Record<string, unknown>;
 
+export interface Result {
+  readonly rows: Row[];
+  /** Of an `UPDATE`, the number of rows that it has changed. */
+  readonly rowCount: number | null;
+}
+
 /** A connection that is lent. */
 export interface Session {
   readonly client: Pick<Client, "off" | "on"> & { readonly processID?: number | null };
   /** Whether the application uses the connection at the same time. It is never closed. */
   readonly isShared?: boolean;
   /** Resolves with one result, or with one for each of several statements. */
-  query(text: string, signal: AbortSignal): Promise<unknown>;
+  query(text: string, use: Pick<AbortController, "signal">): Promise<unknown>;
   /** Gives the connection back for further use. */
   release(): void;
   /** Closes the connection. A statement that is still `running` is cancelled first. */
@@ -19,16 +25,18 @@ export interface Session {
 
 /** A pool of connections. */
 export interface Sessions {
-  /** The uses in progress, which {@link endSessions} aborts. */
-  readonly uses: Set<AbortController>;
+  /** The uses in progress, which {@link endSessions} gives up. */
+  readonly uses: Set<(reason: unknown) => void>;
+  /** A connection that is free now, if the pool can tell. */
+  takeIdle?(): Session | undefined;
   /** @param signal ends an attempt to connect */
   connect(signal: AbortSignal): Promise<Session>;
   /** Resolves when nothing that the adapter has opened is left. */
   end(): Promise<void>;
 }
 
-/** Runs statements with a timeout. Resolves with the rows of each one. */
-export type Ask = (text: string) => Promise<Row[][]>;
+/** Runs statements with a timeout. Resolves with the result of each one. */
+export type Ask = (text: string) => Promise<Result[]>;
 
 /** The timeout for each response. */
 export interface Timing {
@@ -42,64 +50,82 @@ export interface Timing {
  */
 export async function withSession<T>(
   sessions: Sessions,
-  timing: Timing,
+  { clock, timeoutMs }: Timing,
   parent: AbortSignal,
   act: (ask: Ask, session: Session) => Promise<T>,
 ): Promise<T> {
   parent.throwIfAborted();
+  // Node.js creates the signal when it is first read. A use of an idle connection never needs it.
   const use = new AbortController();
-  const abort = () => use.abort(parent.reason);
-  parent.addEventListener("abort", abort);
-  sessions.uses.add(use);
+  let isGivenUp = false;
+  let lent: Session | undefined;
+  let running: Promise<unknown> | undefined;
+  let interrupt: ((reason: unknown) => void) | undefined;
+  const discard = () => {
+    const session = lent;
+    lent = undefined;
+    session?.discard(running);
+  };
+  const giveUp = (reason: unknown) => {
+    isGivenUp = true;
+    use.abort(reason);
+    discard();
+    interrupt?.(reason);
+  };
+  const ask = (session: Session, text: string) =>
+    new Promise<Result[]>((resolve, reject) => {
+      if (isGivenUp) throw use.signal.reason;
+      running = session.query(text, use);
+      const timer = clock.schedule(timeoutMs, () => giveUp(new Error("Statement timeout")));
+      const end = () => {
+        running = interrupt = undefined;
+        timer.cancel();
+      };
+      interrupt = (reason) => {
+        end();
+        reject(reason);
+      };
+      running.then((results) => {
+        end();
+        resolve(Array.isArray(results) ? results : [results as Result]);
+      }, interrupt);
+    });
+  const borrow = async () => {
+    const session = sessions.takeIdle?.() ?? (await sessions.connect(use.signal));
+    if (isGivenUp) {
+      session.release();
+      throw use.signal.reason;
+    }
+    lent = session;
+    // Queries have the error, too. Without a listener, it would end the process.
+    session.client.on("error", discard);
+    try {
+      const result = await act((text) => ask(session, text), session);
+      lent?.release();
+      lent = undefined;
+      return result;
+    } finally {
+      discard();
+      session.client.off("error", discard);
+    }
+  };
+  // The statement leaves first, so that the server works while the rest is set up.
+  const result = borrow();
+  const onAbort = () => giveUp(parent.reason);
+  parent.addEventListener("abort", onAbort);
+  sessions.uses.add(giveUp);
   try {
-    return await borrow(await sessions.connect(use.signal), timing, use.signal, act);
+    return await result;
   } finally {
-    sessions.uses.delete(use);
-    parent.removeEventListener("abort", abort);
+    sessions.uses.delete(giveUp);
+    parent.removeEventListener("abort", onAbort);
   }
 }
 
 /** Gives up what is still in progress, and closes what the adapter has opened. */
 export function endSessions(sessions: Sessions): Promise<void> {
-  for (const use of sessions.uses) use.abort(new Error("The adapter has been disposed"));
+  for (const giveUp of sessions.uses) giveUp(new Error("The adapter has been disposed"));
   return sessions.end();
-}
-
-async function borrow<T>(
-  session: Session,
-  { clock, timeoutMs }: Timing,
-  signal: AbortSignal,
-  act: (ask: Ask, session: Session) => Promise<T>,
-): Promise<T> {
-  if (signal.aborted) session.release();
-  signal.throwIfAborted();
-  let isLent = true;
-  let running: Promise<unknown> | undefined;
-  const discard = () => {
-    if (isLent) session.discard(running);
-    isLent = false;
-  };
-  const ask: Ask = (text) =>
-    limited(clock, timeoutMs, signal, "Statement timeout", async (limit) => {
-      running = session.query(text, limit);
-      const results = await running.finally(() => {
-        running = undefined;
-      });
-      return [results as { rows: Row[] }].flat().map(({ rows }) => rows);
-    });
-  // Queries have the error, too. Without a listener, it would end the process.
-  session.client.on("error", discard);
-  signal.addEventListener("abort", discard);
-  try {
-    const result = await act(ask, session);
-    if (isLent) session.release();
-    isLent = false;
-    return result;
-  } finally {
-    discard();
-    signal.removeEventListener("abort", discard);
-    session.client.off("error", discard);
-  }
 }
 
 /**

@@ -25,7 +25,7 @@ const PLACES = "SELECT string_agg(place::text, ',') AS places FROM written";
 /** Statements for a transaction that has begun. They end it. */
 export interface Query {
   readonly text: string;
-  /** The number of statements after the one whose rows are the result. */
+  /** The number of statements after the one whose result counts. */
   readonly trailing: number;
   /** The same as one statement, for a connection that has run {@link preparation}. */
   readonly prepared?: string | undefined;
@@ -41,7 +41,7 @@ export function preparation({ states }: StoreTables): string {
   return `${`${DURABLE} ${BY_INDEX}`.replaceAll("LOCAL", "SESSION")} SET jit = off; SET plan_cache_mode = force_generic_plan;
     SET default_transaction_isolation = 'read committed';
     PREPARE rollcall_write (text, text, bigint, text) AS UPDATE ${states} SET version = version + 1, state = $4
-      WHERE collection = $1 AND key = $2 AND version = $3 RETURNING '0' AS places;
+      WHERE collection = $1 AND key = $2 AND version = $3;
     PREPARE rollcall_writes (${arrays}) AS WITH written AS (${update}) ${PLACES};`;
 }
 
@@ -62,7 +62,10 @@ export function claimQuery({ alarms, states }: StoreTables, ids: readonly Record
   return { text, trailing: 2 };
 }
 
-/** At most one row: `places` in `writes` of those that were applied, with commas, or null. */
+/**
+ * One row: `places` in `writes` of those that were applied, with commas, or null. A lone write may have no row but a count,
+ * which both sides handle faster.
+ */
 export function commitQuery(tables: StoreTables, writes: readonly RecordWrite[]): Query {
   const [first] = writes;
   if (first && writes.length === 1 && first.alarms.length === 0 && !first.isLast) return singleQuery(tables, first);
@@ -106,7 +109,7 @@ function singleQuery({ states }: StoreTables, { collection, key, state, version 
     state == null ? "NULL" : constant(state),
   ];
   const text = `${DURABLE} UPDATE ${states} SET version = version + 1${state === undefined ? "" : `, state = ${values[3]}`}
-    WHERE collection = ${values[0]} AND key = ${values[1]} AND version = ${values[2]} RETURNING '0' AS places; COMMIT`;
+    WHERE collection = ${values[0]} AND key = ${values[1]} AND version = ${values[2]}; COMMIT`;
   return {
     text,
     trailing: 1,

@@ -9,7 +9,7 @@ import {
 } from "@rollcall/core/store";
 import { sessionsOf } from "../connections/borrowed.js";
 import { sessionsTo } from "../connections/pool.js";
-import { endSessions, type Row } from "../connections/sessions.js";
+import { endSessions, type Result, type Row } from "../connections/sessions.js";
 import { REJECTED } from "../failures.js";
 import { type PostgresDiscoveryOptions, RULES } from "../options.js";
 import { type PostgresClient, serverOf } from "../server/server.js";
@@ -108,7 +108,7 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
   let lastListing: Promise<unknown> = Promise.resolve();
   /** Listings take turns, so that they leave connections for claims and commits. */
   const list = (signal: AbortSignal, query: Query) => {
-    const rows = lastListing.then(() => transact(signal, query));
+    const rows = lastListing.then(async () => (await transact(signal, query)).rows);
     // The caller has the error.
     lastListing = rows.catch(() => {});
     return rows;
@@ -121,16 +121,16 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
     timeoutMs: Math.max(timeoutMs, server.connectTimeoutMs * (server.destination?.hosts.length ?? 1)) + timeoutMs / 3,
     async claim(ids, { signal }) {
       const records: StoredRecord[] = [];
-      const rows = await change(ids, signal, claimQuery(tables, ids));
+      const { rows } = await change(ids, signal, claimQuery(tables, ids));
       for (const row of rows) records[Number(row.place)] = recordOf(row);
       // Without holes, so that a missing row is noticed.
       return [...records];
     },
     async commit(writes, { signal }) {
       // A commit is one transaction. So if a repeated one applies a write, the interrupted one has applied none.
-      const rows = await change(writes, signal, commitQuery(tables, writes), (again) => placesIn(again).length > 0);
+      const applied = await change(writes, signal, commitQuery(tables, writes), (again) => placesIn(again).length > 0);
       const results = writes.map((): WriteResult => "fenced");
-      for (const place of placesIn(rows)) results[place] = "ok";
+      for (const place of placesIn(applied)) results[place] = "ok";
       return results;
     },
     async due(query, { signal }) {
@@ -147,6 +147,7 @@ function recordOf({ alarms, state, version }: Row): StoredRecord {
   return { version: Number(version), state: state as string | null, alarms: JSON.parse(String(alarms ?? "[]")) };
 }
 
-function placesIn([row]: Row[]): number[] {
-  return row?.places ? String(row.places).split(",").map(Number) : [];
+function placesIn({ rowCount, rows: [row] }: Result): number[] {
+  if (row === undefined) return rowCount === 1 ? [0] : [];
+  return row.places ? String(row.places).split(",").map(Number) : [];
 }

@@ -1,4 +1,4 @@
-import { type Ask, type Row, type Session, type Sessions, withSession } from "../connections/sessions.js";
+import { type Ask, type Result, type Session, type Sessions, withSession } from "../connections/sessions.js";
 import { toPostgresError } from "../failures.js";
 import type { Server } from "../server/server.js";
 import { literal } from "../server/table.js";
@@ -16,11 +16,11 @@ const MAX_RETRIES = 32;
 const ENCODINGS = ["UTF8", "SQL_ASCII"];
 
 /**
- * Runs a query as one transaction, and returns its rows. Errors are DiscoveryErrors.
+ * Runs a query as one transaction, and returns its result. Errors are DiscoveryErrors.
  *
- * @param isProof says whether the rows of a repeated query prove that the interrupted one had no effect
+ * @param isProof says whether the result of a repeated query proves that the interrupted one had no effect
  */
-export type Transact = (signal: AbortSignal, query: Query, isProof?: (rows: Row[]) => boolean) => Promise<Row[]>;
+export type Transact = (signal: AbortSignal, query: Query, isProof?: (result: Result) => boolean) => Promise<Result>;
 
 /** Checks the database before the first query, and creates missing tables unless the options forbid that. */
 export function transactionsOn(sessions: Sessions, server: Server, tables: StoreTables): Transact {
@@ -31,15 +31,15 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
 
   /** Only a connection of its own keeps settings and plans. A pooler gives its clients process ids that it makes up. */
   const prepare = async (ask: Ask, { client }: Session) => {
-    const [[row] = []] = await ask("SELECT pg_backend_pid()::text AS id");
-    const holds = row?.id === String(client.processID);
+    const [result] = await ask("SELECT pg_backend_pid()::text AS id");
+    const holds = result?.rows[0]?.id === String(client.processID);
     if (holds) await ask(`${settingsOf(server, "SESSION")} ${lockTimeoutOf(server, "SESSION")} ${preparation(tables)}`);
     isDirect.set(client, holds);
   };
 
   const check = async (ask: Ask) => {
     const results = await ask(`${begin} ${inspection(tables)}; COMMIT`);
-    const rows = results.at(-2) ?? [];
+    const rows = results.at(-2)?.rows ?? [];
     const encoding = String(rows[0]?.encoding);
     if (!ENCODINGS.includes(encoding)) throw new Error(`The encoding of the database is ${encoding}`);
     const hidden = rows.find(({ problem }) => problem === "hidden")?.name;
@@ -57,16 +57,16 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
     let interruption: unknown;
     for (let retries = 0; ; retries++) {
       let isConnected = false;
-      let rows: Row[];
+      let result: Result;
       try {
-        rows = await withSession(sessions, server, signal, async (ask, session) => {
+        result = await withSession(sessions, server, signal, async (ask, session) => {
           isConnected = true;
           if (!isChecked) await check(ask);
           if (prepared !== undefined && server.client === undefined) {
             if (!isDirect.has(session.client)) await prepare(ask, session);
-            if (isDirect.get(session.client)) return (await ask(prepared))[0] ?? [];
+            if (isDirect.get(session.client)) return (await ask(prepared))[0] as Result;
           }
-          return (await ask(`${begin} ${text}`)).at(-1 - trailing) ?? [];
+          return (await ask(`${begin} ${text}`)).at(-1 - trailing) as Result;
         });
       } catch (error) {
         const { code = "", message } = Object(error) as { code?: string; message?: string };
@@ -78,8 +78,8 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
         // The lock may be that of the interrupted query, whose outcome is unknown.
         throw toPostgresError(code === LOCK_TIMEOUT ? (interruption ?? error) : error, server);
       }
-      if (interruption && isProof?.(rows) === false) throw toPostgresError(interruption, server);
-      return rows;
+      if (interruption && isProof?.(result) === false) throw toPostgresError(interruption, server);
+      return result;
     }
   };
 }

@@ -71,9 +71,11 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
       if (disposed) throw isDisposed();
       parent?.throwIfAborted();
       const controller = new AbortController();
+      let cancel: (() => void) | undefined;
+      let leave: typeof cancel;
       const end = () => {
         inFlight.delete(abort);
-        cancel();
+        cancel?.();
         leave?.();
       };
       const abort = (reason: unknown) => {
@@ -81,18 +83,19 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
         reject(reason);
         controller.abort(reason);
       };
+      inFlight.add(abort);
+      // The request leaves first, so that the database works while the rest is set up.
+      detached(() => ask(method, input, controller.signal))
+        .then(resolve, (error) => reject(toDiscoveryError(error, name)))
+        .then(end);
       const timeOut = () => abort(timedOut(name, method, timeoutMs));
       const dueAt = clock.now() + timeoutMs;
-      let cancel = after(clock, timeoutMs, () => {
+      cancel = after(clock, timeoutMs, () => {
         // If the event loop was blocked, the response may be waiting to be read.
         if (clock.now() - dueAt > timeoutMs / 20) cancel = after(clock, timeoutMs / 4, timeOut);
         else timeOut();
       });
-      const leave = parent && onAbort(parent, () => abort(parent.reason));
-      inFlight.add(abort);
-      detached(() => ask(method, input, controller.signal))
-        .then(resolve, (error) => reject(toDiscoveryError(error, name)))
-        .then(end);
+      leave = parent && onAbort(parent, () => abort(parent.reason));
     });
 
   return {
