@@ -7,7 +7,7 @@ import type { ActorId, CallOptions, Calls } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
 import { type CallContext, CallerContext, checkContext } from "../interception/call-context.js";
 import type { Interception } from "../interception/interception.js";
-import type { OutputScope } from "../interception/output-scope.js";
+import { enterScope, type OutputScope } from "../interception/output-scope.js";
 import { checkSize } from "../values/check-size.js";
 import { copyValue } from "../values/value-codec.js";
 import { wholeBytes } from "../wire/outgoing.js";
@@ -117,10 +117,11 @@ export class LocalCalls implements Calls, CallSender, Work {
     this.#isStopped = true;
   }
 
-  /** Runs a call in the context that is current. */
+  /** Runs a call. The current context has to be its own. */
   handle(call: LocalCall, actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown {
     const { handling, self } = this.#context;
-    return handleCall(handling, self, call, actor, table, name, scope);
+    if (scope !== undefined) enterScope(scope);
+    return handleCall(handling, self, call, actor, table, name);
   }
 
   work(steps: number): number {

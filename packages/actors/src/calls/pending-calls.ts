@@ -8,15 +8,36 @@ import { type CallDetails, unsent } from "./call-errors.js";
 import { NumberedCalls } from "./numbered-calls.js";
 import type { OutgoingTotals } from "./outgoing-totals.js";
 
-/** A call that waits for its answer. */
-export interface PendingCall extends CallDetails {
+/**
+ * A call that waits for its answer. Not an object literal: after one burst of slow calls, V8 would create all later ones
+ * in the old generation, where they keep their promises and results from being collected.
+ */
+export class PendingCall implements CallDetails {
   readonly number: number;
+  readonly to: ActorId;
+  readonly method: string;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
   /** When calls without options expire. Shared by those of one turn, because reading the clock is expensive. */
   readonly turn: { readonly expiresAt: number };
   /** Removes the timer and the abort listener of the call's options. Undefined for most calls. */
   release: (() => void) | undefined;
+
+  constructor(
+    number: number,
+    to: ActorId,
+    method: string,
+    resolve: PendingCall["resolve"],
+    reject: PendingCall["reject"],
+    turn: PendingCall["turn"],
+  ) {
+    this.number = number;
+    this.to = to;
+    this.method = method;
+    this.resolve = resolve;
+    this.reject = reject;
+    this.turn = turn;
+  }
 }
 
 export interface PendingCallsContext extends Pick<ActorRuntimeContext, "clock" | "turns"> {
@@ -75,7 +96,7 @@ export class PendingCalls {
     totals.calls++;
     this.#turn ??= { expiresAt: clock.now() + settings.callTimeoutMs };
     const number = this.#calls.last + 1;
-    const call: PendingCall = { number, to, method, resolve, reject, turn: this.#turn, release: undefined };
+    const call = new PendingCall(number, to, method, resolve, reject, this.#turn);
     this.#calls.add(call);
     if (options === undefined) this.#timer ??= clock.schedule(settings.callTimeoutMs, this.#expireSoon);
     else call.release = this.#arm(call, options.timeoutMs ?? settings.callTimeoutMs, options.signal);

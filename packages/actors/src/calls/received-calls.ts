@@ -51,7 +51,8 @@ export class RemoteCall implements Delivery {
 
   invoke(actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown {
     const { handling, peer } = this.#answers;
-    return handleCall(handling, peer, this, actor, table, name, scope);
+    if (scope === undefined) return handleCall(handling, peer, this, actor, table, name);
+    return inScope(scope, handleCall, handling, peer, this, actor, table, name);
   }
 
   get signal(): AbortSignal {
@@ -186,9 +187,7 @@ export function handleCall(
   actor: Behaviour,
   table: MethodTable,
   name: string,
-  scope: OutputScope | undefined,
 ): unknown {
-  if (scope !== undefined) return inScope(scope, handleCall, handling, peer, call, actor, table, name, undefined);
   const { args, method } = call;
   const invoke = table.streams?.has(method) === true ? invokeGenerator : invokeMethod;
   if (!handling.isActive) return adopt(invoke(actor, table, method, args));

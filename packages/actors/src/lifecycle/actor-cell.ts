@@ -22,6 +22,11 @@ export interface CellOwner {
   readonly passOn: (cell: ActorCell, waiting: readonly Delivery[]) => readonly Delivery[];
 }
 
+/** A stop that was requested. */
+interface Stopping extends PromiseWithResolvers<void> {
+  hasEnded?: boolean;
+}
+
 /** Maximum size of the calls that wait although the actor is not busy, in bytes. The rest stays with its sender. */
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;
 
@@ -48,8 +53,7 @@ export class ActorCell implements Work {
   /** The fencing token, as soon as the actor has read it. */
   fence: number | undefined;
   hasStoppedItself = false;
-  /** Only declared, so that actors without one have no such field. */
-  declare storage: CellStorage | undefined;
+  storage: CellStorage | undefined;
   /** The method or hook that started last. */
   current = "";
   /** The turn of the event loop in which the last call started. */
@@ -57,8 +61,7 @@ export class ActorCell implements Work {
   /** Whether a hook runs. Nothing else runs at the same time, even if the actor is reentrant. */
   #isHookRunning = false;
   #isScheduled = false;
-  #stopping: Promise<void> | undefined;
-  #stop: (() => void) | undefined;
+  #stopping: Stopping | undefined;
   #cause: unknown;
   #stopped = false;
   #watchers: Set<TerminationListener> | undefined;
@@ -110,7 +113,7 @@ export class ActorCell implements Work {
 
   /** Whether it has stopped, or was abandoned. */
   get hasEnded(): boolean {
-    return this.#stopping !== undefined && this.#stop === undefined;
+    return this.#stopping?.hasEnded === true;
   }
 
   /** What keeps calls waiting, as a sentence. Undefined if the actor is not busy. */
@@ -183,11 +186,10 @@ export class ActorCell implements Work {
 
   /** Refuses new calls, handles those that wait, ends the streams, and stops. Resolves like {@link stop}. */
   drain(): Promise<void> {
-    this.#stopping ??= new Promise((resolve) => {
-      this.#stop = resolve;
-    });
+    this.#stopping ??= Promise.withResolvers<void>();
+    const { promise } = this.#stopping;
     this.#proceed();
-    return this.#stopping;
+    return promise;
   }
 
   /**
@@ -209,8 +211,8 @@ export class ActorCell implements Work {
 
   /** Takes a stop back. Only for `onStop`, which the next stop calls again. */
   resume(): void {
-    this.#stop?.();
-    this.#stopping = this.#stop = undefined;
+    this.#stopping?.resolve();
+    this.#stopping = undefined;
     this.#stopped = false;
   }
 
@@ -401,12 +403,12 @@ export class ActorCell implements Work {
   }
 
   #finish(error?: unknown): void {
-    const resolve = this.#stop;
-    if (resolve === undefined) return;
-    this.#stop = undefined;
+    const stopping = this.#stopping;
+    if (stopping === undefined || stopping.hasEnded) return;
+    stopping.hasEnded = true;
     this.#owner.onStopped(this, error);
     this.#owner.turns.each([...(this.#watchers ?? [])], (watcher) => watcher("stopped"));
-    resolve();
+    stopping.resolve();
   }
 
   /** @param onError is called before any call can begin */
