@@ -34,7 +34,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: STORE_RULES.durable,
     fault: "the values of a stream do not wait for the commit",
     file: `${STORAGE}/stored-instance.ts`,
-    edits: [["if (this.gate.isOpen()) return value;", "return value;"]],
+    edits: [["if (this.isOpen()) return value;", "return value;"]],
   },
   {
     invariant: STORE_RULES.durable,
@@ -76,7 +76,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: STORE_RULES.writable,
     fault: "an instance keeps running after a failed commit",
     file: `${STORAGE}/output-gate.ts`,
-    edits: [["this.#owner.drop();", ""]],
+    edits: [["this.drop();", ""]],
   },
   {
     invariant: STORE_RULES.jobOnce,

@@ -2,7 +2,6 @@ import { isStoreRefusal, Refusal } from "../actor-error.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { MOVING_HOOKS, type SlowHooks } from "../lifecycle/slow-hooks.js";
-import type { OutputGate } from "../storage/output-gate.js";
 import type { StoredInstance } from "../storage/stored-instance.js";
 import type { SlotStates } from "./slot-states.js";
 import type { OwnershipProtocol, SlotType } from "./slot-type.js";
@@ -123,25 +122,25 @@ export class Resident {
 
   async stop(instance: ResidentHooks, onStop: ResidentHooks["onStop"]): Promise<void> {
     const { host, states } = this.#slot;
-    const gate = this.stored?.gate;
+    const { stored } = this;
     // No hook has run if the state could not be loaded.
-    if (gate === undefined && host.type.storage?.store !== undefined) return;
+    if (stored === undefined && host.type.storage?.store !== undefined) return;
     host.hooks.began(this);
     let goesOn = false;
     try {
-      if (!this.holdsState || this.cell.hasEnded || gate?.failure !== undefined) return;
+      if (!this.holdsState || this.cell.hasEnded || stored?.failure !== undefined) return;
       const state = await this.#run(() => instance.onPassivate?.());
       if (this.cell.hasEnded) return;
       states.set(this.name, state);
       this.holdsState = false;
     } catch (error) {
       // After a failed commit, the fields of the instance may contain what it did not store.
-      goesOn = gate?.failure === undefined && goOn(this, this.#slot, error);
+      goesOn = stored?.failure === undefined && goOn(this, this.#slot, error);
       if (!goesOn) throw error;
     } finally {
       try {
         if (!goesOn)
-          await (gate === undefined ? onStop?.call(instance) : this.#finish(gate, () => onStop?.call(instance)));
+          await (stored === undefined ? onStop?.call(instance) : this.#finish(stored, () => onStop?.call(instance)));
       } finally {
         host.hooks.ended(this);
       }
@@ -164,9 +163,9 @@ export class Resident {
     );
   }
 
-  async #finish(gate: OutputGate, onStop: () => unknown): Promise<void> {
+  async #finish(stored: StoredInstance, onStop: () => unknown): Promise<void> {
     try {
-      await gate.finish(onStop);
+      await stored.finish(onStop);
     } catch (error) {
       // A node that leaves counts what `onStop` could not store as a lost state.
       this.holdsState ||= isStoreRefusal(error);
@@ -175,7 +174,7 @@ export class Resident {
   }
 
   #run(hook: () => unknown): unknown {
-    return this.stored === undefined ? hook() : this.stored.gate.run(hook);
+    return this.stored === undefined ? hook() : this.stored.run(hook);
   }
 }
 

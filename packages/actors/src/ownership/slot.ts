@@ -145,7 +145,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
       this.failed(name, new ActorError("ACTOR_STOPPED", `${name} stopped itself before it handled a call.`));
     }
     this.residents.delete(name);
-    resident.stored?.gate.end();
+    resident.stored?.end();
     this.host.running--;
     if (resident.holdsState) services.handover.lose(1);
     if (resident.cell.fence !== undefined && (!resident.isPassivating || resident.cell.hasStoppedItself)) {

@@ -94,7 +94,7 @@ export class TypeAlarms {
   /** An instance has loaded its alarms. Those that keep failing continue their backoff. */
   loaded(instance: StoredInstance): void {
     for (const [name, { at, failures, nextAt }] of this.#failing.get(instance.name) ?? []) {
-      const alarm = instance.gate.contents.alarms.get(name);
+      const alarm = instance.contents.alarms.get(name);
       if (alarm?.at === at) Object.assign(alarm, { failures, nextAt });
     }
     this.changed(instance);
@@ -119,8 +119,8 @@ export class TypeAlarms {
     this.#context.node.alarms.delete(this);
   }
 
-  #noteFailing({ gate, name }: StoredInstance): void {
-    const failing = [...gate.contents.alarms].filter(([, { failures }]) => failures > 0);
+  #noteFailing({ contents, name }: StoredInstance): void {
+    const failing = [...contents.alarms].filter(([, { failures }]) => failures > 0);
     if (failing.length === 0) this.#failing.delete(name);
     else this.#failing.set(name, failing);
   }
@@ -207,7 +207,7 @@ export class TypeAlarms {
         const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report));
         const fired = await firing.finally(() => this.#slow.ended(name));
         // The store may have an alarm that this instance does not know.
-        if (fired === undefined) running.gate.verify();
+        if (fired === undefined) running.verify();
         return fired;
       },
       succeed: (fired) => {
@@ -221,7 +221,7 @@ export class TypeAlarms {
           services.node.logger.error({ ...type.about(name), err: error }, "cannot start an actor");
         if (hasThrown || code !== "ACTOR_STOPPED" || (error as Error).cause !== undefined) this.#failed++;
         const isPassing = PASSING.has(startFailure(error) ?? "");
-        if (hasThrown && instance?.gate.failure === undefined) done({ next: instance?.nextAlarm });
+        if (hasThrown && instance?.failure === undefined) done({ next: instance?.nextAlarm });
         else done({ retryWithinMs: isPassing ? LIST_AGAIN_MS * 2 : LAST_RETRY_MS });
       },
     };

@@ -67,7 +67,7 @@ export class TypeStorage implements StoredType {
       throw new Refusal("UNDECODABLE", `${name} cannot start: ${this.problem}.`, { actor: name, cause });
     }
     this.problem = undefined;
-    if (cell.hasEnded) instance.gate.end();
+    if (cell.hasEnded) instance.end();
     else this.alarms.loaded(instance);
     return instance;
   }
@@ -84,8 +84,8 @@ export class TypeStorage implements StoredType {
   }
 
   alarmsChanged(instance: StoredInstance): void {
-    const { gate, name, shard } = instance;
-    if (this.queue === undefined) this.#slots[shard]?.states.alarms.set(name, gate.contents.sealedAlarms);
+    const { contents, name, shard } = instance;
+    if (this.queue === undefined) this.#slots[shard]?.states.alarms.set(name, contents.sealedAlarms);
     this.alarms.changed(instance);
   }
 
@@ -98,7 +98,7 @@ export class TypeStorage implements StoredType {
   stop(): void {
     this.alarms.stop();
     if (this.queue === undefined) return;
-    for (const { residents } of this.#slots) for (const { stored } of residents.values()) stored?.gate.end();
+    for (const { residents } of this.#slots) for (const { stored } of residents.values()) stored?.end();
   }
 
   async #claim(name: string, id: RecordId): Promise<StoredRecord> {

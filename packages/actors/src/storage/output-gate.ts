@@ -7,19 +7,6 @@ import { snapshot } from "../values/snapshot.js";
 import type { Contents } from "./contents.js";
 import type { StoreQueue, Writer } from "./store-queue.js";
 
-/** The actor of a gate. */
-export interface GateOwner {
-  readonly name: string;
-  /** Undefined without a store. Then a write counts as durable as soon as it is sealed. */
-  readonly queue: StoreQueue | undefined;
-  readonly id: RecordId;
-  readonly shard: number;
-  /** A write that has changed alarms is durable. */
-  alarmsChanged(): void;
-  /** The instance has to stop, because it may differ from its record. */
-  drop(): void;
-}
-
 /** Something that leaves the actor when the writes before it are durable. */
 interface Output {
   release(): void;
@@ -80,15 +67,19 @@ export class Turn implements CallEnd, OutputScope {
 }
 
 /** Commits the writes of one instance, and holds all that leaves it until they are durable, in order. */
-export class OutputGate implements Writer {
+export abstract class OutputGate implements Writer {
+  abstract readonly name: string;
+  /** Undefined without a store. Then a write counts as durable as soon as it is sealed. */
+  abstract readonly queue: StoreQueue | undefined;
+  /** Saves calls that only read a look at the contents, which are rarely in the processor's cache. */
+  #isKnownOpen = false;
+  readonly id: RecordId;
+  readonly shard: number;
   readonly contents: Contents;
   hasEnded = false;
-  readonly #owner: GateOwner;
   #version: number;
   #failure: Refusal | undefined;
   #isClosed = false;
-  /** Saves calls that only read a look at the contents, which are rarely in the processor's cache. */
-  #isKnownOpen = false;
   /** The call that has written the draft. */
   #author: Turn | undefined;
   /** Whether a write has to follow the one in flight, and whether it has to include the draft. */
@@ -101,16 +92,22 @@ export class OutputGate implements Writer {
   #next: Output[] = [];
   #inFlight: { readonly outputs: Output[]; readonly hasAlarms: boolean } | undefined;
 
-  constructor(owner: GateOwner, contents: Contents, version: number) {
-    this.#owner = owner;
+  constructor(id: RecordId, shard: number, contents: Contents, version: number) {
+    this.id = id;
+    this.shard = shard;
     this.contents = contents;
     this.#version = version;
   }
 
+  /** A write that has changed alarms is durable. */
+  protected abstract alarmsChanged(): void;
+  /** The instance has to stop, because it may differ from its record. */
+  protected abstract drop(): void;
+
   /** Why the instance can neither write nor send any more. */
   get failure(): Refusal | undefined {
     if (!this.#isClosed) return undefined;
-    const { name } = this.#owner;
+    const { name } = this;
     this.#failure ??= new Refusal("NOT_CONFIRMED", `${name} has stopped, so its storage takes no more writes.`, {
       actor: name,
     });
@@ -124,7 +121,7 @@ export class OutputGate implements Writer {
 
   /** Whether all that the actor has written is durable, and nothing waits. */
   isOpen(): boolean {
-    if (this.#isClosed || this.#isKnownOpen) return !this.#isClosed;
+    if (this.#isKnownOpen || this.#isClosed) return this.#isKnownOpen;
     const isClean = !this.#isDirty && this.#inFlight === undefined && !this.contents.hasDraft();
     this.#isKnownOpen = isClean && this.#next.length === 0;
     return this.#isKnownOpen;
@@ -153,13 +150,13 @@ export class OutputGate implements Writer {
     this.#isDraftAwaited = false;
     const undone = this.#next.filter(({ isDrafted }) => isDrafted);
     this.#next = this.#next.filter(({ isDrafted }) => !isDrafted);
-    const why = `${this.#owner.name} has thrown an error, so its writes were undone and what followed them was not sent.`;
+    const why = `${this.name} has thrown an error, so its writes were undone and what followed them was not sent.`;
     this.#settle(undone, new Refusal("NOT_CONFIRMED", why));
   }
 
   /** @param turn the call that goes on. Its draft is sealed late, so that its writes up to the next `await` stay together */
   hold(output: Output, turn?: Turn): void {
-    const { queue } = this.#owner;
+    const { queue } = this;
     const isAuthor = turn?.isOver === false && turn === this.#author;
     output.isDrafted = queue !== undefined && isAuthor && this.contents.hasDraft();
     if (this.failure === undefined && !output.isDrafted) this.#seal();
@@ -192,10 +189,10 @@ export class OutputGate implements Writer {
 
   /** Makes the next output wait until the store has confirmed that no other instance has loaded the record. */
   verify(): void {
-    if (this.failure !== undefined || this.#owner.queue === undefined) return;
+    if (this.failure !== undefined || this.queue === undefined) return;
     this.#isDirty = true;
     this.#isKnownOpen = false;
-    this.#owner.queue.write(this);
+    this.queue.write(this);
   }
 
   /** Runs the last hook. Resolves when an empty record is removed. Rejects if the hook throws, or its writes fail. */
@@ -206,10 +203,11 @@ export class OutputGate implements Writer {
     const unlessTold = (error: unknown) => (error === this.failure ? undefined : Promise.reject(error));
     await this.run(hook).catch((error) => (this.#changes > changes ? Promise.reject(error) : unlessTold(error)));
     // While the store is away, the removal would only delay a move.
-    this.#isLast = contents.values.size + contents.alarms.size === 0 && this.#owner.queue?.problem === undefined;
+    this.#isLast = contents.values.size + contents.alarms.size === 0 && this.queue?.problem === undefined;
     if (this.#isLast) this.verify();
     const flushed = this.flush();
     this.#isClosed = true;
+    this.#isKnownOpen = false;
     await flushed.catch(unlessTold);
   }
 
@@ -231,7 +229,7 @@ export class OutputGate implements Writer {
     if (!this.#isDirty) return void this.#settle(outputs);
     this.#isDirty = false;
     const { alarms, state } = this.contents.takeChanges();
-    const { id, shard } = this.#owner;
+    const { id, shard } = this;
     this.#inFlight = { outputs, hasAlarms: alarms.length > 0 };
     return {
       collection: id.collection,
@@ -248,21 +246,21 @@ export class OutputGate implements Writer {
     const written = this.#inFlight;
     if (written === undefined) return;
     this.#version++;
-    if (written.hasAlarms) this.#owner.alarmsChanged();
+    if (written.hasAlarms) this.alarmsChanged();
     // What an output causes at once, such as a listener's message, joins the list and keeps the order.
     while (written.outputs.length > 0) this.#settle(written.outputs.splice(0));
     this.#inFlight = undefined;
-    if (this.#isDirty || this.#next.length > 0) this.#owner.queue?.write(this);
+    if (this.#isDirty || this.#next.length > 0) this.queue?.write(this);
   }
 
   notWritten(why: string): void {
     if (this.hasEnded) return;
-    const { name } = this.#owner;
+    const { name } = this;
     const message = `The writes of ${name} were not confirmed; ${why.replace(/\.$/, "")}.`;
     this.#failure = new Refusal("NOT_CONFIRMED", message, { actor: name });
     this.#close();
     this.#isDropped = true;
-    this.#owner.drop();
+    this.drop();
   }
 
   #current(): Turn | undefined {
@@ -276,13 +274,14 @@ export class OutputGate implements Writer {
     this.#author = undefined;
     if (this.#isDraftAwaited) for (const output of this.#next) output.isDrafted = false;
     this.#isDraftAwaited = false;
-    if (this.#owner.queue !== undefined) this.verify();
-    else if (this.contents.takeChanges().alarms.length > 0) this.#owner.alarmsChanged();
+    if (this.queue !== undefined) this.verify();
+    else if (this.contents.takeChanges().alarms.length > 0) this.alarmsChanged();
   }
 
   #close(): void {
     const outputs = [...(this.#inFlight?.outputs.splice(0) ?? []), ...this.#next.splice(0)];
     this.#isClosed = true;
+    this.#isKnownOpen = false;
     this.#inFlight = undefined;
     this.#isDirty = this.#isDraftAwaited = false;
     if (outputs.length > 0) this.#settle(outputs, this.failure);
@@ -290,7 +289,7 @@ export class OutputGate implements Writer {
 
   #settle(outputs: readonly Output[], failure?: Refusal): void {
     for (const output of outputs) {
-      (this.#owner.queue as StoreQueue).waiting--;
+      (this.queue as StoreQueue).waiting--;
       if (failure === undefined) output.release();
       else output.fail(failure);
     }

@@ -3,7 +3,7 @@ import { ActorError, Refusal } from "../actor-error.js";
 import type { ActorStorage, TypedStorage } from "../definition/actor-storage.js";
 import type { WireContext } from "../definition/wire-types.js";
 import { fromStored, type Stored, toStored } from "../values/stored-values.js";
-import { type StoredValue, storedValue } from "./contents.js";
+import { storedValue } from "./contents.js";
 import type { InstanceAlarms, Writable } from "./instance-alarms.js";
 import type { StoreQueue } from "./store-queue.js";
 
@@ -21,16 +21,17 @@ export interface StorageRules {
 
 /** `this.context.storage`. Checks what the program passes, and converts values. */
 export class StorageHandle implements ActorStorage {
-  readonly #gate: Writable;
-  readonly #values: ReadonlyMap<string, StoredValue>;
-  readonly #alarms: InstanceAlarms;
+  /** The value that was read last, until the next write. Finding it in the contents misses the processor's cache. */
+  #lastName: string | undefined;
+  #last: Stored | undefined;
   readonly #rules: StorageRules;
+  readonly #gate: Writable;
+  readonly #alarms: InstanceAlarms;
   readonly #actor: string;
   readonly #hasOnAlarm: boolean;
 
   constructor(gate: Writable, alarms: InstanceAlarms, rules: StorageRules, actor: string, hasOnAlarm: boolean) {
     this.#gate = gate;
-    this.#values = gate.contents.values;
     this.#alarms = alarms;
     this.#rules = rules;
     this.#actor = actor;
@@ -38,10 +39,10 @@ export class StorageHandle implements ActorStorage {
   }
 
   get<Value>(name: string): Value | undefined {
-    const value = this.#values.get(name);
-    if (value === undefined) return void checkName(name);
+    const stored = this.#last !== undefined && name === this.#lastName ? this.#last : this.#find(name);
+    if (stored === undefined) return void checkName(name);
     try {
-      return fromStored(this.#rules.wire, value.stored) as Value;
+      return fromStored(this.#rules.wire, stored) as Value;
     } catch (cause) {
       if (this.#rules.queue !== undefined) this.#rules.queue.refusals.unreadable++;
       const message = `The value ${JSON.stringify(name)} of ${this.#actor} cannot be read: ${describeThrown(cause)}.`;
@@ -65,24 +66,24 @@ export class StorageHandle implements ActorStorage {
       const size = `With ${JSON.stringify(name)}, the values of ${this.#actor} would have ${bytes} bytes`;
       throw this.#tooLarge(`${size}, and maxStorageBytes allows ${maxBytes}. Keep less in one actor, or raise it.`);
     }
-    this.#gate.write(() => contents.putValue(name, value));
+    this.#write(() => contents.putValue(name, value));
   }
 
   delete(name: string): boolean {
     const { contents } = this.#gate;
     checkName(name);
     if (!contents.values.has(name)) return false;
-    this.#gate.write(() => contents.putValue(name, undefined));
+    this.#write(() => contents.putValue(name, undefined));
     return true;
   }
 
   names(): string[] {
-    return [...this.#values.keys()].sort();
+    return [...this.#gate.contents.values.keys()].sort();
   }
 
   clear(): void {
     const { contents } = this.#gate;
-    this.#gate.write(() => {
+    this.#write(() => {
       for (const name of [...contents.values.keys()]) contents.putValue(name, undefined);
     });
     for (const name of [...contents.alarms.keys()]) this.#alarms.put(name, undefined);
@@ -119,6 +120,20 @@ export class StorageHandle implements ActorStorage {
 
   as<Values extends object>(): TypedStorage<Values> {
     return this as unknown as TypedStorage<Values>;
+  }
+
+  #find(name: string): Stored | undefined {
+    const { contents } = this.#gate;
+    const stored = contents.values.get(name)?.stored;
+    this.#lastName = name;
+    // A draft may still be undone.
+    this.#last = contents.hasDraft() ? undefined : stored;
+    return stored;
+  }
+
+  #write(change: () => void): void {
+    this.#last = undefined;
+    this.#gate.write(change);
   }
 
   #encode(name: string, value: unknown): Stored {

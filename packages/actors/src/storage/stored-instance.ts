@@ -10,7 +10,7 @@ import type { Waking } from "./alarm-timers.js";
 import { Contents } from "./contents.js";
 import { type AlarmHook, InstanceAlarms } from "./instance-alarms.js";
 import type { NodeStorage } from "./node-storage.js";
-import { type GateOwner, OutputGate, Turn } from "./output-gate.js";
+import { OutputGate, Turn } from "./output-gate.js";
 import { StorageHandle, type StorageRules } from "./storage-handle.js";
 import type { StoreQueue } from "./store-queue.js";
 
@@ -28,27 +28,22 @@ export interface StoredType extends StorageRules {
 }
 
 /** The storage of one running singleton or entity, as its cell, its hooks and its alarms use it. */
-export class StoredInstance implements CellStorage, GateOwner {
-  readonly id: RecordId;
-  readonly shard: number;
-  readonly gate: OutputGate;
-  readonly alarms: InstanceAlarms;
-  readonly handle: ActorStorage;
-  readonly cell: ActorCell;
+export class StoredInstance extends OutputGate implements CellStorage {
   readonly #type: StoredType;
   /** `NodeStorage.doubts` when the store last confirmed this instance. */
   #doubts: number;
+  readonly handle: ActorStorage;
+  readonly alarms: InstanceAlarms;
+  readonly cell: ActorCell;
 
   /** @throws Error if the state cannot be read */
   constructor(type: StoredType, cell: ActorCell, actor: AlarmHook, id: RecordId, shard: number, record: StoredRecord) {
-    this.id = id;
-    this.shard = shard;
+    super(id, shard, new Contents(record, type.migrations.length), record.version);
     this.cell = cell;
     this.#type = type;
     this.#doubts = type.node.doubts;
-    this.gate = new OutputGate(this, new Contents(record, type.migrations.length), record.version);
-    this.alarms = new InstanceAlarms(this.gate, type.clock);
-    this.handle = new StorageHandle(this.gate, this.alarms, type, cell.name, typeof actor.onAlarm === "function");
+    this.alarms = new InstanceAlarms(this, type.clock);
+    this.handle = new StorageHandle(this, this.alarms, type, cell.name, typeof actor.onAlarm === "function");
   }
 
   get name(): string {
@@ -60,12 +55,12 @@ export class StoredInstance implements CellStorage, GateOwner {
   }
 
   get nextAlarm(): Waking | undefined {
-    return this.gate.contents.nextAlarm?.[1];
+    return this.contents.nextAlarm?.[1];
   }
 
   /** Runs the migrations that the values have not been through. All of them are one write. */
   async migrate(): Promise<void> {
-    const { contents } = this.gate;
+    const { contents } = this;
     const pending = this.#type.migrations.slice(contents.migrations);
     if (pending.length === 0) return;
     // A gate without a store, so that nothing of an unfinished migration can be committed.
@@ -76,27 +71,27 @@ export class StoredInstance implements CellStorage, GateOwner {
       );
       contents.migrated();
     }
-    this.gate.write(() => {});
+    this.write(() => {});
   }
 
   arrives(): void {
     const { doubts } = this.#type.node;
     if (this.#doubts === doubts || this.queue === undefined) return;
     this.#doubts = doubts;
-    this.gate.verify();
+    this.verify();
     // Calls wait in the mailbox meanwhile, so the next instance can handle them if this one is out of date.
-    const invoke = () => this.gate.flush();
+    const invoke = () => this.flush();
     this.cell.notify({ method: "a check of its state", isPersonal: true, bytes: 0, invoke, succeed() {}, fail() {} });
   }
 
   begin(end: CallEnd): Turn | null {
     const { queue } = this;
     const { mailboxSize } = this.#type.services.node.settings;
-    if (queue === undefined || queue.waiting < Math.min(mailboxSize, MAX_WAITING)) return new Turn(this.gate, end);
-    if (queue.waiting < MAX_WAITING && this.gate.waiting < mailboxSize) return new Turn(this.gate, end);
+    if (queue === undefined || queue.waiting < Math.min(mailboxSize, MAX_WAITING)) return new Turn(this, end);
+    if (queue.waiting < MAX_WAITING && this.waiting < mailboxSize) return new Turn(this, end);
     queue.refusals.congested++;
     const waiting =
-      queue.waiting < MAX_WAITING ? `${this.gate.waiting} responses of ${this.name}` : `${queue.waiting} responses`;
+      queue.waiting < MAX_WAITING ? `${this.waiting} responses of ${this.name}` : `${queue.waiting} responses`;
     end.fail(
       new Refusal("STORE_UNAVAILABLE", `${waiting} wait for ${queue.name}, which is too slow.`, { actor: this.name }),
     );
@@ -104,16 +99,16 @@ export class StoredInstance implements CellStorage, GateOwner {
   }
 
   pass<Value>(value: Value): Value | Promise<Value> {
-    if (this.gate.isOpen()) return value;
+    if (this.isOpen()) return value;
     const held = snapshot(value);
-    return detached(() => this.gate.flush()).then(() => held);
+    return detached(() => this.flush()).then(() => held);
   }
 
-  alarmsChanged(): void {
+  protected alarmsChanged(): void {
     this.#type.alarmsChanged(this);
   }
 
-  drop(): void {
+  protected drop(): void {
     this.#type.drop(this);
   }
 }
