@@ -29,36 +29,49 @@ export function storedValue(name: string, stored: Stored): StoredValue {
 
 export const setAlarm = (at: number): SetAlarm => ({ at, nextAt: at, failures: 0 });
 
+/** Shared, because most actors have either no alarms or no values, and an empty map takes 184 bytes. */
+const NONE: ReadonlyMap<string, never> = new Map<string, never>();
+
 /** A map whose latest changes can be undone. */
 class DraftMap<Value> {
-  /** With the changes of the draft. */
-  readonly now = new Map<string, Value>();
+  #now: Map<string, Value> | undefined;
   /** What the draft has replaced. Undefined without a draft. */
   before: Map<string, Value | undefined> | undefined;
+
+  /** With the changes of the draft. */
+  get now(): ReadonlyMap<string, Value> {
+    return this.#now ?? NONE;
+  }
+
+  /** Changes the map outside the draft. */
+  load(name: string, value: Value | undefined): void {
+    this.#now ??= new Map();
+    putInto(this.#now, name, value);
+  }
 
   put(name: string, value: Value | undefined): void {
     this.before ??= new Map();
     if (!this.before.has(name)) this.before.set(name, this.now.get(name));
-    this.#put(name, value);
+    this.load(name, value);
   }
 
   /** Without the changes of the draft. */
   get sealed(): ReadonlyMap<string, Value> {
     if (this.before === undefined) return this.now;
     const sealed = new Map(this.now);
-    for (const [name, value] of this.before) this.#put(name, value, sealed);
+    for (const [name, value] of this.before) putInto(sealed, name, value);
     return sealed;
   }
 
   undo(): void {
-    for (const [name, value] of this.before ?? []) this.#put(name, value);
+    for (const [name, value] of this.before ?? []) this.load(name, value);
     this.before = undefined;
   }
+}
 
-  #put(name: string, value: Value | undefined, map = this.now): void {
-    if (value === undefined) map.delete(name);
-    else map.set(name, value);
-  }
+function putInto<Value>(map: Map<string, Value>, name: string, value: Value | undefined): void {
+  if (value === undefined) map.delete(name);
+  else map.set(name, value);
 }
 
 /**
@@ -82,7 +95,7 @@ export class Contents {
    */
   constructor({ alarms, state }: Omit<StoredRecord, "version">, migrations: number) {
     this.migrations = migrations;
-    for (const { at, name } of alarms) this.#alarms.now.set(name, setAlarm(at));
+    for (const { at, name } of alarms) this.#alarms.load(name, setAlarm(at));
     if (state === null) return;
     const { format, migrations: done, values } = Object(JSON.parse(state)) as Record<string, unknown>;
     if (typeof format === "number" && format > FORMAT) {
@@ -99,7 +112,7 @@ export class Contents {
     for (const [name, stored] of Object.entries(values)) {
       const value = storedValue(name, stored);
       value.json = undefined;
-      this.#values.now.set(name, value);
+      this.#values.load(name, value);
       this.bytes += value.bytes;
     }
     this.#sealedBytes = this.bytes;
