@@ -10,16 +10,19 @@ import type { StoreQueue, Writer } from "./store-queue.js";
 /** Something that leaves the actor when the writes before it are durable. */
 interface Output {
   release(): void;
-  fail(error: unknown): void;
+  refuse(error: unknown): void;
   /** Set if it follows writes of the draft, and fails if they are undone. */
   isDrafted?: boolean;
 }
 
 /** One call or hook. Its writes are the draft until it ends, or until other work of the actor may have seen them. */
-export class Turn implements CallEnd, OutputScope {
+export class Turn implements CallEnd, Output, OutputScope {
   isOver = false;
+  isDrafted = false;
   readonly gate: OutputGate;
   readonly #end: CallEnd;
+  /** The result, while it waits. */
+  #held: unknown;
 
   constructor(gate: OutputGate, end: CallEnd) {
     this.gate = gate;
@@ -27,27 +30,36 @@ export class Turn implements CallEnd, OutputScope {
   }
 
   succeed(value: unknown): void {
-    const end = this.#end;
     this.isOver = true;
     if (this.gate.isOpen()) {
-      end.succeed(value);
+      this.#end.succeed(value);
       return;
     }
-    let held: unknown;
     try {
-      held = snapshot(value);
+      this.#held = snapshot(value);
     } catch (error) {
       // A getter of the result has thrown.
       this.fail(error);
       return;
     }
-    this.gate.hold({ release: () => end.succeed(held), fail: (error) => end.fail(error) });
+    this.gate.hold(this);
   }
 
   fail(thrown: unknown): void {
     this.isOver = true;
     this.gate.undo(this);
-    this.gate.hold({ release: () => this.#end.fail(thrown), fail: (error) => this.#end.fail(error) });
+    this.gate.hold({ release: () => this.#end.fail(thrown), refuse: (error) => this.refuse(error) });
+  }
+
+  release(): void {
+    const held = this.#held;
+    // A timer of the call keeps its turn alive.
+    this.#held = undefined;
+    this.#end.succeed(held);
+  }
+
+  refuse(error: unknown): void {
+    this.#end.fail(error);
   }
 
   send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result> {
@@ -56,12 +68,12 @@ export class Turn implements CallEnd, OutputScope {
     const { promise, reject, resolve } = Promise.withResolvers<Result>();
     const held = snapshot(value);
     const context = inScope(undefined, () => new CallerContext());
-    const fail = (error: unknown) => {
+    const refuse = (error: unknown) => {
       // The caller of the actor gets the error. A message that the actor does not await must not end the process.
       promise.catch(() => {});
       reject(error);
     };
-    this.gate.hold({ release: () => resolve(context.runInAsyncScope(async () => await act(held))), fail }, this);
+    this.gate.hold({ release: () => resolve(context.runInAsyncScope(async () => await act(held))), refuse }, this);
     return promise;
   }
 }
@@ -160,7 +172,7 @@ export abstract class OutputGate implements Writer {
     const isAuthor = turn?.isOver === false && turn === this.#author;
     output.isDrafted = queue !== undefined && isAuthor && this.contents.hasDraft();
     if (this.failure === undefined && !output.isDrafted) this.#seal();
-    if (this.failure !== undefined) output.fail(this.failure);
+    if (this.failure !== undefined) output.refuse(this.failure);
     else if (queue === undefined || this.isOpen()) output.release();
     else {
       queue.waiting++;
@@ -173,7 +185,7 @@ export abstract class OutputGate implements Writer {
 
   /** Resolves when the writes so far are durable. */
   flush(): Promise<void> {
-    return new Promise((release, fail) => this.hold({ release, fail }, this.#current()));
+    return new Promise((release, refuse) => this.hold({ release, refuse }, this.#current()));
   }
 
   /** Runs a hook like a call. */
@@ -291,7 +303,7 @@ export abstract class OutputGate implements Writer {
     for (const output of outputs) {
       (this.queue as StoreQueue).waiting--;
       if (failure === undefined) output.release();
-      else output.fail(failure);
+      else output.refuse(failure);
     }
   }
 }
