@@ -132,6 +132,16 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     expect(await patient.commit(writes)).toEqual(["ok"]);
   });
 
+  it("wait longer than a short query_timeout of the application's pool, which would leave the statement running", async () => {
+    const store = storeWith({ pool: poolWith({ connectionString: `${url}?query_timeout=1` }), timeoutMs: 30_000 });
+    const writes = await writesTo(store, [cart("q")], { state: "" });
+    const release = await lock("q");
+    const committed = outcome(store.commit(writes));
+    await expect.poll(() => sessions("wait_event_type = 'Lock' AND now() - query_start > '50 ms'")).toBe(1);
+    await release();
+    expect(await committed).toBe("fine");
+  });
+
   it("name the records that another transaction keeps locked, and change none", async () => {
     const patient = storeWith({ url });
     const ids = [cart("i1"), cart("i2"), cart("i3")];

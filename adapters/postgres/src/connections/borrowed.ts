@@ -30,8 +30,11 @@ function ofPool(pool: Pool, timing: Timing): Sessions {
   };
   const lend = (client: PoolClient): Session => ({
     client,
-    // A shorter `query_timeout` of the pool would hide that the statement still runs.
-    query: (text) => client.query({ text, query_timeout: 2 * timeoutMs + 1_000 } as QueryConfig),
+    query(text) {
+      // A shorter `query_timeout` of the pool would hide that the statement still runs. `pg` copies options slowly.
+      const hasNone = Reflect.get(client, "connectionParameters")?.query_timeout === false;
+      return client.query(hasNone ? text : ({ text, query_timeout: 2 * timeoutMs + 1_000 } as QueryConfig));
+    },
     release: () => client.release(),
     discard(running) {
       // The pool listens for errors only while it has the connection.

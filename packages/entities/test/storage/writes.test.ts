@@ -1,4 +1,4 @@
-import { DistributedActor } from "@rollcall/cluster/actors";
+import { type ActorStorage, DistributedActor } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { entities } from "../../src/index.js";
@@ -67,6 +67,30 @@ describe("the writes of an entity", () => {
     ]);
     await world.clock.advance(10_000);
     expect([world.stored("a"), world.fired]).toEqual([{ count: 5 }, []]);
+  });
+
+  it.each<[string, (storage: ActorStorage) => unknown, unknown]>([
+    ["set", (storage) => storage.set("count", 6), 6],
+    ["set to null", (storage) => storage.set("count", null), null],
+    ["delete", (storage) => storage.delete("count"), undefined],
+    ["clear", (storage) => storage.clear(), undefined],
+  ])("show in the next read, and not once they are undone: %s", async (_, change, changed) => {
+    await using world = new StoredWorld();
+    const box = (await world.add()).boxes.get("a");
+    await world.outcome(box.add(5));
+    const seen: unknown[] = [];
+    const read = (storage: ActorStorage) => void seen.push(storage.get("count"));
+    await world.run(box, (storage) => {
+      read(storage);
+      change(storage);
+      read(storage);
+      throw new Error("no");
+    });
+    await world.run(box, (storage) => {
+      read(storage);
+      seen.push(storage.get("other"));
+    });
+    expect(seen).toEqual([5, changed, 5, undefined]);
   });
 
   it("before a flush stay if the call throws later", async () => {
