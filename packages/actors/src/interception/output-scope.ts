@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import { CallerContext } from "./call-context.js";
 
 /** A call or a hook of an actor with a storage. What it sends waits until the writes of the actor are durable. */
 export interface OutputScope {
@@ -23,15 +24,15 @@ export function inScope<Args extends unknown[], Result>(
   act: (...args: Args) => Result,
   ...args: Args
 ): Result {
-  scopes.storage ??= new AsyncLocalStorage();
-  return scopes.storage.run(scope, act, ...args);
+  // `run` of AsyncLocalStorage takes several times as long, because it copies all stores again when it ends.
+  return new CallerContext().runInAsyncScope(() => {
+    enterScope(scope);
+    return act(...args);
+  });
 }
 
-/**
- * Like {@link inScope}, in a fifth of the time. Only for the start of `runInAsyncScope` of a resource that is used once,
- * whose end leaves the scope.
- */
-export function enterScope(scope: OutputScope): void {
+/** Only for the start of `runInAsyncScope` of a resource that is used once, whose end leaves the scope. */
+export function enterScope(scope: OutputScope | undefined): void {
   scopes.storage ??= new AsyncLocalStorage();
   scopes.storage.enterWith(scope);
 }
