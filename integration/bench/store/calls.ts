@@ -19,12 +19,16 @@ export async function measureWrites(url: string, rounds: number, verdicts: Verdi
     "the same, not prepared",
     "grouped statements",
     "writes of entities",
+    "the same, with pool",
   ]);
-  const [single, , grouped, entities] = await candidates.compare(64, rounds);
+  const [single, , grouped, entities, pooled] = await candidates.compare(64, rounds);
   verdicts.atLeast("writes of entities", speedUp(entities, single), 3, " × a statement for each write");
   verdicts.atLeast("writes of entities", speedUp(entities, grouped), 0.5, " × grouped statements");
-  const [statement, , , alone] = await candidates.compare(1, rounds);
+  console.log(`         with pool: ${speedUp(pooled, single).toFixed(2)} × a statement for each write`);
+  console.log(`         with pool: ${speedUp(pooled, grouped).toFixed(2)} × grouped statements`);
+  const [statement, , , alone, pooledAlone] = await candidates.compare(1, rounds);
   verdicts.atMost("a write of one caller alone", speedUp(statement, alone), 1.5, " × the time of one statement");
+  console.log(`         with pool: ${speedUp(statement, pooledAlone).toFixed(2)} × the time of one statement`);
 }
 
 export async function measureReads(url: string, rounds: number, verdicts: Verdicts): Promise<void> {

@@ -21,6 +21,7 @@ const CANDIDATES = {
   "the same, not prepared": (url) => singleStatements(url, false),
   "grouped statements": groupedStatements,
   "writes of entities": writesOfEntities,
+  "the same, with pool": (url) => writesOfEntities(url, "pool"),
   "a field, without a store": (url) => readsOfEntities(url, "plain"),
   "a field, with a store": (url) => readsOfEntities(url, "field"),
   "storage.get": (url) => readsOfEntities(url, "storage"),

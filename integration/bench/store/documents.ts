@@ -3,6 +3,7 @@ import { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import { postgresStore } from "@rollcall/postgres";
+import pg from "pg";
 import { type Call, type Document, documentOf, fill } from "./workload.ts";
 
 class Stored extends DistributedActor.with("write", "read") {
@@ -34,9 +35,10 @@ export function startNode(): Promise<ClusterSystem> {
   });
 }
 
-export async function writesOfEntities(url: string): Promise<Call> {
+export async function writesOfEntities(url: string, via: "url" | "pool" = "url"): Promise<Call> {
+  const options = via === "url" ? { url } : { pool: new pg.Pool({ connectionString: url }), tablePrefix: via };
   const system = await startNode();
-  const documents = entities(system).host("document", { actor: Stored, store: postgresStore({ url }) });
+  const documents = entities(system).host("document", { actor: Stored, store: postgresStore(options) });
   await system.cluster.joined();
   const write: Call = (key, revision) => documents.get(key).write(documentOf(revision));
   await fill(write);
