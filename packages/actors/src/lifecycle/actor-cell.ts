@@ -24,6 +24,7 @@ export interface CellOwner {
 
 /** A stop that was requested. */
 interface Stopping extends PromiseWithResolvers<void> {
+  hasCalledOnStop?: boolean;
   hasEnded?: boolean;
 }
 
@@ -63,7 +64,6 @@ export class ActorCell implements Work {
   #isScheduled = false;
   #stopping: Stopping | undefined;
   #cause: unknown;
-  #stopped = false;
   #watchers: Set<TerminationListener> | undefined;
 
   constructor(
@@ -213,7 +213,6 @@ export class ActorCell implements Work {
   resume(): void {
     this.#stopping?.resolve();
     this.#stopping = undefined;
-    this.#stopped = false;
   }
 
   /**
@@ -230,8 +229,8 @@ export class ActorCell implements Work {
 
   /** Calls `onStop` of an actor that was abandoned, without waiting for its call or `onStart` to end. */
   forceOnStop(onError: (error: unknown) => void): void {
-    if (this.#stopped) return;
-    this.#stopped = true;
+    if (this.#stopping === undefined || this.#stopping.hasCalledOnStop) return;
+    this.#stopping.hasCalledOnStop = true;
     callSafely(() => this.#actor.onStop?.(), onError);
   }
 
@@ -384,14 +383,14 @@ export class ActorCell implements Work {
 
   /** Completes a stop, unless the actor still has something to do. */
   #finishIfIdle(): void {
-    if (this.#stopping === undefined || this.#stopped) return;
+    if (this.#stopping === undefined || this.#stopping.hasCalledOnStop) return;
     if (this.#mailbox !== undefined || this.#active > 0 || this.#isHookRunning) return;
     if (this.streams > 0) {
       // Only now, so that their readers get what the last calls have caused.
       this.#owner.streams.interrupt(this);
       return;
     }
-    this.#stopped = true;
+    this.#stopping.hasCalledOnStop = true;
     if (this.#actor.onStop === undefined) this.#finish();
     else {
       const stopping = this.#stopping;
