@@ -13,7 +13,7 @@ interface StorageControl {
   setAlarm(name: string, at: number | Date): void;
   /** The time of an alarm, in milliseconds since 1970. Undefined if it is not set. */
   getAlarm(name: string): number | undefined;
-  /** @returns whether it was set */
+  /** Is a write, also if the alarm is not set. @returns whether it was set */
   deleteAlarm(name: string): boolean;
   /** Deletes all values and all alarms. */
   clear(): void;
@@ -38,7 +38,7 @@ export interface ActorStorage extends StorageControl {
    * @throws ActorError `NOT_SENDABLE`; `TOO_LARGE` above `maxStorageBytes`; `INVALID_OPTION` without a `store`
    */
   set(name: string, value: unknown): void;
-  /** @returns whether there was such a value */
+  /** Is a write, also if there is no such value. @returns whether there was one */
   delete(name: string): boolean;
   /** The names of all values, sorted. */
   names(): string[];

@@ -150,6 +150,11 @@ export class Contents {
     this.#alarms.put(name, alarm);
   }
 
+  /** Begins a draft that changes nothing. Its write only checks the version of the record. */
+  touch(): void {
+    this.#alarms.before ??= new Map();
+  }
+
   /** Counts a migration as done, in the next write. */
   migrated(): void {
     this.migrations++;

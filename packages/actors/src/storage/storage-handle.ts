@@ -72,9 +72,10 @@ export class StorageHandle implements ActorStorage {
   delete(name: string): boolean {
     const { contents } = this.#gate;
     checkName(name);
-    if (!contents.values.has(name)) return false;
-    this.#write(() => contents.putValue(name, undefined));
-    return true;
+    const isSet = contents.values.has(name);
+    if (isSet) this.#write(() => contents.putValue(name, undefined));
+    else this.#deleteNothing();
+    return isSet;
   }
 
   names(): string[] {
@@ -83,6 +84,7 @@ export class StorageHandle implements ActorStorage {
 
   clear(): void {
     const { contents } = this.#gate;
+    if (contents.values.size + contents.alarms.size === 0) this.#deleteNothing();
     this.#write(() => {
       for (const name of [...contents.values.keys()]) contents.putValue(name, undefined);
     });
@@ -113,9 +115,10 @@ export class StorageHandle implements ActorStorage {
   }
 
   deleteAlarm(name: string): boolean {
-    if (this.#alarms.get(name) === undefined) return false;
-    this.#alarms.put(name, undefined);
-    return true;
+    const isSet = this.#alarms.get(name) !== undefined;
+    if (isSet) this.#alarms.put(name, undefined);
+    else this.#deleteNothing();
+    return isSet;
   }
 
   as<Values extends object>(): TypedStorage<Values> {
@@ -134,6 +137,11 @@ export class StorageHandle implements ActorStorage {
   #write(change: () => void): void {
     this.#last = undefined;
     this.#gate.write(change);
+  }
+
+  /** Only the store can confirm that there is nothing to delete: another instance may have written the record. */
+  #deleteNothing(): void {
+    this.#write(() => this.#gate.contents.touch());
   }
 
   #encode(name: string, value: unknown): Stored {
