@@ -65,10 +65,11 @@ export class StoredInstance extends OutputGate implements CellStorage {
     if (pending.length === 0) return;
     // A gate without a store, so that nothing of an unfinished migration can be committed.
     const drafting = { contents, failure: undefined, write: (change: () => void) => change(), flush: async () => {} };
+    const alarms = new InstanceAlarms(drafting, this.#type.clock);
+    // A migration does not run again, so a new time that waited in memory for a due alarm could be lost.
+    alarms.isStarting = false;
     for (const migration of pending) {
-      await migration(
-        new StorageHandle(drafting, new InstanceAlarms(drafting, this.#type.clock), this.#type, this.name, true),
-      );
+      await migration(new StorageHandle(drafting, alarms, this.#type, this.name, true));
       contents.migrated();
     }
     this.write(() => {});

@@ -193,6 +193,18 @@ describe("migrations", () => {
     expect([runs, world.stored("old")]).toEqual([["rename", "delete"], { count: 43 }]);
   });
 
+  it("store the new time of a due alarm in their own commit", async () => {
+    const later = 4e12;
+    await using world = new StoredWorld({ migrations: [(storage) => storage.setAlarm("charge", later)] });
+    world.onAlarm = () => Promise.reject(new Error("no"));
+    const box = (await world.add()).boxes.get("a");
+    await world.plant("a", stateOf({ count: 1 }), [{ name: "charge", at: 0 }]);
+    await world.outcome(box.add(0));
+    expect(world.store.read({ collection: "simulated/box", key: "a" })?.alarms).toEqual([
+      { name: "charge", at: later },
+    ]);
+  });
+
   it("store nothing if one of them throws, even after a flush", async () => {
     await using world = new StoredWorld({
       migrations: [
