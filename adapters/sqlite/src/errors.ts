@@ -53,7 +53,10 @@ function explain(path: string, { code, errcode = 0, message }: Problem): [Discov
     case "NOTADB":
       return ["MISCONFIGURED", `${path} is not a SQLite database. Choose another path.`];
     case "CORRUPT":
-      return ["MISCONFIGURED", `${path} is damaged (${message}). Stop all processes, and restore a backup.`];
+      return [
+        "MISCONFIGURED",
+        `${path} is damaged (${message}). Stop all processes, delete its -wal and -shm files, and restore a backup.`,
+      ];
     case "DELETED":
       return ["UNAVAILABLE", `${message} was deleted or moved while in use. Restart all processes that use the file.`];
     case "NO_WAL":

@@ -199,7 +199,7 @@ describe("an error", () => {
     [{ errcode: 13 }, "UNAVAILABLE", "is full"],
     [{ errcode: 778 }, "UNAVAILABLE", "Check the disk"],
     [{ errcode: 261 }, "TIMED_OUT", "paused process"],
-    [{ errcode: 11 }, "MISCONFIGURED", "is damaged"],
+    [{ errcode: 11 }, "MISCONFIGURED", "delete its -wal and -shm files, and restore"],
     [{ code: "EACCES" }, "FORBIDDEN", "is read-only"],
     [{ code: "NO_SQLITE" }, "MISCONFIGURED", "lacks node:sqlite"],
   ])("explains %j", (problem, code, says) => {
