@@ -1,9 +1,10 @@
 import { Worker } from "node:worker_threads";
-import { toError } from "./errors.js";
+import { toError, warnOfSecondCopy } from "./errors.js";
 import {
   type Problem,
   type Request,
   type Response,
+  SECOND_COPY,
   type Step,
   THREAD,
   type ThreadData,
@@ -59,7 +60,8 @@ export class Database {
     const execArgv = ["--no-warnings", ...(process.version.startsWith("v22.12.") ? ["--experimental-sqlite"] : [])];
     const worker = new Worker(THREAD, { eval: true, workerData: this.#data, execArgv, env: {} });
     let problem: Problem = { message: "its thread has ended" };
-    worker.on("message", (response: Response) => {
+    worker.on("message", (response: Response | typeof SECOND_COPY) => {
+      if (response === SECOND_COPY) return warnOfSecondCopy(this.#name, this.#data.path);
       this.#waiting.shift()?.(response);
       if (this.#waiting.length === 0) worker.unref();
     });

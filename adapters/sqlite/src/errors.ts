@@ -21,6 +21,16 @@ export function toError(name: string, path: string, problem: Problem): Discovery
   return new DiscoveryError(code, `${name}: ${what}`, { adapter: name, cause: problem });
 }
 
+/** Not an error, because a copy that only reads and never closes the file may do no harm. */
+export function warnOfSecondCopy(name: string, path: string): void {
+  process.emitWarning(
+    `${name}: another copy of SQLite in this process, such as better-sqlite3, has ${path} open. The copies do not see ` +
+      "each other's locks, which loses writes and damages the file. Give your tables a file of their own, and open this " +
+      "one only with node:sqlite or from another process.",
+    { code: "ROLLCALL_SQLITE_SECOND_COPY" },
+  );
+}
+
 function explain(path: string, { code, errcode = 0, message }: Problem): [DiscoveryErrorCode, string] {
   switch (NAMES[errcode & 255] ?? code) {
     case "LOCKED":
@@ -58,7 +68,10 @@ function explain(path: string, { code, errcode = 0, message }: Problem): [Discov
         `${path} is damaged (${message}). Stop all processes, delete its -wal and -shm files, and restore a backup.`,
       ];
     case "DELETED":
-      return ["UNAVAILABLE", `${message} was deleted or moved while in use. Restart all processes that use the file.`];
+      return [
+        "UNAVAILABLE",
+        `${message} was deleted or moved while in use, perhaps by another driver such as better-sqlite3 in a node's process. Restart all processes that use the file.`,
+      ];
     case "NO_WAL":
       return ["MISCONFIGURED", `the file system of ${path} does not support a write-ahead log. Use a local disk.`];
     case "NEWER_SCHEMA":

@@ -14,7 +14,7 @@ import { claim, commit, due, keys } from "./statements.js";
 export interface SqliteStoreOptions {
   /**
    * The file of the database, on a local disk. A relative path starts at the working directory. The first request
-   * creates the file and its folder.
+   * creates the file and its folder. No other driver, such as `better-sqlite3`, may open it in this process.
    */
   readonly path: string;
   /** Timeout for each request, including the wait for other processes, in milliseconds. Default 4,000. */

@@ -31,6 +31,12 @@ export interface Problem {
 /** The rows of each run of each step. Responses have the order of the requests. */
 export type Response = { readonly rows: Values[][][] } | { readonly problem: Problem };
 
+/** The thread sends this once, between responses, if another copy of SQLite in the process has the file open. */
+export const SECOND_COPY = "second copy";
+
+/** The range of the backoff between two searches for such a copy, in milliseconds. A search reads all descriptors. */
+const SEARCH_MS = { least: 1_000, most: 60_000 };
+
 /** The size of the write-ahead log above which it is copied to the database, in bytes. */
 const LOG_BYTES = 4 * 2 ** 20;
 
@@ -42,15 +48,18 @@ const LOG_BYTES = 4 * 2 ** 20;
  *   so far that a busy process starves the others.
  * - It makes checkpoints while it holds the write lock. Before SQLite 3.51.3, which older versions of Node.js lack, a
  *   checkpoint that races with a commit can lose data: https://sqlite.org/wal.html#the_wal_reset_bug
+ * - It looks for a second copy of SQLite, which would not see its locks: https://sqlite.org/howtocorrupt.html. Each copy
+ *   opens the `-shm` file once, however many connections it has. So a second descriptor of that file shows one.
  */
 export const THREAD: string = `
-const { mkdirSync, realpathSync, statSync } = process.getBuiltinModule("node:fs");
+const { fstatSync, mkdirSync, readdirSync, realpathSync, statSync } = process.getBuiltinModule("node:fs");
 const { dirname } = process.getBuiltinModule("node:path");
 const { parentPort, workerData: { closing, path } } = process.getBuiltinModule("node:worker_threads");
 const sqlite = process.getBuiltinModule("node:sqlite");
 const [BUSY, PROTOCOL] = [5, 15];
 const statements = new Map();
 let database, checkpointer, log;
+let [searchAt, searchMs] = [0, ${SEARCH_MS.least}];
 
 function fail(code, message) {
   throw Object.assign(new Error(message), { code });
@@ -124,8 +133,38 @@ function respond(request) {
   return { problem };
 }
 
+function hasSecondCopy() {
+  try {
+    const shared = statSync(log.replace(/wal$/, "shm"), { bigint: true });
+    const isShared = (descriptor) => {
+      try {
+        const { dev, ino } = fstatSync(Number(descriptor), { bigint: true });
+        return dev === shared.dev && ino === shared.ino;
+      } catch {
+        return false; // It was closed meanwhile.
+      }
+    };
+    return readdirSync("/dev/fd").filter(isShared).length > 1;
+  } catch {
+    return false; // Windows lists no descriptors, and its locks hold between copies.
+  }
+}
+
+function searchSecondCopy() {
+  if (!log || performance.now() < searchAt) return;
+  searchAt = performance.now() + searchMs;
+  searchMs = Math.min(2 * searchMs, ${SEARCH_MS.most});
+  if (!hasSecondCopy()) return;
+  searchAt = Infinity;
+  parentPort.postMessage("${SECOND_COPY}");
+}
+
 parentPort.on("message", (request) => {
-  if (request) return parentPort.postMessage(respond(request));
+  if (request) {
+    const response = respond(request);
+    searchSecondCopy();
+    return parentPort.postMessage(response);
+  }
   close();
   parentPort.close();
 });

@@ -1,9 +1,19 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import type { Store } from "@rollcall/core/store";
-import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { toError } from "../src/errors.js";
 import { type SqliteStoreOptions, sqliteStore } from "../src/index.js";
 
@@ -97,6 +107,45 @@ describe("the file", () => {
     const stores = [open(), open()];
     for (let round = 0; round < 16; round++) await put(stores[round % 2] as Store, `${round % 10}`.repeat(MIB));
     expect(statSync(`${path}-wal`).size).toBeLessThan(8 * MIB);
+  });
+});
+
+describe.skipIf(process.platform === "win32")("a second copy of SQLite in the process", () => {
+  function watchWarnings(): () => string[] {
+    const emit = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => emit.mockRestore());
+    return () => emit.mock.calls.map(([message, options]) => `${Object(options).code}: ${message}`);
+  }
+
+  /** Opens the shared memory of the database, as each copy does once. */
+  function openAsAnotherCopy(): void {
+    const descriptor = openSync(`${path}-shm`, "r");
+    onTestFinished(() => closeSync(descriptor));
+  }
+
+  const warning = () => expect.stringMatching(`^ROLLCALL_SQLITE_SECOND_COPY: .*${path}.*a file of their own`);
+
+  it("is reported by the first request, which succeeds", async () => {
+    const warnings = watchWarnings();
+    connect().exec("PRAGMA journal_mode = WAL; CREATE TABLE orders (id)");
+    openAsAnotherCopy();
+    expect(await put(open(), "state")).toEqual(["ok"]);
+    expect(warnings()).toEqual([warning()]);
+  });
+
+  it("is reported if it opens the file after the store", async () => {
+    const warnings = watchWarnings();
+    const store = open();
+    await put(store, "state");
+    openAsAnotherCopy();
+    await expect.poll(() => store.keys(ALL).then(warnings)).toEqual([warning()]);
+  });
+
+  it("is not confused with other stores, or with connections of node:sqlite", async () => {
+    const warnings = watchWarnings();
+    connect().exec("PRAGMA journal_mode = WAL; CREATE TABLE orders (id)");
+    for (const store of [open(), open()]) await put(store, "state");
+    expect(warnings()).toEqual([]);
   });
 });
 
