@@ -6,6 +6,11 @@ export function fail(message: string): never {
   throw new AssertionError({ message, stackStartFn: fail });
 }
 
+/** Fails the case because a wait has run out of time. The `operator` of the error tells that from a wrong result. */
+export function timeOut(message: string): never {
+  throw new AssertionError({ message, operator: "timeout", stackStartFn: timeOut });
+}
+
 export function check(condition: unknown, message: string): asserts condition {
   if (!condition) throw new AssertionError({ message, stackStartFn: check });
 }
@@ -36,7 +41,7 @@ export function outcome<T>(promise: PromiseLike<T>, ms: number): Promise<Outcome
 /** Returns or throws the promise's result. Fails the case with the message `late` if it takes too long. */
 export async function within<T>(promise: PromiseLike<T>, ms: number, late: string): Promise<T> {
   const result = await outcome(promise, ms);
-  if (result.state === "pending") return fail(`${late} (waited ${ms} ms).`);
+  if (result.state === "pending") return timeOut(`${late} (waited ${ms} ms).`);
   if (result.state === "rejected") throw result.reason;
   return result.value;
 }

@@ -1,7 +1,7 @@
 import { type Capability, MissingCapability } from "../capability.js";
 import { type ConformanceHarness, checkHarness, type Timing } from "../harness.js";
 import { type ConformanceRunner, checkRunner, defineSuite, type Skipped } from "../runner.js";
-import { within } from "../verdict.js";
+import { outcome, within } from "../verdict.js";
 import { CONFORMANCE_GROUPS } from "./cases/index.js";
 import { CaseContext, type ConformanceCase } from "./context/case-context.js";
 
@@ -60,7 +60,10 @@ async function runCase(one: ConformanceCase, harness: ConformanceHarness, timing
       limitMs,
       "the case did not finish: a promise of the adapter or harness never settles",
     );
-  } finally {
-    await within(context.close(), limitMs, "dispose() of the harness's backend did not resolve");
+  } catch (error) {
+    // A failure of the cleanup would hide that of the case.
+    await outcome(context.close(), limitMs);
+    throw error;
   }
+  await within(context.close(), limitMs, "dispose() of the harness's backend did not resolve");
 }

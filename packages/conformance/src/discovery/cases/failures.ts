@@ -1,5 +1,5 @@
 import { DISCOVERY_ERROR_CODES, type DiscoveryError, isDiscoveryError } from "@rollcall/core";
-import { check, fail, outcome, show, showError } from "../../verdict.js";
+import { check, fail, outcome, show, showError, timeOut } from "../../verdict.js";
 import { type CaseContext, group } from "../context/case-context.js";
 
 const NOT_EMPTY = "a failure is not an empty listing: throw a DiscoveryError";
@@ -103,7 +103,7 @@ export const failures = group("failures", (it) => {
     await context.makeUnavailable();
     const result = await outcome(discovery.announce(context.instance(1)), context.timing.settleMs);
     const advice = "the first registration must succeed or reject with a DiscoveryError; only renewals are retried";
-    if (result.state === "pending") return fail(`announce neither resolved nor rejected: ${advice}.`);
+    if (result.state === "pending") return timeOut(`announce neither resolved nor rejected: ${advice}.`);
     if (result.state === "fulfilled") return fail(`announce resolved although nothing can be registered: ${advice}.`);
     check(isDiscoveryError(result.reason), `announce threw ${showError(result.reason)}: ${advice}.`);
   });
@@ -112,7 +112,8 @@ export const failures = group("failures", (it) => {
 async function lookupFails(context: CaseContext, lookup: Promise<readonly unknown[]>): Promise<unknown> {
   const ms = Math.max(context.timing.settleMs, context.timing.lookupTimeoutMs);
   const result = await outcome(lookup, ms);
-  if (result.state === "pending") return fail(`lookup neither resolved nor rejected within ${ms} ms: ${ONE_SESSION}.`);
+  if (result.state === "pending")
+    return timeOut(`lookup neither resolved nor rejected within ${ms} ms: ${ONE_SESSION}.`);
   if (result.state === "fulfilled") return fail(`lookup returned ${result.value.length} instances: ${NOT_EMPTY}.`);
   if (isDiscoveryError(result.reason)) return result.reason;
   return fail(

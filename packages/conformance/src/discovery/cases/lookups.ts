@@ -1,5 +1,5 @@
 import { isDiscoveryError } from "@rollcall/core";
-import { check, fail, outcome, samePlaces, show, showError } from "../../verdict.js";
+import { check, fail, outcome, samePlaces, show, showError, timeOut } from "../../verdict.js";
 import { group } from "../context/case-context.js";
 
 /** Single lookups. */
@@ -85,7 +85,7 @@ export const lookups = group("lookup", (it) => {
     await outcome(aborted, context.timing.releaseMs);
     const result = await outcome(other, context.timing.settleMs);
     const advice = "lookups must not affect each other";
-    if (result.state === "pending") return fail(`the other lookup was never answered: ${advice}.`);
+    if (result.state === "pending") return timeOut(`the other lookup was never answered: ${advice}.`);
     if (result.state === "rejected")
       return fail(`the other lookup failed with ${showError(result.reason)}: ${advice}.`);
     check(result.value.length === 1, `the other lookup returned ${show(result.value)}: ${advice}.`);
@@ -99,7 +99,7 @@ export const lookups = group("lookup", (it) => {
     const advice =
       "fail with a DiscoveryError of code TIMED_OUT after the lookup time-out (lookupTimeoutMs of the harness " +
       `says ${context.timing.lookupTimeoutMs} ms), or use defineDiscovery`;
-    if (result.state === "pending") return fail(`lookup was still waiting after ${ms} ms: ${advice}.`);
+    if (result.state === "pending") return timeOut(`lookup was still waiting after ${ms} ms: ${advice}.`);
     if (result.state === "fulfilled")
       return fail(`lookup returned ${show(result.value)} without an answer: ${advice}.`);
     check(
@@ -112,7 +112,7 @@ export const lookups = group("lookup", (it) => {
 async function rejectsWith(lookup: Promise<readonly unknown[]>, reason: Error, ms: number): Promise<void> {
   const result = await outcome(lookup, ms);
   const advice = "reject with signal.reason as soon as the signal aborts, or use defineDiscovery";
-  if (result.state === "pending") return fail(`lookup was still waiting ${ms} ms after the abort: ${advice}.`);
+  if (result.state === "pending") return timeOut(`lookup was still waiting ${ms} ms after the abort: ${advice}.`);
   if (result.state === "fulfilled") return fail(`lookup returned a listing although its signal aborted: ${advice}.`);
   check(result.reason === reason, `lookup rejected with ${showError(result.reason)}, not the reason: ${advice}.`);
 }

@@ -1,5 +1,5 @@
 import { type Announcement, type Listing, type ServiceInstance, sleep, systemClock } from "@rollcall/core";
-import { check, fail, find, show, within } from "../../verdict.js";
+import { check, find, show, timeOut, within } from "../../verdict.js";
 import type { CaseContext } from "./case-context.js";
 import type { Watcher } from "./watcher.js";
 
@@ -51,7 +51,7 @@ export async function waitUntil(
     see(listing);
     if ((find(listing, instance) === undefined) === (is === "gone")) return;
     const state = is === "gone" ? "still listed" : "still missing";
-    if (performance.now() > deadline) fail(`${show([instance])} was ${state} after ${withinMs} ms: ${advice}.`);
+    if (performance.now() > deadline) timeOut(`${show([instance])} was ${state} after ${withinMs} ms: ${advice}.`);
     await sleep(systemClock, 20);
   }
 }

@@ -1,6 +1,6 @@
 import { type Listing, type ServiceInstance, sameListing } from "@rollcall/core";
 import type { Timing } from "../../harness.js";
-import { fail, type Outcome, outcome, samePlaces, show, showError, within } from "../../verdict.js";
+import { fail, type Outcome, outcome, samePlaces, show, showError, timeOut, within } from "../../verdict.js";
 
 /** Long enough to write a request to a socket. */
 export const DEPARTURE_MS = 50;
@@ -42,7 +42,7 @@ export class Watcher {
   async next(advice: string): Promise<Listing> {
     const seen = await this.#read(this.#timing.settleMs);
     if (seen.state === "rejected") return fail(`the subscription failed with ${showError(seen.reason)}: ${advice}.`);
-    if (seen.state === "pending") return fail(`no listing came within ${this.#timing.settleMs} ms: ${advice}.`);
+    if (seen.state === "pending") return timeOut(`no listing came within ${this.#timing.settleMs} ms: ${advice}.`);
     if (seen.value.done) return fail(`the subscription ended by itself: ${advice}.`);
     return seen.value.value;
   }
@@ -55,7 +55,8 @@ export class Watcher {
       const instead = this.last === undefined ? "there was no listing" : `the last listing was ${show(this.last)}`;
       const wanted = `expected ${show(expected)}, but`;
       if (seen.state === "rejected") return fail(`${wanted} it failed with ${showError(seen.reason)}: ${advice}.`);
-      if (seen.state === "pending") return fail(`${wanted} after ${this.#timing.settleMs} ms ${instead}: ${advice}.`);
+      if (seen.state === "pending")
+        return timeOut(`${wanted} after ${this.#timing.settleMs} ms ${instead}: ${advice}.`);
       if (seen.value.done) return fail(`${wanted} the subscription ended and ${instead}: ${advice}.`);
       if (samePlaces(seen.value.value, expected)) return seen.value.value;
     }
@@ -95,14 +96,14 @@ export class Watcher {
     if (seen.state === "fulfilled" && seen.value.done) return;
     if (seen.state === "fulfilled") return fail(`yielded ${show(seen.value.value)} instead of ending: ${advice}.`);
     if (seen.state === "rejected") return fail(`threw ${showError(seen.reason)} instead of ending: ${advice}.`);
-    fail(`had not ended after ${this.#timing.releaseMs} ms: ${advice}.`);
+    timeOut(`had not ended after ${this.#timing.releaseMs} ms: ${advice}.`);
   }
 
   /** Checks that the subscription fails in time, by default `settleMs`, without another listing. Returns the error. */
   async fails(advice: string, withinMs: number = this.#timing.settleMs): Promise<unknown> {
     const seen = await this.#read(withinMs);
     if (seen.state === "rejected") return seen.reason;
-    if (seen.state === "pending") return fail(`did not fail within ${withinMs} ms: ${advice}.`);
+    if (seen.state === "pending") return timeOut(`did not fail within ${withinMs} ms: ${advice}.`);
     if (seen.value.done) return fail(`ended normally instead of failing: ${advice}.`);
     return fail(`yielded ${show(seen.value.value)} instead of failing: ${advice}.`);
   }

@@ -1,12 +1,12 @@
 import { DISCOVERY_ERROR_CODES, type DiscoveryError, isDiscoveryError } from "@rollcall/core";
 import type { Lease } from "@rollcall/core/lease";
-import { check, fail, outcome } from "../../verdict.js";
+import { check, fail, outcome, timeOut } from "../../verdict.js";
 import { group, KEY, type LeaseContext } from "../context/context.js";
 
 /** The error of a request that has to fail. */
 async function errorOf(asking: Promise<unknown>, what: string, limitMs: number): Promise<DiscoveryError> {
   const result = await outcome(asking, limitMs);
-  if (result.state === "pending") return fail(`${what} did not settle within ${limitMs} ms.`);
+  if (result.state === "pending") return timeOut(`${what} did not settle within ${limitMs} ms.`);
   if (result.state === "fulfilled") return fail(`${what} resolved instead of failing.`);
   const { reason } = result;
   check(

@@ -1,7 +1,7 @@
 import type { HeldLease, Lease } from "@rollcall/core/lease";
 import type { PassOptions } from "../../harness.js";
 import { type Case, type Group, groupOf } from "../../runner.js";
-import { check, fail, outcome, showError, within } from "../../verdict.js";
+import { check, fail, outcome, showError, timeOut, within } from "../../verdict.js";
 import type { LeaseBackend, LeaseCapability, LeaseDoor, LeaseHarness, LeaseTiming, TestedLease } from "./harness.js";
 
 /** The key of most cases. */
@@ -68,7 +68,7 @@ export class LeaseContext {
   async ask(lease: Lease, owner: string, key: string = KEY): Promise<HeldLease | undefined> {
     const asking = lease.acquire(key, { owner });
     const result = await outcome(asking, this.timing.settleMs);
-    if (result.state === "pending") return fail(`acquire did not settle within ${this.timing.settleMs} ms.`);
+    if (result.state === "pending") return timeOut(`acquire did not settle within ${this.timing.settleMs} ms.`);
     if (result.state === "rejected") return fail(`acquire failed: ${showError(result.reason)}.`);
     return result.value;
   }
@@ -83,7 +83,7 @@ export class LeaseContext {
       if (result.state === "rejected") last = showError(result.reason);
       await pause(AGAIN_MS);
     }
-    return fail(`the key was not free after ${limitMs} ms (${last}): ${late}.`);
+    return timeOut(`the key was not free after ${limitMs} ms (${last}): ${late}.`);
   }
 
   /** Checks that another node does not get the key. */

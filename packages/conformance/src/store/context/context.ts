@@ -1,7 +1,7 @@
 import type { Store } from "@rollcall/core/store";
 import { pause } from "../../lease/context/context.js";
 import { type Case, type Group, groupOf } from "../../runner.js";
-import { fail, outcome, showError, within } from "../../verdict.js";
+import { fail, outcome, showError, timeOut, within } from "../../verdict.js";
 import type { StoreBackend, StoreCapability, StoreDoor, StoreTiming, TestedStore } from "./harness.js";
 import { keysOf } from "./records.js";
 
@@ -54,7 +54,7 @@ export class StoreContext {
       if (result.state === "rejected") last = showError(result.reason);
       await pause(AGAIN_MS);
     }
-    fail(`the store still fails ${settleMs} ms after the outage (${last}): replace broken connections.`);
+    timeOut(`the store still fails ${settleMs} ms after the outage (${last}): replace broken connections.`);
   }
 
   async close(): Promise<void> {
