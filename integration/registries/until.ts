@@ -1,4 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { WaitTimeoutError } from "../support/timeouts.ts";
 
 /** The interval between checks, in milliseconds. */
 const LOOK_AGAIN_MS = 20;
@@ -12,7 +13,7 @@ export const idOf = (number: number): string => `node-${number}`;
 /**
  * Polls until a condition holds. Unlike vitest's `expect.poll`, it works in concurrent tests.
  *
- * @throws Error after the time-out
+ * @throws WaitTimeoutError after the time-out
  */
 export async function until(
   holds: () => boolean | Promise<boolean>,
@@ -21,7 +22,7 @@ export async function until(
 ): Promise<void> {
   const giveUpAt = performance.now() + withinMs;
   while (!(await holds())) {
-    if (performance.now() > giveUpAt) throw new Error(`Timed out after ${withinMs} ms: ${what()}`);
+    if (performance.now() > giveUpAt) throw new WaitTimeoutError(`Timed out after ${withinMs} ms: ${what()}`);
     await pause(LOOK_AGAIN_MS);
   }
 }

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { IN_TIME_MS } from "../support/timeouts.ts";
+import { IN_TIME_MS, WaitTimeoutError } from "../support/timeouts.ts";
 
 export interface ChildOptions {
   readonly env?: NodeJS.ProcessEnv;
@@ -64,9 +64,9 @@ export class Child {
     timeout.addEventListener("abort", () => this.#wake());
     for (let index = from; ; index++) {
       while (index >= this.lines.length) {
-        const why = this.#over ? "The process ended" : timeout.aborted ? `${withinMs} ms passed` : undefined;
-        if (why !== undefined)
-          throw new Error(`${why} before the expected line. Its output:\n${this.lines.join("\n")}`);
+        const before = () => `before the expected line. Its output:\n${this.lines.join("\n")}`;
+        if (this.#over) throw new Error(`The process ended ${before()}`);
+        if (timeout.aborted) throw new WaitTimeoutError(`${withinMs} ms passed ${before()}`);
         await new Promise<void>((resolve) => this.#waiting.add(resolve));
       }
       if (accepts(this.lines[index] as string)) return index;

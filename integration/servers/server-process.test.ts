@@ -72,5 +72,6 @@ describe("a server", () => {
       ready: () => new Promise(() => {}),
     }));
     await expect(starting).rejects.toThrow(/ended before it was ready\. Its output:\nno such option/);
+    await expect(starting).rejects.toMatchObject({ name: "ServerStartError" });
   });
 });

@@ -20,6 +20,11 @@ const START_LIMIT_MS = 90_000;
 /** A server that ignores SIGTERM is killed after this time, in milliseconds. */
 const STOP_LIMIT_MS = 10_000;
 
+/** A server has not become ready. CI may run the test again. */
+class ServerStartError extends Error {
+  override name = "ServerStartError";
+}
+
 /** A server with its own folder that can be killed, paused and restarted with its data. */
 export class ServerProcess implements AsyncDisposable {
   readonly #plan: ServerPlan;
@@ -37,7 +42,7 @@ export class ServerProcess implements AsyncDisposable {
    *
    * @param name of its folder
    * @param plan receives the folder, which is deleted with the server
-   * @throws Error with the server's output
+   * @throws ServerStartError with the server's output
    */
   static async start(name: string, plan: (folder: string) => ServerPlan | Promise<ServerPlan>): Promise<ServerProcess> {
     const folder = await mkdtemp(join(tmpdir(), `rollcall-${name}-`));
@@ -112,14 +117,16 @@ export class ServerProcess implements AsyncDisposable {
     const over = new AbortController();
     const limit = AbortSignal.timeout(START_LIMIT_MS);
     const signal = AbortSignal.any([over.signal, limit]);
-    const aborted = new Promise<never>((_, reject) => {
-      signal.addEventListener("abort", () => {
-        const why = limit.aborted ? `was not ready within ${START_LIMIT_MS} ms` : "ended before it was ready";
-        reject(new Error(`${this.#plan.command.join(" ")} ${why}. Its output:\n${child.lines.join("\n")}`));
-      });
-    });
+    const aborted = new Promise<never>((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
     void child.exited.then(() => over.abort());
-    await Promise.race([this.#plan.ready(child, signal), aborted]);
+    try {
+      await Promise.race([this.#plan.ready(child, signal), aborted]);
+    } catch (cause) {
+      const early = over.signal.aborted ? "ended before it was ready" : "did not become ready";
+      const why = limit.aborted ? `was not ready within ${START_LIMIT_MS} ms` : early;
+      const message = `${this.#plan.command.join(" ")} ${why}. Its output:\n${child.lines.join("\n")}`;
+      throw new ServerStartError(message, { cause });
+    }
   }
 }
 

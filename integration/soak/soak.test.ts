@@ -12,7 +12,8 @@ describe.skipIf(namespaces === undefined)("a service under load", () => {
     const seed = Math.floor(Math.random() * 1e9);
     const lines: string[] = [`seed ${seed}`];
     const result = await soak({ seconds: 60, seed, log: (line) => lines.push(line) }).catch((error: Error) => {
-      throw new Error(`${error.message}\n${lines.join("\n")}`, { cause: error });
+      error.message += `\n${lines.join("\n")}`;
+      throw error;
     });
     expect(result.calls).toBeGreaterThan(1_000);
   });

@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { WaitTimeoutError } from "../../support/timeouts.ts";
 
 /** An event of the demonstration, as printed with `--json`. */
 export interface DemoEvent {
@@ -119,11 +120,11 @@ export class DemoRun implements AsyncDisposable {
   }
 }
 
-/** Waits until a condition holds. @throws Error with `what` after the time-out */
+/** Waits until a condition holds. @throws WaitTimeoutError with `what` after the time-out */
 export async function eventually(condition: () => boolean, what: string): Promise<void> {
   const giveUpAt = performance.now() + LIMIT_MS;
   while (!condition()) {
-    if (performance.now() > giveUpAt) throw new Error(`Timed out after ${LIMIT_MS} ms: ${what}.`);
+    if (performance.now() > giveUpAt) throw new WaitTimeoutError(`Timed out after ${LIMIT_MS} ms: ${what}.`);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }

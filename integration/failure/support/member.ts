@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import type { TestContext } from "vitest";
-import { IN_TIME_MS } from "../../support/timeouts.ts";
+import { IN_TIME_MS, WaitTimeoutError } from "../../support/timeouts.ts";
 import type { Line, Setup, View } from "./setup.ts";
 
 const PROGRAM = fileURLToPath(new URL("../programs/member.ts", import.meta.url));
@@ -124,8 +124,8 @@ export class Member {
     for (;;) {
       const found = look();
       if (found !== undefined) return found;
-      const why = this.#over ? "the process ended" : timeout.aborted ? `${withinMs} ms passed` : undefined;
-      if (why !== undefined) throw new Error(`${why} before ${what}. ${this}`);
+      if (this.#over) throw new Error(`the process ended before ${what}. ${this}`);
+      if (timeout.aborted) throw new WaitTimeoutError(`${withinMs} ms passed before ${what}. ${this}`);
       await new Promise<void>((resolve) => this.#waiting.add(resolve));
     }
   }

@@ -1,5 +1,5 @@
 import { addressOf, type Site } from "../../failure/support/site.ts";
-import { IN_TIME_MS } from "../../support/timeouts.ts";
+import { IN_TIME_MS, WaitTimeoutError } from "../../support/timeouts.ts";
 import { Ledger } from "./ledger.ts";
 import { ServiceProcess } from "./service-process.ts";
 
@@ -81,7 +81,7 @@ export class Fleet {
 async function inTime<T>(work: Promise<T>, what: string): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`Timed out after ${IN_TIME_MS} ms: ${what}.`)), IN_TIME_MS);
+    timer = setTimeout(() => reject(new WaitTimeoutError(`Timed out after ${IN_TIME_MS} ms: ${what}.`)), IN_TIME_MS);
   });
   try {
     return await Promise.race([work, late]);

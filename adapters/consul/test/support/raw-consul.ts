@@ -52,8 +52,10 @@ export class RawConsul {
   async until(holds: (entries: readonly Entry[]) => boolean, withinMs = 20_000): Promise<void> {
     const deadline = performance.now() + withinMs;
     for (let entries = await this.entries(); !holds(entries); entries = await this.entries()) {
-      if (performance.now() > deadline)
-        throw new Error(`the servers have not changed their listing in time; listed: ${JSON.stringify(entries)}`);
+      if (performance.now() > deadline) {
+        const message = `the servers have not changed their listing in time; listed: ${JSON.stringify(entries)}`;
+        throw new DOMException(message, "TimeoutError");
+      }
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   }
