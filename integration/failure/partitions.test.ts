@@ -1,4 +1,5 @@
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
+import { until } from "../registries/until.ts";
 import { findServer } from "../servers/report.ts";
 import { IN_TIME_MS } from "../support/timeouts.ts";
 import { allSeeAll, seesAll } from "./support/cluster.ts";
@@ -83,7 +84,12 @@ describe.skipIf(namespaces === undefined).concurrent("a partitioned network", ()
     const members = await site.startMembers({ downing, failureDetector, onDownDelayMs: 200 });
 
     await breaks(site);
-    await anyOf(ends.map((sides) => endsAs(members, sides)));
+    await anyOf(ends.map((sides) => endsAs(members, sides))).catch((error: unknown) => {
+      // A split brain must not pass for a timeout.
+      const most = Math.max(...ends.map(({ length }) => length));
+      expect(clustersOf(members).length, members.join("\n")).toBeLessThanOrEqual(most);
+      throw error;
+    });
 
     await site.heal();
     await becomeOne(members);
@@ -107,6 +113,18 @@ async function endsAs(members: readonly Member[], sides: readonly Side[]): Promi
   ]);
 }
 
+/** The parts of the cluster that have removed the other members and go on, each as its addresses. */
+function clustersOf(members: readonly Member[]): string[] {
+  const running = members.filter(({ said }) => !said.some(({ kind }) => kind === "terminated"));
+  const sides = running.map((member) => {
+    const seen = member.views.at(-1)?.members ?? [];
+    return running.filter(({ id }) => seen.some((other) => other.id === id));
+  });
+  const goesOn = (side: readonly Member[]) =>
+    side.length > 0 && side.length < members.length && side.every((member) => seesAll(member, side));
+  return [...new Set(sides.filter(goesOn).map((side) => side.map(({ address }) => address).join()))];
+}
+
 /** Resolves with the first outcome that happens. If none does, rejects with the reason of the first. */
 async function anyOf(outcomes: readonly Promise<void>[]): Promise<void> {
   await Promise.any(outcomes).catch((error: AggregateError) => Promise.reject(error.errors[0]));
@@ -124,11 +142,12 @@ async function becomeOne(members: readonly Member[]): Promise<void> {
       current[index] = await member.startAgain();
     }
   };
-  const check = () => {
-    const lost = current.filter((member) => !seesAll(member, current));
-    if (lost.length > 0) throw new Error(`The members did not form one cluster:\n${lost.join("\n")}`);
-  };
-  const whole = vi.waitFor(check, { timeout: 2 * IN_TIME_MS, interval: 50 });
+  const lost = () => current.filter((member) => !seesAll(member, current));
+  const whole = until(
+    () => lost().length === 0,
+    () => `the members form one cluster:\n${lost().join("\n")}`,
+    2 * IN_TIME_MS,
+  );
   try {
     // A member that cannot be restarted ends the test.
     await Promise.race([whole, Promise.all([...current.keys()].map(tend))]);

@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { setTimeout as pause } from "node:timers/promises";
 import type { DefinedLease, HeldLease } from "@rollcall/core/lease";
 import { describe, expect, it, type TestContext } from "vitest";
 import { until } from "../registries/until.ts";
@@ -51,8 +53,7 @@ async function twoNodes(server: LeaseServer, onEnd: Cleanup, ttlMs: number) {
   return { service, a: await node("a"), b: await node("b") };
 }
 
-const lossOf = ({ lost }: HeldLease): Promise<number> =>
-  new Promise((resolve) => lost.addEventListener("abort", () => resolve(performance.now()), { once: true }));
+const lossOf = ({ lost }: HeldLease): Promise<unknown> => once(lost, "abort");
 
 /** Tests leases of an adapter on its real server. The server is started for each test. */
 export function leaseFaults(name: string, start: (onEnd: Cleanup) => Promise<LeaseServer>, ttlMs = TTL_MS): void {
@@ -63,12 +64,11 @@ export function leaseFaults(name: string, start: (onEnd: Cleanup) => Promise<Lea
     test("a holder that cannot reach the server stops before another owner gets the key", async (server, onEnd) => {
       const { a, b } = await twoNodes(server, onEnd, ttlMs);
       const held = await a.acquire();
-      const lost = lossOf(held);
       expect(await b.lease.acquire("billing", { owner: "b" })).toBeUndefined();
       a.door.hold();
       const next = await b.acquire();
-      const gotAt = performance.now();
-      expect(await lost).toBeLessThan(gotAt);
+      // Not a wait for the loss: a holder that never stops would then look like a timeout.
+      expect(held.lost.aborted, "the first holder has stopped").toBe(true);
       expect(held.lost.reason).toMatchObject({ code: "LEASE_LOST" });
       expect(next.token).toBeGreaterThan(held.token);
       a.door.pass();
@@ -94,13 +94,15 @@ export function leaseFaults(name: string, start: (onEnd: Cleanup) => Promise<Lea
       const held = await a.acquire();
       const lost = lossOf(held);
       await server.kill();
-      await lost;
+      // The timers of one process keep their order on a busy machine.
+      await Promise.race([lost, pause(2 * ttlMs, undefined, { ref: false })]);
+      expect(held.lost.aborted, "the holder has stopped").toBe(true);
       await expect(b.lease.acquire("billing", { owner: "b" })).rejects.toMatchObject({ code: "UNAVAILABLE" });
       await server.start();
       const winners: HeldLease[] = [];
       const next = [a, b].map((node) => node.acquire().then((lease) => winners.push(lease)));
       await Promise.race(next);
-      await new Promise((resolve) => setTimeout(resolve, ttlMs));
+      await pause(ttlMs);
       expect(winners.map(({ lost }) => lost.aborted)).toEqual([false]);
       expect(winners[0]?.token).toBeGreaterThan(held.token);
       await winners[0]?.release();

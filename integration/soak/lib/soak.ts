@@ -77,6 +77,9 @@ export async function soak({ seconds, seed, log }: SoakOptions): Promise<SoakRes
   let events = 0;
   const site = await Site.create(MACHINES, (end) => ends.push(end));
   const fleet = new Fleet(site, MACHINES, AT_FIRST);
+  const checkViolations = () => {
+    if (fleet.ledger.violations.length > 0) throw new Error(fleet.ledger.violations.slice(0, 5).join("; "));
+  };
   try {
     await fleet.start(...Array.from({ length: AT_FIRST }, (_, index) => index + 1));
     await fleet.answered(now());
@@ -94,7 +97,7 @@ export async function soak({ seconds, seed, log }: SoakOptions): Promise<SoakRes
       if (isPlanned && fleet.ledger.newSeries.length > series) throw new Error(`State was lost during ${name}.`);
       const unexpected = lost.find(({ code }) => !EXPECTED.has(code));
       if (unexpected !== undefined) throw new Error(`A call failed with ${unexpected.code}: ${unexpected.message}`);
-      if (fleet.ledger.violations.length > 0) throw new Error(fleet.ledger.violations.slice(0, 5).join("; "));
+      checkViolations();
     }
     await fleet.stop(...fleet.running.keys());
     const { calls, failed, missing } = fleet.ledger;
@@ -102,6 +105,10 @@ export async function soak({ seconds, seed, log }: SoakOptions): Promise<SoakRes
     if (fleet.killed === 0 && missing > failed.length)
       throw new Error(`${missing} numbers reached no caller, but only ${failed.length} calls failed.`);
     return { calls, failed: failed.length, events };
+  } catch (error) {
+    // A timeout must not hide them.
+    checkViolations();
+    throw error;
   } finally {
     for (const machine of fleet.running.keys()) fleet.signal(machine, "SIGKILL");
     for (const end of ends.reverse()) await end();
