@@ -4,9 +4,11 @@ import { inspect } from "node:util";
 import { type DiscoveryError, isDiscoveryError } from "@rollcall/core";
 import { type NatsDiscoveryOptions, natsDiscovery } from "@rollcall/nats";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { until } from "../registries/until.ts";
 import { NatsServer } from "../servers/nats.ts";
 import { Authority } from "../support/certificates.ts";
 import { slowClock } from "../support/slow-clock.ts";
+import { IN_TIME_MS } from "../support/timeouts.ts";
 import { nkeyUser, operatorMode, temporaryFolder } from "./nats-accounts.ts";
 import { newNats } from "./versions.ts";
 
@@ -165,7 +167,13 @@ describe.skipIf(program === undefined)("TLS with NATS", () => {
     const ca = authority.certificate;
     await works(discoveryAt(server, { tls: { ca, cert: client.certificate, key: client.key } }));
     await works(discoveryAt(server, { tls: { ca, certFile: client.certificateFile, keyFile: client.keyFile } }));
-    const error = await refusal(discoveryAt(server, { tls: { ca } }).lookup());
+    // With TLS 1.3, the server's reset can overtake its alert. The client then sees only a broken connection.
+    let error: DiscoveryError | undefined;
+    const hasAlert = async () => {
+      error = await refusal(discoveryAt(server, { tls: { ca } }).lookup());
+      return error.code !== "UNAVAILABLE";
+    };
+    await until(hasAlert, () => `the alert of the server arrives: ${error}`, IN_TIME_MS);
     expect(error).toMatchObject({ code: "UNAUTHENTICATED", message: expect.stringContaining("tls.cert") });
     const key = client.key.replace(/[a-z]/g, "q");
     const unusable = await refusal(discoveryAt(server, { tls: { ca, cert: client.certificate, key } }).lookup(), key);

@@ -7,6 +7,7 @@ import { type Exit, Program } from "../cluster/support/program.ts";
 import { findNginx, startNginx } from "../servers/nginx.ts";
 import { findServer } from "../servers/report.ts";
 import { freePort } from "../support/ports.ts";
+import { WaitTimeoutError } from "../support/timeouts.ts";
 import { Bidders } from "./bidders.ts";
 
 const EXAMPLE = join(REPOSITORY, "examples/nestjs");
@@ -22,11 +23,13 @@ export async function start(port: number, ...variables: string[]): Promise<Progr
   return program;
 }
 
-/** As a platform stops a process. */
+/** As a platform stops a process. @throws WaitTimeoutError if it had to be killed */
 export async function stop(program: Program): Promise<Exit> {
   program.kill("SIGTERM");
   const timer = setTimeout(() => program.kill("SIGKILL"), GRACE_MS);
-  return await program.exited.finally(() => clearTimeout(timer));
+  const exit = await program.exited.finally(() => clearTimeout(timer));
+  if (exit.signal !== "SIGKILL") return exit;
+  throw new WaitTimeoutError(`The process had not ended ${GRACE_MS} ms after SIGTERM. ${program.stderr}`);
 }
 
 export const complaints = ({ stderr, stdout }: Program) =>
@@ -51,12 +54,18 @@ export async function restartBehind(written: string, isPaced: boolean): Promise<
   onTestFinished(async () => void (await bidders.stop()));
   const underLoad = (requests: number) =>
     eventually(() => bidders.requests).toBeGreaterThan(bidders.requests + requests);
+  const expectNoFailures = () => {
+    const said = `${bidders.failures.length} failures. nginx: ${balancer.lines.slice(-3).join("\n")}`;
+    expect(bidders.failures.slice(0, 10), said).toEqual([]);
+  };
   await underLoad(300);
   for (const [at, planned] of processes.entries()) {
     const program = programs[at] as Program;
     bidders.upstreams.clear();
     const others = () => [...bidders.upstreams].filter((port) => port !== planned.http);
     if (isPaced) await eventually(others).not.toEqual([]);
+    // A timeout of the stop must not hide requests that have failed before it.
+    expectNoFailures();
     expect(await stop(program), program.stderr).toEqual({ code: 0, signal: null });
     programs.push(await launch(planned));
   }
@@ -64,8 +73,7 @@ export async function restartBehind(written: string, isPaced: boolean): Promise<
   const perSecond = await bidders.stop();
 
   console.log(`${bidders.requests} requests, ${perSecond} a second`);
-  const said = `${bidders.failures.length} failures. nginx: ${balancer.lines.slice(-3).join("\n")}`;
-  expect(bidders.failures.slice(0, 10), said).toEqual([]);
+  expectNoFailures();
   expect(perSecond).toBeGreaterThanOrEqual(295);
   for (const [auction, bids] of bidders.accepted) {
     expect(await (await fetch(`http://127.0.0.1:${front}/auctions/${auction}`)).json()).toMatchObject({ bids });

@@ -7,6 +7,7 @@ import { Member, type OnTestFinished } from "../failure/support/member.ts";
 import { freePort } from "../support/ports.ts";
 import { BUSY_MACHINE_MS } from "../support/timeouts.ts";
 import type { Registry, RegistryServer } from "./registry.ts";
+import { until } from "./until.ts";
 
 const LIMIT_MS = 300_000;
 /** In milliseconds. After a failure, a node may pause for up to 30 s between two attempts. */
@@ -58,13 +59,12 @@ export function wholeSystem(registry: Registry): void {
       expect([...ids].sort()).toEqual(members.map(({ id }) => id).sort());
 
       victim.signal("SIGKILL");
-      const killedAt = performance.now();
 
-      const expiryMs = registry.expiryMs + BUSY_MACHINE_MS;
-      while (ids.includes(victim.id) && performance.now() - killedAt < expiryMs) {
-        await pause(50);
+      const hasExpired = async () => {
         ids = await server.ids(SERVICE);
-      }
+        return !ids.includes(victim.id);
+      };
+      await until(hasExpired, () => "the record of the killed node expires", registry.expiryMs + BUSY_MACHINE_MS);
       expect([...ids].sort()).toEqual(others.map(({ id }) => id).sort());
       await allSeeAll(others);
       for (const other of others) await other.hasSeen(`${victim.id} down`, `${victim.id} removed`);
