@@ -3,7 +3,7 @@ import { transform } from "esbuild";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { WITHOUT_VARIABLE } from "./integration/servers/report.ts";
-import { results } from "./scripts/lib/results.ts";
+import { results } from "./scripts/lib/results-reporter.ts";
 import {
   NIGHTLY_TESTS,
   PACKED_TESTS,

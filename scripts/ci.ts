@@ -14,12 +14,12 @@ import {
   failureLines,
   notRunOnce,
   RESULTS_VARIABLE,
-  readFailures,
   readResults,
+  readRuns,
 } from "./lib/results.ts";
 import { allPassed, runSteps, type Step, summary } from "./lib/steps.ts";
 import { isNightly, WITHOUT_NIGHTLY_VARIABLE } from "./lib/test-groups.ts";
-import { filesToRunAgain, ONLY_TESTS_FAILED } from "./lib/unsteady.ts";
+import { runAgain } from "./lib/unsteady.ts";
 import { REPOSITORY } from "./lib/workspace.ts";
 
 const { nightly } = parseArgs({ options: { nightly: { type: "boolean", default: false } } }).values;
@@ -30,8 +30,6 @@ const env = {
   [REPORT_VARIABLE]: join(folder, "servers.jsonl"),
   [WITHOUT_NIGHTLY_VARIABLE]: nightly ? "" : "1",
 };
-/** The steps whose failed tests may run a second time. */
-const TESTS: readonly string[] = ["npm test", "servers"];
 const run = (...command: string[]): Step["command"] => ["npm", "run", "--silent", ...command];
 
 /** Benchmarks of the registries that this run requires. */
@@ -84,22 +82,18 @@ const results = await runSteps([
 ]);
 fetching.kill();
 
-// Some failed tests may run once more, alone. They are reported even if they pass then.
-const unsteady = results.filter(({ name, code }) => TESTS.includes(name) && code === ONLY_TESTS_FAILED);
-const files = unsteady.length > 0 ? filesToRunAgain(readFailures(folder)) : [];
-let isExcused = false;
-if (files.length > 0) {
+// Tests that a busy machine has failed may run once more, alone. They are reported even if they pass then.
+const judged = await runAgain(results, readRuns(folder), async (step, files) => {
+  // The run of "servers" shares the report of the first one, so it fails again if a required server was not used.
+  const command = ["vitest", "run", `--project=${step === "servers" ? "" : "!"}servers`, ...files] as const;
   const second = { ...env, [RESULTS_VARIABLE]: again };
-  const alone = await runSteps([{ name: "unsteady tests, alone", command: ["vitest", "run", ...files], env: second }]);
-  isExcused = allPassed(alone);
-  if (isExcused) for (const result of unsteady) results[results.indexOf(result)] = { ...result, outcome: "passed" };
-  results.push(...alone);
+  return await runSteps([{ name: `${step}: unsteady tests, alone`, command, env: second }]);
+});
+results.splice(0, results.length, ...judged.results);
+if (judged.unsteady.length > 0) {
+  console.log(`\nUnsteady tests: they failed among the others and passed alone\n${failureLines(judged.unsteady)}`);
 }
-const failures = readFailures(folder);
-if (failures.length > 0) {
-  const heading = isExcused ? "Unsteady tests: they failed among the others and passed alone" : "Failed tests";
-  console.log(`\n${heading}\n${failureLines(failures)}`);
-}
+if (judged.failed.length > 0) console.log(`\nFailed tests\n${failureLines(judged.failed)}`);
 const astray = notRunOnce(folder).filter(([file, times]) => nightly || times > 0 || !isNightly(file));
 if (astray.length > 0) {
   results.push({ name: "every test file runs once", outcome: "failed", seconds: 0 });
@@ -108,5 +102,5 @@ if (astray.length > 0) {
 }
 const failedSteps = results.filter(({ outcome }) => outcome === "failed").length;
 console.log(summary(results));
-console.log(closingLine(readResults(folder), failedSteps, isExcused ? failures.length : 0));
+console.log(closingLine(readResults(folder), failedSteps, judged.unsteady.length));
 process.exitCode = allPassed(results) ? 0 : 1;

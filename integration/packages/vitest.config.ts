@@ -1,5 +1,5 @@
 import { defineConfig } from "vitest/config";
-import { results } from "../../scripts/lib/results.ts";
+import { results } from "../../scripts/lib/results-reporter.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
 // No test may ask the metadata service of the machine that it runs on.

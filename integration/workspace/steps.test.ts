@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { allPassed, runSteps, type Step, summary } from "../../scripts/lib/steps.ts";
+import { allPassed, runSteps, STEP_VARIABLE, type Step, summary } from "../../scripts/lib/steps.ts";
 
 const exits = (code: number, options: Partial<Step> = {}): Step => ({
   name: `exit ${code}`,
@@ -31,6 +31,16 @@ describe("runSteps", () => {
 
   it("reports a killed program as a failure", async () => {
     expect(await outcomes([{ name: "?", command: ["node", "-e", "process.kill(process.pid)"] }])).toEqual(["failed"]);
+  });
+
+  it.for([
+    [undefined, "inner"],
+    ["outer", "outer"],
+  ])("within the step %s tells a command that its step is %s", async ([outer, wanted], { onTestFinished }) => {
+    vi.stubEnv(STEP_VARIABLE, outer);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const command = ["node", "-e", `process.exit(process.env.${STEP_VARIABLE} === "${wanted}" ? 0 : 1)`] as const;
+    expect(await outcomes([{ name: "inner", command }])).toEqual(["passed"]);
   });
 
   it("passes the environment of a step to its command", async () => {

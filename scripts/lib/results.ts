@@ -12,20 +12,26 @@ export interface Counts {
   readonly skipped: number;
 }
 
-/** A failed test, or a test file that did not load. The name is then the file's. */
+/** A failed test, a suite or file that failed outside its tests, or an unhandled error. */
 export interface Failure {
   /** Relative to the repository. */
   readonly file: string;
   readonly name: string;
-  /** The first lines of the error. */
+  /** The first lines of its errors. */
   readonly message: string;
+  /** Whether a busy machine explains each of its errors. */
+  readonly isExcusable: boolean;
 }
 
-/** Reporters for a vitest configuration; none unless {@link RESULTS_VARIABLE} is set. */
-export function results(run: string): ["json", { outputFile: string }][] {
-  const folder = process.env[RESULTS_VARIABLE];
-  // Several steps may use one configuration, each in its own process.
-  return folder === undefined ? [] : [["json", { outputFile: join(folder, `${run}-${process.pid}.json`) }]];
+/** The results of one run of vitest. */
+export interface TestRun {
+  /** The step of `npm run ci` that has started it. */
+  readonly step: string | undefined;
+  /** Absolute paths. */
+  readonly files: readonly string[];
+  readonly passed: number;
+  readonly skipped: number;
+  readonly failures: readonly Failure[];
 }
 
 /** Creates the folder, or removes earlier results from it. */
@@ -37,31 +43,24 @@ export function clearResults(folder: string): void {
 /** Adds up the results in a folder. */
 export function readResults(folder: string): Counts {
   const sum = { passed: 0, failed: 0, skipped: 0 };
-  for (const run of readRuns(folder)) {
-    sum.passed += run.numPassedTests;
-    // A file that does not load contains no failed tests, but is a failure.
-    sum.failed += run.numFailedTests + run.testResults.filter(isUnloaded).length;
-    sum.skipped += run.numPendingTests + run.numTodoTests;
+  for (const { failures, passed, skipped } of readRuns(folder)) {
+    sum.passed += passed;
+    sum.failed += failures.length;
+    sum.skipped += skipped;
   }
   return sum;
 }
 
-/** The failures of all runs with results in a folder. */
-export function readFailures(folder: string): Failure[] {
-  return readRuns(folder).flatMap(({ testResults }) =>
-    testResults.flatMap((result) => {
-      const file = relative(REPOSITORY, result.name);
-      if (isUnloaded(result)) return [{ file, name: file, message: excerpt(result.message ?? "") }];
-      return result.assertionResults
-        .filter(({ status }) => status === "failed")
-        .map(({ fullName, failureMessages }) => ({ file, name: fullName, message: excerpt(failureMessages[0] ?? "") }));
-    }),
-  );
+/** The runs with results in a folder. */
+export function readRuns(folder: string): TestRun[] {
+  if (!existsSync(folder)) return [];
+  const files = readdirSync(folder).filter((name) => name.endsWith(".json"));
+  return files.map((file) => readJson<TestRun>(join(folder, file)));
 }
 
 /** The test files that the runs of a folder skipped or ran several times, each with the number of runs. */
 export function notRunOnce(folder: string, root = REPOSITORY): [file: string, times: number][] {
-  const ran = readRuns(folder).flatMap(({ testResults }) => testResults.map(({ name }) => relative(root, name)));
+  const ran = readRuns(folder).flatMap(({ files }) => files.map((file) => relative(root, file)));
   return filesOf(root, "**/*.test.ts")
     .map((file): [string, number] => [file, ran.filter((each) => each === file).length])
     .filter(([, times]) => times !== 1);
@@ -85,44 +84,4 @@ export function closingLine({ passed, failed, skipped }: Counts, failedSteps: nu
     ...(skipped > 0 ? [`${skipped} skipped`] : []),
     ...(unsteady > 0 ? [`${unsteady} unsteady`] : []),
   ].join(", ");
-}
-
-/** The parts of vitest's JSON report that are used here. It has the format of Jest's. */
-interface VitestResults {
-  readonly numPassedTests: number;
-  readonly numFailedTests: number;
-  readonly numPendingTests: number;
-  readonly numTodoTests: number;
-  readonly testResults: readonly VitestFile[];
-}
-
-interface VitestFile {
-  readonly name: string;
-  readonly status: string;
-  readonly message?: string;
-  readonly assertionResults: readonly VitestTest[];
-}
-
-interface VitestTest {
-  readonly status: string;
-  readonly fullName: string;
-  readonly failureMessages: readonly string[];
-}
-
-function readRuns(folder: string): VitestResults[] {
-  if (!existsSync(folder)) return [];
-  const files = readdirSync(folder).filter((name) => name.endsWith(".json"));
-  return files.map((file) => readJson<VitestResults>(join(folder, file)));
-}
-
-function isUnloaded(file: VitestFile): boolean {
-  return file.status === "failed" && file.assertionResults.length === 0;
-}
-
-function excerpt(message: string): string {
-  const lines = message.split("\n").filter((line) => line.trim() !== "");
-  return lines
-    .slice(0, 8)
-    .map((line) => `      ${line}`)
-    .join("\n");
 }

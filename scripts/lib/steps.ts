@@ -1,6 +1,9 @@
 import { spawn } from "node:child_process";
 import { REPOSITORY } from "./workspace.ts";
 
+/** The variable with the name of the running step. Steps within a step keep the name of the outer one. */
+export const STEP_VARIABLE = "ROLLCALL_STEP";
+
 /** One command of a longer run. */
 export interface Step {
   readonly name: string;
@@ -56,11 +59,11 @@ export function allPassed(results: readonly StepResult[]): boolean {
 }
 
 /** Finds programs on PATH, where npm puts node_modules/.bin first. */
-function run({ command: [program, ...args], env }: Step): Promise<number | undefined> {
+function run({ command: [program, ...args], env, name }: Step): Promise<number | undefined> {
   return new Promise((resolve) => {
     const child = spawn(program, args, {
       cwd: REPOSITORY,
-      env: { ...process.env, ...env },
+      env: { [STEP_VARIABLE]: name, ...process.env, ...env },
       stdio: ["ignore", "inherit", "inherit"],
       // On Windows npm's commands are .cmd files, which need a shell.
       shell: process.platform === "win32",

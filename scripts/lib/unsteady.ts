@@ -1,65 +1,79 @@
-import type { Failure } from "./results.ts";
+/** Which failed tests may run a second time in CI. See docs/decisions/0013-second-run-alone.md. */
+import type { Failure, TestRun } from "./results.ts";
+import { allPassed, type StepResult } from "./steps.ts";
 
 /** The exit code of `npm test` if only tests failed, and build, lint and dependencies passed. */
 export const ONLY_TESTS_FAILED = 2;
 
-/** More failed files than this are not caused by a busy machine. */
+/** The steps whose failed tests may run a second time. */
+const TEST_STEPS: readonly string[] = ["npm test", "servers"];
+
+/** More failed files than this in one step are not caused by a busy machine. */
 const MAX_FILES = 4;
 
-/**
- * The only test files that may run a second time, by the reason why a busy machine can fail them. See
- * docs/decisions/0013-second-run-alone.md.
- */
-export const MAY_RUN_AGAIN: Readonly<Record<string, readonly string[]>> = {
-  "A real server expires a session or a lease in real time, also if the test was too slow to renew it.": [
-    "integration/consul/conformance.test.ts",
-    "integration/consul/lease-faults.test.ts",
-    "integration/etcd/conformance-client.test.ts",
-    "integration/etcd/conformance-new.test.ts",
-    "integration/etcd/conformance-old.test.ts",
-    "integration/etcd/lease-faults.test.ts",
-    "integration/kubernetes/conformance.test.ts",
-    "integration/kubernetes/lease-conformance.test.ts",
-    "integration/kubernetes/lease-faults.test.ts",
-    "integration/nats/conformance.test.ts",
-    "integration/postgres/conformance.test.ts",
-    "integration/postgres/lease-conformance.test.ts",
-    "integration/postgres/lease-faults.test.ts",
-    "integration/redis/conformance.test.ts",
-  ],
-  "Real servers restart or elect a leader within a deadline.": [
-    "integration/consul/faults.test.ts",
-    "integration/dns/conformance.test.ts",
-    "integration/dns/faults.test.ts",
-    "integration/etcd/cluster.test.ts",
-    "integration/etcd/faults.test.ts",
-    "integration/kubernetes/faults.test.ts",
-    "integration/nats/cluster.test.ts",
-    "integration/nats/faults.test.ts",
-    "integration/postgres/faults.test.ts",
-    "integration/redis/deployments.test.ts",
-    "integration/redis/faults.test.ts",
-  ],
-  "With TLS 1.3, the server's reset can overtake its alert about a missing client certificate.": [
-    "integration/nats/credentials.test.ts",
-  ],
-  "The failure detectors of real processes cannot tell a process that gets no processor from the injected fault.": [
-    "integration/failure/broken-connections.test.ts",
-    "integration/failure/partial-faults.test.ts",
-    "integration/failure/partitions.test.ts",
-    "integration/failure/pauses.test.ts",
-    "integration/soak/soak.test.ts",
-  ],
-  "Three processes have to keep up with a fixed rate of requests, and to stop within a real grace period.": [
-    "integration/nestjs/example.test.ts",
-    "integration/nestjs/without-pauses.test.ts",
-  ],
-  "A browser starts and renders within a deadline.": ["integration/management/page.test.ts"],
-};
+const EXCUSABLE_NAMES: readonly unknown[] = [
+  // Of vitest.
+  "TestTimeoutError",
+  "HookTimeoutError",
+  // Of Playwright, and of `AbortSignal.timeout`.
+  "TimeoutError",
+  // Of the helpers in `integration`.
+  "WaitTimeoutError",
+  "ServerStartError",
+];
 
-/** The failed files, if they are few and all in {@link MAY_RUN_AGAIN}. Otherwise none. */
-export function filesToRunAgain(failures: readonly Failure[]): string[] {
+/** `expect.poll` throws the last error of its matcher, and marks it only with this cause. */
+const POLL_TIMEOUT = "Matcher did not succeed in time.";
+
+/** Whether an error of a test, as vitest reports it, is a timeout or a server that did not start. */
+export function isExcusable(error: unknown): boolean {
+  const { cause, name, operator } = Object(error) as Record<string, unknown>;
+  // The conformance suites throw only assertion errors, and mark their waits with the operator.
+  return EXCUSABLE_NAMES.includes(name) || operator === "timeout" || Object(cause).message === POLL_TIMEOUT;
+}
+
+/** The steps and failures of a run of CI, after the second runs. */
+export interface Verdict {
+  /** The given steps, followed by the second runs. */
+  readonly results: readonly StepResult[];
+  /** The failures of steps whose second run has passed. */
+  readonly unsteady: readonly Failure[];
+  readonly failed: readonly Failure[];
+}
+
+/**
+ * Gives a second run to each step whose failures are all excusable. The step passes if that run does.
+ *
+ * @param runAlone runs the failed files of a step
+ */
+export async function runAgain(
+  results: readonly StepResult[],
+  runs: readonly TestRun[],
+  runAlone: (step: string, files: readonly string[]) => Promise<readonly StepResult[]>,
+): Promise<Verdict> {
+  const seconds: StepResult[] = [];
+  const excused = new Set<string | undefined>();
+  const failuresOf = (isWanted: (step: string | undefined) => boolean) =>
+    runs.filter(({ step }) => isWanted(step)).flatMap(({ failures }) => failures);
+  for (const { code, name } of results) {
+    if (!TEST_STEPS.includes(name) || code !== ONLY_TESTS_FAILED) continue;
+    const files = filesToRunAgain(failuresOf((step) => step === name));
+    if (files.length === 0) continue;
+    const second = await runAlone(name, files);
+    seconds.push(...second);
+    if (allPassed(second)) excused.add(name);
+  }
+  const firsts = results.map(
+    (result): StepResult => (excused.has(result.name) ? { ...result, outcome: "passed" } : result),
+  );
+  return {
+    results: [...firsts, ...seconds],
+    unsteady: failuresOf((step) => excused.has(step)),
+    failed: failuresOf((step) => !excused.has(step)),
+  };
+}
+
+function filesToRunAgain(failures: readonly Failure[]): string[] {
   const files = [...new Set(failures.map(({ file }) => file))];
-  const allowed = Object.values(MAY_RUN_AGAIN).flat();
-  return files.length <= MAX_FILES && files.every((file) => allowed.includes(file)) ? files : [];
+  return files.length <= MAX_FILES && failures.every((failure) => failure.isExcusable) ? files : [];
 }

@@ -1,0 +1,193 @@
+import { execFile } from "node:child_process";
+import { symlinkSync } from "node:fs";
+import { basename, join } from "node:path";
+import { promisify } from "node:util";
+import { beforeAll, describe, expect, it } from "vitest";
+import { type Failure, RESULTS_VARIABLE, readRuns, type TestRun } from "../../scripts/lib/results.ts";
+import { STEP_VARIABLE, type StepResult } from "../../scripts/lib/steps.ts";
+import { ONLY_TESTS_FAILED, runAgain } from "../../scripts/lib/unsteady.ts";
+import { REPOSITORY } from "../../scripts/lib/workspace.ts";
+import { Fixture } from "./fixture.ts";
+
+const failedStep = (name: string, code = ONLY_TESTS_FAILED): StepResult => ({
+  name,
+  outcome: "failed",
+  seconds: 1,
+  code,
+});
+const timeout = (file: string): Failure => ({ file, name: "a test", message: "", isExcusable: true });
+const assertion = (file: string): Failure => ({ ...timeout(file), isExcusable: false });
+const runOf = (step: string, ...failures: Failure[]): TestRun => ({ step, files: [], passed: 0, skipped: 0, failures });
+
+/** @param failsAgain the step whose second run fails */
+async function judge(steps: readonly StepResult[], runs: readonly TestRun[], failsAgain?: string) {
+  const again: Record<string, readonly string[]> = {};
+  const { results, ...failures } = await runAgain(steps, runs, async (step, files) => {
+    again[step] = files;
+    return [{ name: `${step} again`, outcome: step === failsAgain ? "failed" : "passed", seconds: 1 }];
+  });
+  return {
+    again,
+    failedSteps: results.filter(({ outcome }) => outcome === "failed").map(({ name }) => name),
+    ...failures,
+  };
+}
+
+describe("a failed step of CI", () => {
+  it("passes if it had only timeouts, and their files pass alone", async () => {
+    const failures = ["a", "b", "a"].map(timeout);
+    expect(await judge([failedStep("servers")], [runOf("servers", ...failures)])).toEqual({
+      again: { servers: ["a", "b"] },
+      failedSteps: [],
+      unsteady: failures,
+      failed: [],
+    });
+  });
+
+  it.each<[string, StepResult, Failure[]]>([
+    ["an assertion failed", failedStep("servers"), [assertion("a")]],
+    ["an assertion failed beside a timeout", failedStep("servers"), [timeout("a"), assertion("a")]],
+    ["more files failed than a busy machine explains", failedStep("servers"), [..."abcde"].map(timeout)],
+    ["it reported no failure", failedStep("servers"), []],
+    ["the linter failed, too", failedStep("npm test", 1), [timeout("a")]],
+    ["it is another step that ended with 2", failedStep("packages"), [timeout("a")]],
+  ])("has no second run if %s", async (_, step, failures) => {
+    expect(await judge([step], [runOf(step.name, ...failures)])).toEqual({
+      again: {},
+      failedSteps: [step.name],
+      unsteady: [],
+      failed: failures,
+    });
+  });
+
+  it.each([
+    ["an assertion", [runOf("npm test", assertion("a"))]],
+    ["no results", []],
+  ])("with %s stays failed when the second run of another step passes", async (_, runs) => {
+    const verdict = await judge(
+      [failedStep("npm test"), failedStep("servers")],
+      [...runs, runOf("servers", timeout("b"))],
+    );
+    expect(verdict).toMatchObject({ failedSteps: ["npm test"], unsteady: [timeout("b")] });
+    expect(verdict.again).toEqual({ servers: ["b"] });
+  });
+
+  it("stays failed if its second run fails, and the other step does not", async () => {
+    const runs = [runOf("npm test", timeout("a")), runOf("servers", timeout("b"))];
+    expect(await judge([failedStep("npm test"), failedStep("servers")], runs, "servers")).toMatchObject({
+      failedSteps: ["servers", "servers again"],
+      unsteady: [timeout("a")],
+      failed: [timeout("b")],
+    });
+  });
+});
+
+const from = (file: string) => JSON.stringify(join(REPOSITORY, file));
+
+const IMPORTS = `
+  import assert from "node:assert";
+  import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
+  import { until } from ${from("integration/registries/until.ts")};
+  import { Child } from ${from("integration/servers/child.ts")};
+  import { ServerProcess } from ${from("integration/servers/server-process.ts")};
+  import { check, within } from ${from("packages/conformance/src/verdict.ts")};
+  const never = () => new Promise(() => {});
+`;
+
+/** The bodies of failing tests, and whether they may run again. */
+const TESTS: [name: string, isExcusable: boolean, body: string][] = [
+  ["expect.poll that runs out", true, "await expect.poll(() => 1, { timeout: 1 }).toBe(2)"],
+  ["until that runs out", true, "await until(() => false, () => 'never', 1)"],
+  ["a signal that times out", true, "throw new DOMException('late', 'TimeoutError')"],
+  ["a wait of a conformance case", true, "await within(never(), 1, 'late')"],
+  [
+    "a line that a process does not print in time",
+    true,
+    "const child = new Child(['sleep', '600']); onTestFinished(() => child.kill()); await child.line(() => true, 1)",
+  ],
+  [
+    "a server that does not start",
+    true,
+    "await ServerProcess.start('none', () => ({ command: ['false'], ready: never }))",
+  ],
+  ["a process that ends before its line", false, "await new Child(['false']).line(() => true)"],
+  ["a failed assertion", false, "expect(2).toBeLessThan(1)"],
+  ["a failed check of a conformance case", false, "check(false, 'two owners')"],
+  ["an assertion whose message tells of a timeout", false, "assert.fail('Test timed out in 5ms')"],
+  ["an assertion inside a wait", false, "await until(() => expect(2).toBe(1), () => 'never', 60_000)"],
+  [
+    "an error that a timeout has caused",
+    false,
+    "throw new Error('no', { cause: new DOMException('', 'TimeoutError') })",
+  ],
+  [
+    "a timeout that is followed by a failed assertion",
+    false,
+    "onTestFinished(() => expect(2).toBe(1)); await until(() => false, () => 'never', 1)",
+  ],
+];
+
+/** Runs vitest on test files, with the reporter of CI. */
+async function runVitest(files: Readonly<Record<string, string>>): Promise<TestRun> {
+  using fixture = new Fixture({
+    ...files,
+    "vitest.config.mjs": `
+      import { results } from ${from("scripts/lib/results-reporter.ts")};
+      export default { cacheDir: "cache", test: { testTimeout: 60_000, maxWorkers: 1, reporters: results("tests") } };`,
+  });
+  symlinkSync(join(REPOSITORY, "node_modules"), join(fixture.root, "node_modules"));
+  const folder = join(fixture.root, "results");
+  const env = { ...process.env, [RESULTS_VARIABLE]: folder, [STEP_VARIABLE]: "servers" };
+  const vitest = join(REPOSITORY, "node_modules/vitest/vitest.mjs");
+  const running = promisify(execFile)(process.execPath, [vitest, "run"], { cwd: fixture.root, env });
+  await expect(running).rejects.toMatchObject({ code: 1 });
+  return readRuns(folder)[0] as TestRun;
+}
+
+describe("in a real run of vitest", () => {
+  let run: TestRun;
+  beforeAll(async () => {
+    run = await runVitest({
+      "errors.test.js": `${IMPORTS}
+        ${TESTS.map(([name, , body]) => `it(${JSON.stringify(name)}, async () => { ${body} });`).join("\n")}
+        it("a test that times out", never, 1);
+        describe("a hook that times out", () => { beforeAll(never, 1); it("is skipped", () => {}); });
+        describe("a hook that throws", () => { beforeAll(() => expect(2).toBe(1)); it("is skipped", () => {}); });
+        it("passes", () => {});`,
+      "unloadable.test.js": "throw new Error('no')",
+    });
+  });
+
+  it.each<readonly [string, boolean]>([
+    ...TESTS.map(([name, isExcusable]) => [name, isExcusable] as const),
+    ["a test that times out", true],
+    ["a hook that times out", true],
+    ["a hook that throws", false],
+    ["unloadable.test.js", false],
+  ])("%s is excusable: %s", (name, isExcusable) => {
+    expect(run.failures.filter((failure) => basename(failure.name) === name)).toMatchObject([{ isExcusable }]);
+  });
+
+  it("the results have the step, the counts and the messages", () => {
+    expect(run).toMatchObject({ step: "servers", passed: 1, skipped: 2, files: { length: 2 } });
+    expect(run.failures.find(({ name }) => name === "a failed assertion")?.message).toMatch(
+      /^ {6}AssertionError: expected 2 to be less than 1\n +at .*errors.test.js/,
+    );
+  });
+
+  it("an unhandled rejection keeps a step failed whose tests have only timed out, even if it is a timeout", async () => {
+    const rejecting = await runVitest({
+      "rejection.test.js": `${IMPORTS}
+        it("times out", never, 1);
+        it("passes", async () => {
+          void Promise.reject(new DOMException("late", "TimeoutError"));
+          await new Promise((resolve) => setImmediate(resolve));
+        });`,
+    });
+    expect(rejecting.failures).toMatchObject([
+      { name: "times out", isExcusable: true },
+      { name: "an unhandled error or rejection", file: expect.stringContaining("rejection.test.js") },
+    ]);
+    expect(await judge([failedStep("servers")], [rejecting])).toMatchObject({ failedSteps: ["servers"], unsteady: [] });
+  });
+});
