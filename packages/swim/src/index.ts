@@ -28,4 +28,4 @@ export { isSwimError, SWIM_ERROR_CODES, SwimError, type SwimErrorCode } from "./
 export type { SwimCounters } from "./state/counters.js";
 export type { ReachabilityDirective, RedialDirective, SendDirective, SwimDirective } from "./state/directive.js";
 export type { ReachabilityReason } from "./state/member.js";
-export { type Evidence, Swim, type SwimContext } from "./swim.js";
+export { type Evidence, pauseMs as swimPauseMs, Swim, type SwimContext } from "./swim.js";

@@ -25,7 +25,7 @@ export class MessageHandler {
         const [, sequence, incarnation, knownIncarnation, knownStatus, updates] = message;
         if (sender !== undefined) this.#memberStates.hearFrom(sender, incarnation);
         this.#memberStates.hearOfSelf(knownIncarnation, knownStatus);
-        this.#ack(from, sequence, this.#memberStates.hear(updates));
+        this.#ack(from, sequence, this.#memberStates.hear(updates, sender));
         break;
       }
       case KIND.ack: {
@@ -89,7 +89,7 @@ export class MessageHandler {
   /** Applies updates, and sends newer ones back. */
   #hear(from: string, updates: readonly Update[]): void {
     if (updates.length === 0) return;
-    const corrections = this.#memberStates.hear(updates);
+    const corrections = this.#memberStates.hear(updates, this.#context.members.get(from));
     if (corrections.length > 0) this.#context.outbox.send(from, [KIND.gossip, corrections]);
   }
 }

@@ -2,15 +2,16 @@ import { ConnectionEvidence } from "./connections/connection-evidence.js";
 import { explainContext, type SwimExplanation } from "./explanation.js";
 import { GossipRounds } from "./gossip.js";
 import { MessageHandler } from "./message-handler.js";
-import { KIND, REACHABILITIES, type Reachability, type SwimMessage } from "./messages/message.js";
+import { KIND, REACHABILITIES, type Reachability, STATUS, type SwimMessage } from "./messages/message.js";
 import { isId } from "./messages/read-message.js";
-import type { SwimOptionsInput } from "./options/options.js";
+import type { SwimOptions, SwimOptionsInput } from "./options/options.js";
 import { resolveOptions } from "./options/resolve-options.js";
 import { SwimError } from "./options/swim-error.js";
 import { OutOfTurnProbes } from "./probing/out-of-turn-probes.js";
 import { Probes } from "./probing/probes.js";
 import { Rechecks } from "./probing/rechecks.js";
 import { Relays } from "./probing/relays.js";
+import { RollCall } from "./probing/roll-call.js";
 import type { Context } from "./state/context.js";
 import { createCounters, type SwimCounters } from "./state/counters.js";
 import type { SwimDirective } from "./state/directive.js";
@@ -66,7 +67,7 @@ export interface SwimContext {
  *
  * It is a pure state machine: members, messages, evidence and time go in, directives come out. The caller passes on
  * received messages and calls {@link wake} at {@link nextAt}, which any call may change. There is nothing to dispose.
- * The work per second is bounded for any number of members.
+ * The work per second is bounded for any number of members, except for a roll call, which pings each of them.
  */
 export class Swim {
   readonly #context: Context;
@@ -76,6 +77,10 @@ export class Swim {
   readonly #messages: MessageHandler;
   readonly #connectionEvidence: ConnectionEvidence;
   readonly #rechecks: Rechecks;
+  readonly #rollCall: RollCall;
+  /** How long this process has stalled since it last received a message. */
+  #unheardStallMs = 0;
+  #pausedAt: number | undefined;
 
   /** @throws SwimError `INVALID_OPTION` or `INVALID_MEMBER` */
   constructor({ selfId, options: input = {}, random, now, perform, received = () => undefined }: SwimContext) {
@@ -96,6 +101,7 @@ export class Swim {
       exchanges: new Exchanges(),
       counters,
       outbox: new Outbox(perform),
+      onDoubt: () => this.#rollCall.doubt(),
     };
     const gossip = new GossipRounds(this.#context);
     this.#memberStates = new MemberStates(this.#context, {
@@ -103,6 +109,7 @@ export class Swim {
       onSuspicion: (member) => this.#checks.onSuspicion(member),
       onUnreachable: (member) => {
         this.#connectionEvidence.forget(member);
+        this.#rollCall.forget(member);
         this.#rechecks.add(member);
         this.#probes.onMembersChanged();
       },
@@ -110,8 +117,10 @@ export class Swim {
         this.#rechecks.delete(member);
         // The network between two sides may work again.
         this.#rechecks.tryNext();
+        this.#rollCall.recall((other) => this.#rechecks.try(other));
         this.#probes.onMembersChanged();
       },
+      onRefuted: (member) => this.#rollCall.forget(member),
       // Without the buddy system, a ping does not carry the suspicion.
       onUnaware: (member) => options.buddy && this.#checks.check(member),
     });
@@ -120,7 +129,11 @@ export class Swim {
     this.#connectionEvidence = new ConnectionEvidence(this.#context, this.#memberStates, this.#checks, relays);
     this.#messages = new MessageHandler(this.#context, this.#memberStates, relays, this.#connectionEvidence);
     this.#rechecks = new Rechecks(this.#context, this.#checks);
-    this.#probes = new Probes(this.#context, this.#memberStates, () => this.#rechecks.tryNext());
+    this.#rollCall = new RollCall(this.#context, this.#memberStates);
+    this.#probes = new Probes(this.#context, this.#memberStates, () => {
+      this.#rechecks.tryNext();
+      this.#rollCall.watchHealth();
+    });
   }
 
   /** Time of the next {@link wake}; infinity if there is no member to watch. */
@@ -141,6 +154,33 @@ export class Swim {
 
   get counters(): SwimCounters {
     return { ...this.#context.counters };
+  }
+
+  /** Rises whenever the result of {@link missing} may have changed. */
+  get changes(): number {
+    return this.#context.members.changes;
+  }
+
+  /** When the last stall began that was longer than {@link pauseMs}. */
+  get pausedAt(): number | undefined {
+    return this.#pausedAt;
+  }
+
+  /**
+   * The members that this node may not reach: those that are suspect or unreachable, and those that have not answered
+   * a roll call. After a partition, it has nearly all members of the other side within eight probe intervals.
+   */
+  missing(): string[] {
+    const { members } = this.#context;
+    const isMissing = (member: Member) => member.status !== STATUS.reachable || members.isAbsent(member);
+    return [...members].filter(isMissing).map(({ id }) => id);
+  }
+
+  /** Reports a pause that this detector could not notice, because it did not exist yet. */
+  paused(since: number, now: number): void {
+    this.#begin(now);
+    this.#wokeUp(since);
+    this.#end();
   }
 
   /** `undefined` if the id is not a member. This node itself is always reachable. */
@@ -177,6 +217,7 @@ export class Swim {
     dissemination.resize(members.size + 1);
     this.#connectionEvidence.forget(member);
     this.#rechecks.delete(member);
+    this.#rollCall.forget(member);
     this.#memberStates.forget(member);
     this.#probes.onMembersChanged();
     this.#end();
@@ -188,8 +229,14 @@ export class Swim {
     const sender = this.#context.members.get(from);
     // A message after `connection-lost` may come from the old connection, and proves nothing about a new one.
     if (sender !== undefined) sender.connected ??= true;
+    const isUnheard = message[0] === KIND.ping && message[4] === STATUS.unreachable && message[3] < this.incarnation;
+    if (isUnheard && sender !== undefined && !this.#memberStates.wasApart(sender)) this.#rollCall.unheard();
     this.#messages.receive(from, sender, message);
-    if (message[0] === KIND.ping && sender !== undefined) this.#probes.pinged(sender, message[6]);
+    this.#unheardStallMs = 0;
+    if (message[0] === KIND.ping && sender !== undefined) {
+      this.#probes.pinged(sender, message[6]);
+      this.#rollCall.pinged(message[6]);
+    }
     this.#end();
   }
 
@@ -236,6 +283,15 @@ export class Swim {
     counters.stalls++;
     // As if the probes of that time had failed.
     health.raise(Math.round(stalledMs / options.probeIntervalMs));
+    // Many short stalls hold up the probes as much as a long one.
+    this.#unheardStallMs += stalledMs + options.probeTimeoutMs;
+    if (stalledMs > pauseMs(options) || this.#unheardStallMs > 2 * pauseMs(options)) this.#wokeUp(now - stalledMs);
+  }
+
+  #wokeUp(since: number): void {
+    this.#unheardStallMs = 0;
+    this.#pausedAt = since;
+    this.#rollCall.askAnew();
   }
 
   #end(): void {
@@ -243,6 +299,11 @@ export class Swim {
     timerQueue.runDue(time.now);
     outbox.empty();
   }
+}
+
+/** After a stall that is longer than this, in milliseconds, all members are missing until they have answered. */
+export function pauseMs({ probeIntervalMs }: SwimOptions): number {
+  return 2 * probeIntervalMs;
 }
 
 function invalidMember(id: unknown): SwimError {

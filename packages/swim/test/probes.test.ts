@@ -205,7 +205,7 @@ describe("rounds", () => {
   it("a member with far shorter rounds does not shorten those of this node", () => {
     const machine = inRound2();
     for (let round = 3; round < 1000; round++) machine.run(10).receive(partner, ping(round));
-    expect(machine.take("ping").length).toBeLessThanOrEqual(20);
+    expect(machine.swim.counters.probes).toBeLessThanOrEqual(20);
   });
 
   it("with `probesAtOnce: 2`, rounds are longer the more members there are", () => {
@@ -220,10 +220,14 @@ describe("rounds", () => {
   it("a node in bad health pings a member in each round, without waiting for it", () => {
     const forever = { suspicionMinMs: 1e6, suspicionMaxMs: 1e6 };
     const machine = new Machine(OTHERS, { ...OPTIONS, ...forever, probesAtOnce: 2, maxLocalHealth: 1 });
-    machine.run(20_000);
-    const pings = machine.take("ping").filter(({ message }) => message[6] === undefined);
+    const pings: number[] = [];
+    // The pings of roll calls are no probes.
+    while (machine.now < 20_000) {
+      const before = machine.swim.counters.probes;
+      if (machine.run(1).swim.counters.probes > before) pings.push(machine.now);
+    }
     expect(pings.length).toBeGreaterThanOrEqual(7);
-    const pauses = pings.slice(2).map(({ at }, index) => Math.round(at - (pings[index + 1]?.at as number)));
+    const pauses = pings.slice(2).map((at, index) => at - (pings[index + 1] as number));
     expect(new Set(pauses)).toEqual(new Set([2000]));
   });
 });
@@ -279,7 +283,9 @@ describe("local health after probes", () => {
     const start = machine.now;
     const next = machine.take("ping").at(-1);
     machine.receive(next?.to as string, ack(next?.message[1] as number));
-    machine.runAnswered(3000 + 2000 + 1000 + 999);
+    // The roll call asks again whom it has just asked.
+    machine.runAnswered(500).take();
+    machine.runAnswered(2500 + 2000 + 1000 + 999);
     const pings = new Set(machine.take("ping").map(({ at }) => Math.round(at - start)));
     // The period that began with the failure is three times as long, the next one twice. After that, the node is
     // healthy and first waits for the pings of its partners.

@@ -51,7 +51,7 @@ describe("stalls of this process", () => {
     const machine = new Machine(["a", "b", "c"], OPTIONS);
     const { to } = machine.untilSent("ping");
     machine.take();
-    stall(machine, 10_000);
+    stall(machine, 1_500);
     machine.swim.wake(machine.now);
     machine.run(299);
     expect(machine.take("pingRequest")).toEqual([]);

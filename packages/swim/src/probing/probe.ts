@@ -87,6 +87,7 @@ export class Probe implements Exchange {
     if (this.#helpers.some(({ status, removed }) => status === STATUS.reachable && !removed)) health.raise();
     member.silentAt = time.now;
     this.#memberStates.suspect(member);
+    if (this.#helpers.length > 0) this.#context.onDoubt?.();
   }
 
   /** Whether the member is alive is now known, or stays unknown. */

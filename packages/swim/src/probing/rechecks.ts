@@ -45,9 +45,14 @@ export class Rechecks {
     for (const member of this.#unreachable) {
       this.#unreachable.delete(member);
       this.#unreachable.add(member);
-      this.#try(member);
+      this.try(member);
       return;
     }
+  }
+
+  try(member: Member): void {
+    if (member.connected === false) this.#context.outbox.redial(member.id);
+    this.#checks.recheck(member);
   }
 
   /** Only a few nodes on average probe each member, so that a returning member is not overloaded. */
@@ -67,13 +72,8 @@ export class Rechecks {
       if (left-- === 0) break;
       this.#fresh.delete(member);
       if (times > 1) this.#fresh.set(member, times - 1);
-      this.#try(member);
+      this.try(member);
     }
     if (this.#fresh.size > 0) this.#schedule();
-  }
-
-  #try(member: Member): void {
-    if (member.connected === false) this.#context.outbox.redial(member.id);
-    this.#checks.recheck(member);
   }
 }

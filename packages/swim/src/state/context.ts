@@ -26,6 +26,8 @@ export interface Context {
   readonly exchanges: Exchanges;
   readonly counters: MutableCounters;
   readonly outbox: Outbox;
+  /** Called when a probe has failed, and one of its helpers was silent, too. */
+  readonly onDoubt?: () => void;
 }
 
 /** Returns a function that tells whether any data has come from the member since this call. */

@@ -12,6 +12,8 @@ export interface MemberStatesListener {
   onUnreachable(member: Member): void;
   /** An unreachable member became reachable or suspect. */
   onReachable(member: Member): void;
+  /** A member has refuted a suspicion. */
+  onRefuted(member: Member): void;
   /** A member is alive, but does not know yet that it is suspect or unreachable. */
   onUnaware(member: Member): void;
 }
@@ -28,6 +30,8 @@ export interface MemberStatesListener {
 export class MemberStates {
   readonly #context: Context;
   readonly #listener: MemberStatesListener;
+  /** When members last ceased to be suspect or unreachable, oldest first. */
+  readonly #returnedAt = new Map<Member, number>();
 
   constructor(context: Context, listener: MemberStatesListener) {
     this.#context = context;
@@ -39,10 +43,11 @@ export class MemberStates {
    *
    * @returns newer updates that the sender lacks
    */
-  hear(updates: readonly Update[]): readonly Update[] {
+  hear(updates: readonly Update[], sender?: Member): readonly Update[] {
     let corrections: Update[] | undefined;
+    const outsider = updates.length > 0 && sender !== undefined && this.wasApart(sender) ? sender : undefined;
     for (const update of updates) {
-      const better = this.#hearOne(update);
+      const better = this.#hearOne(outsider === undefined ? update : this.#asSuspicion(update, outsider));
       if (better === undefined) continue;
       corrections ??= [];
       corrections.push(updateOf(better));
@@ -112,8 +117,29 @@ export class MemberStates {
   /** The member was removed. */
   forget(member: Member): void {
     cancel(member.suspicion?.endTimer);
+    this.#returnedAt.delete(member);
     this.#context.dissemination.forget(member);
     this.#rescheduleEnds();
+  }
+
+  /** Whether a member may still send the updates that it had on the other side of a partition. */
+  wasApart(member: Member): boolean {
+    const { dissemination, members, options, time } = this.#context;
+    for (const [other, at] of this.#returnedAt) {
+      if (time.now - at < dissemination.limit * options.gossipIntervalMs) break;
+      this.#returnedAt.delete(other);
+    }
+    return member.status !== STATUS.reachable || members.isAbsent(member) || this.#returnedAt.has(member);
+  }
+
+  /** What the other side of a partition has found out about a member of this side counts as one suspicion. */
+  #asSuspicion(update: Update, sender: Member): Update {
+    const [id, incarnation, status, [first = sender.id] = []] = update;
+    const { members, self } = this.#context;
+    const member = members.get(id);
+    if (member === undefined || status === STATUS.reachable || member.status === STATUS.unreachable) return update;
+    const isSilentHere = members.isAbsent(member) || member.suspecters.includes(self.id);
+    return isSilentHere ? update : [id, incarnation, STATUS.suspect, [first]];
   }
 
   /** @returns the member about which this node has a newer state */
@@ -148,7 +174,7 @@ export class MemberStates {
     because: ReachabilityReason,
     suspecters: readonly string[] = [],
   ): void {
-    const { options, outbox, time } = this.#context;
+    const { members, options, outbox, time } = this.#context;
     const before = member.status;
     const wasRuledOut = member.isRuledOut;
     cancel(member.suspicion?.endTimer);
@@ -157,6 +183,11 @@ export class MemberStates {
     if (status === STATUS.reachable) {
       member.suspicion = undefined;
       member.silentAt = undefined;
+      if (before !== status) {
+        this.#returnedAt.delete(member);
+        this.#returnedAt.set(member, time.now);
+        this.#listener.onRefuted(member);
+      }
     } else {
       const counted = status === STATUS.suspect ? suspecters.slice(0, options.confirmations + 1) : [];
       member.suspicion = {
@@ -172,7 +203,10 @@ export class MemberStates {
     this.#recount(member, wasRuledOut);
     this.#scheduleEnd(member);
     this.#tell(member);
-    if (before !== status) outbox.changed(member.id, before, status, because);
+    if (before !== status) {
+      members.changes++;
+      outbox.changed(member.id, before, status, because);
+    }
     if (status === STATUS.unreachable) this.#listener.onUnreachable(member);
     else if (before === STATUS.unreachable) this.#listener.onReachable(member);
   }

@@ -7,6 +7,9 @@ export class Members {
   readonly #random: () => number;
   /** Number of members with {@link Member.isRuledOut}. `MemberStates` keeps it up to date. */
   ruledOut = 0;
+  /** Rises whenever a member begins or ceases to be absent, suspect or unreachable. */
+  changes = 0;
+  readonly #absent = new Set<Member>();
 
   constructor(random: () => number) {
     this.#random = random;
@@ -18,6 +21,22 @@ export class Members {
 
   get(id: string): Member | undefined {
     return this.#byId.get(id);
+  }
+
+  /** The members that have not answered a roll call, and are not unreachable yet. */
+  get absent(): ReadonlySet<Member> {
+    return this.#absent;
+  }
+
+  isAbsent(member: Member): boolean {
+    return this.#absent.size > 0 && this.#absent.has(member);
+  }
+
+  setAbsent(member: Member, isAbsent: boolean): void {
+    if (isAbsent === this.#absent.has(member)) return;
+    if (isAbsent) this.#absent.add(member);
+    else this.#absent.delete(member);
+    this.changes++;
   }
 
   add(member: Member): void {
@@ -47,8 +66,8 @@ export class Members {
   }
 
   /**
-   * Draws random members, each at most once. Members without a connection are left out. The result is shorter if
-   * there are not enough.
+   * Draws random members, each at most once. Absent members and those without a connection are left out. The
+   * result is shorter if there are not enough.
    *
    * @param worst the highest status of a drawn member
    */
@@ -61,7 +80,8 @@ export class Members {
       const member = all[other] as Member;
       this.#put(all[next] as Member, other);
       this.#put(member, next);
-      if (member.status <= worst && member.connected !== false && member !== except) drawn.push(member);
+      const isThere = member.status <= worst && member.connected !== false && !this.isAbsent(member);
+      if (isThere && member !== except) drawn.push(member);
     }
     return drawn;
   }

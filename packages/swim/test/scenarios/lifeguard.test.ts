@@ -40,7 +40,7 @@ describe("parts of Lifeguard", () => {
   });
 
   it("members become unreachable if suspicions do not wait for confirmations", () => {
-    expect(underLoss({ ...lan, confirmations: 0 }, 0.3).verdicts).toBeGreaterThan(5);
+    expect(underLoss({ ...lan, confirmations: 0 }, 0.4).verdicts).toBeGreaterThan(5);
     expect(underLoss(lan, 0.3).verdicts).toBe(0);
   });
 

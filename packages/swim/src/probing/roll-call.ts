@@ -1,0 +1,218 @@
+import { KIND, NO_UPDATES, STATUS } from "../messages/message.js";
+import { type Context, listenTo, sendPing } from "../state/context.js";
+import type { Member } from "../state/member.js";
+import type { MemberStates } from "../state/member-states.js";
+import { cancel, type Timer } from "../timing/timer-queue.js";
+
+/** The round in a ping whose sender misses many members. No regular probe has it. */
+const ROLL_CALL_ROUND = 0;
+
+/** Number of members that are asked at first, and next. */
+const FEW = 3;
+const SAMPLE = 9;
+/** If this share of the members seems to be silent, more are asked. The smaller side of a partition misses half. */
+const SILENT_SHARE = 0.4;
+/** How often a silent member is asked in a probe interval, so that lost packets do not look like a partition. */
+const TRIES = 2;
+/** From this score of local health on, the regular probes are too slow to notice a partition in time. */
+const ILL = 2;
+/** Number of probe intervals after a sample in which the doubts of other members start no further one. */
+const QUIET_INTERVALS = 4;
+
+interface Question {
+  readonly sequence: number;
+  readonly askedAt: number;
+  readonly isHeard: () => boolean;
+  /** Whether other data is no answer: it may have waited during a stall, or the member may not hear this node. */
+  needsAck?: boolean;
+  /** Whether helpers have been asked. */
+  isRelayed?: boolean;
+}
+
+/**
+ * Finds out which members this node still reaches, in a time that does not depend on their number. The regular probes
+ * would find the members beyond a partition one by one.
+ *
+ * The node asks 3 members (the helpers of a failed probe), then 9, then all, and goes on only while many of them are
+ * silent. So one crashed member, or lost packets, do not make it ask all. A member that is silent when all are
+ * asked is *absent*. If some members have answered, they help to probe the absent ones, which are then suspected.
+ * If none has, this node is the one that is cut off. It tells no member, and waits for the longest suspicion.
+ */
+export class RollCall {
+  readonly #context: Context;
+  readonly #memberStates: MemberStates;
+  readonly #open = new Map<Member, Question>();
+  #step: Timer | undefined;
+  #followUp: Timer | undefined;
+  #watch: Timer | undefined;
+  #heardAt = 0;
+  #sampledAt = Number.NEGATIVE_INFINITY;
+  #askedAnewAt = Number.NEGATIVE_INFINITY;
+  #recalledAt = Number.NEGATIVE_INFINITY;
+
+  constructor(context: Context, memberStates: MemberStates) {
+    this.#context = context;
+    this.#memberStates = memberStates;
+  }
+
+  /** A probe has failed, and one of its helpers was silent, too. */
+  doubt(): void {
+    if (this.#step?.run === undefined) this.#sample(SAMPLE, 2);
+  }
+
+  /** A member has pinged this node. @param round {@link ROLL_CALL_ROUND} if it asks all */
+  pinged(round: unknown): void {
+    const { options, time } = this.#context;
+    this.#heardAt = time.now;
+    if (round !== ROLL_CALL_ROUND) return;
+    const isQuiet = time.now < this.#sampledAt + QUIET_INTERVALS * options.probeIntervalMs;
+    if (this.#step?.run === undefined && !isQuiet) this.#sample(SAMPLE, 2);
+  }
+
+  /** A member still considers this node unreachable, although the node has refuted that. */
+  unheard(): void {
+    const { options, time } = this.#context;
+    if (time.now >= this.#askedAnewAt + QUIET_INTERVALS * options.probeIntervalMs) this.askAnew();
+  }
+
+  /** The others may have given this node up. All are absent until they answer. */
+  askAnew(): void {
+    cancel(this.#step);
+    this.#askedAnewAt = this.#context.time.now;
+    const members = [...this.#context.members].filter(({ status }) => status !== STATUS.unreachable);
+    for (const member of members) {
+      this.forget(member);
+      this.#ask(member, undefined).needsAck = true;
+    }
+    this.#markAbsent(members);
+  }
+
+  /** Must be called in each round. A node in bad health probes slowly, so it asks a few when the pings of others end. */
+  watchHealth(): void {
+    const { health, options, time, timerQueue } = this.#context;
+    if (health.score < ILL || this.#watch?.run !== undefined) return;
+    const silenceMs = (options.probesAtOnce + 1) * options.probeIntervalMs;
+    const at = this.#heardAt + silenceMs > time.now ? this.#heardAt + silenceMs : time.now + silenceMs;
+    const heardAt = this.#heardAt;
+    this.#watch = timerQueue.add(at, () => {
+      if (health.score >= ILL && this.#heardAt === heardAt && this.#step?.run === undefined) this.#sample(FEW, 1);
+      this.watchHealth();
+    });
+  }
+
+  /** An unreachable member has answered. If many others are unreachable, the partition may be over for them, too. */
+  recall(recheck: (member: Member) => void): void {
+    const { members, options, time } = this.#context;
+    if (members.ruledOut <= SAMPLE || time.now < this.#recalledAt + QUIET_INTERVALS * options.probeIntervalMs) return;
+    this.#recalledAt = time.now;
+    for (const member of [...members]) if (member.status === STATUS.unreachable) recheck(member);
+  }
+
+  /** The member has answered, is unreachable, or was removed. */
+  forget(member: Member): void {
+    const question = this.#open.get(member);
+    if (question === undefined) return;
+    this.#open.delete(member);
+    this.#context.exchanges.close(question.sequence);
+    this.#context.members.setAbsent(member, false);
+  }
+
+  #sample(count: number, intervals: number): void {
+    const { members, time } = this.#context;
+    const asked = members.draw(count, STATUS.suspect);
+    if (asked.length === 0) return;
+    if (count === SAMPLE) this.#sampledAt = time.now;
+    this.#askAndWait(asked, undefined, intervals, (silent) => {
+      const gone = [...members].filter(({ status }) => status === STATUS.unreachable).length + members.absent.size;
+      const silentShare = 1 - (1 - gone / members.size) * (1 - silent.length / asked.length);
+      const isMany = silentShare >= SILENT_SHARE && silent.some(({ status }) => status === STATUS.reachable);
+      if (isMany && count === SAMPLE) this.#askAll(silent);
+      else {
+        for (const member of silent) this.forget(member);
+        if (isMany) this.#sample(SAMPLE, 2);
+      }
+    });
+  }
+
+  #askAll(silent: readonly Member[]): void {
+    this.#markAbsent(silent);
+    const { members } = this.#context;
+    const others = [...members].filter((member) => member.status !== STATUS.unreachable && !members.isAbsent(member));
+    this.#askAndWait(others, ROLL_CALL_ROUND, 1, (absent) => this.#markAbsent(absent));
+  }
+
+  #askAndWait(
+    asked: readonly Member[],
+    round: number | undefined,
+    intervals: number,
+    then: (silent: Member[]) => void,
+  ): void {
+    const { options, time, timerQueue } = this.#context;
+    for (const member of asked) this.#ask(member, round);
+    this.#step = timerQueue.add(time.now + options.probeIntervalMs / TRIES, () => {
+      const silent = asked.filter((member) => this.#isSilent(member));
+      if (intervals > 1 / TRIES && silent.length > 0) this.#askAndWait(silent, round, intervals - 1 / TRIES, then);
+      else then(silent);
+    });
+  }
+
+  #ask(member: Member, round: number | undefined): Question {
+    const { exchanges, time } = this.#context;
+    const question = this.#open.get(member) ?? {
+      sequence: exchanges.open({ member, acked: () => this.forget(member), nacked: () => {} }),
+      askedAt: time.now,
+      isHeard: listenTo(this.#context, member),
+    };
+    this.#open.set(member, question);
+    sendPing(this.#context, member, question.sequence, round);
+    return question;
+  }
+
+  #isSilent(member: Member): boolean {
+    const question = this.#open.get(member);
+    if (member.connected !== false && question?.isHeard() && !question.needsAck) this.forget(member);
+    return this.#open.has(member);
+  }
+
+  #markAbsent(silent: readonly Member[]): void {
+    const { members, options, time, timerQueue } = this.#context;
+    for (const member of silent) members.setAbsent(member, true);
+    if (members.absent.size === 0 || this.#followUp?.run !== undefined) return;
+    this.#followUp = timerQueue.add(time.now + options.probeIntervalMs, () => this.#follow());
+  }
+
+  /** Asks the absent members again: first through helpers, too, and then with a suspicion. */
+  #follow(): void {
+    const { members, options, outbox, time } = this.#context;
+    const absent = [...members.absent].filter((member) => this.#isSilent(member));
+    const present = members.draw(members.size, STATUS.reachable);
+    const helpers = Math.min(present.length, absent.length > SAMPLE ? 1 : options.indirectProbes);
+    let next = 0;
+    for (const member of absent) {
+      const question = this.#open.get(member) as Question;
+      if (present.length === 0 && time.now - question.askedAt >= options.suspicionMaxMs) {
+        if (question.isHeard()) this.#memberStates.suspect(member);
+        else this.#memberStates.markUnreachable(member, "silent");
+        if (member.status === STATUS.unreachable) continue;
+      }
+      if (present.length > 0 && (question.isRelayed || member.status === STATUS.suspect)) {
+        this.#memberStates.suspect(member);
+      } else {
+        const request = [
+          KIND.pingRequest,
+          question.sequence,
+          member.id,
+          options.probeIntervalMs,
+          0,
+          NO_UPDATES,
+        ] as const;
+        for (let left = helpers; left > 0; left--)
+          outbox.send((present[next++ % present.length] as Member).id, request);
+        question.isRelayed = present.length > 0;
+      }
+      outbox.renew(member.id);
+      this.#ask(member, undefined);
+    }
+    this.#markAbsent([]);
+  }
+}
