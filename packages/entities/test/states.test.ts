@@ -14,7 +14,12 @@ describe("states in planned moves", () => {
     expect([await add(RUDE), await add(POLITE)]).toEqual([1, 1]);
     const lacking = await world.add([], 3_000);
     expect([await add(RUDE), await add(POLITE)]).toEqual(["UNDECODABLE", 2]);
-    expect(world.logged).toMatchObject([{ key: RUDE, states: 1, err: { message: expect.stringContaining("money") } }]);
+    const types = { setting: "settings.actors.types" };
+    expect(world.logged).toMatchObject([
+      types,
+      types,
+      { key: RUDE, states: 1, err: { message: expect.stringContaining("money") } },
+    ]);
     await world.clock.settle(lacking.system.shutdown());
     expect([await add(RUDE), await add(POLITE)]).toEqual([2, 3]);
   });

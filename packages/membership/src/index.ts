@@ -52,6 +52,7 @@ export { Membership } from "./members/membership.js";
 export { compareNodes, isSystemName, isUniqueNode, Node, UniqueNode } from "./members/node.js";
 export { ClusterShell, type FramePort, type NodeStanding, PORT_FRAME } from "./node/cluster-shell.js";
 export { NODE_SITUATIONS, type NodeSituation, nodeSituation } from "./node/node-situation.js";
+export type { OwnerGuard, OwnerGuardExplanation } from "./node/owner-guard.js";
 export { Queue } from "./queue.js";
 export { checkSecret, readSecrets, type Secret } from "./secrets.js";
 export type {
@@ -61,6 +62,7 @@ export type {
   MembershipSettings,
   Metadata,
 } from "./settings/membership-settings.js";
+export type { SettingDifference } from "./settings/shared-settings.js";
 export { isLoopback, refuseExposure } from "./transport/addresses.js";
 export { FramePool, receivedFrames } from "./transport/frame-pool.js";
 export { NameResolver } from "./transport/name-resolver.js";

@@ -139,11 +139,13 @@ export class NodeSchedule {
   }
 
   async passivate(): Promise<Progress | undefined> {
-    const stored = this.#stored;
+    const [runner, stored] = [this.#runner, this.#stored];
     // If the record was never read, the next node gets what this one has got.
-    const stopped = stored?.hasStarted === false ? undefined : await this.#runner?.stop();
+    const stopped = stored?.hasStarted === false ? undefined : await runner?.stop();
     const progress = stopped === undefined ? this.#handedOver : { ...stopped, ...(stored && { by: stored.id }) };
     stored?.close();
+    // This instance was given up meanwhile, and the next one has started.
+    if (this.#runner !== runner) return undefined;
     this.#runner = this.#stored = undefined;
     // A job that no node has any more begins anew when it is scheduled again.
     if (!this.isStopped || this.#services.singletons.isHostedElsewhere(this.singleton)) return progress;

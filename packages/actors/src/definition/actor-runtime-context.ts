@@ -1,5 +1,5 @@
 import type { Clock, Random } from "@rollcall/core";
-import type { Logger, Member, NodeStanding, TurnScheduler, UniqueNode } from "@rollcall/membership";
+import type { Logger, Member, NodeStanding, OwnerGuard, TurnScheduler, UniqueNode } from "@rollcall/membership";
 import type { ActorSettings, ReceptionistSettings, SingletonSettings } from "./actor-settings.js";
 import type { ToNode } from "./reference.js";
 
@@ -69,4 +69,6 @@ export interface ActorRuntimeContext {
   readonly leader: () => Member | undefined;
   /** The state of this node: that it is up, or why not. */
   readonly situation: () => { readonly code: string; readonly message: string };
+  /** When singletons and entities may run. Missing in a system of an earlier release, where they always may. */
+  readonly guard?: () => OwnerGuard;
 }

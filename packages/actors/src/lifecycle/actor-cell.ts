@@ -92,6 +92,11 @@ export class ActorCell implements Work {
     return this.#active === 0 && !this.#isHookRunning && this.#mailbox === undefined && this.streams === 0;
   }
 
+  /** Whether a call is in progress. */
+  get isInProgress(): boolean {
+    return this.#active > 0;
+  }
+
   /** Number of open streams. */
   get streams(): number {
     return this.#owner.streams.count(this);
@@ -118,6 +123,7 @@ export class ActorCell implements Work {
 
   /** What keeps calls waiting, as a sentence. Undefined if the actor is not busy. */
   get delay(): string | undefined {
+    if (this.group.guard?.mayBegin() === false) return "Its node may be cut off, and begins no calls.";
     if (!this.#isBusy()) return undefined;
     const others = this.waiting === 1 ? "1 call waits" : `${this.waiting} calls wait`;
     return `The actor is still handling ${this.current}${this.waiting === 0 ? "" : `, and ${others} for it`}.`;
@@ -234,6 +240,13 @@ export class ActorCell implements Work {
     callSafely(() => this.#actor.onStop?.(), onError);
   }
 
+  /** Goes on with the calls that the guard of the group has held. */
+  release(): void {
+    if (this.#mailbox === undefined || this.#isScheduled || !this.#isReady()) return;
+    this.#isScheduled = true;
+    this.#owner.turns.act(this);
+  }
+
   streamsEnded(): void {
     this.#finishIfIdle();
   }
@@ -245,7 +258,7 @@ export class ActorCell implements Work {
   // These are methods, because V8 reads a private getter through its runtime.
 
   #isBusy(): boolean {
-    return this.#isHookRunning || (this.#active > 0 && !this.#reentrant);
+    return this.#isHookRunning || (this.#active > 0 && !this.#reentrant) || this.group.guard?.mayBegin() === false;
   }
 
   /** Whether a call can start without waiting for others. */

@@ -26,6 +26,8 @@ export class ActorGroup {
   size = 0;
   /** Number of calls and notifications in their mailboxes. */
   waiting = 0;
+  /** Set for singletons and entities whose node can be suspended. Their calls then wait in the mailboxes. */
+  guard: { mayBegin(): boolean } | undefined;
   #observer: CallObserver | undefined;
   readonly #methods = new Map<string, ObservedMethod>();
 

@@ -55,6 +55,8 @@ class HandoverTally {
   lostStates = 0;
   /** The highest `hookTimeoutMs` of all types. A handover may take that long. */
   longestHookMs = 0;
+  /** Number of singletons and entities that run. */
+  instances = 0;
 
   lose(states: number): void {
     if (this.hasBegun) this.lostStates += states;

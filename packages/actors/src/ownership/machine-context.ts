@@ -32,6 +32,9 @@ export interface OwnershipMachineContext {
    * call `proceed` of the machine later.
    */
   readonly mayTakeOver?: () => boolean;
+  /** Whether an instance may start on this node, and on another one. Call `review` when that changes. Default: true. */
+  readonly mayStart?: () => boolean;
+  readonly mayGrant?: () => boolean;
   /** Whether a member may grant a claim and not say that it holds the state. If so, all are asked once more. */
   readonly mayHideState?: () => boolean;
   /** Call `proceed` of the machine when it changes. Default: instances have no fence. */

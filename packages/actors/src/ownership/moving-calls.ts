@@ -1,9 +1,10 @@
-import { limitWait } from "@rollcall/membership";
+import { limitWait, type OwnerGuard } from "@rollcall/membership";
 import { ActorError, type ActorErrorCode, isActorError, isUnwritten, notBegun } from "../actor-error.js";
 import { type ActorId, type CallOptions, intercept, type Target } from "../definition/reference.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import { CallerContext } from "../interception/call-context.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import { guardOf, whyGuarded } from "./guard.js";
 
 /** A call that no instance has handled, as far as this node knows. */
 interface MovingCall {
@@ -65,10 +66,12 @@ export class MovingCalls {
   /** Calls that were in flight when the first one had to wait. They, or their callers' next ones, wait beyond the limit. */
   #underWay = 0;
   #stopped = false;
+  readonly #guard: OwnerGuard;
 
   constructor(runtime: ActorServices, place: MovingPlace) {
     this.runtime = runtime;
     this.place = place;
+    this.#guard = guardOf(runtime.node);
   }
 
   get waiting(): number {
@@ -83,7 +86,7 @@ export class MovingCalls {
     options: CallOptions | undefined,
     intercepted: ActorCall | undefined,
   ): Promise<unknown> {
-    if (this.#stopped) return Promise.reject(this.#shutDown(to, method));
+    if (this.#stopped || this.#guard.isDown) return Promise.reject(this.#shutDown(to, method));
     if (options?.signal?.aborted) return Promise.reject(options.signal.reason);
     const number = ++this.#lastNumber;
     const begunAt = this.runtime.turnTime;
@@ -107,6 +110,7 @@ export class MovingCalls {
 
   /** Must be called when the actors may have moved. */
   flush(): void {
+    if (this.#guard.isDown) this.stop();
     while (this.#waiting.length > 0 && this.#canSend()) {
       const call = this.#waiting.shift() as MovingCall;
       call.release?.();
@@ -170,7 +174,7 @@ export class MovingCalls {
 
   /** Whether an instance did not handle a call, so that it can be repeated. */
   #isRefused(error: unknown, place: object, to: MovingTarget): boolean {
-    if (this.#stopped || !isNotHandled(error, to.at(place).id)) return false;
+    if (this.#stopped || this.#guard.isDown || !isNotHandled(error, to.at(place).id)) return false;
     if (place === this.#current) this.#hasRefused = true;
     this.place.onRefused?.(place);
     return true;
@@ -204,11 +208,13 @@ export class MovingCalls {
 
   #timeOut(call: MovingCall): void {
     const { describe, whyNone } = this.place;
-    fail(call, "TIMED_OUT", `No instance of ${describe(call.to.name)} handled ${call.method} in time: ${whyNone()}.`);
+    const why = whyGuarded(this.#guard) ?? whyNone();
+    fail(call, "TIMED_OUT", `No instance of ${describe(call.to.name)} handled ${call.method} in time: ${why}.`);
   }
 
   #shutDown({ name }: MovingTarget, method: string): ActorError {
-    const message = `The system has shut down, so ${this.place.describe(name)} was not called.`;
+    const why = this.#guard.isDown ? "This node is down and has to be restarted" : "The system has shut down";
+    const message = `${why}, so ${this.place.describe(name)} was not called.`;
     return notBegun(new ActorError("SHUT_DOWN", message, { actor: name, method }));
   }
 }

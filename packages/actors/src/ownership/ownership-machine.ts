@@ -253,6 +253,7 @@ export class OwnershipMachine {
       return;
     }
     if (holder === undefined) {
+      if (this.#context.mayStart?.() === false) return;
       const floor = this.#generations.floor();
       if (floor === "pending") return;
       if (floor !== undefined && !this.#claim.hasFloor) {
@@ -361,9 +362,9 @@ export class OwnershipMachine {
 
   #grantPending(): void {
     if (this.#pending.size === 0) return;
-    const { name, send, states } = this.#context;
-    for (const [nodeId, { claim, view }] of this.#pending) {
-      if (view !== this.#view) continue;
+    const { mayGrant, name, send, states } = this.#context;
+    for (const [nodeId, { active, claim, view }] of this.#pending) {
+      if (view !== this.#view || (!active && mayGrant?.() === false)) continue;
       this.#pending.delete(nodeId);
       const holds = states.generation(name);
       const floor = this.#generations.floorForOthers();

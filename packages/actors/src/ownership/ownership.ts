@@ -1,6 +1,7 @@
-import { isLiving } from "@rollcall/membership";
+import { isLiving, type OwnerGuard } from "@rollcall/membership";
 import type { ActorServices } from "../lifecycle/actor-services.js";
-import type { OwnershipMessage } from "./claim.js";
+import { type ClaimMessage, type OwnershipMessage, viewOf } from "./claim.js";
+import { guardOf } from "./guard.js";
 import { HandoverStates, type Recipients } from "./handover-states.js";
 import type { Resident } from "./resident.js";
 import { SlotGroup } from "./slot-group.js";
@@ -15,6 +16,11 @@ export class Ownership {
   readonly #services: ActorServices;
   readonly #protocol: OwnershipProtocol;
   readonly #groups = new Map<string, SlotGroup>();
+  readonly #guard: OwnerGuard;
+  /** The members that have claimed a slot while they were joining here. They may be up already. */
+  readonly #claimants = new Set<string>();
+  /** The latest claims for types that this node does not host, while it may not grant them. */
+  readonly #deferred = new Map<string, readonly [from: string, type: string, slot: number, ClaimMessage]>();
   /** `handed-over`: no member wants the states that are left. */
   #phase: "running" | "leaving" | "handed-over" | "stopped" = "running";
 
@@ -22,6 +28,7 @@ export class Ownership {
     const { clock, fences, singletons } = services.node;
     this.#services = services;
     this.#protocol = protocol;
+    this.#guard = guardOf(services.node);
     this.states = new HandoverStates({
       clock,
       retryMs: singletons.claimRetryMs,
@@ -34,6 +41,7 @@ export class Ownership {
         },
         gone: (nodeId) => {
           this.states.gone(nodeId);
+          this.#claimants.delete(nodeId);
           for (const { slots } of this.#groups.values()) for (const slot of slots) slot.calls.resume(nodeId);
         },
       }),
@@ -46,6 +54,11 @@ export class Ownership {
     fences?.onChange(() => {
       for (const group of this.#groups.values()) group.updateAll((machine, now) => machine.proceed(now));
     });
+    this.#guard.onChange(() => {
+      for (const group of this.#groups.values()) group.obey();
+      this.#grantDeferred();
+    });
+    services.onChange(() => this.#grantDeferred());
     services.onLeave(() => this.#leave());
     services.onStop(() => this.#stop());
   }
@@ -63,7 +76,7 @@ export class Ownership {
   /** The group owns nothing before its first `review`. */
   host(type: SlotType<Resident>): SlotGroup {
     this.#services.node.fences?.renew();
-    const group = new SlotGroup(this.#services, this.#protocol, this.states, type);
+    const group = new SlotGroup(this.#services, this.#protocol, this.states, type, this.#claimants);
     const { handover } = this.#services;
     handover.longestHookMs = Math.max(handover.longestHookMs, group.hookTimeoutMs);
     this.#groups.set(type.name, group);
@@ -85,18 +98,53 @@ export class Ownership {
   }
 
   receive(from: string, type: string, messages: readonly (readonly [slot: number, OwnershipMessage])[]): void {
+    const isJoining = !this.#claimants.has(from) && this.#services.node.member(from)?.status === "joining";
+    if (isJoining && messages.some(([, { kind }]) => kind === "claim")) {
+      this.#claimants.add(from);
+      this.review();
+    }
     const group = this.#groups.get(type);
     if (group !== undefined) {
       group.receive(from, messages);
       return;
     }
-    // This node runs nothing of the type, but it may hold states.
-    for (const [slot, { claim, kind }] of messages) {
-      if (kind !== "claim") continue;
+    let view: string | undefined;
+    for (const [slot, message] of messages) {
+      if (message.kind !== "claim") continue;
+      // This node may be the last one that has heard from the former owner.
+      if (this.#guard.keepsOneSide && !message.active) {
+        view ??= this.#view;
+        const isDeferred = !this.#guard.mayTakeOver || message.view !== view;
+        if (isDeferred) this.#deferred.set(`${from} ${slot} ${type}`, [from, type, slot, message]);
+        else this.#deferred.delete(`${from} ${slot} ${type}`);
+        if (isDeferred) continue;
+      }
+      // This node runs nothing of the type, but it may hold states.
       const name = this.#protocol.stateName(type, slot);
       const holds = this.states.generation(name);
       const moves = this.states.moves(name);
+      const { claim } = message;
       this.#protocol.send(from, type, slot, { kind: "grant", claim, generation: holds ?? 0, holds, moves });
+    }
+  }
+
+  get #view(): string {
+    const { members, self } = this.#services.node;
+    const others = [...members()].filter((member) => isLiving(member) && member.node.id !== self.id);
+    return viewOf(self.id, new Set(others.map(({ node }) => node.id)));
+  }
+
+  #grantDeferred(): void {
+    if (this.#deferred.size === 0 || !this.#guard.mayTakeOver) return;
+    const deferred = [...this.#deferred.values()].filter(([from]) => this.#services.node.standing(from) === "member");
+    this.#deferred.clear();
+    for (const claims of Map.groupBy(deferred, ([from, type]) => `${from} ${type}`).values()) {
+      const [from, type] = claims[0] as (typeof claims)[number];
+      this.receive(
+        from,
+        type,
+        claims.map(([, , slot, message]) => [slot, message]),
+      );
     }
   }
 

@@ -1,3 +1,4 @@
+import type { OwnerGuard } from "@rollcall/membership";
 import { isStoreRefusal, Refusal } from "../actor-error.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
@@ -24,6 +25,7 @@ export interface ResidentHooks {
 /** What the actors of one type share. */
 export interface ResidentHost {
   readonly services: ActorServices;
+  readonly guard: OwnerGuard;
   readonly protocol: OwnershipProtocol;
   readonly type: SlotType<Resident>;
   readonly hooks: SlowHooks<Resident>;
@@ -81,6 +83,11 @@ export class Resident {
   /** The method or hook that it began last, as the program names it. */
   get work(): string {
     return MOVING_HOOKS.get(this.cell.current) ?? this.cell.current;
+  }
+
+  /** Whether the last thing that it began is a call, and no hook. */
+  get isInCall(): boolean {
+    return this.cell.current !== "onStart" && this.cell.current !== "onStop";
   }
 
   /** Whether it could be passivated now. One whose `onPassivate` fails has its own times for that. */
@@ -156,6 +163,22 @@ export class Resident {
     if (this.cell.current === "onStart") this.#slot.failed(name, new Refusal("TIMED_OUT", message, { actor: name }));
     const details = { ...type.about(name), waitedFor: work, afterMs: hookTimeoutMs, isStateLost: this.holdsState };
     services.node.logger.error(details, `${protocol.noun} is given up. Raise hookTimeoutMs if it needs more time`);
+    this.#giveUp(message);
+  }
+
+  /** Like {@link abandon}, because another node may be about to start the next instance. */
+  halt(): void {
+    if (this.cell.hasEnded) return;
+    const { protocol, services, type } = this.#slot.host;
+    const { name, work } = this;
+    const details = { ...type.about(name), waitedFor: work, isStateLost: this.holdsState };
+    services.node.logger.warn(details, `${protocol.noun} is given up, because its node is down or may be cut off`);
+    this.#giveUp(`${work} of ${name} had not ended when its node had to stop it: the node is down or may be cut off.`);
+  }
+
+  #giveUp(message: string): void {
+    const { name } = this;
+    const { services } = this.#slot.host;
     this.cell.abandon(() => new Refusal("TIMED_OUT", message, { actor: name }));
     // The next instance may start now, so this one has to end what it has begun, such as a loop.
     this.cell.forceOnStop((err) =>
@@ -186,7 +209,8 @@ function goOn(resident: Resident, slot: Residence, err: unknown): boolean {
   const limitMs = host.isLeaving ? Math.min(host.hookTimeoutMs, LEAVING_RETRIES_MS) : host.hookTimeoutMs;
   const { hasEnded, hasStoppedItself } = resident.cell;
   const mustEnd = hasEnded || hasStoppedItself || !resident.isPassivating || host.isStopped || move.isFinal;
-  if (mustEnd || failedForMs >= limitMs) return false;
+  const isHalted = host.guard.work !== "running" && host.guard.work !== "holding";
+  if (mustEnd || isHalted || failedForMs >= limitMs) return false;
   if (resident.failingSince === undefined) {
     logger.warn(
       { ...host.type.about(resident.name), err },

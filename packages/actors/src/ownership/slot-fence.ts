@@ -47,7 +47,7 @@ export class SlotFence {
   settled(): void {
     if (this.#waiting === undefined) return;
     const { host, machine } = this.#slot;
-    const isOwner = !host.isStopped && machine.isConfirmed;
+    const isOwner = !host.isStopped && machine.isConfirmed && host.guard.mayBegin();
     if (!isOwner && !host.isStopped && (machine.phase === "starting" || machine.phase === "active")) return;
     const waiting = this.#waiting;
     this.#waiting = undefined;

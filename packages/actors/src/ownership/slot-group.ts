@@ -1,11 +1,12 @@
 import { Alarm } from "@rollcall/core";
-import { isLiving } from "@rollcall/membership";
+import { isLiving, type OwnerGuard } from "@rollcall/membership";
 import type { ActorClass } from "../definition/actor-class.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { SlowHooks } from "../lifecycle/slow-hooks.js";
 import type { StoredInstance } from "../storage/stored-instance.js";
 import { type OwnershipMessage, viewOf } from "./claim.js";
+import { guardOf } from "./guard.js";
 import type { HandoverStates } from "./handover-states.js";
 import type { OwnershipMachine } from "./ownership-machine.js";
 import type { Resident, ResidentHooks, ResidentHost } from "./resident.js";
@@ -24,6 +25,9 @@ const SHARE_OF_LEAVING = 0.15;
 /** The slots of one type on a node that hosts it. */
 export class SlotGroup implements SlotHost, ResidentHost {
   readonly services: ActorServices;
+  readonly guard: OwnerGuard;
+  readonly mayStart = () => this.guard.mayTakeOver && this.guard.mayBegin();
+  readonly mayGrant = () => this.guard.mayTakeOver;
   readonly protocol: OwnershipProtocol;
   readonly states: HandoverStates;
   readonly type: SlotType<Resident>;
@@ -45,6 +49,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
   /** What the slots were last reviewed with. Most changes of the cluster do not matter here. */
   #others: ReadonlySet<string> = new Set();
   #members: ReadonlySet<string> = new Set();
+  readonly #claimants: ReadonlySet<string>;
   #view = "";
   #choices: unknown;
   /** Whether this node leaves, and no longer waits for the next owners to claim its slots. */
@@ -53,9 +58,18 @@ export class SlotGroup implements SlotHost, ResidentHost {
   /** Called when slots may have changed their phases while this node leaves. */
   #onSettled: ((slots: readonly Slot[]) => void) | undefined;
 
-  constructor(services: ActorServices, protocol: OwnershipProtocol, states: HandoverStates, type: SlotType<Resident>) {
+  /** @param claimants the members that have claimed a slot of this node's types while they were joining here */
+  constructor(
+    services: ActorServices,
+    protocol: OwnershipProtocol,
+    states: HandoverStates,
+    type: SlotType<Resident>,
+    claimants: ReadonlySet<string> = new Set(),
+  ) {
     const { clock, turns } = services.node;
     this.services = services;
+    this.guard = guardOf(services.node);
+    this.#claimants = claimants;
     this.protocol = protocol;
     this.states = states;
     this.type = type;
@@ -65,7 +79,11 @@ export class SlotGroup implements SlotHost, ResidentHost {
     const hasStore = type.storage?.store !== undefined;
     this.actor = residentClass(type.actor, type.single !== undefined || hasStore, residentOf, turns);
     this.slots = Array.from({ length: type.slots }, (_, number) => new Slot(this, number));
-    this.#alarm = new Alarm(clock, () => this.updateAll((machine, now) => machine.wake(now)));
+    this.#alarm = new Alarm(clock, () => {
+      // A member that has not answered a claim may be a straggler by now.
+      this.review();
+      this.updateAll((machine, now) => machine.wake(now));
+    });
     if (hasStore) this.storage = new TypeStorage(services, type, this.slots);
   }
 
@@ -89,7 +107,8 @@ export class SlotGroup implements SlotHost, ResidentHost {
       const { id } = member.node;
       if (id === self.id || !isLiving(member)) continue;
       living.add(id);
-      if (!this.protocol.grants(id)) continue;
+      // A joining member that does not answer owns nothing: it would have needed a grant of this node.
+      if (!this.protocol.grants(id) || (this.guard.isStraggler(id) && !this.#claimants.has(id))) continue;
       others.add(id);
       // Nodes own nothing while they are joining.
       if (member.status !== "joining" && !this.#members.has(id)) this.newcomers.add(id);
@@ -102,6 +121,25 @@ export class SlotGroup implements SlotHost, ResidentHost {
     for (const nodeId of this.newcomers) if (!others.has(nodeId)) this.newcomers.delete(nodeId);
     this.#view = view;
     this.#choices = choices;
+    this.reviewSlots(this.slots);
+  }
+
+  /** Must be called when the guard has changed. */
+  obey(): void {
+    if (this.isStopped) return;
+    const { isDown, stopMs, work } = this.guard;
+    const residents = () => this.slots.flatMap((slot) => [...slot.residents.values()]);
+    for (const resident of work === "holding" ? [] : residents()) {
+      if (work === "running") resident.cell.release();
+      else if (resident.cell.isIdle && !resident.cell.isStopping) resident.passivate();
+      else if (work === "stopped" || (isDown && resident.cell.isInProgress)) resident.halt();
+      else resident.passivate();
+    }
+    if (isDown) {
+      this.later(stopMs, () => {
+        for (const resident of residents()) resident.halt();
+      });
+    }
     this.reviewSlots(this.slots);
   }
 

@@ -134,8 +134,7 @@ export class SlotMove {
   check(): void {
     if (!this.isPending) return;
     const { host } = this.#slot;
-    const isInCall = ({ cell }: Resident) => cell.current !== "onStart" && cell.current !== "onStop";
-    const inCalls = [...(this.#awaited ?? [])].filter((resident) => resident.cell.isStopping && isInCall(resident));
+    const inCalls = [...(this.#awaited ?? [])].filter((resident) => resident.cell.isStopping && resident.isInCall);
     if (this.#slowForMs >= host.hookTimeoutMs) {
       // A move for balance can wait for as long as a caller does.
       for (const slow of inCalls) if (host.isLeaving || this.isFinal || !slow.cell.isAwaited) slow.abandon();

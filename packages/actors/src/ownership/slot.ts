@@ -22,6 +22,8 @@ export interface SlotHost extends ResidentHost {
   readonly takeovers: Takeovers<Slot>;
   /** Members that may have run actors before this node knew them, because two clusters have merged. */
   readonly newcomers: ReadonlySet<string>;
+  readonly mayStart: () => boolean;
+  readonly mayGrant: () => boolean;
   running: number;
   update(slots: readonly Slot[], change: (machine: OwnershipMachine, now: number) => void): void;
   reviewSlots(slots: readonly Slot[]): void;
@@ -58,6 +60,8 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
       retryMs: singletons.claimRetryMs,
       floor: fences?.floor,
       downs: fences?.downs,
+      mayStart: host.mayStart,
+      mayGrant: host.mayGrant,
       ...(type.single === undefined
         ? { restartMs: 0, yieldMs: YIELD_MS, mayTakeOver }
         : { restartMs: singletons.restartDelayMs, mayHideState: type.single.mayHideState }),
@@ -81,11 +85,12 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   }
 
   get acceptsCalls(): boolean {
+    if (this.host.guard.isDown) return false;
     return this.runs ? !this.machine.hasToEnd : this.move.owner === this.host.services.node.self.id;
   }
 
   get isOpen(): boolean {
-    return this.machine.phase === "active" && !this.#isDisputed;
+    return this.machine.phase === "active" && this.host.guard.work === "running" && !this.#isDisputed;
   }
 
   /** Why the slot cannot move, or an actor cannot start. */
@@ -96,6 +101,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   isReady(name: string, hasOwn: boolean): boolean {
     const resident = this.residents.get(name);
     if (resident !== undefined) return !resident.cell.isStopping;
+    if (!this.host.guard.mayBegin()) return false;
     // An actor that has to finish may wait for a call of this node, and the next owner waits for that actor.
     if (this.move.isFinishing) return hasOwn && !this.#isDisputed && !this.move.isParked(name);
     return this.isOpen && !this.move.isParked(name) && (this.#failures?.has(name) || !this.fence.delays(name));
@@ -147,6 +153,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     this.residents.delete(name);
     resident.stored?.end();
     this.host.running--;
+    services.handover.instances--;
     if (resident.holdsState) services.handover.lose(1);
     if (resident.cell.fence !== undefined && (!resident.isPassivating || resident.cell.hasStoppedItself)) {
       if (type.single === undefined) this.fence.doubt(name);
@@ -203,7 +210,8 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
 
   #startSingle(name: string): void {
     try {
-      this.#spawn(name);
+      if (this.host.guard.mayBegin()) this.#spawn(name);
+      else queueMicrotask(() => this.#restartLater());
     } catch (err) {
       const { services, type } = this.host;
       if (this.states.isReadable(name))
@@ -222,7 +230,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
 
   /** @throws what the constructor throws, or if the state cannot be read */
   #spawn(name: string): Resident {
-    const { actor, services, type } = this.host;
+    const { actor, guard, services, type } = this.host;
     this.states.expire(this.residents);
     this.states.get(name);
     services.spawn(actor, { ...type.spawn, name }, type.argsOf(name));
@@ -230,6 +238,8 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     type.onStart?.(resident);
     this.residents.set(name, resident);
     this.host.running++;
+    services.handover.instances++;
+    if (guard.keepsOneSide) resident.cell.group.guard = guard;
     return resident;
   }
 }

@@ -3,6 +3,7 @@ import { compareNodes, type UniqueNode } from "@rollcall/membership";
 import type { ActorClass } from "../definition/actor-class.js";
 import { methodTable } from "../definition/distributed-methods.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import { whyGuarded } from "../ownership/guard.js";
 import type { Ownership } from "../ownership/ownership.js";
 import type { Slot } from "../ownership/slot.js";
 import type { SlotGroup } from "../ownership/slot-group.js";
@@ -90,7 +91,11 @@ export class SingletonHost {
       allocation: this.#allocation.name,
       chosen: this.chosen?.toString(),
       waitingFor: waitingFor.map((nodeId) => String(member(nodeId)?.node ?? nodeId)),
-      problem: this.slot.problem ?? this.group.storage?.problem ?? this.#problem,
+      problem:
+        this.slot.problem ??
+        (phase === "idle" ? undefined : whyGuarded(this.group.guard)) ??
+        this.group.storage?.problem ??
+        this.#problem,
     };
   }
 

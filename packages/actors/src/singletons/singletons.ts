@@ -69,7 +69,10 @@ export class NodeSingletons {
       gone: (nodeId) => this.#granted.gone(nodeId),
     });
     runtime.onChange(() => {
-      for (const { host } of this.#known.values()) host?.review();
+      for (const { calls, host } of this.#known.values()) {
+        host?.review();
+        calls.flush();
+      }
     });
     const groupOf = (actor: string) => this.#ownership.group(actor.slice(instanceName("").length));
     runtime.provide({

@@ -161,7 +161,10 @@ describe("the state of singletons", () => {
     await simulation.clock.settle(a.shutdown());
     await simulation.clock.advance(5_000);
     expect(b.cluster.explain().actors?.singletons[0]?.host?.problem).toMatch(/cannot be read.*money/);
-    expect(errors).toEqual(["cannot start a singleton: its state cannot be read"]);
+    expect(errors).toEqual([
+      "a setting that has to be the same on all nodes differs",
+      "cannot start a singleton: its state cannot be read",
+    ]);
     await simulation.clock.settle(b.shutdown());
     expect(await simulation.clock.settle(box?.get() as Promise<unknown>)).toEqual({ cents: 90 });
   });

@@ -5,7 +5,9 @@ import type {
   MemberAttributes,
   MemberStatus,
   NodeSituation,
+  OwnerGuardExplanation,
   RefusalExplanation,
+  SettingDifference,
   TlsExplanation,
 } from "@rollcall/membership";
 import type { SwimExplanation } from "@rollcall/swim";
@@ -38,8 +40,10 @@ export interface ClusterExplanation {
   readonly actors: ActorsExplanation | undefined;
   /** The latest changes that this node has seen, newest first. At most 50. */
   readonly changes: readonly RecentChange[];
-  /** The downing strategy and the reason for its current decision. */
-  readonly downing: { readonly strategy: string; readonly because: string };
+  /** The downing strategy and the reason for its current decision, and why singletons, entities and jobs wait. */
+  readonly downing: { readonly strategy: string; readonly because: string } & OwnerGuardExplanation;
+  /** Settings that have to be the same on all nodes, and in which members differ from this node. Absent if none do. */
+  readonly differentSettings?: readonly SettingDifference[];
   /** The registries that give leases to this node. Undefined if the settings name none. */
   readonly leases: readonly LeaseExplanation[] | undefined;
   /** Whether this node is announced through the discovery. */

@@ -14,6 +14,7 @@ export function explainSystem(node: RunningNode): ClusterExplanation {
     reachability,
     ...(attributes && { attributes }),
   }));
+  const differentSettings = shell.sharedSettings.explain();
   const join = scheduler.explain();
   const shared = node.sharedAddress.explain(join.members < 2);
   const message = `${join.situation.message} ${shared?.message}`;
@@ -35,7 +36,8 @@ export function explainSystem(node: RunningNode): ClusterExplanation {
     failureDetector: detector.explain(),
     actors: actors.running?.explain(),
     changes: node.changes.explain(),
-    downing: { strategy: node.settings.downing.name, because: core.downing.last.because },
+    downing: { strategy: node.settings.downing.name, because: core.downing.last.because, ...shell.guard.explain() },
+    ...(differentSettings.length > 0 && { differentSettings }),
     leases: node.leases?.explain(),
     announcement: { state, lastError: lastError && withoutSecrets(describeThrown(lastError)) },
     rejections: refusals.counts,

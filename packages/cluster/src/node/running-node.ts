@@ -190,6 +190,7 @@ export class RunningNode {
       member: (nodeId) => this.shell.core.table.get(nodeId),
       leader: () => this.shell.core.leader,
       situation: () => this.situation,
+      guard: () => this.shell.guard,
     });
     this.shell = new ClusterShell({
       self,
@@ -215,6 +216,14 @@ export class RunningNode {
       },
       onChange: (change) => this.#changed(change),
       onExpelled: (reason) => this.#expel(reason),
+      ownsInstances: () => (this.actors.running?.handover?.instances ?? 0) > 0,
+      sharedValues: {
+        lease: settings.lease?.name ?? "not set",
+        "actors.types": `[${settings.actors.types
+          .map(({ name }) => name)
+          .sort()
+          .join(", ")}]`,
+      },
     });
     const { core } = this.shell;
     const snapshot = () => ({ kind: "snapshot", membership: core.table.snapshot, leader: core.leader }) as const;
@@ -326,6 +335,8 @@ export class RunningNode {
 
   /** Runs `onDown` once after the cluster has downed this node, unless the node is already leaving. */
   #expel(reason: string): void {
+    // Also a node that leaves has to stop what it owns.
+    if (this.#ending !== undefined) this.shell.core.moveTo(this.self.id, "down");
     if (this.#expelled || this.#ending !== undefined) return;
     this.#expelled = true;
     const { action, delayMs } = this.settings.onDown;

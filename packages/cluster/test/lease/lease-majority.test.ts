@@ -42,8 +42,8 @@ describe("two nodes with a lease", () => {
     await using world = new Simulation({ leases: true, configure });
     const [a, b] = await world.form(2);
     world.network.partition(hosts(1), hosts(2));
-    await world.clock.settle(b.terminated);
-    expect(areUnited([a])).toBe(true);
+    await world.united([a], 12_000);
+    expect(await world.clock.settle(b.terminated)).toEqual({ reason: "downed" });
   });
 
   it("if the first node does not reach the registry either, the second one goes on", async () => {
@@ -117,9 +117,12 @@ describe("a registry that is lost after a downing", () => {
     await using world = new Simulation({ leases: true, configure });
     const [a, b] = await world.form(2);
     world.network.partition(hosts(1), hosts(2));
-    await world.united([a]);
+    world.leases.cutOff(hosts(2));
+    await world.united([a], 12_000);
+    world.leases.cutOff(hosts(1));
     world.leases.store.lose();
     await world.united([b]);
+    world.leases.recover();
     await world.clock.advance(6_000);
     expect([a, b].map(isUp)).toEqual([false, true]);
   });
@@ -172,14 +175,15 @@ it("a node without a leader closes the connection to an unreachable member that 
   expect(a.cluster.explain().held.associations).toBe(0);
 });
 
-it("a majority without the lease is down long before the other side releases it", async () => {
+it("a majority without the lease is down before the other side releases it", async () => {
   await using world = new Simulation({ leases: true, configure });
   const [first, ...others] = await world.form(5);
   const majority = others.map(({ cluster }) => cluster.self.host);
   world.network.partition(hosts(1), majority);
   for (const { cluster } of others) first.cluster.down(cluster.self);
-  await world.clock.advance(15_000);
-  expect([isUp(first), others.filter(isUp).length]).toEqual([true, 0]);
+  await world.clock.until(() => !others.some(isUp), 29_000);
+  await world.clock.advance(60_000);
+  expect(isUp(first)).toBe(true);
 });
 
 describe("several crashes with a lease", () => {

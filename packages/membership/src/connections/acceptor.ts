@@ -4,7 +4,7 @@ import type { UniqueNode } from "../members/node.js";
 import type { Connection } from "../transport/transport.js";
 import { Waits } from "../waits.js";
 import { type AdmissionControl, candidate } from "./admission-control.js";
-import type { AssociationsContext } from "./associations-context.js";
+import { type AssociationsContext, compareSettings } from "./associations-context.js";
 import { addressIn, ConnectionLimiter } from "./connection-limiter.js";
 import {
   type Accept,
@@ -100,8 +100,10 @@ export class Acceptor {
   ended(handshake: InboundHandshake, rejection: Reject | undefined, refusedBy: Refusal["refusedBy"]): void {
     this.#handshakes.delete(handshake);
     this.waits.check();
-    if (rejection === undefined) return;
-    const { connection, peer } = handshake;
+    if (rejection !== undefined) this.refused(handshake, rejection, refusedBy);
+  }
+
+  refused({ connection, peer }: InboundHandshake, rejection: Reject, refusedBy: Refusal["refusedBy"]): void {
     const { remote } = connection;
     this.context.onRefused({ rejection, peer: peer?.toString(), remote, dialledBy: "them", refusedBy });
   }
@@ -116,6 +118,9 @@ class InboundHandshake {
   readonly #timer: Timer;
   #made: HandshakeSession | undefined;
   #minorVersion = 0;
+  #offer: Offer | undefined;
+  /** Whether the peer was told that it has been removed. It may answer that this node has been, too. */
+  #awaitsRetort = false;
   /** Cancels the pending call of the admission hook. */
   #cancelHook: (() => void) | undefined;
   #over = false;
@@ -143,7 +148,9 @@ class InboundHandshake {
 
   refuse(rejection: Reject): void {
     this.#send(rejection);
-    this.#close(rejection);
+    this.#awaitsRetort = rejection.code === "TOMBSTONED";
+    if (this.#awaitsRetort) this.#acceptor.refused(this, rejection, "us");
+    else this.#close(rejection);
   }
 
   /** Created on first use, because the channel binding may not be known when the connection arrives. */
@@ -165,6 +172,7 @@ class InboundHandshake {
     }
     const message = this.#session.read(frame);
     if (message.kind === "reject") this.#close(message, "them");
+    else if (this.#awaitsRetort) this.#close(undefined);
     else if (this.peer === undefined) {
       if (message.kind === "offer") this.#receiveOffer(message);
       else if (message.kind === "unread") this.refuse(message.because);
@@ -173,6 +181,7 @@ class InboundHandshake {
       this.#over = true;
       this.#timer.cancel();
       this.#acceptor.confirmed(this, this.peer, this.#minorVersion);
+      compareSettings(this.#acceptor.context, this.#offer as Offer);
     } else {
       const isUnproven = message.kind === "unread" && message.because.code === "UNAUTHENTICATED";
       this.#close(isUnproven ? message.because : undefined);
@@ -190,17 +199,19 @@ class InboundHandshake {
     });
   }
 
-  #answer({ from }: Offer, admission: Admission): void {
+  #answer(offer: Offer, admission: Admission): void {
+    const { from } = offer;
     if ("kind" in admission) {
       this.refuse(admission);
       return;
     }
-    const { isOpen, metadata, view } = this.#acceptor.context;
+    const { isOpen, metadata, sharedSettings, view } = this.#acceptor.context;
     const { protocol } = admission;
     const existing = isOpen(from.id) ? "open" : this.#acceptor.hosts(from.id) ? "begun" : "none";
     this.peer = from;
+    this.#offer = offer;
     this.#minorVersion = protocol.minor;
-    this.#send({ kind: "accept", protocol, from: view.self, existing, metadata });
+    this.#send({ kind: "accept", protocol, from: view.self, existing, metadata, settings: sharedSettings?.hash });
   }
 
   #close(rejection: Reject | undefined, refusedBy: Refusal["refusedBy"] = "us"): void {

@@ -3,6 +3,7 @@ import type { Logger } from "../logging/logger.js";
 import type { UniqueNode } from "../members/node.js";
 import type { AdmissionHook, MembershipSettings, Metadata } from "../settings/membership-settings.js";
 import type { Transport } from "../transport/transport.js";
+import type { Accept, Offer } from "./handshake/handshake-message.js";
 import type { Authentication } from "./handshake/handshake-session.js";
 import type { AdmissionView } from "./handshake/offer-checks.js";
 import type { Refusal } from "./refusals.js";
@@ -27,10 +28,17 @@ export interface AssociationsContext {
   readonly onUnreached: (peer: UniqueNode, evidence: "refused" | "replaced") => void;
   readonly onFrame: (peer: UniqueNode, frame: Uint8Array) => void;
   readonly onRefused: (refusal: Refusal) => void;
+  /** The hash of the shared settings, and what to call with a connected peer that has another one. */
+  readonly sharedSettings?: { readonly hash: string; readonly onOther: (peer: UniqueNode) => void };
   /** Called when a connected peer first fails to answer at its advertised address. */
   readonly onDoubt?: () => void;
   /** The address at which the discovery lists a node id. */
   readonly listedAt?: (nodeId: string) => Endpoint | undefined;
+}
+
+/** Must be called with the offer or the answer of a peer, when its connection is in use. */
+export function compareSettings({ sharedSettings }: AssociationsContext, { from, settings }: Offer | Accept): void {
+  if (settings !== undefined && settings !== sharedSettings?.hash) sharedSettings?.onOther(from);
 }
 
 /** Totals since the start. */

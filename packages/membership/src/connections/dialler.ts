@@ -4,7 +4,7 @@ import type { UniqueNode } from "../members/node.js";
 import type { Connection } from "../transport/transport.js";
 import { limitWait } from "../waits.js";
 import { type AdmissionControl, candidate } from "./admission-control.js";
-import type { AssociationsContext } from "./associations-context.js";
+import { type AssociationsContext, compareSettings } from "./associations-context.js";
 import {
   type Accept,
   encodeHandshake,
@@ -12,7 +12,7 @@ import {
   MAX_HANDSHAKE_FRAME_BYTES,
   type Reject,
 } from "./handshake/handshake-message.js";
-import { admitPeer, reject } from "./handshake/offer-checks.js";
+import { admitPeer, isRemovedHere, reject, removed } from "./handshake/offer-checks.js";
 import { formatVersion, negotiateVersion, PROTOCOL_VERSION } from "./handshake/protocol-version.js";
 
 /** The result of a dial that the peer answered. */
@@ -58,10 +58,17 @@ export class Dialler {
     this.#dials.add(dial);
     signal?.addEventListener("abort", abort);
     try {
-      const { metadata, options, transport, view } = this.#context;
+      const { metadata, options, sharedSettings, transport, view } = this.#context;
       const connecting = transport.connect(to, options.connectTimeoutMs, dial.signal);
       // Encoded while the connection opens.
-      const offer = encodeHandshake({ kind: "offer", protocol: PROTOCOL_VERSION, from: view.self, targetId, metadata });
+      const offer = encodeHandshake({
+        kind: "offer",
+        protocol: PROTOCOL_VERSION,
+        from: view.self,
+        targetId,
+        metadata,
+        settings: sharedSettings?.hash,
+      });
       return await this.#shakeHands(await connecting, offer, decide, dial.signal);
     } finally {
       this.#dials.delete(dial);
@@ -116,8 +123,12 @@ export class Dialler {
       };
       const end = (rejection: Reject, refusedBy: "us" | "them") =>
         finish(() => {
-          connection.destroy();
           refused(rejection, refusedBy);
+          const { by } = rejection;
+          if (by === undefined || !isRemovedHere(by.nodeId, view)) return connection.destroy();
+          // Each has removed the other. The peer may never dial this node, and has to compare the two clusters, too.
+          send(removed(remote, view));
+          connection.close();
         });
       const conclude = (accept: Accept, refusal: Reject | undefined) => {
         const { from, protocol } = accept;
@@ -132,6 +143,7 @@ export class Dialler {
         if (verdict === "use")
           onUse(connection, from, (negotiateVersion(PROTOCOL_VERSION, protocol) ?? PROTOCOL_VERSION).minor);
         else connection.close();
+        if (verdict === "use") compareSettings(this.#context, accept);
         const associated = () => resolve({ kind: "associated", peer: from });
         if (verdict === "await") opened(from, signal).then(associated, fail);
         else associated();

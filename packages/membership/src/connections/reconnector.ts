@@ -84,13 +84,13 @@ export class Reconnector {
 }
 
 /** Whether another incarnation or a node of another system has the address. */
-function isReplacement(result: DialResult): boolean {
+export function isReplacement(result: DialResult): boolean {
   if (result.kind !== "rejected") return false;
   const { code } = result.rejection;
   return code === "WRONG_TARGET" || code === "WRONG_SYSTEM";
 }
 
 /** Whether the connection was refused, which means that no process listens at the address. */
-function isRefusal(error: unknown): boolean {
+export function isRefusal(error: unknown): boolean {
   return ((error as Error).cause as NodeJS.ErrnoException | undefined)?.code === "ECONNREFUSED";
 }

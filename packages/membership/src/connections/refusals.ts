@@ -1,9 +1,7 @@
 import type { Clock } from "@rollcall/core";
 import type { Logger, Reminders } from "../logging/logger.js";
-import { compareNodes } from "../members/node.js";
 import { addressIn } from "./connection-limiter.js";
-import type { Reject, RejectionCode, Side } from "./handshake/handshake-message.js";
-import type { AdmissionView } from "./handshake/offer-checks.js";
+import type { Accuser, Reject, RejectionCode } from "./handshake/handshake-message.js";
 
 /** A handshake that one side refused. */
 export interface Refusal {
@@ -33,15 +31,14 @@ const PERSISTENT: ReadonlySet<RejectionCode> = new Set([
 ]);
 
 export interface RefusalsContext {
-  readonly view: AdmissionView;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly reminders: Reminders;
-  /** Called when the cluster has removed this node. */
-  readonly onExpelled: (reason: string) => void;
+  /** Called when a peer says that it has removed this node. */
+  readonly onAccused: (by: Accuser, reason: string) => void;
 }
 
-/** Logs refused handshakes, counts them by code and detects that this node has been removed. */
+/** Logs refused handshakes, and counts them by code. */
 export class Refusals {
   readonly #context: RefusalsContext;
   /** The latest of each code, so the size is limited. */
@@ -52,7 +49,7 @@ export class Refusals {
   }
 
   note(refusal: Refusal): void {
-    const { clock, logger, onExpelled, reminders, view } = this.#context;
+    const { clock, logger, onAccused, reminders } = this.#context;
     const { rejection, ...circumstances } = refusal;
     const { by, code, reason } = rejection;
     if (code === "SELF") return;
@@ -62,9 +59,7 @@ export class Refusals {
     const needsWarning = refusal.dialledBy === "them" && PERSISTENT.has(code);
     const isDue = needsWarning && reminders.isDue(`${code} ${addressIn(refusal.remote)}`);
     logger[isDue ? "warn" : "debug"]({ code, reason, ...circumstances }, "handshake refused");
-    if (code !== "TOMBSTONED" || by === undefined || by.nodeId === view.self.id) return;
-    const hasRemoved = view.isTombstoned(by.nodeId) || view.member(by.nodeId)?.status === "down";
-    if (mustShutDown(view.side(), by.side, hasRemoved)) onExpelled(reason);
+    if (code === "TOMBSTONED" && by !== undefined && refusal.refusedBy === "them") onAccused(by, reason);
   }
 
   /** The number of refusals by code, of both sides. */
@@ -79,16 +74,4 @@ export class Refusals {
       return { code, reason, ...rest, agoMs: now - at };
     });
   }
-}
-
-/**
- * Whether a node has to shut down after a peer has reported its removal. It has to if it still considers that peer a
- * member. If it has removed the peer as well, a partition has left two clusters. Then the smaller one shuts down, or
- * of equal ones the one whose lowest address is higher, and its nodes can join the other cluster as new incarnations.
- *
- * @param removedThem whether this node has removed that peer
- */
-export function mustShutDown(us: Side, them: Side, removedThem: boolean): boolean {
-  if (!removedThem) return true;
-  return us.members === them.members ? compareNodes(us.lowest, them.lowest) > 0 : us.members < them.members;
 }

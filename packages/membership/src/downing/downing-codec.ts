@@ -1,3 +1,4 @@
+import { type Accuser, readAccuser, writeAccuser } from "../connections/handshake/handshake-message.js";
 import type { NodeReader } from "../gossip/gossip-codec.js";
 import { readJson } from "../transport/frame-decoder.js";
 import type { Downing } from "./downing-watch.js";
@@ -21,11 +22,23 @@ export interface DownRequest {
 /** A message between two members, by their ids. Another member may pass it on. */
 export type LinkMessage = (LinkReport | DownRequest) & { readonly from: string; readonly to: string };
 
-export type DowningMessage = LinkMessage | { readonly kind: "downings"; readonly downings: readonly Downing[] };
+export type DowningMessage =
+  | LinkMessage
+  /** For a new node: what happened before its time. */
+  | { readonly kind: "downings"; readonly downings: readonly Downing[] }
+  | { readonly kind: "tombstones"; readonly ids: readonly string[] }
+  /** The sender has met a larger cluster, which has removed it. */
+  | { readonly kind: "rival"; readonly by: Accuser }
+  /** The sender has lost the lease with which its side has won. */
+  | { readonly kind: "unproven" }
+  /** The shared settings of the sender, whose hash differs from that of the receiver. */
+  | { readonly kind: "settings"; readonly values: Readonly<Record<string, unknown>> };
 
 export function encodeDowning(message: DowningMessage): Uint8Array {
   const toRow = ({ node, agoMs }: Downing) => [node.id, node.host, node.port, agoMs];
-  const fields = message.kind === "downings" ? { ...message, downings: message.downings.map(toRow) } : message;
+  let fields: object = message;
+  if (message.kind === "downings") fields = { ...message, downings: message.downings.map(toRow) };
+  if (message.kind === "rival") fields = { ...message, by: writeAccuser(message.by) };
   return Buffer.concat([Uint8Array.of(DOWNING_FRAME), Buffer.from(JSON.stringify(fields))]);
 }
 
@@ -34,7 +47,8 @@ export function encodeDowning(message: DowningMessage): Uint8Array {
  * @throws Error if the frame is invalid, or the error of `toNode`
  */
 export function decodeDowning(frame: Uint8Array, toNode: NodeReader): DowningMessage | undefined {
-  const { kind, from, to, peer, forMs, downings } = Object(readJson(frame.subarray(1))) as Record<string, unknown>;
+  const fields = Object(readJson(frame.subarray(1))) as Record<string, unknown>;
+  const { kind, from, to, peer, forMs, downings, ids } = fields;
   if (typeof kind !== "string") throw new Error("a message about downing needs a kind");
   if (kind === "downings") {
     if (!Array.isArray(downings) || !downings.every(Array.isArray)) throw new Error("downings must be arrays");
@@ -43,6 +57,17 @@ export function decodeDowning(frame: Uint8Array, toNode: NodeReader): DowningMes
     };
     return { kind, downings: downings.map(toDowning) };
   }
+  if (kind === "tombstones") {
+    if (!Array.isArray(ids) || !ids.every((id) => typeof id === "string")) throw new Error("node ids must be strings");
+    return { kind, ids };
+  }
+  if (kind === "rival") {
+    const by = readAccuser(fields.by);
+    if (by === undefined) throw new Error("a rival needs a node id and a side");
+    return { kind, by };
+  }
+  if (kind === "unproven") return { kind };
+  if (kind === "settings") return { kind, values: { ...Object(fields.values) } };
   if (kind !== "link" && kind !== "down") return undefined;
   if (typeof from !== "string" || typeof to !== "string" || typeof peer !== "string") {
     throw new Error("node ids must be strings");

@@ -4,17 +4,14 @@ import { ClusterError, requireArgument } from "../cluster-error.js";
 export interface SideOptions {
   /**
    * How long a side has to be the losing one before its nodes down themselves, and how long the other side waits at
-   * least, in milliseconds. A partition that heals within this time has no consequences. Default 5,000, for up to
-   * about 100 nodes: the time has to exceed the pause of an impaired failure detector between two members. A lower
-   * value may treat a short disturbance as a partition, and may decide before all lost members are detected. A higher
-   * value keeps crashed members in the cluster for longer.
+   * least, in milliseconds. A partition that heals within this time downs no member. Default 5,000. A lower value may
+   * treat a short disturbance as a partition. A higher value keeps crashed members in the cluster for longer.
    */
   readonly stableMs?: number;
   /**
-   * How much longer the surviving side waits, in milliseconds, so that the other side has shut down by then; twice
-   * that if its leader had to take over. Default 5,000, the longest suspicion of the failure detector: one side may
-   * confirm its suspicions at once while the other one waits until they expire. A lower value removes crashed members
-   * sooner. With 0, both sides may be active for as long as one detects the partition later than the other.
+   * How much longer the surviving side waits, in milliseconds, so that the other side is usually down by then; a
+   * fifth more if its leader had to take over. Default 5,000. A lower value removes crashed members sooner. Singletons,
+   * entities and jobs do not depend on it: they start only when the other side has stopped them.
    */
   readonly marginMs?: number;
 }

@@ -1,10 +1,13 @@
 import { describeThrown, disown } from "@rollcall/core";
 import type { DecidingLease } from "../lease/kept-lease.js";
+import { LateClaim } from "../lease/late-claim.js";
 import type { Logger } from "../logging/logger.js";
-import { type ClusterChange, isLiving, type Member } from "../members/member.js";
+import { type ClusterChange, isAvailable, isLiving, type Member } from "../members/member.js";
+import { Membership } from "../members/membership.js";
 import type { MembershipTable } from "../members/membership-table.js";
 import type { UniqueNode } from "../members/node.js";
 import type { DowningDecision, DowningLeaseView, DowningStrategy, DowningView } from "../settings/downing-strategy.js";
+import type { MissingMembers } from "../sides/missing-members.js";
 
 const NOTHING: DowningDecision = Object.freeze({ down: [], because: "No member is unreachable." });
 
@@ -14,6 +17,18 @@ const REMEMBER_MS = 600_000;
 const REPLACED_MS = 500;
 /** How many of the latest downings a new member is told. */
 const TOLD_DOWNINGS = 16;
+/** Longer than any wait of a strategy, in milliseconds. */
+const FOR_GOOD_MS = 1e12;
+
+export interface DowningWatchContext {
+  readonly strategy: DowningStrategy;
+  readonly table: MembershipTable;
+  readonly missing: MissingMembers;
+  readonly noticeMs: number;
+  readonly takeoverMs?: number;
+  readonly lease?: DecidingLease | undefined;
+  readonly formationLease?: DecidingLease | undefined;
+}
 
 /** A member that went down and may still be active. */
 export interface Downing {
@@ -23,7 +38,7 @@ export interface Downing {
 
 /** Tracks how long members have been unreachable and the cluster stable, and calls the strategy. */
 export class DowningWatch {
-  readonly #strategy: DowningStrategy;
+  readonly #context: DowningWatchContext;
   readonly #table: MembershipTable;
   readonly #unreachableSince = new Map<string, number>();
   readonly #lease: DecidingLease | undefined;
@@ -31,6 +46,8 @@ export class DowningWatch {
   readonly #downed = new Map<UniqueNode, number>();
   /** Since when those of them were unreachable before. */
   readonly #missedAt = new WeakMap<UniqueNode, number>();
+  /** Those of them whose process had not ended. */
+  readonly #silent = new WeakSet<UniqueNode>();
   /** When the last of them restarted. */
   #returnedAt = -Infinity;
   /** Since when this node has needed the lease without holding it. */
@@ -41,12 +58,20 @@ export class DowningWatch {
   #isHeir = false;
   #latestDowned: { readonly wasUp: boolean; isNew: boolean } = { wasUp: false, isNew: false };
   #stableSince: number;
+  #lateClaim: LateClaim | undefined;
+  #wasDenied = false;
   last: DowningDecision = NOTHING;
+  /** Whether the last decision has asked for the lease of the formation, or has released it. */
+  usesFormationLease = false;
+  /** When this node last got the lease after another node had it, or after the registry did not answer. */
+  gotLateAt = -Infinity;
+  /** Whether this node has lost the lease while a member that it has downed may be waiting for it. */
+  isUnproven = false;
 
-  constructor(strategy: DowningStrategy, table: MembershipTable, now: number, lease?: DecidingLease) {
-    this.#strategy = strategy;
-    this.#table = table;
-    this.#lease = lease;
+  constructor(context: DowningWatchContext, now: number) {
+    this.#context = context;
+    this.#table = context.table;
+    this.#lease = context.lease;
     this.#stableSince = now;
   }
 
@@ -59,6 +84,7 @@ export class DowningWatch {
       const isUnnoticed = change.from === "up" && this.#unreachableSince.size === 0;
       if (member.reachability === "unreachable" || isUnnoticed) {
         this.#downed.set(member.node, now);
+        if (member.upNumber > 0 && !this.#context.missing.hasEnded(member.node.id)) this.#silent.add(member.node);
         this.#missedAt.set(member.node, this.#unreachableSince.get(member.node.id) ?? now);
         const { isNew, wasUp } = this.#latestDowned;
         this.#latestDowned = { wasUp: member.upNumber > 0 || (isNew && wasUp), isNew: true };
@@ -69,7 +95,7 @@ export class DowningWatch {
     } else {
       this.#unreachableSince.delete(member.node.id);
     }
-    if (member.status !== "joining") this.#stableSince = now;
+    if (member.upNumber > 0 && member.status !== "removed") this.#stableSince = now;
   }
 
   /** The latest downings for which a member may hold the lease. */
@@ -94,22 +120,82 @@ export class DowningWatch {
   }
 
   /** The decision for now. The strategy is not called while all members are reachable. */
-  decide(self: Member, leader: Member | undefined, now: number): DowningDecision {
+  decide(self: Member, leader: Member | undefined, now: number, isSuspended = false): DowningDecision {
     const isNeeded = this.#unreachableSince.size > 0 || this.last.down.length > 0 || this.#downed.size > 0;
     const { isNew, wasUp } = this.#latestDowned;
     if (!this.last.needsLease) this.#isHeir = wasUp && !isNew && this.#unreachableSince.size === 0;
     this.#latestDowned.isNew = false;
-    this.last = isNeeded ? this.#strategy.decide(this.#view(self, leader, now)) : NOTHING;
-    this.#lease?.want(this.last.needsLease === true);
-    return this.last;
+    this.isUnproven = false;
+    const decision = isNeeded ? this.#context.strategy.decide(this.#view(self, leader, now)) : NOTHING;
+    this.last = decision.down.length === 0 ? decision : this.#restrict(decision, self, isSuspended, now);
+    const againInMs = this.#askForLease(this.last, isSuspended, now) - now;
+    return againInMs < (this.last.reconsiderInMs ?? Infinity) ? { ...this.last, reconsiderInMs: againInMs } : this.last;
+  }
+
+  /** Whether the strategy would down this node if all missing members stayed away. */
+  wouldLose(self: Member, now: number): boolean {
+    const { missing, noticeMs, strategy } = this.#context;
+    const unreachable = [...missing].map(([member, { since }]) => {
+      const joiningSince = missing.joiningSince(member.node.id);
+      const knownForMs = joiningSince === undefined ? undefined : FOR_GOOD_MS + now - joiningSince;
+      return {
+        member: { ...member, reachability: "unreachable" as const },
+        forMs: FOR_GOOD_MS + now - since,
+        knownForMs,
+      };
+    });
+    const membership = new Membership([...this.#table.members(), ...unreachable.map(({ member }) => member)]);
+    const leader = membership.withStatus("up").find(isAvailable);
+    const isLeader = leader?.node.id === self.node.id;
+    const { down } = strategy.decide({
+      self,
+      membership,
+      leader,
+      isLeader,
+      unreachable,
+      stableForMs: FOR_GOOD_MS,
+      noticeMs,
+    });
+    return down.some(({ id }) => id === self.node.id);
+  }
+
+  /** Leaves out the members that this node must not down, whatever its strategy says. */
+  #restrict(decision: DowningDecision, self: Member, isSuspended: boolean, now: number): DowningDecision {
+    const { missing, strategy } = this.#context;
+    const isSelf = ({ id }: UniqueNode) => id === self.node.id;
+    const only = (keeps: (node: UniqueNode) => boolean) => ({ ...decision, down: decision.down.filter(keeps) });
+    const isPresent = (member: Member) => member.status === "up" && missing.get(member.node.id) === undefined;
+    // A node that is not up decides nothing, unless no member is left that could.
+    if (self.upNumber === 0 && [...this.#table.members()].some(isPresent)) return only(isSelf);
+    if (!strategy.keepsOneSide) return decision;
+    // A losing side must not take members along that have just returned from the winning one.
+    if (decision.down.some(isSelf)) return only((node) => isSelf(node) || !missing.isApart(node.id, now));
+    return isSuspended && strategy.lease === undefined ? only(isSelf) : decision;
+  }
+
+  /** @returns when to ask again */
+  #askForLease({ isLate, needsLease = false }: DowningDecision, isSuspended: boolean, now: number): number {
+    const { formationLease, lease } = this.#context;
+    if (lease === undefined) return Infinity;
+    const needsProof = isLate === true && formationLease !== undefined && lease.standing.state !== "held";
+    this.#lateClaim = needsProof && needsLease ? (this.#lateClaim ?? new LateClaim(formationLease)) : undefined;
+    this.usesFormationLease = needsProof && (needsLease || isSuspended);
+    // The member that decides for this side needs it, or the other side has won and does.
+    if (this.usesFormationLease && !needsLease) formationLease?.want(false);
+    const againAt = this.#lateClaim?.proceed(now) ?? Infinity;
+    lease.want(needsLease && this.#lateClaim?.isProven !== false);
+    return againAt;
   }
 
   #leaseView(now: number): DowningLeaseView | undefined {
     if (this.#lease === undefined) return undefined;
-    const { standing } = this.#lease;
+    const claim = this.#lease.standing.state === "unused" ? this.#lateClaim : undefined;
+    const { standing } = claim ?? this.#lease;
     const isMissed = standing.state !== "unused" && standing.state !== "held";
     this.#missedSince = isMissed ? (this.#missedSince ?? now) : undefined;
     if (!isMissed) this.#wasHeld = standing.state === "held";
+    if (this.#wasDenied && standing.state === "held") this.gotLateAt = now;
+    this.#wasDenied = isMissed && (this.#wasDenied || standing.state !== "asking");
     let downedAt = -Infinity;
     for (const [node, at] of this.#downed) {
       const isBack = this.#table.livingAt(node) !== undefined;
@@ -117,7 +203,8 @@ export class DowningWatch {
       if (isBack || now - at > REMEMBER_MS) this.#downed.delete(node);
       else downedAt = Math.max(downedAt, at);
     }
-    const missedForMs = now - (this.#missedSince ?? now);
+    this.isUnproven = isMissed && this.#wasHeld && [...this.#downed.keys()].some((node) => this.#silent.has(node));
+    const missedForMs = Math.max(0, now - (this.#missedSince ?? now) - (this.#lateClaim?.offerMs ?? 0));
     return {
       ...standing,
       missedForMs,
@@ -129,10 +216,20 @@ export class DowningWatch {
   }
 
   #view(self: Member, leader: Member | undefined, now: number): DowningView {
-    const table = this.#table;
+    const { missing, noticeMs, table, takeoverMs = 0 } = this.#context;
     const unreachable = [...this.#unreachableSince].flatMap(([id, since]) => {
       const member = table.get(id);
-      return member === undefined ? [] : [{ member, forMs: now - since }];
+      if (member === undefined) return [];
+      const absence = missing.get(id);
+      const joiningSince = missing.joiningSince(id);
+      return {
+        member,
+        forMs: now - since,
+        missingForMs: now - (absence?.since ?? since),
+        // A node that stood still may have been downed by members that have been replaced since.
+        hasEnded: missing.hasEnded(id) && !absence?.isAfterPause,
+        knownForMs: joiningSince === undefined ? undefined : now - joiningSince,
+      };
     });
     return {
       self,
@@ -143,7 +240,10 @@ export class DowningWatch {
       leader,
       isLeader: leader?.node.id === self.node.id,
       unreachable,
+      suspected: [...missing].flatMap(([member]) => (member.reachability === "reachable" ? member : [])),
       stableForMs: now - this.#stableSince,
+      noticeMs,
+      takeoverMs,
       lease: this.#leaseView(now),
     };
   }
@@ -151,10 +251,13 @@ export class DowningWatch {
 
 /** Wraps a strategy of the user: if it fails, no member is downed, and it is called again after the next change. */
 export function guardedDowning(strategy: DowningStrategy, logger: Logger): DowningStrategy {
-  const { lease, name } = strategy;
+  const { decidesWithinMs, keepsEachSide, keepsOneSide, lease, name } = strategy;
   return {
     name,
     lease,
+    keepsOneSide,
+    keepsEachSide,
+    decidesWithinMs,
     decide(view) {
       try {
         const decision = strategy.decide(view);

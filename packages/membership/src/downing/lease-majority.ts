@@ -3,8 +3,8 @@ import { requireArgument } from "../cluster-error.js";
 import { isAvailable, isLiving, type Member } from "../members/member.js";
 import type { DowningDecision, DowningLeaseView, DowningStrategy, DowningView } from "../settings/downing-strategy.js";
 import { readOptions } from "./downing-options.js";
-import { type Tally, tallies } from "./side-decision.js";
-import { ALL_REACHABLE, DOWN_ALREADY, dueMembers, whole } from "./timeout-downing.js";
+import { restOf, type Tally, tallies } from "./side-decision.js";
+import { ALL_REACHABLE, DOWN_ALREADY, dueMembers, isOutnumbered, whole } from "./timeout-downing.js";
 
 export interface LeaseMajorityOptions {
   /** The registry that decides. Default: `settings.lease`. */
@@ -18,8 +18,9 @@ export interface LeaseMajorityOptions {
   /** How much later a side without a majority asks, in milliseconds; with half of the members ¾ of it. Default 2,000. */
   readonly marginMs?: number;
   /**
-   * How long a side keeps the lease after it has downed members, in milliseconds. Default 30,000. It has to exceed the
-   * time after which the slowest node of the other side notices the partition; use 60,000 with `SWIM_PRESETS.wan`.
+   * How long a side keeps the lease after it has downed members, in milliseconds. Default 30,000. A side that asks
+   * later than that needs the lease of the formation, too, which takes two fifths of its `ttlMs`. Use 60,000 with
+   * `SWIM_PRESETS.wan`.
    */
   readonly holdMs?: number;
   /**
@@ -37,8 +38,6 @@ const BY_AGE_MS = 200;
 const BY_SIZE_MS = 750;
 /** The least wait of one of two members, so that a pause of two seconds downs no node. In milliseconds. */
 const PAIR_MS = 850;
-/** If members come and go, a side asks this long after the first one became unreachable, in milliseconds. */
-const RESTLESS_MS = 10_000;
 /** How many margins the leader adds to the time in which the oldest member decides. They cover that it notices later. */
 const LEADER_MARGINS = 3;
 
@@ -56,15 +55,38 @@ export function leaseMajority(options: LeaseMajorityOptions = {}): DowningStrate
   requireArgument("leaseMajority", "lease", lease, isLease, "a Lease, such as etcdLease({ … })");
   return Object.freeze({
     name: "lease-majority",
+    options: timing,
     lease,
     keepsOneSide: true,
+    decidesWithinMs: timing.stableMs + timing.marginMs,
     resolvesBrokenLinks: true,
     decide: (view: DowningView) => decide(view, timing),
   });
 }
 
 function decide(view: DowningView, timing: Timing): DowningDecision {
-  const { lease, self, unreachable } = view;
+  const inTimeForMs = inTimeFor(view, timing);
+  const decision = decideByLease(view, timing, inTimeForMs <= 0);
+  if (inTimeForMs <= 0) return { ...decision, isLate: true };
+  if (inTimeForMs === Infinity) return decision;
+  return { ...decision, reconsiderInMs: Math.min(whole(inTimeForMs), decision.reconsiderInMs ?? Infinity) };
+}
+
+/** For how much longer a side that has won without this node is certain to hold the lease, in milliseconds. */
+function inTimeFor(view: DowningView, timing: Timing): number {
+  const { membership, noticeMs = 0, self, unreachable } = view;
+  const counted = unreachable.filter(({ member }) => member.upNumber > 0);
+  if (counted.length === 0 || !isLiving(self)) return Infinity;
+  // A cluster needs no lease to down nodes that were never up.
+  if (![...membership].some((member) => member.upNumber > 0 && isAvailable(member))) return 0;
+  // It would wait for the lease together with the larger side, and must not be faster by chance.
+  if (isOutnumbered(view) && mayBeOrphaned(view, timing)) return 0;
+  const silent = counted.flatMap(({ forMs, hasEnded, missingForMs = forMs }) => (hasEnded ? [] : missingForMs));
+  return timing.holdMs - noticeMs - Math.max(...silent);
+}
+
+function decideByLease(view: DowningView, timing: Timing, isLate: boolean): DowningDecision {
+  const { lease, self, suspected = [], unreachable } = view;
   if (!isLiving(self)) return DOWN_ALREADY;
   if (lease === undefined) return { down: [], because: "This node has no lease, so no member is downed." };
   // A lease that was lost early is needed beyond `holdMs`: only the registry knows whether the other side has taken it.
@@ -93,52 +115,69 @@ function decide(view: DowningView, timing: Timing): DowningDecision {
   }
   const count = countOf(now);
   const waitMs = waitOf(now, timing) + laterMs;
-  const longestMs = Math.max(...unreachable.map(({ forMs }) => forMs));
-  const restMs = Math.max(view.stableForMs, longestMs - RESTLESS_MS);
+  // A side that is being cut off looks like the larger one until its suspicions have ended.
+  const doubted = suspected.filter(({ upNumber }) => upNumber > 0).length;
+  const isChanging = doubted > 0 && now.here - doubted <= now.there + doubted;
+  const restMs = restOf(view, isChanging ? 0 : view.stableForMs);
   if (restMs < waitMs) {
     const because = `${count}; it asks for the lease when nothing has changed for ${waitMs} ms.`;
     return {
       down: [],
       reconsiderInMs: whole(waitMs - restMs),
       holdJoining: true,
-      needsLease: isSpeaker && isGuarded,
+      // If it is kept for an earlier decision, the larger side has no chance to ask first.
+      needsLease: isSpeaker && isGuarded && !isOutnumbered(view),
       because,
     };
   }
   if (lease.state === "held") {
-    const down = unreachable.map(({ member }) => member.node);
-    return { down, holdJoining: true, needsLease: true, because: `${count} and the lease, so the others go down.` };
+    // Nothing of a silent member can start elsewhere before that, so it may as well return.
+    const { takeoverMs = 0 } = view;
+    const waiting = unreachable.map(({ hasEnded, member, missingForMs = Infinity }) => {
+      return { member, forMs: hasEnded || member.upNumber === 0 ? Infinity : missingForMs };
+    });
+    const because = `${count} and the lease, so the others go down when they have had the time to stop their work.`;
+    return { ...dueMembers(waiting, takeoverMs), holdJoining: true, needsLease: true, because };
   }
-  return { ...decideWithout(view, lease, now, timing), holdJoining: true };
+  return { ...decideWithout(view, lease, now, timing, isLate), holdJoining: true };
 }
 
 /** A side without the lease goes down when it is certain that another one has it, or may have it. */
 function decideWithout(
-  { membership, self }: DowningView,
+  view: DowningView,
   lease: DowningLeaseView,
   tally: Tally,
-  { holdMs, withoutMs }: Timing,
+  timing: Timing,
+  isLate: boolean,
 ): DowningDecision {
   const count = countOf(tally);
-  const side = sideOf({ membership });
-  // After an earlier downing, a member keeps the lease for `holdMs` or until the downed one restarts. If it crashes in
-  // that time, the lease is free up to `withoutMs` later.
-  const mayBeOrphaned =
-    lease.downedForMs < (lease.isInherited ? Infinity : holdMs + withoutMs) ||
-    (lease.returnedForMs ?? Infinity) < withoutMs;
-  if (lease.state === "refused" && !mayBeOrphaned) {
-    // Perhaps only this node cannot reach the others. Then the rest of a majority is on their side.
-    const down = tally.here > tally.there ? [self.node] : side;
-    return { down, because: `${count}, and another one has the lease, so ${down.length} of them go down.` };
+  const side = sideOf(view);
+  // A majority asks first, so the owner is most likely a member of its own that has crashed.
+  if (lease.state === "refused" && !mayBeOrphaned(view, timing) && !isLate && tally.here <= tally.there) {
+    return { down: side, because: `${count}, and another one has the lease, so ${side.length} of them go down.` };
   }
-  const leftMs = withoutMs - lease.missedForMs;
+  const leftMs = timing.withoutMs - lease.missedForMs;
   const problem = problemOf(lease);
   if (leftMs <= 0) return { down: side, because: `${count} and did not get the lease${problem}, so it goes down.` };
   const because = `${count} and asks for the lease${problem}; without it, this side goes down.`;
   return { down: [], reconsiderInMs: whole(leftMs), needsLease: true, because };
 }
 
-function sideOf({ membership }: Pick<DowningView, "membership">): DowningDecision["down"] {
+/** Whether a member of this side may have crashed with the lease, which is then free up to `withoutMs` later. */
+function mayBeOrphaned({ lease, membership, unreachable }: DowningView, timing: Timing): boolean {
+  const { holdMs, stableMs, withoutMs } = timing;
+  // After an earlier downing, a member keeps it for `holdMs`, or until the downed one restarts.
+  const { downedForMs = Infinity, isInherited, returnedForMs = Infinity } = lease ?? {};
+  if (downedForMs < (isInherited ? Infinity : holdMs + withoutMs) || returnedForMs < withoutMs) return true;
+  // An older member was still here when it was time to ask.
+  const askedForMs = Math.max(...unreachable.map(({ forMs }) => forMs)) - stableMs / 2;
+  const oldest = speakerOf({ membership })?.upNumber || Infinity;
+  return unreachable.some(({ forMs, member: { upNumber }, missingForMs = forMs }) => {
+    return upNumber > 0 && upNumber < oldest && missingForMs < askedForMs;
+  });
+}
+
+function sideOf({ membership }: DowningView): DowningDecision["down"] {
   return [...membership].filter(isAvailable).map(({ node }) => node);
 }
 
@@ -183,7 +222,7 @@ function waitOf({ here, oldestIsHere, there }: Tally, { marginMs, stableMs }: Ti
  * The oldest reachable member that is up. It stays the same when nodes join, and knows of earlier partitions. If no
  * member is up: the lowest address.
  */
-function speakerOf({ membership }: DowningView): Member | undefined {
+function speakerOf({ membership }: Pick<DowningView, "membership">): Member | undefined {
   const reachable = [...membership].filter(isAvailable);
   const up = reachable.filter(({ status }) => status === "up");
   return up.length === 0 ? reachable[0] : up.reduce((a, b) => (b.upNumber < a.upNumber ? b : a));

@@ -49,11 +49,13 @@ export class LinkArbiter {
 
   /** @param obeys whether a member understands the request to go down */
   decide(obeys: (nodeId: string) => boolean, now: number): Verdict | undefined {
+    this.#prune(now);
     const links = [...this.#links.values()];
     const due = links.filter(({ firstAt, isDue }) => isDue && now - firstAt >= COLLECT_MS);
+    if (due.length === 0) return undefined;
     const members = [...this.#table.members()].filter(isLiving);
     // A partition is for the strategy, whose count must not change meanwhile.
-    if (due.length === 0 || members.some(({ reachability }) => reachability === "unreachable")) return undefined;
+    if (members.some(({ reachability }) => reachability === "unreachable")) return undefined;
     const peersOf = (id: string, among = links) =>
       among.flatMap(({ ends: [one, other] }) => (one === id ? other : other === id ? one : []));
     const last = this.#last;

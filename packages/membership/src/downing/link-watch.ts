@@ -5,6 +5,7 @@ import type { MembershipTable } from "../members/membership-table.js";
 
 /** How often silent members are dialled and reported, in milliseconds. */
 const TICK_MS = 1_000;
+const BROKEN_MS = 5_000;
 
 export interface LinkWatchContext {
   readonly table: MembershipTable;
@@ -46,6 +47,11 @@ export class LinkWatch {
 
   isSilent(nodeId: string): boolean {
     return this.#silent.has(nodeId);
+  }
+
+  /** Whether a member has been silent for longer than the failure detector needs to find a crash. */
+  get hasBrokenLinks(): boolean {
+    return [...this.#silent.values()].some(({ forMs }) => forMs >= BROKEN_MS);
   }
 
   stop(): void {

@@ -31,6 +31,17 @@ export interface SideRule {
   facts(tally: Tally): string;
   /** The members that a node downs when its side loses. Default `itself`. */
   readonly loserDowns?: "itself" | "all-members";
+  readonly options?: Readonly<Record<string, string | boolean>>;
+}
+
+/** If members come and go, a side acts as if nothing had changed this long after the first was lost. Milliseconds. */
+const RESTLESS_MS = 10_000;
+/** The share of `marginMs` by which a leader that has taken over acts later. */
+const SUCCESSOR_SHARE = 0.2;
+
+/** For how long the view counts as stable, in milliseconds. @param stableForMs how long it has been so */
+export function restOf({ unreachable }: DowningView, stableForMs: number): number {
+  return Math.max(stableForMs, Math.max(...unreachable.map(({ forMs }) => forMs)) - RESTLESS_MS);
 }
 
 /**
@@ -97,9 +108,9 @@ function decideAsWinner(
   }
   // Two leaders may not reach each other while a third node reaches both. The one with the lower address acts
   // first, and the other one learns of it. Otherwise they would down each other.
-  const waitMs = stableMs + marginMs * (now.lowestIsHere ? 1 : 2);
+  const waitMs = stableMs + marginMs + (now.lowestIsHere ? 0 : Math.round(SUCCESSOR_SHARE * marginMs));
   const lastLostForMs = past.find(({ there }) => there === now.there)?.forMs ?? 0;
-  const restMs = Math.min(view.stableForMs, lastLostForMs);
+  const restMs = restOf(view, Math.min(view.stableForMs, lastLostForMs));
   if (restMs < waitMs) {
     const because = `${facts}; the unreachable go down when nothing has changed for ${waitMs} ms.`;
     return { down: [], reconsiderInMs: whole(waitMs - restMs), holdJoining, because };
@@ -121,24 +132,26 @@ export function tallies({ membership, unreachable }: DowningView): Tally[] {
   const [oldest] = electorate.toSorted((a, b) => a.upNumber - b.upNumber);
   const leaders = mayHaveLed(membership, electorate);
   let there = 0;
-  let joiningThere = 0;
+  let doubtful = 0;
   let lowestIsHere = true;
   let oldestIsHere = true;
+  // Only a leader makes members up, and only after this node has told it that it knows them. So a member can be up on
+  // the other side only if this node knew it while it still reached a leader that is there now.
+  const leadersThere = unreachable.filter(({ member }) => leaders.has(member.node.id));
+  const ledFromHereForMs = Math.min(...leadersThere.map(({ forMs }) => forMs));
   let ledFromHere = true;
   return unreachable
     .toSorted((a, b) => b.forMs - a.forMs)
-    .map(({ member, forMs }) => {
+    .map(({ member, forMs, knownForMs = Infinity }) => {
       const { id } = member.node;
       if (counting.has(id)) {
         there++;
         if (id === lowest?.node.id) lowestIsHere = false;
         if (id === oldest?.node.id) oldestIsHere = false;
-      } else if (member.status === "joining") joiningThere++;
+      } else if (member.status === "joining" && knownForMs >= ledFromHereForMs) doubtful++;
       if (leaders.has(id)) ledFromHere = false;
-      // Only a leader makes members up. If it was on this side, this node knows of all members that became up.
-      const doubtful = ledFromHere ? 0 : joiningThere;
       const here = electorate.length - there;
-      return { forMs, here, there, doubtful, lowest, lowestIsHere, oldest, oldestIsHere };
+      return { forMs, here, there, doubtful: ledFromHere ? 0 : doubtful, lowest, lowestIsHere, oldest, oldestIsHere };
     });
 }
 

@@ -24,6 +24,7 @@ export function keepMajority(options: KeepMajorityOptions = {}): DowningStrategy
   requireArgument("keepMajority", "tieBreak", tieBreak, isKnown, '"lowest-address" or "nobody"');
   const byAddress = tieBreak === "lowest-address";
   return strategy("keep-majority", timing, {
+    options: { tieBreak },
     survives: ({ here, there, lowestIsHere }) => here > there || (here === there && byAddress && lowestIsHere),
     facts({ here, there, lowest, lowestIsHere }) {
       const count = `This side has ${here} of ${here + there} members, `;
@@ -85,6 +86,7 @@ export function keepOldest(options: KeepOldestOptions = {}): DowningStrategy {
   /** In a cluster of two, both nodes are alone, so that does not decide. */
   const isAlone = (its: number, others: number) => downIfAlone && its === 1 && others >= 2;
   return strategy("keep-oldest", timing, {
+    options: { downIfAlone },
     survives: ({ here, there, oldestIsHere }) => (oldestIsHere ? !isAlone(here, there) : isAlone(there, here)),
     facts({ here, there, oldest, oldestIsHere }) {
       const [its, others] = oldestIsHere ? [here, there] : [there, here];
@@ -122,6 +124,7 @@ function strategy(name: string, timing: Required<SideOptions>, rule: SideRule): 
   const keepsOneSide = rule.loserDowns !== "all-members";
   return Object.freeze({
     name,
+    options: { ...timing, ...rule.options },
     keepsOneSide,
     resolvesBrokenLinks: true,
     decide: (view) => decideBySides(view, rule, timing),

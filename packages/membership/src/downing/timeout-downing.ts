@@ -1,4 +1,4 @@
-import { isLiving } from "../members/member.js";
+import { isAvailable, isLiving, type Member } from "../members/member.js";
 import type { DowningDecision, DowningStrategy, DowningView, UnreachableMember } from "../settings/downing-strategy.js";
 import { readOptions } from "./downing-options.js";
 
@@ -20,24 +20,42 @@ export function timeoutDowning(options: TimeoutDowningOptions = {}): DowningStra
   const { afterMs } = readOptions("timeoutDowning", options);
   return Object.freeze({
     name: `timeout(${afterMs} ms)`,
+    keepsEachSide: true,
     resolvesBrokenLinks: true,
     decide: (view: DowningView) => decide(view, afterMs),
   });
 }
 
-function decide({ self, unreachable, isLeader, leader }: DowningView, afterMs: number): DowningDecision {
+function decide(view: DowningView, afterMs: number): DowningDecision {
+  const { self, unreachable, isLeader, leader } = view;
   if (!isLiving(self)) return DOWN_ALREADY;
   if (unreachable.length === 0) return ALL_REACHABLE;
   if (!isLeader) {
     const decider = leader === undefined ? "There is no leader to down" : `The leader, ${leader.node.address}, downs`;
     return { down: [], because: `${decider} members that stay unreachable for ${afterMs} ms.` };
   }
-  const { down, ...later } = dueMembers(unreachable, afterMs);
+  const { down, ...later } = dueMembers(afterTheLargerSide(view), afterMs);
   const because =
     down.length > 0
       ? `Members have been unreachable for ${afterMs} ms, so the leader, this node, downs them.`
       : `The leader, this node, downs members that stay unreachable for ${afterMs} ms.`;
   return { down, ...later, because };
+}
+
+/** A smaller side waits until the larger one misses it. Otherwise that one would believe its verdicts after a healing. */
+function afterTheLargerSide(view: DowningView): readonly UnreachableMember[] {
+  const { noticeMs = 0, unreachable } = view;
+  if (!isOutnumbered(view)) return unreachable;
+  return unreachable.map(({ forMs, hasEnded, member, missingForMs = Infinity }) => {
+    return { member, forMs: hasEnded ? forMs : Math.min(forMs, missingForMs - noticeMs) };
+  });
+}
+
+/** Whether more members that count are silent than answer. */
+export function isOutnumbered({ membership, suspected = [], unreachable }: DowningView): boolean {
+  const count = (members: readonly Member[]) => members.filter(({ upNumber }) => upNumber > 0).length;
+  const silent = count(unreachable.flatMap(({ hasEnded, member }) => (hasEnded ? [] : member))) + count(suspected);
+  return silent > 0 && silent > count([...membership].filter(isAvailable)) - count(suspected);
 }
 
 /** Downs no members. An unreachable one stays until it returns, restarts at its address or `cluster.down` is called. */

@@ -8,6 +8,7 @@ import {
   type SwimExplanation,
   type SwimMessage,
   type SwimOptions,
+  swimPauseMs,
 } from "@rollcall/swim";
 import type { Reachability } from "../members/member.js";
 
@@ -24,6 +25,8 @@ const START_DELAY_MS = 200;
 const START_SPREAD_MS = 600;
 /** Probing starts this long after the first member was added, even if others are still being added. */
 const LONGEST_START_DELAY_MS = 5_000;
+/** The least time between two reports of the missing members, in milliseconds. Each costs a pass over all members. */
+const REPORT_EVERY_MS = 50;
 
 export interface FailureDetectorContext {
   readonly selfId: string;
@@ -42,6 +45,12 @@ export interface FailureDetectorContext {
   readonly isFilling?: () => boolean;
   /** Reports when a member becomes unreachable or reachable again. Suspicions are not reported. */
   readonly onReachability: (nodeId: string, reachability: Reachability) => void;
+  /**
+   * Reports all members that are suspected, unreachable or absent from a roll call, soon after they have changed.
+   *
+   * @param pausedAt if this process has just stood still: since when
+   */
+  readonly onMissing?: (nodeIds: readonly string[], pausedAt: number | undefined) => void;
 }
 
 /** Runs the `Swim` state machine with a clock. The state machine is created when it is first needed. */
@@ -60,6 +69,8 @@ export class FailureDetector {
   readonly #alarm: Alarm;
   /** Whether a ping was sent since the alarm was set. */
   #pinged = false;
+  readonly #report: Alarm;
+  #reported = { changes: 0, at: -Infinity, pausedAt: undefined as number | undefined };
   #stopped = false;
 
   constructor(context: FailureDetectorContext) {
@@ -68,12 +79,20 @@ export class FailureDetector {
       this.#swim.wake(now);
       this.#arm();
     });
+    this.#report = new Alarm(context.clock, (now) => this.#reportMissing(now));
+  }
+
+  /** Whether this process has stood still, and the members have not been reported as missing for that yet. */
+  get hasPaused(): boolean {
+    const dueAt = this.#made?.nextAt ?? (this.#startDelay === undefined ? Infinity : this.#startAt);
+    return !this.#stopped && this.#context.clock.now() - dueAt > swimPauseMs(this.#context.options);
   }
 
   watch(nodeId: string, watched: boolean): void {
     if (this.#stopped) return;
     if (!watched) this.#ended.delete(nodeId);
     this.#tell((swim, now) => (watched ? swim.add(nodeId, now) : swim.remove(nodeId, now)));
+    if (this.#made === undefined && this.hasPaused) this.#make();
     if (this.#made !== undefined || !watched) return;
     const now = this.#context.clock.now();
     this.#latestStartAt ??= now + LONGEST_START_DELAY_MS;
@@ -90,7 +109,7 @@ export class FailureDetector {
   receive(from: string, value: unknown): void {
     const message = readSwimMessage(value);
     if (message === undefined) throw new Error("not a message of the failure detector");
-    if (this.#stopped || (this.#made === undefined && this.#answerEarly(from, message))) return;
+    if (this.#stopped || (this.#made === undefined && !this.hasPaused && this.#answerEarly(from, message))) return;
     this.#tell((swim, now) => swim.receive(from, message, now), true);
   }
 
@@ -98,9 +117,11 @@ export class FailureDetector {
     // The state machine ignores evidence about non-members, too.
     if (this.#stopped || (this.#made === undefined && this.#early.length === 0)) return;
     const isEarly = this.#made === undefined && evidence === "connection-lost";
-    if (evidence === "refused" || evidence === "replaced") this.#ended.add(nodeId);
+    const isEnd = (evidence === "refused" || evidence === "replaced") && !this.#ended.has(nodeId);
+    if (isEnd) this.#ended.add(nodeId);
     this.#tell((swim, now) => swim.evidence(nodeId, evidence, now), evidence !== "connected" && !isEarly);
     if (evidence === "connected" || this.#made?.reachability(nodeId) === undefined) this.#ended.delete(nodeId);
+    else if (isEnd) this.#report.ringBy(this.#reported.at + REPORT_EVERY_MS);
     // If the process has ended, its address refuses this connection, which is evidence.
     if (isEarly) this.#context.redial(nodeId);
   }
@@ -117,7 +138,7 @@ export class FailureDetector {
     return (this.#made?.reachability(nodeId) ?? "reachable") !== "reachable";
   }
 
-  /** Whether connections show that the process of a member has ended. For explanations, not for decisions. */
+  /** Whether connections show that the process of a member has ended. A firewall that rejects them looks the same. */
   hasEnded(nodeId: string): boolean {
     return this.#ended.has(nodeId);
   }
@@ -126,6 +147,7 @@ export class FailureDetector {
     this.#stopped = true;
     this.#startDelay?.cancel();
     this.#alarm.stop();
+    this.#report.stop();
   }
 
   explain(): SwimExplanation {
@@ -172,9 +194,11 @@ export class FailureDetector {
     // Members are added with the current time. With an earlier one, the machine would see overdue timers and
     // assume a stall.
     const now = clock.now();
+    const { hasPaused } = this;
     const swim = new Swim({ selfId, options, random, received, now, perform: (what) => this.#perform(what) });
     this.#made = swim;
     for (const tell of this.#early.splice(0)) tell(swim, now);
+    if (hasPaused) swim.paused(this.#startAt, now);
     this.#arm();
     return swim;
   }
@@ -215,5 +239,15 @@ export class FailureDetector {
     // An alarm that rings soon is set again then.
     else if (nextAt < this.#alarm.at || this.#alarm.at > soon) this.#alarm.ringAt(nextAt);
     this.#pinged = false;
+    const { changes, pausedAt } = this.#swim;
+    if (pausedAt !== this.#reported.pausedAt) this.#reportMissing(soon - ANSWERED_MS);
+    else if (changes !== this.#reported.changes) this.#report.ringBy(this.#reported.at + REPORT_EVERY_MS);
+  }
+
+  #reportMissing(now: number): void {
+    const { changes, pausedAt } = this.#swim;
+    const hasPaused = pausedAt !== this.#reported.pausedAt;
+    this.#reported = { changes, at: now, pausedAt };
+    this.#context.onMissing?.(this.#swim.missing(), hasPaused ? pausedAt : undefined);
   }
 }

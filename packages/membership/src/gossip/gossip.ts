@@ -6,6 +6,7 @@ import { type MembershipEntry, supersedes } from "../members/membership-entry.js
 import type { MembershipTable } from "../members/membership-table.js";
 import type { UniqueNode } from "../members/node.js";
 import type { MembershipSettings } from "../settings/membership-settings.js";
+import type { Rivals } from "../sides/rivals.js";
 import type { DigestMessage, GossipMessage, PushMessage } from "./gossip-codec.js";
 import { Pace, PeerCycle, RepairBudget, Trickle } from "./trickle.js";
 
@@ -23,6 +24,10 @@ export interface GossipContext {
   readonly isConnected: (nodeId: string) => boolean;
   /** The leader as this node sees it. Reports go there. */
   readonly leader: () => UniqueNode | undefined;
+  /** Tells the news of this side from that of another one. Default: all nodes are on one side. */
+  readonly rivals?: Pick<Rivals, "isOtherCluster" | "weigh">;
+  /** Whether a push may miss members that others reach. Its receivers then forward it. */
+  readonly hasBrokenLinks?: () => boolean;
 }
 
 /** For how many gossip intervals new nodes are collected for one push, at most. */
@@ -63,6 +68,7 @@ export class Gossip {
    */
   #awaitsBatch = false;
   #seen: Digest;
+  #rounds = 0;
   /** How often two addresses claimed the same node id. */
   duplicateIds = 0;
 
@@ -186,10 +192,12 @@ export class Gossip {
   #receivePush(from: UniqueNode, { entries, forward, greeting }: PushMessage, now: number): void {
     const held = this.#table.digest;
     const wasAlone = this.#table.size === 1;
+    // The next handshake with it is refused, and decides which cluster stays.
+    if (this.#context.rivals?.isOtherCluster(from.id, entries)) this.#table.tombstones.add(from.id, now);
     // A node that knows no other member has no peer to forward to.
     this.#merge(from, entries, forward && !wasAlone, now);
     this.#awaitsBatch = wasAlone && from.id === this.#contactId && this.#table.isFilling;
-    if (greeting) {
+    if (greeting && !this.#table.tombstones.has(from.id)) {
       this.#undescribed.delete(from.id);
       const theirs = new Map(entries.map((entry) => [entry.node.id, entry]));
       const lacking = [...this.#table.members()].filter((member) => {
@@ -228,9 +236,17 @@ export class Gossip {
     // A peer that is down is not believed about members that are down: when a partition heals while each side downs the
     // other, all nodes would otherwise end up down. The handshake decides which side shuts down.
     const isBelieved = !isGone && table.get(from.id)?.status !== "down";
+    const { rivals } = this.#context;
+    const verdicts = new Map<MembershipEntry, ReturnType<Rivals["weigh"]> | undefined>();
+    for (const entry of entries) {
+      if (!isEnd(entry) || entry.node.id === from.id) continue;
+      verdicts.set(entry, isBelieved ? rivals?.weigh(from.id, entry, now) : "ignore");
+    }
+    const isRival = [...verdicts.values()].includes("rival");
+    if (isRival && table.move(from.id, "down", now)) this.publish(table.get(from.id) as Member, now);
     for (const entry of entries) {
       const { id } = entry.node;
-      if (!isBelieved && isEnd(entry) && id !== from.id) continue;
+      if (verdicts.get(entry) === "ignore" || (isRival && verdicts.has(entry))) continue;
       if (isGone && table.get(id) === undefined && !table.tombstones.has(id)) continue;
       const result = table.merge(entry, now);
       if (result === "duplicate-id") {
@@ -279,7 +295,7 @@ export class Gossip {
     // batch even if it is alone in it.
     const needs = ({ id }: UniqueNode) => this.#table.isFilling || news.some(({ from }) => from !== id);
     const entries = news.map(({ entry }) => current(entry, this.#table));
-    this.#sendEntries(targets.filter(needs), entries, !direct);
+    this.#sendEntries(targets.filter(needs), entries, !direct || this.#context.hasBrokenLinks?.() === true);
   }
 
   /** The leader, if it does not know this node's digest yet. */
@@ -301,6 +317,7 @@ export class Gossip {
   #round(): void {
     const { send } = this.#context;
     const { digest } = this.#table;
+    this.#rounds++;
     // The report that the leader awaits may have been lost, so it asks again.
     const missing = this.#unreported();
     if (missing !== undefined) send([missing.node], { kind: "digest", digest, answer: "always" });
@@ -311,7 +328,10 @@ export class Gossip {
   /** If this node leads: a member whose report is missing. */
   #unreported(): Member | undefined {
     const { convergence, leader, self } = this.#context;
-    return leader()?.id === self.id ? convergence.missing().next().value : undefined;
+    if (leader()?.id !== self.id) return undefined;
+    // In turn, because one of them may never answer.
+    const missing = [...convergence.missing()];
+    return missing[this.#rounds % missing.length];
   }
 
   /** Soon after a change, repairs use connected peers. At rest, every member has its turn. */

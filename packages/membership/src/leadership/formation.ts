@@ -1,5 +1,6 @@
 import type { BallotMessage, ClusterMessage, VoteMessage } from "../gossip/gossip-codec.js";
 import type { DecidingLease } from "../lease/kept-lease.js";
+import { OFFER } from "../lease/late-claim.js";
 import type { Convergence } from "../members/convergence.js";
 import { isAvailable, isLiving, type Member } from "../members/member.js";
 import type { MembershipTable } from "../members/membership-table.js";
@@ -12,11 +13,6 @@ const TRY_WITHIN_MS = 1_000;
 /** How often the leader checks whether all first attempts have ended. */
 const CHECK_AGAIN_MS = 20;
 
-/**
- * How long a node that had to wait for the lease leaves it to others before it forms a cluster, as a share of the time
- * to live. In this time, the leader of an existing cluster has asked again, even if its last request timed out.
- */
-const OFFER = 0.4;
 /** A refusal that ends this soon came from a node that started at the same time and led for a moment. Milliseconds. */
 const RIVAL_MS = 900;
 

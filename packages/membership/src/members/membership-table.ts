@@ -235,6 +235,11 @@ export class Tombstones {
     return this.#until.has(nodeId);
   }
 
+  /** The ids that were added last. */
+  latest(count: number): string[] {
+    return [...this.#until.keys()].slice(-count);
+  }
+
   expire(now: number): void {
     for (const [id, until] of this.#until) {
       if (until > now) return;

@@ -1,4 +1,5 @@
 import { Alarm, type Clock } from "@rollcall/core";
+import type { SwimOptions } from "@rollcall/swim";
 import { DowningWatch } from "../downing/downing-watch.js";
 import { Gossip, type GossipContext } from "../gossip/gossip.js";
 import type { ClusterMessage } from "../gossip/gossip-codec.js";
@@ -12,17 +13,31 @@ import type { MemberAttributes } from "../members/member-attributes.js";
 import { MembershipTable } from "../members/membership-table.js";
 import type { UniqueNode } from "../members/node.js";
 import type { MembershipSettings } from "../settings/membership-settings.js";
+import { MissingMembers } from "../sides/missing-members.js";
+import { Rivals } from "../sides/rivals.js";
+import { type SideTimes, sideTimes } from "../sides/side-times.js";
+import { Suspension } from "../sides/suspension.js";
 
 /** A timer that fires this much too late means that the process has stalled, in milliseconds. */
 const STALL_MS = 100;
 /** After a stall, timers may run before messages are read. Downing waits this long for them, in milliseconds. */
 const LISTEN_MS = 100;
+/**
+ * How long the leader of a cluster waits for the agreement of a new node, and how long while many are joining, in
+ * milliseconds. Then it goes on without that node, which becomes up when it does agree.
+ */
+const JOINING_MS = 1_000;
+const FILLING_MS = 5_000;
 
 export interface ClusterCoreContext
   extends FormationContext,
-    Pick<GossipContext, "isConnected" | "random">,
+    Pick<GossipContext, "hasBrokenLinks" | "isConnected" | "random">,
     Pick<MembershipSettings, "downing" | "gossip" | "leadership" | "tombstones"> {
   readonly clock: Clock;
+  readonly failureDetector: SwimOptions;
+  /** See `MissingMembers.hasEnded` and `RivalsContext.decidesOtherwise`. Default: no member. */
+  readonly hasEnded?: (nodeId: string) => boolean;
+  readonly decidesOtherwise?: (nodeId: string) => boolean;
   /** What this node says about itself. */
   readonly attributes?: MemberAttributes | undefined;
   /** The lease of the downing strategy. */
@@ -44,6 +59,10 @@ export class ClusterCore {
   readonly convergence: Convergence;
   readonly gossip: Gossip;
   readonly downing: DowningWatch;
+  readonly missing: MissingMembers;
+  readonly rivals: Rivals;
+  readonly suspension: Suspension;
+  readonly times: SideTimes;
   readonly selfId: string;
   leader: Member | undefined;
   readonly #context: ClusterCoreContext;
@@ -69,15 +88,25 @@ export class ClusterCore {
     this.table = new MembershipTable(context.tombstones, (change) => {
       this.#election.note(change);
       this.#changed(change);
+      this.missing.note(change, clock.now());
     });
     const { table } = this;
+    const { decidesOtherwise = () => false, downing: strategy, downingLease: lease, formationLease } = context;
+    const missing = new MissingMembers(table, context.hasEnded);
+    const times = sideTimes(context.failureDetector);
+    this.missing = missing;
+    this.times = times;
+    this.rivals = new Rivals({ self, table, missing, strategy, decidesOtherwise });
+    const wouldLose = (now: number) => this.self !== undefined && this.downing.wouldLose(this.self, now);
+    const holdsLease = () => lease?.standing.state === "held";
+    this.suspension = new Suspension({ strategy, missing, times, wouldLose, holdsLease });
     this.#election = new Election(() => table.members(), context.leadership);
     this.convergence = new Convergence(self.id, table);
     const { convergence } = this;
     this.#formation = new FormationGuard(context, table, convergence);
-    this.downing = new DowningWatch(context.downing, table, this.#changedAt, context.downingLease);
+    this.downing = new DowningWatch({ strategy, table, missing, lease, formationLease, ...times }, this.#changedAt);
     const leader = () => this.leader?.node;
-    this.gossip = new Gossip({ ...context, options, table, convergence, leader }, this.#changedAt);
+    this.gossip = new Gossip({ ...context, options, table, convergence, leader, rivals: this.rivals }, this.#changedAt);
     this.#alarm = new Alarm(clock, (now, dueAt) => {
       this.#discountStall(dueAt);
       this.gossip.wake(now);
@@ -169,6 +198,18 @@ export class ClusterCore {
     this.#settle();
   }
 
+  /** @param nodeIds all members that the failure detector misses. For `pausedAt`, see {@link MissingMembers.update} */
+  setMissing(nodeIds: readonly string[], pausedAt: number | undefined): void {
+    this.missing.update(new Set(nodeIds), this.#context.clock.now(), pausedAt);
+    if (!this.#stopped) this.#settle();
+  }
+
+  /** See {@link Suspension.warn}. */
+  warn(forMs: number): void {
+    this.suspension.warn(this.#context.clock.now() + forMs);
+    if (!this.#stopped) this.#settle();
+  }
+
   /** Restarts the stability period, because more nodes may join soon. */
   listingChanged(): void {
     this.#changedAt = this.#context.clock.now();
@@ -215,7 +256,7 @@ export class ClusterCore {
         this.#reconsiderAt = Infinity;
         const holdJoining = this.#considerDowning();
         if (this.#canLead) this.#lead(holdJoining);
-        else if (!this.#stopped) this.#formation.keepLease(this.isLeader, undefined, this.#context.clock.now());
+        else if (!this.#stopped) this.#keepFormationLease(undefined);
       } while (this.#pending.length > 0);
     } finally {
       this.#settling = false;
@@ -248,14 +289,30 @@ export class ClusterCore {
   #considerDowning(): boolean {
     const { self } = this;
     if (self === undefined || this.#stopped) return false;
-    const decision = this.downing.decide(self, this.leader, this.#context.clock.now());
+    const now = this.#context.clock.now();
+    this.suspension.review(now);
+    this.#reconsiderIn(this.suspension.nextAt - now);
+    const decision = this.downing.decide(self, this.leader, now, this.suspension.since !== undefined);
     for (const node of decision.down) this.#move(node.id, "down");
     this.#reconsiderIn(decision.reconsiderInMs);
     return decision.holdJoining ?? false;
   }
 
   get #canLead(): boolean {
-    return this.isLeader && !this.#stopped && this.convergence.converged;
+    if (!this.isLeader || this.#stopped) return false;
+    const now = this.#context.clock.now();
+    const patienceMs = this.table.lastUpNumber === 0 ? Infinity : this.table.isFilling ? FILLING_MS : JOINING_MS;
+    for (const { node } of this.convergence.missing()) {
+      const leftMs = (this.missing.joiningSince(node.id) ?? Infinity) + patienceMs - now;
+      if (leftMs <= 0) continue;
+      this.#reconsiderIn(Math.ceil(leftMs));
+      return false;
+    }
+    return true;
+  }
+
+  #keepFormationLease(hold: FormationHold | undefined): void {
+    if (!this.downing.usesFormationLease) this.#formation.keepLease(this.isLeader, hold, this.#context.clock.now());
   }
 
   #lead(holdJoining: boolean): void {
@@ -263,9 +320,11 @@ export class ClusterCore {
     this.#reconsiderIn(formationHold?.reconsiderInMs);
     const now = this.#context.clock.now();
     this.#formation.proceed(formationHold, now);
-    this.#formation.keepLease(true, formationHold, now);
-    for (const { member, to } of leaderActions(this.table.snapshot)) {
-      if (to === "up" && (holdJoining || formationHold !== undefined)) continue;
+    this.#keepFormationLease(formationHold);
+    const { digest, snapshot } = this.table;
+    const agrees = ({ node }: Member) => node.id === this.selfId || this.convergence.agrees(node.id, digest);
+    for (const { member, to } of leaderActions(snapshot)) {
+      if (to === "up" && (holdJoining || formationHold !== undefined || !agrees(member))) continue;
       this.#move(member.node.id, to);
     }
   }

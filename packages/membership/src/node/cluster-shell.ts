@@ -4,9 +4,8 @@ import { SWIM_MESSAGE_KIND, type SwimMessage } from "@rollcall/swim";
 import { PACKET_SIZE_HINT } from "../cluster-error.js";
 import { Associations } from "../connections/associations.js";
 import type { AssociationsContext } from "../connections/associations-context.js";
-import type { Side } from "../connections/handshake/handshake-message.js";
 import type { AdmissionView } from "../connections/handshake/offer-checks.js";
-import { Refusals, type RefusalsContext } from "../connections/refusals.js";
+import { Refusals } from "../connections/refusals.js";
 import { DOWNING_FRAME } from "../downing/downing-codec.js";
 import { guardedDowning } from "../downing/downing-watch.js";
 import {
@@ -21,15 +20,17 @@ import {
 import { FailureDetector } from "../failure/failure-detector.js";
 import { decodeGossip, encodeGossip } from "../gossip/gossip-codec.js";
 import { type BoundedLogger, boundedLogger, Reminders } from "../logging/logger.js";
-import { type ClusterChange, isAvailable, isLiving } from "../members/member.js";
+import { type ClusterChange, isLiving } from "../members/member.js";
 import { readAttributes } from "../members/member-attributes.js";
 import { addressKey, UniqueNode } from "../members/node.js";
 import type { MembershipSettings, Metadata } from "../settings/membership-settings.js";
+import { SharedSettings, type SharedValues, sharedValues } from "../settings/shared-settings.js";
 import type { Connection } from "../transport/transport.js";
 import { Waits } from "../waits.js";
 import { ClusterCore, type ClusterCoreContext } from "./cluster-core.js";
 import { DowningMessenger } from "./downing-messenger.js";
 import { FAREWELL_FRAME, Leaving } from "./leaving.js";
+import { NodeGuard } from "./owner-guard.js";
 import { SharedTimer } from "./shared-timer.js";
 
 /** The first byte of the frames of a {@link FramePort}. */
@@ -69,8 +70,13 @@ export interface ClusterShellContext
       ClusterCoreContext,
       "downingLease" | "formationLease" | "listed" | "note" | "onChange" | "random" | "self" | "survivorsLease"
     >,
-    Pick<AssociationsContext, "authentication" | "clock" | "listedAt" | "logger" | "transport">,
-    Pick<RefusalsContext, "onExpelled"> {
+    Pick<AssociationsContext, "authentication" | "clock" | "listedAt" | "logger" | "transport"> {
+  /** Called when the cluster has removed this node. */
+  readonly onExpelled: (reason: string) => void;
+  /** Whether singletons or entities run on this node. */
+  readonly ownsInstances?: () => boolean;
+  /** Further settings that have to be the same on all nodes. */
+  readonly sharedValues?: SharedValues;
   readonly settings: MembershipSettings & { readonly node: { readonly metadata: Metadata } };
   readonly port: FramePort;
 }
@@ -82,6 +88,8 @@ export class ClusterShell implements Joiner, MembershipView {
   readonly detector: FailureDetector;
   readonly waits: Waits;
   readonly leaving: Leaving;
+  readonly guard: NodeGuard;
+  readonly sharedSettings: SharedSettings;
   /** For events that other nodes can cause at any rate. */
   readonly peerLog: BoundedLogger;
   readonly refusals: Refusals;
@@ -99,6 +107,7 @@ export class ClusterShell implements Joiner, MembershipView {
     this.#reminders = new Reminders(clock);
     this.peerLog = boundedLogger(logger, clock, settings.logRate);
     this.waits = new Waits(clock);
+    this.sharedSettings = new SharedSettings({ ...sharedValues(settings), ...context.sharedValues }, this.peerLog);
     const shared = new SharedTimer(clock);
     this.core = new ClusterCore({
       ...settings,
@@ -111,8 +120,19 @@ export class ClusterShell implements Joiner, MembershipView {
         for (const peer of to) this.associations.send(peer, frame);
       },
       isConnected: (nodeId) => this.associations.isOpen(nodeId),
+      hasBrokenLinks: () => this.#messenger.links.watch?.hasBrokenLinks === true,
+      hasEnded: (nodeId) => this.detector.hasEnded(nodeId),
+      decidesOtherwise: (nodeId) => this.sharedSettings.differs(nodeId, "downing"),
+      note: (change) => {
+        this.guard.note(change);
+        context.note(change);
+      },
       onChange: (change) => this.#changed(change),
-      onSettled: () => this.waits.check(),
+      onSettled: () => {
+        this.guard.check();
+        this.#messenger.check();
+        this.waits.check();
+      },
     });
     for (const lease of [context.downingLease, context.formationLease, context.survivorsLease]) {
       if (lease !== undefined) lease.onChange = () => this.core.leaseChanged();
@@ -123,7 +143,8 @@ export class ClusterShell implements Joiner, MembershipView {
       member: (nodeId) => table.get(nodeId),
       isTombstoned: (nodeId) => table.tombstones.has(nodeId),
       hasRoom: (nodeId) => this.associations.hasRoom(nodeId),
-      side: () => this.#side(),
+      side: () => this.core.rivals.side(clock.now()),
+      ownsInstances: () => context.ownsInstances?.() === true,
     };
     this.detector = new FailureDetector({
       selfId: self.id,
@@ -134,13 +155,19 @@ export class ClusterShell implements Joiner, MembershipView {
       redial: (nodeId) => this.associations.redial(nodeId),
       renew: (nodeId) => {
         this.associations.renew(nodeId);
-        this.#messenger.links?.doubt(nodeId);
+        this.#messenger.links.watch?.doubt(nodeId);
       },
       received: (nodeId) => this.associations.find(nodeId)?.connection?.received,
       isFilling: () => table.isFilling,
       onReachability: (nodeId, reachability) => this.core.setReachability(nodeId, reachability),
+      onMissing: (nodeIds, pausedAt) => this.core.setMissing(nodeIds, pausedAt),
     });
-    this.refusals = new Refusals({ ...context, view, logger: this.peerLog, reminders: this.#reminders });
+    this.refusals = new Refusals({
+      clock,
+      logger: this.peerLog,
+      reminders: this.#reminders,
+      onAccused: (by, reason) => this.#messenger.accused(by, reason),
+    });
     this.associations = new Associations({
       ...context,
       options: settings.association,
@@ -153,6 +180,7 @@ export class ClusterShell implements Joiner, MembershipView {
       onAssociated: (peer, dialled) => this.#associated(peer, dialled),
       onDissociated: (peer) => {
         this.core.dissociated(peer.id);
+        if (!this.isMember(peer.id)) this.sharedSettings.forget(peer.id);
         this.detector.evidence(peer.id, "connection-lost");
         this.#observer?.connectionLost?.(peer.id);
         this.leaving.connectionLost(peer.id);
@@ -164,6 +192,7 @@ export class ClusterShell implements Joiner, MembershipView {
       },
       onUnreached: (peer, evidence) => this.detector.evidence(peer.id, evidence),
       onFrame: (peer, frame) => this.#receive(peer, frame),
+      sharedSettings: { hash: this.sharedSettings.hash, onOther: (peer) => this.#messenger.tellSettings(peer) },
       onRefused: (refusal) => this.refusals.note(refusal),
       // Other members may have the same fault, and then only their listed addresses lead to them.
       onDoubt: () => context.listed?.tryAll(),
@@ -172,17 +201,19 @@ export class ClusterShell implements Joiner, MembershipView {
     const isSent = (nodeId: string) => this.#observer?.isSent?.(nodeId) ?? true;
     const onFarewell = (nodeId: string) => this.#observer?.left?.(nodeId);
     this.leaving = new Leaving({ core, associations, waits, clock, isSent, onFarewell });
-    const { detector, peerLog, toNode } = this;
+    const { detector, leaving, peerLog, sharedSettings, toNode } = this;
+    const parts = { core, associations, detector, clock, logger: peerLog };
     this.#messenger = new DowningMessenger({
-      core,
-      associations,
-      detector,
+      ...parts,
       settings,
-      clock,
       random,
       toNode,
-      logger: peerLog,
+      sharedSettings,
+      reminders: this.#reminders,
+      onExpelled: context.onExpelled,
     });
+    const isSilent = (nodeId: string) => this.#messenger.links.watch?.isSilent(nodeId) === true;
+    this.guard = new NodeGuard({ ...parts, leaving, isSilent, strategy: settings.downing });
   }
 
   start(): void {
@@ -197,7 +228,8 @@ export class ClusterShell implements Joiner, MembershipView {
   stop(): void {
     this.core.stop();
     this.detector.stop();
-    this.#messenger.links?.stop();
+    this.#messenger.stop();
+    this.guard.stop();
     this.#stopping.abort();
     this.associations.stop();
     this.waits.end();
@@ -269,6 +301,10 @@ export class ClusterShell implements Joiner, MembershipView {
       this.#context.port.receive(peer, frame);
       return;
     }
+    const { missing } = this.core;
+    if (missing.size > 0) missing.heard(peer.id, this.#context.clock.now());
+    // A node that is down must not take an answer for the proof that it is on this side, nor spread its suspicions.
+    if ((isProbeFrame(frame) || isDetectorMessage(frame)) && this.standing(peer.id) === "gone") return;
     try {
       if (frame[0] === FAREWELL_FRAME) this.leaving.receive(peer, frame);
       else if (frame[0] === DOWNING_FRAME) this.#messenger.receive(peer, frame);
@@ -313,6 +349,12 @@ export class ClusterShell implements Joiner, MembershipView {
     // Without a leader, the member is never removed, and nothing is sent that would show a broken connection.
     if (change.kind === "membership" && change.to === "down") {
       void this.#closeUnlessMember(change.member.node.id, CLOSE_DOWN_AFTER_MS);
+      this.sharedSettings.forget(change.member.node.id);
+      this.#messenger.links.changed();
+    }
+    // Only a connection shows whether the process has ended, and then no instance has to wait for it.
+    if (change.kind === "reachability" && change.member.reachability === "unreachable" && this.guard.keepsOneSide) {
+      this.associations.reach(change.member.node);
     }
     this.#context.onChange(change);
     for (const listener of this.#listeners) listener();
@@ -329,11 +371,5 @@ export class ClusterShell implements Joiner, MembershipView {
     if (!isRepeated || !this.#reminders.isDue(`silent ${peer.id}`)) return;
     const what = "connections to a member stop carrying data, and new ones work for a while";
     this.peerLog.warn({ peer: peer.toString() }, `${what}. ${PACKET_SIZE_HINT}`);
-  }
-
-  /** This node's side of a partition, if there is one: the reachable members that have not been downed. */
-  #side(): Side {
-    const members = [...this.core.table.snapshot].filter(isAvailable);
-    return { lowest: members[0]?.node ?? this.#context.self, members: members.length };
   }
 }

@@ -1,136 +1,134 @@
-import { type Clock, type Random, shuffled } from "@rollcall/core";
-import type { Associations } from "../connections/associations.js";
+import { Alarm } from "@rollcall/core";
+import type { Accuser } from "../connections/handshake/handshake-message.js";
 import { supports } from "../connections/handshake/protocol-features.js";
-import { decodeDowning, encodeDowning, type LinkMessage } from "../downing/downing-codec.js";
-import { LinkArbiter } from "../downing/link-arbiter.js";
-import { LinkWatch } from "../downing/link-watch.js";
-import type { FailureDetector } from "../failure/failure-detector.js";
+import { type DowningMessage, decodeDowning, encodeDowning } from "../downing/downing-codec.js";
 import type { NodeReader } from "../gossip/gossip-codec.js";
-import type { Logger } from "../logging/logger.js";
-import { isAvailable } from "../members/member.js";
+import type { Reminders } from "../logging/logger.js";
 import type { UniqueNode } from "../members/node.js";
-import type { MembershipSettings } from "../settings/membership-settings.js";
-import type { ClusterCore } from "./cluster-core.js";
+import type { SharedSettings } from "../settings/shared-settings.js";
+import { LinkMessenger, type LinkMessengerContext } from "./link-messenger.js";
 
-/** A link counts as broken after this many of the longest suspicions, so that a failed member is unreachable first. */
-const SUSPICIONS = 3;
-/** The least time until then, in milliseconds. It exceeds the pauses between two attempts to connect by far. */
-const LEAST_MS = 15_000;
-/** How many members pass a message on. */
-const RELAYS = 3;
+/** How many of the latest tombstones a new node inherits. */
+const INHERITED_TOMBSTONES = 1_024;
+/** How often a node that has lost the lease says so, and for how long that suspends a member, in milliseconds. */
+const WARN_EVERY_MS = 500;
+const WARNED_MS = 2_000;
 
-export interface DowningMessengerContext {
-  readonly core: ClusterCore;
-  readonly associations: Associations;
-  readonly detector: FailureDetector;
-  readonly settings: Pick<MembershipSettings, "downing" | "failureDetector">;
+export interface DowningMessengerContext extends LinkMessengerContext {
   readonly toNode: NodeReader;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
+  readonly sharedSettings: SharedSettings;
+  readonly reminders: Reminders;
+  /** Called when this node has to go down because of what a peer has said in a handshake. */
+  readonly onExpelled: (reason: string) => void;
 }
 
-/**
- * Exchanges what members have to know for downing besides the membership: recent downings, and broken links.
- *
- * Members report broken links to the leader, which asks one end to go down. That member downs itself. If the leader
- * did, a partition that has just begun could leave two sides with different counts, and each with a majority.
- */
+/** Exchanges what members have to know for downing besides the membership. */
 export class DowningMessenger {
-  /** Undefined if the strategy leaves broken links alone. */
-  readonly links: LinkWatch | undefined;
+  readonly links: LinkMessenger;
   readonly #context: DowningMessengerContext;
-  readonly #arbiter: LinkArbiter;
-  readonly #brokenMs: number;
+  readonly #warning: Alarm;
+  #hasInherited = false;
 
   constructor(context: DowningMessengerContext) {
-    const { associations, clock, core, settings } = context;
     this.#context = context;
-    this.#arbiter = new LinkArbiter(core.table);
-    this.#brokenMs = Math.max(LEAST_MS, SUSPICIONS * (settings.failureDetector.suspicionMaxMs ?? 0));
-    const onSilent = (nodeId: string, forMs: number) => this.#report(nodeId, forMs);
-    if (settings.downing.resolvesBrokenLinks)
-      this.links = new LinkWatch({ table: core.table, associations, clock, onSilent });
+    this.links = new LinkMessenger(context);
+    this.#warning = new Alarm(context.clock, (now) => this.#warn(now));
   }
 
-  /** Tells a node that is not up yet of the downings before its time. */
+  /** Must be called after each input of the core. */
+  check(): void {
+    const { clock, core } = this.#context;
+    if (core.downing.isUnproven && !this.#isDown && this.#warning.at === Infinity) this.#warning.ringAt(clock.now());
+  }
+
+  stop(): void {
+    this.#warning.stop();
+    this.links.watch?.stop();
+  }
+
+  /** Tells a node that is not up yet of the downings before its time. Otherwise it would connect the two sides again. */
   associated(peer: UniqueNode): void {
-    const { associations, clock, core } = this.#context;
+    const { clock, core } = this.#context;
+    const { table } = core;
+    if (table.get(peer.id)?.upNumber) return;
     const downings = core.downing.downings(clock.now());
-    if (downings.length === 0 || core.table.get(peer.id)?.upNumber || !this.#speaks(peer.id)) return;
-    associations.send(peer, encodeDowning({ kind: "downings", downings }));
+    if (downings.length > 0) this.#send(peer, { kind: "downings", downings });
+    if (table.get(peer.id) !== undefined || table.lastUpNumber === 0 || table.tombstones.size === 0) return;
+    this.#send(peer, { kind: "tombstones", ids: table.tombstones.latest(INHERITED_TOMBSTONES) });
+  }
+
+  tellSettings(peer: UniqueNode): void {
+    this.#send(peer, { kind: "settings", values: this.#context.sharedSettings.values });
+  }
+
+  /** A peer has said in a handshake that it has removed this node. */
+  accused(by: Accuser, reason: string): void {
+    const { clock, core, logger, onExpelled, reminders } = this.#context;
+    if (by.nodeId === core.selfId || this.#isDown) return;
+    const meeting = core.rivals.meet(by, clock.now());
+    if (meeting === "removed") onExpelled(reason);
+    else if (meeting === "lost") {
+      // The other members may never meet a node of that cluster.
+      for (const { node } of core.convergence.awaited()) this.#send(node, { kind: "rival", by }, true);
+      this.#giveWay(by);
+    } else if (meeting === "won") {
+      if (reminders.isDue("another cluster")) {
+        const details = { lowest: by.side.lowest.toString(), members: by.side.members };
+        logger.warn(details, "a partition has left a smaller cluster, which shuts down");
+      }
+      // Its next handshake with this node then tells it.
+      if (!core.moveTo(by.nodeId, "down") && !core.table.get(by.nodeId))
+        core.table.tombstones.add(by.nodeId, clock.now());
+    }
   }
 
   /** @throws Error if the frame is invalid */
   receive(from: UniqueNode, frame: Uint8Array): void {
-    const { clock, core, toNode } = this.#context;
+    const { clock, core, sharedSettings, toNode } = this.#context;
     const message = decodeDowning(frame, toNode);
+    const now = clock.now();
     if (message === undefined) return;
-    if (message.kind === "downings") core.downing.learn(message.downings, clock.now());
-    else if (message.to === core.selfId) this.#handle(message);
-    else if (message.from === from.id) this.#transmit(message.to, frame);
+    if (message.kind === "downings") core.downing.learn(message.downings, now);
+    else if (message.kind === "settings") sharedSettings.compare(from, message.values);
+    else if (message.kind === "unproven") core.warn(WARNED_MS);
+    else if (message.kind === "tombstones") this.#inherit(from, message.ids, now);
+    else if (message.kind !== "rival") this.links.receive(from, message);
+    else if (core.rivals.meet(message.by, now) === "lost") this.#giveWay(message.by);
   }
 
-  /** Reports begin early, so that the leader knows all links of a member when the first one is due. */
-  #report(peer: string, forMs: number): void {
-    const { core, detector } = this.#context;
-    if (forMs < this.#brokenMs / 2 || detector.doubts(peer)) return;
-    for (const to of new Set([core.leader?.node.id ?? peer, peer])) {
-      this.#send({ kind: "link", from: core.selfId, to, peer, forMs });
+  get #isDown(): boolean {
+    return (this.#context.core.self?.status ?? "down") === "down";
+  }
+
+  #warn(now: number): void {
+    const { core } = this.#context;
+    if (!core.downing.isUnproven || this.#isDown) return;
+    this.#warning.ringAt(now + WARN_EVERY_MS);
+    for (const { node } of core.convergence.awaited()) this.#send(node, { kind: "unproven" }, true);
+    core.warn(WARNED_MS);
+  }
+
+  /** Only from the first cluster that this node meets: the second one may have removed the first. */
+  #inherit(from: UniqueNode, ids: readonly string[], now: number): void {
+    const { rivals, table } = this.#context.core;
+    // The next handshake with it is refused, and decides which cluster stays.
+    if (rivals.hasRemovedMembers(from.id, ids)) table.tombstones.add(from.id, now);
+    if (this.#hasInherited || table.lastUpNumber > 0) return;
+    this.#hasInherited = true;
+    for (const id of ids.slice(-INHERITED_TOMBSTONES)) if (table.get(id) === undefined) table.tombstones.add(id, now);
+  }
+
+  #giveWay({ side }: Accuser): void {
+    const cluster = `that of ${side.lowest.address}, with ${side.members} members`;
+    this.#context.onExpelled(`a partition has left two clusters, and ${cluster}, stays; restart this node to join it`);
+  }
+
+  /** @param mayConnect whether to send it without a connection, too. A node of an old release logs it as invalid */
+  #send(peer: UniqueNode, message: DowningMessage, mayConnect = false): void {
+    const { associations } = this.#context;
+    const minorVersion = associations.find(peer.id)?.minorVersion ?? 0;
+    if (supports(minorVersion, "downingReports") || (mayConnect && minorVersion === 0)) {
+      associations.send(peer, encodeDowning(message));
     }
-  }
-
-  #handle(message: LinkMessage): void {
-    const { associations, clock, core, logger } = this.#context;
-    const { from, peer } = message;
-    const sender = core.table.get(from);
-    if (this.links === undefined || sender === undefined) return;
-    if (message.kind === "down") {
-      if (from !== core.leader?.node.id || core.self === undefined || !isAvailable(core.self)) return;
-      const details = { peer: core.table.get(peer)?.node.toString() };
-      logger.warn(details, "the link to a member stays broken, so this node goes down");
-      core.moveTo(core.selfId, "down");
-      return;
-    }
-    // A firewall may let only this end open the connection.
-    if (peer === core.selfId) associations.reach(sender.node);
-    if (!core.isLeader) return;
-    const isDue = message.forMs >= this.#brokenMs;
-    this.#arbiter.note(from, peer, isDue, clock.now());
-    const verdict = isDue ? this.#arbiter.decide((id) => !this.#isOlder(id), clock.now()) : undefined;
-    if (verdict !== undefined) this.#send({ kind: "down", from: core.selfId, to: verdict.loser, peer: verdict.peer });
-  }
-
-  /** Sends a message directly and through other members, because the link to its receiver may be broken, too. */
-  #send(message: LinkMessage): void {
-    const { core, random } = this.#context;
-    if (message.to === core.selfId) {
-      this.#handle(message);
-      return;
-    }
-    const others = [...core.convergence.awaited()].map(({ node }) => node.id);
-    const relays = others.filter((id) => id !== message.to && this.#speaks(id) && !this.links?.isSilent(id));
-    const frame = encodeDowning(message);
-    for (const id of [message.to, ...shuffled(relays, random).slice(0, RELAYS)]) this.#transmit(id, frame);
-  }
-
-  /** Without a connection, only opens one: the message is repeated every second. */
-  #transmit(nodeId: string, frame: Uint8Array): void {
-    const { associations, core } = this.#context;
-    const node = core.table.get(nodeId)?.node;
-    if (this.#speaks(nodeId)) associations.sendNow(nodeId, frame, () => undefined);
-    else if (node !== undefined) associations.reach(node);
-  }
-
-  #speaks(nodeId: string): boolean {
-    return this.#context.associations.isOpen(nodeId) && !this.#isOlder(nodeId);
-  }
-
-  /** Whether a member is known to have an earlier version of the protocol. */
-  #isOlder(nodeId: string): boolean {
-    const association = this.#context.associations.find(nodeId);
-    return (
-      association !== undefined && association.openedAt > 0 && !supports(association.minorVersion, "downingReports")
-    );
   }
 }

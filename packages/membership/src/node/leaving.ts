@@ -36,6 +36,8 @@ export interface LeavingContext {
  * connects to members without a connection, because their calls may be waiting for one.
  */
 export class Leaving {
+  /** Whether this node has finished its work, and downs itself. */
+  isDone = false;
   readonly #context: LeavingContext;
   readonly #asked = new Set<string>();
   readonly #answered = new Set<string>();
@@ -59,6 +61,7 @@ export class Leaving {
     for (const status of ["leaving", "down"] satisfies MemberStatus[]) {
       if (status === "down") {
         if (await finishWork()) await this.#sayFarewell(withinMs);
+        this.isDone = true;
       }
       if (core.moveTo(core.selfId, status)) await this.#seenByLeader(withinMs);
     }

@@ -8,6 +8,12 @@ import type { UniqueNode } from "../members/node.js";
 export interface UnreachableMember {
   readonly member: Member;
   readonly forMs: number;
+  /** How long ago it was first suspected, in milliseconds. Unlike `forMs`, this includes pauses of this process. */
+  readonly missingForMs?: number;
+  /** Whether its process has ended, as far as connections show: its address refuses them, or has a new process. */
+  readonly hasEnded?: boolean;
+  /** If it is joining: how long this node has known it, in milliseconds. */
+  readonly knownForMs?: number | undefined;
 }
 
 /** What a strategy that uses a lease knows of it. */
@@ -37,11 +43,17 @@ export interface DowningView {
   readonly isLeader: boolean;
   /** All unreachable members that have not been downed, in any order. */
   readonly unreachable: readonly UnreachableMember[];
+  /** Members that are not unreachable yet, but are suspected or have not answered a roll call. */
+  readonly suspected?: readonly Member[];
   /**
-   * How long reachability and the set of members have been unchanged, in milliseconds. Joining members are ignored;
-   * otherwise a node that repeatedly crashes while it joins would delay every decision.
+   * How long reachability and the set of members have been unchanged, in milliseconds. Members that were never up are
+   * ignored; otherwise a node that repeatedly crashes while it joins would delay every decision.
    */
   readonly stableForMs: number;
+  /** How soon after a partition each side misses the members of the other one, in milliseconds. */
+  readonly noticeMs?: number;
+  /** How long after a silent member went missing its singletons and entities may start elsewhere, in milliseconds. */
+  readonly takeoverMs?: number;
   /** Only for a strategy with `lease`. */
   readonly lease?: DowningLeaseView | undefined;
 }
@@ -61,6 +73,11 @@ export interface DowningDecision {
    * again after each answer. Otherwise, it releases the lease.
    */
   readonly needsLease?: boolean;
+  /**
+   * Whether another side may have had the lease and released it by now. This node then gets it only after the lease of
+   * the formation, which such a side holds for as long as it exists.
+   */
+  readonly isLate?: boolean;
   /** A sentence for `explain()` and logs. Keep it while the reason is the same, so that it is logged once. */
   readonly because: string;
 }
@@ -75,13 +92,26 @@ export interface DowningDecision {
 export interface DowningStrategy {
   /** For logs and `explain()`: `static-quorum(3)`. */
   readonly name: string;
+  /** Options that the name leaves out. A node warns if a member has another name or other options. */
+  readonly options?: Readonly<Record<string, string | number | boolean>> | undefined;
   /** A lease that the decisions can depend on. True: `settings.lease`. Default: none. */
   readonly lease?: Lease | true | undefined;
   /**
    * Whether one side of a partition survives at most. The restarted nodes of the other side then must not form a
-   * cluster: `lease` also guards the formation, and without any guard the node logs a warning. Default false.
+   * cluster: `lease` also guards the formation, and without any guard the node logs a warning. A node suspends its
+   * singletons, entities and jobs while `decide` would down it if all missing members stayed away. Default false.
    */
   readonly keepsOneSide?: boolean | undefined;
+  /**
+   * Whether each side of a partition goes on. When they meet again, the larger one stays, even if the smaller one has
+   * downed its members first. Default false.
+   */
+  readonly keepsEachSide?: boolean | undefined;
+  /**
+   * With `lease` and `keepsOneSide`: how long a side with half of the members or more waits at most before it asks for
+   * the lease, in milliseconds. It is suspended if it has no decision soon after that. Default 3,000.
+   */
+  readonly decidesWithinMs?: number | undefined;
   /**
    * Whether one of two members goes down if they stay unable to reach each other while other members reach both.
    * `decide` is not called for that. Default false.

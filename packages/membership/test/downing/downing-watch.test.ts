@@ -3,6 +3,7 @@ import { DowningWatch } from "../../src/downing/downing-watch.js";
 import type { DowningDecision, DowningView } from "../../src/downing/index.js";
 import type { Member } from "../../src/members/member.js";
 import { MembershipTable } from "../../src/members/membership-table.js";
+import { MissingMembers } from "../../src/sides/missing-members.js";
 import { entry, node } from "../support/nodes.js";
 
 const NO_DECISION: DowningDecision = { down: [], because: "patience" };
@@ -21,7 +22,15 @@ class Watched {
       return this.answer;
     };
     for (const number of [1, 2, 3]) this.table.merge(entry(number, "up", number), 0);
-    this.watch = new DowningWatch({ name: "asked", decide }, this.table, 0);
+    this.watch = new DowningWatch(
+      {
+        strategy: { name: "asked", decide },
+        table: this.table,
+        missing: new MissingMembers(this.table),
+        noticeMs: 4_000,
+      },
+      0,
+    );
   }
 
   /** The decision of node 1 for now. */

@@ -85,7 +85,7 @@ describe("the surviving side", () => {
   });
 
   it("the leader waits until nothing has changed for longer than the other side needs to go down", () => {
-    const early = viewOf(FIVE, { unreachable: { 4: 20_000, 5: 9_999 } });
+    const early = viewOf(FIVE, { unreachable: { 4: 15_000, 5: 9_999 } });
     expect(decided(keepMajority(), early)).toEqual({
       down: [],
       reconsiderInMs: 1,
@@ -93,7 +93,7 @@ describe("the surviving side", () => {
       because:
         "This side has 3 of 5 members, a majority; the unreachable go down when nothing has changed for 10000 ms.",
     });
-    const due = viewOf(FIVE, { unreachable: { 4: 20_000, 5: 10_000 } });
+    const due = viewOf(FIVE, { unreachable: { 4: 15_000, 5: 10_000 } });
     expect(decided(keepMajority(), due)).toEqual({
       down: [4, 5],
       holdJoining: true,
@@ -103,8 +103,14 @@ describe("the surviving side", () => {
   });
 
   it("the leader waits again after members have returned", () => {
-    const view = viewOf(FIVE, { unreachable: { 5: 20_000 }, stableForMs: 8_000 });
+    const view = viewOf(FIVE, { unreachable: { 5: 15_000 }, stableForMs: 8_000 });
     expect(decided(keepMajority(), view)).toMatchObject({ down: [], reconsiderInMs: 2_000 });
+  });
+
+  it("members that come and go put off the downing of another one by ten seconds at most", () => {
+    const restless = (forMs: number) => viewOf(FIVE, { unreachable: { 4: 100, 5: forMs }, stableForMs: 100 });
+    expect(decided(keepMajority(), restless(19_000))).toMatchObject({ down: [], reconsiderInMs: 1_000 });
+    expect(decided(keepMajority(), restless(20_000)).down).toEqual([5]);
   });
 
   it("the leader also waits after changes that the view does not report because no member is up yet", () => {
@@ -114,12 +120,12 @@ describe("the surviving side", () => {
   });
 
   it("a leader that took over from an unreachable one waits longer", () => {
-    const unreachable = { 1: 14_999 };
+    const unreachable = { 1: 10_999 };
     expect(decided(keepMajority(), viewOf(FIVE, { self: 2, unreachable }))).toMatchObject({
       down: [],
       reconsiderInMs: 1,
     });
-    expect(decided(keepMajority(), viewOf(FIVE, { self: 2, unreachable: { 1: 15_000 } })).down).toEqual([1]);
+    expect(decided(keepMajority(), viewOf(FIVE, { self: 2, unreachable: { 1: 11_000 } })).down).toEqual([1]);
   });
 
   it("the leader acts when the other leader has left", () => {
@@ -144,8 +150,8 @@ describe("the surviving side", () => {
   it("a small side does not act as the surviving one before it has noticed all losses", () => {
     const twelve = Array.from({ length: 12 }, (_, index) => index + 1);
     const [few, many] = [twelve.slice(0, 2), twelve.slice(2)];
-    // The small side takes a minute to notice all losses, one after the other.
-    const noticesAfterMs = (observer: number, subject: number) => (observer <= 2 ? subject * 5_000 : 0);
+    // The small side notices the losses one after the other.
+    const noticesAfterMs = (observer: number, subject: number) => (observer <= 2 ? subject * 1_500 : 0);
     const world = new SplitWorld({ strategy: keepMajority(), members: ups(...twelve), noticesAfterMs });
     world.split([few, many]);
     expect(world.run(120_000).survivors).toBe(many.join(" "));
@@ -158,7 +164,7 @@ describe("two leaders that do not see each other, but that another member sees",
     [1, 2],
     [2, 1],
   ])("the leader with the lower address survives, even if the other one notices first (%i before %i)", (first) => {
-    const noticesAfterMs = (observer: number) => (observer === first ? 0 : 2_000);
+    const noticesAfterMs = (observer: number) => (observer === first ? 0 : 900);
     const world = new SplitWorld({ strategy: keepMajority(), members: ups(1, 2, 3), noticesAfterMs });
     world.cut(1, 2);
     expect(world.run(60_000).survivors).toBe("1 3");

@@ -1,3 +1,4 @@
+import { SWIM_PRESETS } from "@rollcall/swim";
 import { seededRandom, VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
 import { defaultSettings } from "../../../cluster/src/settings.js";
@@ -10,6 +11,7 @@ describe("changes during the notification of another change", () => {
     const { gossip, leadership, formation, tombstones } = defaultSettings();
     const reported: string[] = [];
     const core = new ClusterCore({
+      failureDetector: SWIM_PRESETS.lan,
       self: node(3),
       clock: new VirtualClock(),
       random: seededRandom(1),

@@ -1,3 +1,4 @@
+import { SWIM_PRESETS } from "@rollcall/swim";
 import { seededRandom, VirtualClock } from "@rollcall/testkit";
 import { defaultSettings } from "../../../cluster/src/settings.js";
 import { noDowning } from "../../src/downing/index.js";
@@ -77,6 +78,7 @@ export class CoreNetwork {
     const settings = defaultSettings();
     const changes: string[] = [];
     const core = new ClusterCore({
+      failureDetector: SWIM_PRESETS.lan,
       self,
       clock: this.clock,
       random,

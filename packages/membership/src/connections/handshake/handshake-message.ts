@@ -35,6 +35,8 @@ export interface Offer {
   /** The expected incarnation, if there is a specific one. */
   readonly targetId: string | undefined;
   readonly metadata?: Metadata | undefined;
+  /** A hash of the settings that have to be the same on all nodes. Older nodes send none. */
+  readonly settings?: string | undefined;
 }
 
 /** The answering side agrees and identifies itself. */
@@ -45,6 +47,7 @@ export interface Accept {
   readonly from: UniqueNode;
   readonly existing: Existing;
   readonly metadata?: Metadata | undefined;
+  readonly settings?: string | undefined;
 }
 
 /**
@@ -59,14 +62,17 @@ export interface Confirm {
   readonly use: boolean;
 }
 
-/**
- * A cluster as one of its nodes sees it: the reachable members that have not been downed. Unreachable ones may be on
- * the other side of a partition.
- */
+/** A cluster as one of its nodes sees it: the members that are up, without those that may be on another side. */
 export interface Side {
   /** The member with the lowest address. */
   readonly lowest: UniqueNode;
   readonly members: number;
+}
+
+/** A node that has removed the receiver, and its cluster. */
+export interface Accuser {
+  readonly nodeId: string;
+  readonly side: Side;
 }
 
 /** Either side refuses. */
@@ -75,7 +81,7 @@ export interface Reject {
   readonly code: RejectionCode;
   readonly reason: string;
   /** With `TOMBSTONED`: the refusing node and its cluster. */
-  readonly by?: { readonly nodeId: string; readonly side: Side };
+  readonly by?: Accuser;
 }
 
 /** Any other message, encrypted and authenticated with the secret; see `secret-seal.ts`. */
@@ -113,15 +119,14 @@ function toFields(message: HandshakeMessage): object {
     case "offer":
     case "accept": {
       const own = message.kind === "offer" ? { targetId: message.targetId } : { existing: message.existing };
-      const { from, metadata, protocol } = message;
-      return { protocol: formatVersion(protocol), from: toNode(from), ...own, metadata };
+      const { from, metadata, protocol, settings } = message;
+      return { protocol: formatVersion(protocol), from: toNode(from), ...own, metadata, settings };
     }
     case "confirm":
       return { use: message.use };
     case "reject": {
       const { by, code, reason } = message;
-      const speaker = by && { nodeId: by.nodeId, lowest: toNode(by.side.lowest), members: by.side.members };
-      return { code, reason, by: speaker };
+      return { code, reason, by: by && writeAccuser(by) };
     }
     case "sealed": {
       const [nonce, body, proof] = [message.nonce, message.body, message.proof].map(toBase64);
@@ -137,7 +142,8 @@ function fromFields(fields: Record<string, unknown>): HandshakeMessage | undefin
       const { existing, metadata, targetId } = fields;
       const protocol = parseVersion(fields.protocol);
       if (protocol === undefined || (metadata !== undefined && !isMetadata(metadata))) return undefined;
-      const common = { protocol, from: fromNode(fields.from), ...(metadata && { metadata }) };
+      const settings = typeof fields.settings === "string" && { settings: fields.settings };
+      const common = { protocol, from: fromNode(fields.from), ...(metadata && { metadata }), ...settings };
       if (fields.rollcall === "offer") {
         const isTarget = targetId === undefined || typeof targetId === "string";
         return isTarget ? { kind: "offer", ...common, targetId } : undefined;
@@ -149,7 +155,7 @@ function fromFields(fields: Record<string, unknown>): HandshakeMessage | undefin
       return typeof fields.use === "boolean" ? { kind: "confirm", use: fields.use } : undefined;
     case "reject": {
       if (typeof fields.code !== "string" || !Object.hasOwn(REJECTION_CODES, fields.code)) return undefined;
-      const by = readSpeaker(fields.by);
+      const by = readAccuser(fields.by);
       // The reason is displayed, also on terminals, so control characters are removed.
       const reason = String(fields.reason)
         .slice(0, 1_000)
@@ -167,7 +173,12 @@ function fromFields(fields: Record<string, unknown>): HandshakeMessage | undefin
   }
 }
 
-function readSpeaker(value: unknown): Reject["by"] {
+export function writeAccuser({ nodeId, side }: Accuser): object {
+  return { nodeId, lowest: toNode(side.lowest), members: side.members };
+}
+
+/** @throws ClusterError if it names an invalid node */
+export function readAccuser(value: unknown): Accuser | undefined {
   const { nodeId, lowest, members } = (value ?? {}) as Record<string, unknown>;
   if (typeof nodeId !== "string" || !Number.isSafeInteger(members) || Number(members) < 0) return undefined;
   return { nodeId, side: { lowest: fromNode(lowest), members: Number(members) } };

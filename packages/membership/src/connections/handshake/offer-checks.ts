@@ -12,6 +12,8 @@ export interface AdmissionView {
   hasRoom(nodeId: string): boolean;
   /** The cluster of this node. */
   side(): Side;
+  /** Whether singletons or entities run on this node. Default: none do. */
+  ownsInstances?(): boolean;
 }
 
 export type Admission = { readonly protocol: ProtocolVersion } | Reject;
@@ -40,13 +42,18 @@ export function admitOffer(offer: Offer, view: AdmissionView): Admission {
   // Members have to be able to say farewell to each other, even without an earlier connection.
   const isNewcomer = view.member(from.id) === undefined;
   if (status === "leaving" && isNewcomer) return reject("NODE_LEAVING", `${self} is leaving the cluster`);
-  if (status === undefined || status === "down") return reject("NODE_DOWN", `${self} has been downed`);
   const refusal = admitPeer(from, view);
   return refusal ?? { protocol };
 }
 
 /** Decides about a peer that answered an offer of this node. */
 export function admitPeer(peer: UniqueNode, view: AdmissionView): Reject | undefined {
+  const own = view.member(view.self.id);
+  if (own === undefined || own.status === "down") {
+    // Members take `NODE_DOWN` for the proof that they may start what this node has owned.
+    if (view.ownsInstances?.()) return reject("NODE_LEAVING", `${view.self} has been downed, and stops its actors`);
+    return reject("NODE_DOWN", `${view.self} has been downed`);
+  }
   if (peer.system !== view.self.system) {
     return reject("WRONG_SYSTEM", `this is system ${view.self.system}, the peer belongs to system ${peer.system}`);
   }
@@ -55,10 +62,7 @@ export function admitPeer(peer: UniqueNode, view: AdmissionView): Reject | undef
     return reject("SAME_ADDRESS", `${peer} and ${view.self} both advertise ${peer.address}; ${advice}`);
   }
   const known = view.member(peer.id);
-  if (view.isTombstoned(peer.id) || known?.status === "down") {
-    const reason = `${peer} has been removed from the cluster; restart it so that it can join again`;
-    return { ...reject("TOMBSTONED", reason), by: { nodeId: view.self.id, side: view.side() } };
-  }
+  if (isRemovedHere(peer.id, view)) return removed(String(peer), view);
   if (known !== undefined && addressKey(known.node) !== addressKey(peer)) {
     const addresses = `${known.node.address} and ${peer.address}`;
     return reject("DUPLICATE_NODE_ID", `${addresses} have the same node id ${peer.id}`);
@@ -68,6 +72,18 @@ export function admitPeer(peer: UniqueNode, view: AdmissionView): Reject | undef
     return reject("TOO_MANY_ASSOCIATIONS", `${view.self} has reached its maximum number of associations (${limit})`);
   }
   return undefined;
+}
+
+/** Whether this node is a member of a cluster that has downed another node. */
+export function isRemovedHere(nodeId: string, view: AdmissionView): boolean {
+  const isMember = (id: string) => (view.member(id)?.status ?? "down") !== "down";
+  return isMember(view.self.id) && (view.isTombstoned(nodeId) || view.member(nodeId)?.status === "down");
+}
+
+/** Tells a peer that this node's cluster has removed it. */
+export function removed(peer: string, view: AdmissionView): Reject {
+  const reason = `${peer} has been removed from the cluster; restart it so that it can join again`;
+  return { ...reject("TOMBSTONED", reason), by: { nodeId: view.self.id, side: view.side() } };
 }
 
 export function reject(code: RejectionCode, reason: string): Reject {

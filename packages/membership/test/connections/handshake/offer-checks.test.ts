@@ -116,10 +116,16 @@ describe("refused offers", () => {
 describe("a peer that answers an offer", () => {
   it.each<[string, string, UniqueNode, Circumstances]>([
     ["TOMBSTONED", "when it has been removed", peer, { tombstones: [peer.id] }],
-    ["TOMBSTONED", "when it is down", peer, { members: [member(peer, "down")] }],
+    ["TOMBSTONED", "when it is down", peer, { members: [member(self, "up"), member(peer, "down")] }],
+    ["NODE_DOWN", "when this node is down", peer, { members: [member(self, "down"), member(peer, "down")] }],
     ["TOO_MANY_ASSOCIATIONS", "when this node has reached its maximum number of associations", peer, { isFull: true }],
     ["WRONG_SYSTEM", "when it belongs to another system", new UniqueNode("other", "10.0.0.2", 7337, peer.id), {}],
-    ["DUPLICATE_NODE_ID", "when it has a member's id", elsewhere(peer.id), { members: [member(peer, "up")] }],
+    [
+      "DUPLICATE_NODE_ID",
+      "when it has a member's id",
+      elsewhere(peer.id),
+      { members: [member(self, "up"), member(peer, "up")] },
+    ],
     ["SAME_ADDRESS", "when it advertises this node's address", node(1, 1), {}],
   ])("a peer that answers is refused with %s %s", (code, _, answering, circumstances) => {
     expect(admitPeer(answering, view(circumstances))).toMatchObject({ code });
@@ -127,6 +133,6 @@ describe("a peer that answers an offer", () => {
 
   it("a peer that answers is otherwise accepted", () => {
     expect(admitPeer(peer, view())).toBeUndefined();
-    expect(admitPeer(peer, view({ members: [member(peer, "up")] }))).toBeUndefined();
+    expect(admitPeer(peer, view({ members: [member(self, "up"), member(peer, "up")] }))).toBeUndefined();
   });
 });

@@ -1,0 +1,149 @@
+import { type Clock, type Random, shuffled } from "@rollcall/core";
+import type { Associations } from "../connections/associations.js";
+import { supports } from "../connections/handshake/protocol-features.js";
+import { encodeDowning, type LinkMessage } from "../downing/downing-codec.js";
+import { LinkArbiter } from "../downing/link-arbiter.js";
+import { LinkWatch } from "../downing/link-watch.js";
+import type { FailureDetector } from "../failure/failure-detector.js";
+import type { Logger } from "../logging/logger.js";
+import { isAvailable } from "../members/member.js";
+import type { UniqueNode } from "../members/node.js";
+import type { MembershipSettings } from "../settings/membership-settings.js";
+import type { ClusterCore } from "./cluster-core.js";
+
+/** A link counts as broken after this many of the longest suspicions, so that a failed member is unreachable first. */
+const SUSPICIONS = 3;
+/** The least time until then, in milliseconds. It exceeds the pauses between two attempts to connect by far. */
+const LEAST_MS = 15_000;
+/** How many members pass a message on. */
+const RELAYS = 3;
+/** A member passes on each message once in this time, in milliseconds, and at most so many reports. */
+const REPEAT_MS = 900;
+const MAX_PASSED_ON = 1_000;
+
+export interface LinkMessengerContext {
+  readonly core: ClusterCore;
+  readonly associations: Associations;
+  readonly detector: FailureDetector;
+  readonly settings: Pick<MembershipSettings, "downing" | "failureDetector">;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/**
+ * Members report broken links to the leader, which asks one end to go down. That member downs itself. If the leader
+ * did, a partition that has just begun could leave two sides with different counts, and each with a majority.
+ *
+ * A member that does not reach the receiver of a message passes it on to others, so it finds any path.
+ */
+export class LinkMessenger {
+  /** Undefined if the strategy leaves broken links alone. */
+  readonly watch: LinkWatch | undefined;
+  readonly #context: LinkMessengerContext;
+  readonly #arbiter: LinkArbiter;
+  readonly #brokenMs: number;
+  readonly #passedOn = new Set<string>();
+  #passedOnUntil = 0;
+
+  constructor(context: LinkMessengerContext) {
+    const { associations, clock, core, settings } = context;
+    this.#context = context;
+    this.#arbiter = new LinkArbiter(core.table);
+    this.#brokenMs = Math.max(LEAST_MS, SUSPICIONS * (settings.failureDetector.suspicionMaxMs ?? 0));
+    const onSilent = (nodeId: string, forMs: number) => this.#report(nodeId, forMs);
+    if (settings.downing.resolvesBrokenLinks)
+      this.watch = new LinkWatch({ table: core.table, associations, clock, onSilent });
+  }
+
+  receive(from: UniqueNode, message: LinkMessage): void {
+    const { clock, core } = this.#context;
+    if (message.to === core.selfId) {
+      this.#handle(message);
+      return;
+    }
+    const now = clock.now();
+    if (now >= this.#passedOnUntil) {
+      this.#passedOn.clear();
+      this.#passedOnUntil = now + REPEAT_MS;
+    }
+    const key = `${message.kind} ${message.from} ${message.to} ${message.peer}`;
+    if (this.#passedOn.has(key) || (this.#passedOn.size >= MAX_PASSED_ON && message.kind === "link")) return;
+    this.#passedOn.add(key);
+    if (this.watch?.isSilent(message.to)) this.#send(message, from.id);
+    else this.#transmit(message.to, encodeDowning(message));
+  }
+
+  /** The members have changed. The leader need not wait for the next report to choose the next one. */
+  changed(): void {
+    const { clock, core } = this.#context;
+    const verdict = core.isLeader ? this.#arbiter.decide((id) => !this.#isOlder(id), clock.now()) : undefined;
+    if (verdict !== undefined) this.#send({ kind: "down", from: core.selfId, to: verdict.loser, peer: verdict.peer });
+  }
+
+  /** Reports begin early, so that the leader knows all links of a member when the first one is due. */
+  #report(peer: string, forMs: number): void {
+    const { core, detector } = this.#context;
+    if (forMs < this.#brokenMs / 2 || detector.doubts(peer)) return;
+    for (const to of new Set([core.leader?.node.id ?? peer, peer])) {
+      this.#send({ kind: "link", from: core.selfId, to, peer, forMs });
+    }
+  }
+
+  #handle(message: LinkMessage): void {
+    const { associations, clock, core, logger } = this.#context;
+    const { from, peer } = message;
+    const sender = core.table.get(from);
+    if (this.watch === undefined || sender === undefined) return;
+    if (message.kind === "down") {
+      if (from !== core.leader?.node.id || core.self === undefined || !isAvailable(core.self)) return;
+      const details = { peer: core.table.get(peer)?.node.toString() };
+      logger.warn(details, "the link to a member stays broken, so this node goes down");
+      core.moveTo(core.selfId, "down");
+      return;
+    }
+    // A firewall may let only this end open the connection.
+    if (peer === core.selfId) associations.reach(sender.node);
+    if (!core.isLeader) return;
+    const isDue = message.forMs >= this.#brokenMs;
+    this.#arbiter.note(from, peer, isDue, clock.now());
+    if (isDue) this.changed();
+  }
+
+  /** Sends a message directly and through other members, because the link to its receiver may be broken, too. */
+  #send(message: LinkMessage, gotFrom?: string): void {
+    const { core, random } = this.#context;
+    if (message.to === core.selfId) {
+      this.#handle(message);
+      return;
+    }
+    const others = [...core.convergence.awaited()].map(({ node }) => node.id);
+    const knows = (id: string) => id === message.to || id === message.from || id === gotFrom;
+    const relays = others.filter((id) => !knows(id) && this.#speaks(id) && !this.watch?.isSilent(id));
+    const frame = encodeDowning(message);
+    for (const id of [message.to, ...shuffled(relays, random).slice(0, RELAYS)]) this.#transmit(id, frame);
+  }
+
+  /** Without a connection, only opens one: the message is repeated every second. */
+  #transmit(nodeId: string, frame: Uint8Array): void {
+    const { associations, core } = this.#context;
+    const node = core.table.get(nodeId)?.node;
+    if (this.#speaks(nodeId)) associations.sendNow(nodeId, frame, () => undefined);
+    else if (node !== undefined) {
+      associations.reach(node);
+      if (!this.#isOlder(nodeId)) this.watch?.doubt(nodeId);
+    }
+  }
+
+  #speaks(nodeId: string): boolean {
+    return this.#context.associations.isOpen(nodeId) && !this.#isOlder(nodeId);
+  }
+
+  /** Whether a member is known to have an earlier version of the protocol. */
+  #isOlder(nodeId: string): boolean {
+    const association = this.#context.associations.find(nodeId);
+    return (
+      association !== undefined && association.openedAt > 0 && !supports(association.minorVersion, "downingReports")
+    );
+  }
+}

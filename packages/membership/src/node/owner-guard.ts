@@ -1,0 +1,164 @@
+import type { Clock } from "@rollcall/core";
+import type { Associations } from "../connections/associations.js";
+import { isRefusal, isReplacement } from "../connections/reconnector.js";
+import type { FailureDetector } from "../failure/failure-detector.js";
+import type { Logger } from "../logging/logger.js";
+import type { ClusterChange } from "../members/member.js";
+import type { UniqueNode } from "../members/node.js";
+import type { DowningStrategy } from "../settings/downing-strategy.js";
+import type { OwnedWork } from "../sides/suspension.js";
+import { TakeoverWait } from "../sides/takeover-wait.js";
+import type { ClusterCore } from "./cluster-core.js";
+import type { Leaving } from "./leaving.js";
+
+/** Tells the singletons, entities and jobs of a node when they may run, so that the old owner stops before a new one starts. */
+export interface OwnerGuard {
+  /** Whether the downing strategy keeps one side. If not, only {@link isDown} ends their work. */
+  readonly keepsOneSide: boolean;
+  readonly work: OwnedWork;
+  /** Whether this node is down, and has not left by itself. Its work is `stopping` then. */
+  readonly isDown: boolean;
+  /** How long an instance may take to stop, in milliseconds. */
+  readonly stopMs: number;
+  /** Whether no member that is down may still run instances. */
+  readonly mayTakeOver: boolean;
+  /** Whether a call, an alarm or an instance may begin. Unlike `work`, this is right in the first moment after a pause. */
+  mayBegin(): boolean;
+  /** Whether a member is joining, and does not answer this node. */
+  isStraggler(nodeId: string): boolean;
+  /** Calls `listener` when any of the above has changed, except for `isStraggler`. */
+  onChange(listener: () => void): void;
+}
+
+/** Why singletons, entities and jobs of this node wait. Each part is absent unless it applies. */
+export interface OwnerGuardExplanation {
+  /** This node is not sure of being on the side that can win. `hasStopped`: it stops its instances, or has. */
+  readonly suspended?: { readonly forMs: number; readonly missing: number; readonly hasStopped: boolean };
+  /** Members that are down and may still run instances. No instance starts until they have stopped. */
+  readonly takeoverWaitsFor?: readonly string[];
+}
+
+export interface NodeGuardContext {
+  readonly core: ClusterCore;
+  readonly associations: Associations;
+  readonly detector: FailureDetector;
+  readonly leaving: Leaving;
+  readonly strategy: DowningStrategy;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly isSilent: (nodeId: string) => boolean;
+}
+
+export class NodeGuard implements OwnerGuard {
+  readonly keepsOneSide: boolean;
+  isDown = false;
+  readonly #context: NodeGuardContext;
+  readonly #takeover: TakeoverWait;
+  readonly #listeners: (() => void)[] = [];
+  #told: { readonly work: OwnedWork; readonly isDown: boolean } = { work: "running", isDown: false };
+  /** Whether something waits although nothing has been reported. */
+  #isOwed = false;
+
+  constructor(context: NodeGuardContext) {
+    const { clock, core, leaving, strategy } = context;
+    this.#context = context;
+    this.keepsOneSide = strategy.keepsOneSide === true;
+    this.#takeover = new TakeoverWait({
+      strategy,
+      clock,
+      missing: core.missing,
+      times: core.times,
+      gotLeaseLateAt: () => core.downing.gotLateAt,
+      hasLeft: (nodeId) => leaving.hasLeft(nodeId),
+      isFinished: (node) => this.#isFinished(node),
+      onOver: () => this.#tell(),
+    });
+  }
+
+  get work(): OwnedWork {
+    return this.isDown ? "stopping" : this.#context.core.suspension.work;
+  }
+
+  get stopMs(): number {
+    return this.#context.core.times.stopMs;
+  }
+
+  get mayTakeOver(): boolean {
+    return this.#takeover.isOver;
+  }
+
+  mayBegin(): boolean {
+    if (this.work !== "running") return false;
+    if (!this.keepsOneSide || !this.#context.detector.hasPaused) return true;
+    this.#isOwed = true;
+    return false;
+  }
+
+  isStraggler(nodeId: string): boolean {
+    const { associations, core, isSilent } = this.#context;
+    if (core.table.get(nodeId)?.status !== "joining") return false;
+    return core.missing.get(nodeId) !== undefined || isSilent(nodeId) || (associations.find(nodeId)?.failures ?? 0) > 0;
+  }
+
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Must be called with each change while it is being made. */
+  note(change: ClusterChange): void {
+    if (change.kind === "leadership") return;
+    const { core, leaving } = this.#context;
+    if (change.member.node.id !== core.selfId) {
+      if (!this.isDown) this.#takeover.note(change);
+    } else if (change.member.status === "down" && !leaving.isDone) {
+      this.isDown = true;
+      this.#takeover.stop();
+    }
+  }
+
+  /** Must be called after each input of the core. */
+  check(): void {
+    const { core, logger } = this.#context;
+    const { isDown, work } = this;
+    const before = this.#told;
+    if (work === before.work && isDown === before.isDown && !this.#isOwed) return;
+    this.#told = { work, isDown };
+    const details = { missing: core.missing.size };
+    if (work !== before.work && !isDown && this.#listeners.length > 0) {
+      if (work === "running") logger.info(details, "this node resumes its singletons, entities and jobs");
+      else if (work === "holding") logger.info(details, "this node may be cut off, and begins no work of what it owns");
+      else if (before.work !== "stopping") logger.warn(details, "this node may be cut off, and stops what it owns");
+    }
+    this.#tell();
+  }
+
+  explain(): OwnerGuardExplanation {
+    const { clock, core } = this.#context;
+    const { since, work } = core.suspension;
+    const forMs = Math.round(clock.now() - (since ?? 0));
+    const suspended = { forMs, missing: core.missing.size, hasStopped: work !== "holding" };
+    return {
+      ...(since !== undefined && !this.isDown && { suspended }),
+      ...(!this.mayTakeOver && { takeoverWaitsFor: this.#takeover.nodes.map(String) }),
+    };
+  }
+
+  stop(): void {
+    this.#takeover.stop();
+  }
+
+  #tell(): void {
+    this.#isOwed = false;
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** If the node runs and does not know yet that it is down, the handshake tells it. */
+  #isFinished(node: UniqueNode): Promise<boolean> {
+    return this.#context.associations
+      .dial(node, node.id)
+      .then(
+        (result) => isReplacement(result) || (result.kind === "rejected" && result.rejection.code === "NODE_DOWN"),
+        isRefusal,
+      );
+  }
+}
