@@ -7,6 +7,7 @@ import { Progress } from "./lib/progress.ts";
 import type { Report, Task } from "./lib/protocol.ts";
 import { parseRange, parseSeeds, type SeedRange } from "./lib/seed-range.ts";
 import { makePlan } from "./rude/plan.ts";
+import { makeSidesPlan } from "./sides/sides-plan.ts";
 import { makeStoredPlan } from "./stored/stored-steps.ts";
 
 const HELP = `npm run simulate -- [options]
@@ -17,9 +18,10 @@ const HELP = `npm run simulate -- [options]
   --planned        only scenarios without faults: rolling restarts, nodes that start or leave together
   --rude           scenarios whose programs hang, throw, block and give up; counts the kinds of violations
   --stored         scenarios whose actors and job have a store that stalls, fails and loses responses
+  --sides          one partition or crash in a cluster of any size, whose supervisor restarts what ends
   --check TEXT     checks only the invariants whose name contains this text: "state", "no call"
   --trace          with --seed: prints each event with time and node; for a failing scenario, only the necessary ones
-  --nodes 5-9      size of the clusters (default: 5-9; with --planned 3-6)
+  --nodes 5-9      size of the clusters (default: 5-9; with --planned 3-6; with --sides 2-200)
   --steps 25       events in a scenario besides the first starts (default: 25; with --planned 8)
   --shards 1024    shards of entities: 1024 as in production, which is slower (default: ${FEW_SHARDS}; with --rude 1024)
   --workers 2      number of processes (default: 2)
@@ -37,6 +39,7 @@ const { values: options } = parseArgs({
     planned: { type: "boolean", default: false },
     rude: { type: "boolean", default: false },
     stored: { type: "boolean", default: false },
+    sides: { type: "boolean", default: false },
     check: { type: "string" },
     trace: { type: "boolean", default: false },
     nodes: { type: "string" },
@@ -65,14 +68,17 @@ async function main(): Promise<number> {
     twice: number;
   };
   try {
-    const { check, planned, rude, stored } = options;
+    const { check, planned, rude, sides, stored } = options;
+    if (sides && (rude || planned || stored || options.steps !== undefined)) {
+      throw new Error("--sides excludes --rude, --planned, --stored and --steps");
+    }
     if (rude && (planned || options.nodes !== undefined || options.steps !== undefined)) {
       throw new Error("--rude excludes --planned, --nodes and --steps");
     }
     if (stored && (rude || planned || options.nodes !== undefined || options.steps !== undefined)) {
       throw new Error("--stored excludes --rude, --planned, --nodes and --steps");
     }
-    const nodes = parseRange("--nodes", options.nodes ?? (planned ? "3-6" : "5-9"));
+    const nodes = parseRange("--nodes", options.nodes ?? (planned ? "3-6" : sides ? "2-200" : "5-9"));
     if (nodes.least < 2) throw new Error(`--nodes takes numbers from 2, not ${options.nodes}`);
     const steps = parseRange("--steps", options.steps ?? (planned ? "8" : "25")).most;
     plan = {
@@ -83,6 +89,7 @@ async function main(): Promise<number> {
         ...(planned ? { plannedMoves: true } : {}),
         ...(rude ? { rude } : {}),
         ...(stored ? { stored } : {}),
+        ...(sides ? { sides } : {}),
         ...(check === undefined ? {} : { check }),
       },
       shards: parseRange("--shards", options.shards ?? `${rude ? 1_024 : FEW_SHARDS}`).most,
@@ -139,6 +146,7 @@ function chooseSeeds({ first, last }: SeedRange, about: string | undefined, task
 }
 
 function describe(seed: number, task: StoryOptions): string {
+  if (options.sides) return makeSidesPlan(seed, task.nodes as Task["nodes"]).about;
   if (options.stored) return makeStoredPlan(seed).about;
   return options.rude ? makePlan(seed).about : describeStory(seed, task);
 }
@@ -146,7 +154,9 @@ function describe(seed: number, task: StoryOptions): string {
 /** The given options that a command needs to repeat a scenario. */
 function scenarioFlags(): string {
   const given = (["nodes", "steps", "shards"] as const).filter((name) => options[name] !== undefined);
-  const profile = (["rude", "stored", "planned"] as const).map((name) => (options[name] ? `--${name} ` : "")).join("");
+  const profile = (["rude", "stored", "sides", "planned"] as const)
+    .map((name) => (options[name] ? `--${name} ` : ""))
+    .join("");
   return `${profile}${given.map((name) => `--${name} ${options[name]} `).join("")}--trace `;
 }
 

@@ -23,6 +23,8 @@ export interface Mutant extends Patch {
   readonly plannedMoves?: boolean;
   /** Whether scenarios with a store have to detect it. */
   readonly stored?: boolean;
+  /** Whether scenarios with a supervisor have to detect it. */
+  readonly sides?: boolean;
 }
 
 /** The default number of shards. Keys share them, and no time goes into the thousand that would stay empty. */

@@ -10,6 +10,8 @@ export interface Task {
   readonly rude?: boolean;
   /** Whether the actors have a store with faults. The seed alone decides the size and the steps then. */
   readonly stored?: boolean;
+  /** Whether one fault strikes a supervised cluster. The seed decides the steps then. */
+  readonly sides?: boolean;
   /** Checks only the invariants whose name contains this text. */
   readonly check?: string;
   /** The events of the scenario. Default: generated from the seed. */

@@ -11,8 +11,8 @@ const TWICE = "the same seed gives the same trace";
 
 /** Searches for a seed that detects a fault, from 1 to `lastSeed`. */
 export async function runMutant(mutant: Mutant, lastSeed: number): Promise<Finding> {
-  const { invariant: check, plannedMoves = false, stored = false } = mutant;
-  return await run({ lastSeed, twice: check === TWICE, plannedMoves, stored, check }, mutant);
+  const { invariant: check, plannedMoves = false, sides = false, stored = false } = mutant;
+  return await run({ lastSeed, twice: check === TWICE, plannedMoves, sides, stored, check }, mutant);
 }
 
 /** Searches for a seed that fails with the unchanged code. */

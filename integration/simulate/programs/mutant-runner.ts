@@ -3,6 +3,7 @@
  * its own process.
  */
 import { runScenario } from "../lib/run-scenario.ts";
+import { runSides } from "../sides/run-sides.ts";
 import { runStored } from "../stored/run-stored.ts";
 
 export interface MutantTask {
@@ -13,6 +14,8 @@ export interface MutantTask {
   readonly plannedMoves: boolean;
   /** Whether the actors have a store with faults. */
   readonly stored?: boolean;
+  /** Whether one fault strikes a supervised cluster. */
+  readonly sides?: boolean;
   /** The only invariant to check. Default: all. */
   readonly check?: string;
 }
@@ -26,12 +29,17 @@ export interface Finding {
 // The pipe closes when the parent process ends, even if it is killed.
 process.stdin.on("end", () => process.exit(1)).resume();
 
-async function firstFailure({ lastSeed, plannedMoves, stored, ...task }: MutantTask): Promise<Finding> {
+async function firstFailure({ lastSeed, plannedMoves, sides, stored, ...task }: MutantTask): Promise<Finding> {
   const scenario = plannedMoves
     ? ({ nodes: [3, 6], steps: 8, plannedMoves } as const)
-    : ({ nodes: [5, 9], steps: 25 } as const);
+    : ({ nodes: sides ? ([2, 30] as const) : ([5, 9] as const), steps: 25 } as const);
   for (let seed = 1; seed <= lastSeed; seed++) {
-    const report = await (stored ? runStored : runScenario)({ ...scenario, ...task, seed, shrinkAttempts: 0 });
+    const report = await (stored ? runStored : sides ? runSides : runScenario)({
+      ...scenario,
+      ...task,
+      seed,
+      shrinkAttempts: 0,
+    });
     if (report.kind === "failed") return { seed, invariant: report.invariant };
   }
   return {};

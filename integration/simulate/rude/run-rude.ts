@@ -18,7 +18,9 @@ export function runRude(task: Task, onTrace?: (line: string) => void): Promise<R
 }
 
 /** A scenario that has ended. Two runs of a seed have the same digest. */
-export interface Played extends Pick<RudeWorld, "now" | "plan" | "violations"> {
+export interface Played extends Pick<RudeWorld, "now"> {
+  readonly violations: ReadonlyMap<string, Violation>;
+  readonly plan: { readonly about: string };
   readonly frames: { readonly frames: number; readonly digest: string };
 }
 
