@@ -6,6 +6,7 @@ import { leaseFindings } from "./leases.js";
 import { loadFindings } from "./load-findings.js";
 import { lossFindings } from "./losses.js";
 import { reachabilityFindings } from "./reachability-findings.js";
+import { sideFindings } from "./sides.js";
 import { singletonFindings } from "./singletons.js";
 import { storageFindings } from "./storage.js";
 import { addressOf, enumerate } from "./text.js";
@@ -19,6 +20,7 @@ export function findAll(clusterReport: ClusterReport): Finding[] {
     ...addressFindings(clusterReport),
     ...joinFindings(clusterReport),
     ...reachabilityFindings(clusterReport),
+    ...sideFindings(clusterReport),
     ...lossFindings(clusterReport),
     ...storageFindings(clusterReport),
     ...singletonFindings(clusterReport),

@@ -1,0 +1,37 @@
+import type { ClusterReport, Finding } from "./cluster-report.js";
+import { excerpt, MAX_MESSAGE } from "./excerpts.js";
+import { addressOf, enumerate } from "./text.js";
+
+/** Nodes that have suspended what they own, and settings that make the sides of a partition decide differently. */
+export function sideFindings(clusterReport: ClusterReport): Finding[] {
+  return [...suspended(clusterReport), ...differentSettings(clusterReport)];
+}
+
+function suspended({ reports }: ClusterReport): Finding[] {
+  const nodes = reports.filter(({ explanation }) => explanation?.downing.suspended !== undefined);
+  if (nodes.length === 0) return [];
+  const names = enumerate(nodes.map(({ node }) => addressOf(node)).sort());
+  const what = `Singletons, entities and jobs are suspended on ${names}, which may be on the losing side of a partition.`;
+  const todo = "Check the network, and the registry of leases. The work goes on here or on the other side.";
+  return [{ severity: "critical", what, todo }];
+}
+
+function differentSettings({ reports }: ClusterReport): Finding[] {
+  const values = reports.flatMap(({ explanation, node }) =>
+    (explanation?.differentSettings ?? []).flatMap(({ here, nodes, setting, there }) => [
+      { setting, value: here, address: addressOf(node) },
+      ...nodes.map((other) => ({ setting, value: there, address: addressOf(other) })),
+    ]),
+  );
+  return [...Map.groupBy(values, ({ setting }) => setting)].map(([setting, ofSetting]) => {
+    const uses = [...Map.groupBy(ofSetting, ({ value }) => value)].map(([value, nodes]) => {
+      return `${excerpt(value, MAX_MESSAGE)} on ${enumerate([...new Set(nodes.map(({ address }) => address))].sort())}`;
+    });
+    return {
+      severity: "warning",
+      what: `Members differ in settings.${excerpt(setting)}, which has to be the same on all of them.`,
+      todo: "Finish the rolling change, or restart the nodes that have the wrong value.",
+      more: `${uses.sort().join("; ")}.`,
+    };
+  });
+}
