@@ -1,35 +1,36 @@
 import { readFileSync } from "node:fs";
+import { keepMajority, leaseMajority, timeoutDowning } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
-import { splitOnce } from "../bench/downing/head-start.ts";
+import { takeOver } from "../bench/downing/takeover.ts";
 
 const page = readFileSync(new URL("../../docs/evidence/downing.md", import.meta.url), "utf8");
-/** A range, or one value for all seeds. */
-const RANGE = String.raw`(-?[\d.]+)(?: to (-?[\d.]+))?`;
-const ROW = new RegExp(String.raw`^\| (\d+) and (\d+) \| ${RANGE} \| ${RANGE} \|$`, "gm");
+const SIZES = [3, 7, 20, 60, 200];
+/** Not one of the seeds of the page. */
+const SEED = 101;
+/** How much longer than the documented worst run another one may take, in milliseconds. */
+const TOLERANCE_MS = 1_000;
 
-/** How far a run with few seeds may be outside the documented range, in seconds. */
-const TOLERANCE = 0.5;
+/** A figure of the table, in milliseconds. */
+function documented(strategy: { readonly name: string }, what: string, size: number): number {
+  const row = page.split("\n").find((line) => line.startsWith(`| \`${strategy.name}()\`: ${what} |`));
+  return 1_000 * Number(row?.split("|")[2 + SIZES.indexOf(size)]);
+}
 
-const rows = [...page.matchAll(ROW)].flatMap(([, ...cells]) => {
-  const numbers = cells.map((cell) => (cell === undefined ? undefined : Number(cell)));
-  const [most = 0, few = 0, least = 0, longest = least, leastIfLowest = 0, longestIfLowest = leastIfLowest] = numbers;
-  return [
-    { most, few, lowest: false, from: least, to: longest },
-    { most, few, lowest: true, from: leastIfLowest, to: longestIfLowest },
-  ];
-});
+describe.each([3, 20, 60])("the evidence page about downing, for %i nodes", (size) => {
+  it.each([
+    { strategy: leaseMajority, limitMs: 12_000 },
+    { strategy: keepMajority, limitMs: 15_000 },
+  ])("a node that is cut off stops first, and is down within $limitMs ms", async ({ limitMs, strategy }) => {
+    const { downMs, startedMs, stoppedMs } = await takeOver(size, strategy(), "cut off", SEED);
+    expect(stoppedMs).toBeLessThan(startedMs);
+    expect(downMs).toBeLessThan(limitMs);
+    expect(stoppedMs).toBeLessThan(documented(strategy, "the old one has stopped after", size) + TOLERANCE_MS);
+    expect(startedMs).toBeLessThan(documented(strategy, "the next one runs after", size) + TOLERANCE_MS);
+  });
 
-describe("the evidence page about downing", () => {
-  it("has a table", () => expect(rows.length).toBeGreaterThanOrEqual(14));
-
-  it.each(rows)(
-    "shows the measured head start of $most nodes over $few (lowest addresses on the losing side: $lowest)",
-    async (row) => {
-      for (const seed of [101, 102]) {
-        const { headStartMs } = await splitOnce(row.most, row.few, row.lowest, seed);
-        expect(headStartMs / 1_000, `seed ${seed}`).toBeGreaterThanOrEqual(row.from - TOLERANCE);
-        expect(headStartMs / 1_000, `seed ${seed}`).toBeLessThanOrEqual(row.to + TOLERANCE);
-      }
-    },
-  );
+  it.each([leaseMajority, timeoutDowning])("a killed node is down within 1.3 s with %o", async (strategy) => {
+    const { downMs } = await takeOver(size, strategy(), "killed", SEED);
+    expect(downMs).toBeLessThan(1_300);
+    expect(downMs).toBeCloseTo(documented(strategy, "a killed node is down after", size), -2);
+  });
 });
