@@ -184,8 +184,9 @@ async function runMutants(): Promise<number> {
     const { seed, invariant } = await runMutant(mutant, 1_000);
     if (invariant !== mutant.invariant) missed++;
     const detected = invariant === mutant.invariant ? seed : `none; seed ${seed} violated "${invariant}"`;
-    const scenarios = mutant.plannedMoves ? " (planned moves)" : mutant.stored ? " (with a store)" : "";
-    console.log(`| ${mutant.invariant} | ${mutant.fault} | ${detected}${scenarios} |`);
+    const kind =
+      (mutant.plannedMoves && "planned moves") || (mutant.stored && "with a store") || (mutant.sides && "sides");
+    console.log(`| ${mutant.invariant} | ${mutant.fault} | ${detected}${kind ? ` (${kind})` : ""} |`);
   }
   return missed === 0 ? 0 : 1;
 }

@@ -63,7 +63,10 @@ export const ENTITY_MUTANTS: readonly Mutant[] = [
     fault: "a node that only calls a type does not answer the claims of others",
     file: "packages/actors/src/ownership/ownership.ts",
     edits: [
-      ['if (kind !== "claim") continue;', 'if (kind !== "claim" || this.#protocol.noun === "an entity") continue;'],
+      [
+        'if (message.kind !== "claim") continue;',
+        'if (message.kind !== "claim" || this.#protocol.noun === "an entity") continue;',
+      ],
     ],
     plannedMoves: true,
   },

@@ -8,7 +8,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     fault: "a side goes on although another one has the lease",
     file: "packages/membership/src/downing/lease-majority.ts",
     edits: [
-      ["const down = tally.here > tally.there ? [self.node] : side;", "const down = side.slice(side.length);"],
+      ["!isLate && tally.here <= tally.there) {", "!isLate && tally.here < 0) {"],
       ["if (leftMs <= 0) return", "if (leftMs <= -1e9) return"],
     ],
   },

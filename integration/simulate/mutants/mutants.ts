@@ -1,12 +1,14 @@
 import type { Mutant } from "../lib/bundle.ts";
 import { ENTITY_MUTANTS } from "./entity-mutants.ts";
 import { LEASE_MUTANTS } from "./lease-mutants.ts";
+import { SIDE_MUTANTS } from "./side-mutants.ts";
 import { STORE_MUTANTS } from "./store-mutants.ts";
 
 /** At least one mutant for each invariant, which proves that each can fail. */
 export const MUTANTS: readonly Mutant[] = [
   ...ENTITY_MUTANTS,
   ...LEASE_MUTANTS,
+  ...SIDE_MUTANTS,
   ...STORE_MUTANTS,
   {
     invariant: "statuses only move forward, and to removed only from down",
@@ -108,13 +110,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     invariant: "all nodes agree in time",
     fault: "after a partition, neither of two clusters shuts down in favour of the other",
-    file: "packages/membership/src/connections/refusals.ts",
-    edits: [
-      [
-        "return us.members === them.members ? compareNodes(us.lowest, them.lowest) > 0 : us.members < them.members;",
-        "return us.members < 0 && us.lowest === them.lowest;",
-      ],
-    ],
+    file: "packages/membership/src/sides/rivals.ts",
+    edits: [['return isLarger(this.side(now), theirs) ? "won" : "lost";', 'return "open";']],
   },
   {
     invariant: "only one cluster forms",
@@ -133,7 +130,10 @@ export const MUTANTS: readonly Mutant[] = [
     fault: "a node without an instance does not report that",
     file: "packages/actors/src/ownership/ownership-machine.ts",
     edits: [
-      ["for (const [nodeId, { claim, view }] of this.#pending) {", "for (const [nodeId, { claim, view }] of []) {"],
+      [
+        "for (const [nodeId, { active, claim, view }] of this.#pending) {",
+        "for (const [nodeId, { active, claim, view }] of []) {",
+      ],
     ],
   },
   {
@@ -217,7 +217,7 @@ export const MUTANTS: readonly Mutant[] = [
     invariant: "planned moves come to an end",
     fault: "joined() is not notified when the node is up",
     file: "packages/membership/src/node/cluster-shell.ts",
-    edits: [["onSettled: () => this.waits.check(),", "onSettled: () => {},"]],
+    edits: [["this.#messenger.check();\n        this.waits.check();", "this.#messenger.check();"]],
     plannedMoves: true,
   },
   {

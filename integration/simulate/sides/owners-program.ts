@@ -7,7 +7,7 @@ import type { SupervisedWorld } from "./supervised-world.ts";
 
 const KEYS = ["a", "b", "c", "d", "e", "f"];
 const CALL_EVERY_MS = 400;
-/** In a large cluster, about so many nodes call and host entities. Each claim of a shard asks all that do. */
+/** In a large cluster, about so many nodes host and call. The time to form one grows with the square of that. */
 const BUSY_NODES = 12;
 /** A node that wakes from a pause has so long to stop the instances that it still has, in milliseconds. */
 const WAKING_MS = 2_100;
@@ -17,7 +17,7 @@ interface Instance {
   readonly startedAt: number;
 }
 
-/** A singleton, entities and a job on each node, which report when they run. */
+/** A singleton, entities and a job on the nodes, which report when they run. */
 export class OwnersProgram {
   readonly #world: SupervisedWorld;
   /** By what they are, such as `the singleton`. */
@@ -39,6 +39,7 @@ export class OwnersProgram {
   }
 
   start(system: ClusterSystem, number: number): void {
+    if (number > 2 && number % Math.ceil(this.#world.plan.size / BUSY_NODES) !== 0) return;
     const program = this;
     class Owned extends DistributedActor.with("work") {
       #instance: Instance | undefined;
@@ -58,8 +59,6 @@ export class OwnersProgram {
       }
     }
     const singleton = system.singleton.host("owned", Owned);
-    const { size } = this.#world.plan;
-    if (number > 2 && number % Math.ceil(size / BUSY_NODES) !== 0) return;
     const keys = entities(system).host("owned", Owned);
     schedule(system, "owned", "*/5 * * * * *", ({ signal }) => {
       const run = this.#began("the job", system);
