@@ -93,6 +93,7 @@ export default defineConfig({
           { text: "Membership and events", link: "/guide/membership-and-events" },
           { text: "Failure detection", link: "/guide/failure-detection" },
           { text: "Choosing a downing strategy", link: "/guide/downing" },
+          { text: "Guarantees", link: "/guide/guarantees" },
         ],
       },
       {

@@ -99,7 +99,7 @@ export interface ClusterSettings extends MembershipSettings {
   onDown: {
     /**
      * `shutdown` stops the node, `none` leaves it running, and a function is called instead. In each case, a node that
-     * was downed cannot return to the cluster. Default `shutdown`.
+     * was downed stops its singletons, entities and jobs at once, and cannot return to the cluster. Default `shutdown`.
      */
     action: "shutdown" | "none" | (() => void);
     /** Delay before the action. Default 3,000. */
