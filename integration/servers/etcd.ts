@@ -33,6 +33,8 @@ export interface EtcdOptions {
   readonly tls?: EtcdFiles;
   /** Further flags. */
   readonly flags?: readonly string[];
+  /** Another machine for the server: the command that runs a program there, and its address for clients. */
+  readonly machine?: { readonly prefix: readonly [string, ...string[]]; readonly address: string };
 }
 
 /** A member of an etcd cluster on this machine, usually the only one. */
@@ -62,22 +64,26 @@ export class EtcdServer implements AsyncDisposable {
     const cluster = members.map(({ name, peer }) => `${name}=http://127.0.0.1:${peer}`).join(",");
     return Promise.all(
       members.map(async ({ name, client, peer }) => {
-        const { tls, flags = [] } = options;
-        const url = `${tls ? "https" : "http"}://127.0.0.1:${client}`;
+        const { tls, flags = [], machine } = options;
+        const url = `${tls ? "https" : "http"}://${machine?.address ?? "127.0.0.1"}:${client}`;
         const peerUrl = `http://127.0.0.1:${peer}`;
         const metrics = `http://127.0.0.1:${await freePort()}`;
         const secure = tls ? tlsFlags(tls) : [];
         const process = await ServerProcess.start("etcd", (folder) => ({
           command: [
-            ...([program.path, "--name", name, "--logger", "zap", "--listen-metrics-urls", metrics] as const),
+            ...(machine ? ([...machine.prefix, program.path] as const) : ([program.path] as const)),
+            ...["--name", name, "--logger", "zap", "--listen-metrics-urls", metrics],
             ...etcdArguments(folder, url, peerUrl, cluster),
             ...secure,
             ...flags,
           ],
-          ready: (_child, signal) =>
+          ready: (child, signal) =>
             answers(async () => {
+              // This process does not reach the network of another machine.
+              if (machine) return child.find((line) => line.includes("serving client traffic"), 0);
               const { ok } = await fetch(`${metrics}/health`, { signal });
               if (!ok) throw new Error("The cluster has no leader");
+              return undefined;
             }, signal),
         }));
         return new EtcdServer(process, client);
