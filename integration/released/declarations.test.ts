@@ -22,6 +22,9 @@ const GRANTED = [
   "SimulationFailure.constructor",
 ];
 
+/** The compiler options that a NestJS project has. */
+const NEST_OPTIONS = { emitDecoratorMetadata: true, experimentalDecorators: true, isolatedModules: true };
+
 it.for(RELEASES)("the list of exceptions for release %s has not grown", (commit) => {
   const { notForPrograms, madeByRollcall } = exceptionsOf(commit);
   const names = [...Object.keys(notForPrograms), ...Object.keys(madeByRollcall)];
@@ -47,9 +50,13 @@ for (const commit of RELEASES) {
     it("compile with today's packages, like the examples of that release's documentation", ({ onTestFinished }) => {
       const workFolder = join(REPOSITORY, `.cache/released-examples-${commit}`);
       onTestFinished(() => rmSync(workFolder, { recursive: true, force: true }));
-      const { examples, problems } = checkExamples(release.folder, markdownFiles(release.folder), workFolder);
+      const files = markdownFiles(release.folder);
+      const forNest = files.filter((file) => file.includes("nestjs"));
+      const others = files.filter((file) => !forNest.includes(file));
+      const { examples, problems } = checkExamples(release.folder, others, workFolder);
       expect(examples).toBeGreaterThan(0);
       expect(problems).toEqual([]);
+      expect(checkExamples(release.folder, forNest, workFolder, NEST_OPTIONS).problems).toEqual([]);
     });
 
     if (commit !== FIRST_RELEASE) return;

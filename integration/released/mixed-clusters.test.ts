@@ -13,8 +13,8 @@ for (const commit of RELEASES) {
   /** Whether these packages have zones, leases and contexts of calls. */
   const isRecent = (packages: Packages) => packages === TODAY || commit !== FIRST_RELEASE;
 
-  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, { concurrent: true }, () => {
-    it.for([
+  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, () => {
+    it.concurrent.for([
       ["a released node", release, TODAY],
       ["a current node", TODAY, release],
     ] as const)(
@@ -48,7 +48,7 @@ for (const commit of RELEASES) {
       },
     );
 
-    it.for([
+    it.concurrent.for([
       ["", false],
       [" and give it growing fencing tokens", true],
     ] as const)(
@@ -98,7 +98,7 @@ for (const commit of RELEASES) {
       },
     );
 
-    it("move a singleton to a released node even if its state is too large", async ({ onTestFinished }) => {
+    it.concurrent("move a singleton to a released node even if its state is too large", async ({ onTestFinished }) => {
       // Nodes of the first release accept the state in a single message of at most 1 MiB.
       const setup = { hosts: true, ballast: 2 ** 21 };
       const [lowest = 0, ...ports] = (await Promise.all([freePort(), freePort(), freePort()])).sort((a, b) => a - b);

@@ -1,5 +1,6 @@
 import { describe, type ExpectStatic, it } from "vitest";
-import { FIRST_RELEASE, RELEASES } from "./releases.ts";
+import { IN_TIME_MS } from "../support/timeouts.ts";
+import { FIRST_RELEASE, RELEASES, SECOND_RELEASE } from "./releases.ts";
 import { eachSeesAll, leaseFile, type NodeProcess, startCluster } from "./support/node-process.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
@@ -22,22 +23,27 @@ async function useTogether(nodes: readonly NodeProcess[], expect: ExpectStatic):
 for (const commit of RELEASES) {
   const release = (await findRelease(commit)) ?? TODAY;
 
-  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, { concurrent: true }, () => {
+  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, () => {
     const orders = [
       ["a released node", release, TODAY],
       ["a current node", TODAY, release],
     ] as const;
 
-    it("refuse values that the released node cannot receive, and go on", async ({ expect, onTestFinished }) => {
-      const [current, released] = (await startCluster([TODAY, release], {}, onTestFinished)) as NodeProcess[];
+    const hasLargeValues = commit !== FIRST_RELEASE && commit !== SECOND_RELEASE;
+    const large = hasLargeValues ? "exchange large values" : "refuse values that the released node cannot receive";
+
+    it.concurrent(`${large}, and go on`, async ({ expect, onTestFinished }) => {
+      // On a busy machine, the largest value takes longer than the default.
+      const setup = { callTimeoutMs: IN_TIME_MS };
+      const [current, released] = (await startCluster([TODAY, release], setup, onTestFinished)) as NodeProcess[];
       const sizes = [1_000_000, 2_000_000, 10_000_000, 10];
       const results = await Promise.all(
         sizes.map((bytes) => current?.ask("echoBytes", released?.address ?? "", bytes)),
       );
-      expect(results).toEqual([1_000_000, "UNDECODABLE", "TOO_LARGE", 10]);
+      expect(results).toEqual(hasLargeValues ? sizes : [1_000_000, "UNDECODABLE", "TOO_LARGE", 10]);
     });
 
-    it.for(commit === FIRST_RELEASE ? [] : orders)(
+    it.concurrent.for(commit === FIRST_RELEASE ? [] : orders)(
       "share entities, topics, a job and Socket.IO, and hand them over when %s leaves",
       async ([, one, other], { expect, onTestFinished }) => {
         const setup = { lease: leaseFile(onTestFinished), newPackages: true };
@@ -54,17 +60,19 @@ for (const commit of RELEASES) {
       },
     );
 
-    it.for(commit === FIRST_RELEASE ? [] : [commit])(
+    it.concurrent.for(commit === FIRST_RELEASE ? [] : [commit])(
       "tell a caller of %s that a store is away",
       async (_, { onTestFinished }) => {
         const nodes = await startCluster([TODAY, release], { newPackages: true }, onTestFinished);
         const [current, released] = nodes as [NodeProcess, NodeProcess];
         await current.ask("hostStored");
-        await released.answers(["REMOTE_ERROR", "STORE_UNAVAILABLE", true], "callStored");
+        const codes =
+          commit === SECOND_RELEASE ? ["REMOTE_ERROR", "STORE_UNAVAILABLE"] : ["STORE_UNAVAILABLE", undefined];
+        await released.answers([...codes, true], "callStored");
       },
     );
 
-    it.for(commit === FIRST_RELEASE ? orders : [])(
+    it.concurrent.for(commit === FIRST_RELEASE ? orders : [])(
       "form a cluster led by %s, in which current nodes use entities, topics, schedules, Socket.IO and a lease",
       async ([, one, other], { expect, onTestFinished }) => {
         const lease = leaseFile(onTestFinished);

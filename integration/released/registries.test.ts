@@ -14,7 +14,7 @@ import { findRedis } from "../servers/redis.ts";
 import { findServer } from "../servers/report.ts";
 import type { Cleanup } from "../support/cleanup.ts";
 import { freePort } from "../support/ports.ts";
-import { FIRST_RELEASE, RELEASES } from "./releases.ts";
+import { FIRST_RELEASE, RELEASES, SECOND_RELEASE } from "./releases.ts";
 import { eachSeesAll, type NodeProcess, startNode } from "./support/node-process.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
@@ -40,7 +40,7 @@ const LEASES: Readonly<Record<string, string>> = {
   PostgreSQL: "postgresLease",
 };
 /**
- * Where released nodes count their tokens: the version of a key in etcd, and its `LockIndex` in Consul. No request sets
+ * Where the second release counts its tokens: the version of a key in etcd, and its `LockIndex` in Consul. No request sets
  * these numbers (`storeTxnWrite.put` in etcd's `mvcc/kvstore_txn.go`, `kvsLockTxn` in Consul's `state/kvs.go`).
  */
 const COUNTED = ["Consul", "etcd"];
@@ -51,22 +51,25 @@ const ACCESS = ["service", "url", "urls", "password"];
 for (const commit of RELEASES) {
   const release = (await findRelease(commit)) ?? TODAY;
 
-  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, { concurrent: true }, () => {
+  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, () => {
     for (const [name, open] of commit === FIRST_RELEASE ? FIRST_PLACES : PLACES) {
-      it.skipIf(!open)(`discover each other in ${name}, and detect when one is removed`, async ({ onTestFinished }) => {
-        const discovery = await open?.(onTestFinished);
-        const nodes = await Promise.all(
-          [release, TODAY, TODAY].map((packages) => startNode(packages, { discovery }, onTestFinished)),
-        );
-        await eachSeesAll(nodes);
-        await eachFindsAll(nodes);
-        // Remove a current node first, then the released one.
-        for (const index of [2, 0]) {
-          const [leaving] = nodes.splice(index, 1);
-          await leaving?.leave();
+      it.skipIf(!open).concurrent(
+        `discover each other in ${name}, and detect when one is removed`,
+        async ({ onTestFinished }) => {
+          const discovery = await open?.(onTestFinished);
+          const nodes = await Promise.all(
+            [release, TODAY, TODAY].map((packages) => startNode(packages, { discovery }, onTestFinished)),
+          );
+          await eachSeesAll(nodes);
           await eachFindsAll(nodes);
-        }
-      });
+          // Remove a current node first, then the released one.
+          for (const index of [2, 0]) {
+            const [leaving] = nodes.splice(index, 1);
+            await leaving?.leave();
+            await eachFindsAll(nodes);
+          }
+        },
+      );
 
       const factory = LEASES[name];
       if (factory === undefined || commit === FIRST_RELEASE) continue;
@@ -80,7 +83,7 @@ for (const commit of RELEASES) {
       };
       const isCounted = COUNTED.includes(name);
 
-      it.skipIf(!open)(
+      it.skipIf(!open).concurrent(
         `take turns with a lease in ${name}, with growing tokens`,
         async ({ expect, onTestFinished }) => {
           const nodes = await startNodes(onTestFinished, {}, isCounted ? { tokens: "time" } : {});
@@ -99,10 +102,10 @@ for (const commit of RELEASES) {
             expect(token).toBeGreaterThan(last);
             last = token;
           }
-          // A released node cannot follow the calendar where it counts. It still excludes the others, and a storage
+          // The second release cannot follow the calendar where it counts. It still excludes the others, and a storage
           // that has seen the higher token refuses it.
           const late = await turn(old);
-          expect(Math.sign(late - last)).toBe(isCounted ? -1 : 1);
+          expect(Math.sign(late - last)).toBe(isCounted && commit === SECOND_RELEASE ? -1 : 1);
           expect(await turn(second)).toBeGreaterThan(Math.max(late, last));
         },
       );

@@ -1,8 +1,14 @@
 /** Speaks protocol 1.1. It has no leases, entities, topics or jobs, and no adapters for Redis and PostgreSQL. */
 export const FIRST_RELEASE = "98cbdf9";
 
+/** Has no stores and no large values, and counts the tokens of leases in etcd and Consul. */
+export const SECOND_RELEASE = "2357357";
+
+/** The last release whose nodes keep their singletons running while they are cut off. */
+export const THIRD_RELEASE = "c6e39c23";
+
 /**
  * The commits of all releases, oldest first. Tests check that today's nodes can join their clusters, and that
  * programs for them still compile. Each release adds a line.
  */
-export const RELEASES: readonly string[] = [FIRST_RELEASE, "2357357"];
+export const RELEASES: readonly string[] = [FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE];

@@ -11,12 +11,12 @@ const SECRET = "c2VjcmV0IG9mIGEgdGVzdCBhbmQgbm9ib2R5IGVsc2U=";
 for (const commit of RELEASES) {
   const release = (await findRelease(commit)) ?? TODAY;
 
-  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, { concurrent: true }, () => {
-    it("authenticate each other with a secret", async ({ onTestFinished }) => {
+  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, () => {
+    it.concurrent("authenticate each other with a secret", async ({ onTestFinished }) => {
       await startCluster([release, TODAY, release, TODAY], { secret: SECRET }, onTestFinished);
     });
 
-    it.for([
+    it.concurrent.for([
       ["the released", release, TODAY, {}],
       ["today's", TODAY, release, { secret: SECRET }],
     ] as const)(

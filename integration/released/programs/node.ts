@@ -93,6 +93,8 @@ const discovery = setup.discovery && (await open<ServiceDiscovery>(setup.discove
 const registryLease = setup.registryLease && (await open<Lease>(setup.registryLease));
 let held: HeldLease | undefined;
 const lease = setup.lease && (await import("./file-lease.ts")).fileLease(setup.lease);
+// Loading blocks the event loop. On a busy machine, the other nodes would down a running node for that.
+const additions = setup.newPackages ? await import("./new-packages.ts") : undefined;
 const system = await ClusterSystem.start("orders", (settings) => {
   settings.node.port = setup.port;
   settings.logger = { debug: ignored, info: ignored, warn: ignored, error };
@@ -105,6 +107,7 @@ const system = await ClusterSystem.start("orders", (settings) => {
   if (setup.zone !== undefined) settings.node.zone = setup.zone;
   settings.secret = setup.secret;
   settings.tls = setup.tls;
+  settings.actors.callTimeoutMs = setup.callTimeoutMs ?? settings.actors.callTimeoutMs;
   settings.actors.types = [errorType(OutOfStock)];
 });
 const { cluster } = system;
@@ -117,7 +120,7 @@ const CLERKS = receptionKey<Clerk>("clerks");
 const clerk = system.spawn({ actor: Clerk, name: "clerk", reentrant: true });
 system.receptionist.register(CLERKS, clerk);
 const numbers = setup.hosts ? system.singleton.host("numbers", Numbers) : system.singleton.proxy("numbers", Numbers);
-const more = setup.newPackages && (await import("./new-packages.ts")).newPackages(system);
+const more = additions?.newPackages(system);
 for (const contact of setup.contacts ?? []) void cluster.join(contact);
 
 const answers = {

@@ -25,6 +25,7 @@ export interface NodeSetup {
   readonly newPackages?: boolean;
   /** The additional size of the singleton's state, in bytes. */
   readonly ballast?: number;
+  readonly callTimeoutMs?: number;
 }
 
 /** The membership as a process sees it. */
