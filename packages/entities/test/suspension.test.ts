@@ -152,6 +152,10 @@ describe("a node that is cut off with what it owns", () => {
       });
       await world.clock.advance(100);
       expect([answer, onFirst().length]).toEqual([undefined, ms < 5_000 ? 2 : 0]);
+      expect(systems[0].cluster.explain().downing).toMatchObject({
+        because: expect.not.stringMatching(/^No member/),
+        suspended: { missing: 4 },
+      });
       heal();
       await world.clock.settle(held);
       expect([answer, systems.every(isUp)]).toEqual([[2, 2], true]);

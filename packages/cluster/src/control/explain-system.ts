@@ -36,7 +36,7 @@ export function explainSystem(node: RunningNode): ClusterExplanation {
     failureDetector: detector.explain(),
     actors: actors.running?.explain(),
     changes: node.changes.explain(),
-    downing: { strategy: node.settings.downing.name, because: core.downing.last.because, ...shell.guard.explain() },
+    downing: { strategy: node.settings.downing.name, ...shell.guard.explain() },
     ...(differentSettings.length > 0 && { differentSettings }),
     leases: node.leases?.explain(),
     announcement: { state, lastError: lastError && withoutSecrets(describeThrown(lastError)) },

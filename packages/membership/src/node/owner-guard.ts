@@ -132,13 +132,19 @@ export class NodeGuard implements OwnerGuard {
     this.#tell();
   }
 
-  explain(): OwnerGuardExplanation {
+  explain(): OwnerGuardExplanation & { readonly because: string } {
     const { clock, core } = this.#context;
     const { since, work } = core.suspension;
     const forMs = Math.round(clock.now() - (since ?? 0));
     const suspended = { forMs, missing: core.missing.size, hasStopped: work !== "holding" };
+    const isSuspended = since !== undefined && !this.isDown;
+    const isEarly =
+      isSuspended && [...core.table.members()].every(({ reachability }) => reachability !== "unreachable");
     return {
-      ...(since !== undefined && !this.isDown && { suspended }),
+      because: isEarly
+        ? "Members do not answer. The strategy decides when they count as unreachable."
+        : core.downing.last.because,
+      ...(isSuspended && { suspended }),
       ...(!this.mayTakeOver && { takeoverWaitsFor: this.#takeover.nodes.map(String) }),
     };
   }
