@@ -46,6 +46,8 @@ export async function partition(
     const pauseMs = between(random, 0.3, 1.2) * lastsMs;
     for (const number of smaller) program.pause(world.node(number), pauseMs);
   } else if (twist === "the larger side cannot reach the registry") leases.cutOff(largerHosts);
+  else if (twist === "the smaller side cannot reach the registry")
+    leases.cutOff((groups.at(-1) as number[]).map(hostOf));
   else if (twist === "the larger side loses the registry after its decision") {
     leases.cutOff(smaller.map(hostOf));
     clock.schedule(Math.min(lastsMs, between(random, 3_000, 14_000)), () => leases.cutOff(largerHosts));
@@ -69,7 +71,7 @@ export async function partition(
 
 /** Whether the strategy has to keep the first side. @param staying the number of its nodes that have no fault */
 function isSureToStay({ plan }: SupervisedWorld, { sides, twist }: Partition, staying: number): boolean {
-  if (/registry/.test(twist)) return false;
+  if (/larger side.*registry/.test(twist)) return false;
   if (plan.strategy === "keepOldest") return twist === "nothing else" && sides[0]?.includes(0) === true && staying > 1;
   // The smaller side may grow by one.
   return 2 * staying > plan.size + Number(/join/.test(twist) && plan.strategy === "timeoutDowning");

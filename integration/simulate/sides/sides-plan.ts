@@ -10,6 +10,7 @@ export type Twist =
   | "a node of the smaller side restarts"
   | "nodes join on both sides"
   | "the smaller side is paused"
+  | "the smaller side cannot reach the registry"
   | "the larger side cannot reach the registry"
   | "the larger side loses the registry after its decision"
   | "the oldest node of the larger side dies"
@@ -61,6 +62,9 @@ const ANY_TWIST: readonly Twist[] = [
   "a node has died shortly before",
 ];
 const LEASE_TWISTS: readonly Twist[] = [
+  "the smaller side cannot reach the registry",
+  "the smaller side cannot reach the registry",
+  "the smaller side cannot reach the registry",
   "the larger side cannot reach the registry",
   "the larger side loses the registry after its decision",
   "the oldest node of the larger side dies",
