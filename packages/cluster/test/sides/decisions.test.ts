@@ -96,6 +96,20 @@ describe("a decision by lease", () => {
   });
 });
 
+it("an oldest node that loses half of its packets does not down its peers one after the other", async () => {
+  let downed = 0;
+  for (let seed = 1; seed <= 8; seed++) {
+    const world = worldWith(leaseMajority(), { seed });
+    const [lossy, ...peers] = await formed(world, 7);
+    world.network.impair({ loss: 0.5 }, { from: hostsOf([lossy]) });
+    await world.clock.advance(60_000);
+    downed += peers.filter((peer) => !isUp(peer)).length;
+    for (const system of world.running) world.kill(system);
+  }
+  // A link that stays broken costs one of its ends.
+  expect(downed).toBeLessThanOrEqual(1);
+});
+
 describe("nodes that are not up", () => {
   it("a replacement that keeps restarting does not put off the downing of the dead leader", async () => {
     await using world = worldWith(keepMajority());

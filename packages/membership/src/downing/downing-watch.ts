@@ -17,6 +17,9 @@ const REMEMBER_MS = 600_000;
 const REPLACED_MS = 500;
 /** How many of the latest downings a new member is told. */
 const TOLD_DOWNINGS = 16;
+/** How long a node with faulty links waits before it downs a silent member, and how often it looks. In milliseconds. */
+const FLICKER_MS = 30_000;
+const LOOK_AGAIN_MS = 500;
 /** Longer than any wait of a strategy, in milliseconds. */
 const FOR_GOOD_MS = 1e12;
 
@@ -65,7 +68,7 @@ export class DowningWatch {
   usesFormationLease = false;
   /** When this node last got the lease after another node had it, or after the registry did not answer. */
   gotLateAt = -Infinity;
-  /** Whether this node has lost the lease while a member that it has downed may be waiting for it. */
+  /** Whether this node needs the lease and lacks it, while a member that was downed may be waiting for it. */
   isUnproven = false;
 
   constructor(context: DowningWatchContext, now: number) {
@@ -108,6 +111,7 @@ export class DowningWatch {
     if (this.#lease === undefined || this.#downed.size > 0) return;
     for (const { node, agoMs } of downings.slice(-TOLD_DOWNINGS)) {
       this.#downed.set(node, now - agoMs);
+      this.#silent.add(node);
       this.#latestDowned = { wasUp: true, isNew: false };
     }
   }
@@ -125,8 +129,9 @@ export class DowningWatch {
     const { isNew, wasUp } = this.#latestDowned;
     if (!this.last.needsLease) this.#isHeir = wasUp && !isNew && this.#unreachableSince.size === 0;
     this.#latestDowned.isNew = false;
-    this.isUnproven = false;
     const decision = isNeeded ? this.#context.strategy.decide(this.#view(self, leader, now)) : NOTHING;
+    const isExposed = isNeeded && this.#missedSince !== undefined && (this.#wasHeld || decision.isContested === true);
+    this.isUnproven = isExposed && [...this.#downed.keys()].some((node) => this.#silent.has(node));
     this.last = decision.down.length === 0 ? decision : this.#restrict(decision, self, isSuspended, now);
     const againInMs = this.#askForLease(this.last, isSuspended, now) - now;
     return againInMs < (this.last.reconsiderInMs ?? Infinity) ? { ...this.last, reconsiderInMs: againInMs } : this.last;
@@ -170,7 +175,11 @@ export class DowningWatch {
     if (!strategy.keepsOneSide) return decision;
     // A losing side must not take members along that have just returned from the winning one.
     if (decision.down.some(isSelf)) return only((node) => isSelf(node) || !missing.isApart(node.id, now));
-    return isSuspended && strategy.lease === undefined ? only(isSelf) : decision;
+    if (isSuspended && strategy.lease === undefined) return only(isSelf);
+    if (!missing.isFlickering(now)) return decision;
+    const isGone = ({ id }: UniqueNode) => missing.hasEnded(id) || now - (missing.get(id)?.since ?? now) > FLICKER_MS;
+    const because = "Many members have come and gone, so this node waits before it downs a silent one.";
+    return decision.down.every(isGone) ? decision : { ...only(isGone), because, reconsiderInMs: LOOK_AGAIN_MS };
   }
 
   /** @returns when to ask again */
@@ -203,7 +212,6 @@ export class DowningWatch {
       if (isBack || now - at > REMEMBER_MS) this.#downed.delete(node);
       else downedAt = Math.max(downedAt, at);
     }
-    this.isUnproven = isMissed && this.#wasHeld && [...this.#downed.keys()].some((node) => this.#silent.has(node));
     const missedForMs = Math.max(0, now - (this.#missedSince ?? now) - (this.#lateClaim?.offerMs ?? 0));
     return {
       ...standing,

@@ -66,7 +66,9 @@ export function leaseMajority(options: LeaseMajorityOptions = {}): DowningStrate
 
 function decide(view: DowningView, timing: Timing): DowningDecision {
   const inTimeForMs = inTimeFor(view, timing);
-  const decision = decideByLease(view, timing, inTimeForMs <= 0);
+  const { downedForMs = Infinity, missedForMs = 0 } = view.lease ?? {};
+  const isContested = downedForMs - missedForMs < timing.holdMs;
+  const decision = { ...decideByLease(view, timing, inTimeForMs <= 0), ...(isContested && { isContested }) };
   if (inTimeForMs <= 0) return { ...decision, isLate: true };
   if (inTimeForMs === Infinity) return decision;
   return { ...decision, reconsiderInMs: Math.min(whole(inTimeForMs), decision.reconsiderInMs ?? Infinity) };

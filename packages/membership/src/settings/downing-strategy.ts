@@ -78,6 +78,8 @@ export interface DowningDecision {
    * the formation, which such a side holds for as long as it exists.
    */
   readonly isLate?: boolean;
+  /** Whether members that were downed may still get the lease. If this node needs it and lacks it, its side is suspended. */
+  readonly isContested?: boolean;
   /** A sentence for `explain()` and logs. Keep it while the reason is the same, so that it is logged once. */
   readonly because: string;
 }

@@ -82,11 +82,13 @@ export class MissingMembers {
 
   /** Whether a member is missing, or was so recently that it may have been part of another side. */
   isApart(nodeId: string, now: number): boolean {
-    for (const [id, at] of this.#returnedAt) {
-      if (now - at < APART_MS) break;
-      this.#returnedAt.delete(id);
-    }
-    return this.#absences.has(nodeId) || this.#returnedAt.has(nodeId);
+    return this.#absences.has(nodeId) || this.#returned(now).has(nodeId);
+  }
+
+  /** Whether half of this side has just been missing, too. Then the fault is likely to be at this node. */
+  isFlickering(now: number): boolean {
+    const { size } = this.#returned(now);
+    return size > 0 && 2 * size >= this.count().here;
   }
 
   /** Of the members that count: how many are not missing, and how many are missing without proof of their end. */
@@ -99,6 +101,14 @@ export class MissingMembers {
       else if (!this.hasEnded(member.node.id)) there++;
     }
     return { here, there };
+  }
+
+  #returned(now: number): ReadonlyMap<string, number> {
+    for (const [id, at] of this.#returnedAt) {
+      if (now - at < APART_MS) break;
+      this.#returnedAt.delete(id);
+    }
+    return this.#returnedAt;
   }
 
   #miss(nodeId: string, now: number, pausedAt: number | undefined): void {
