@@ -220,16 +220,29 @@ describe("a node that is down", () => {
     await world.clock.settle(hanging);
   });
 
-  it("if it is downed by hand, the others start as soon as it has stopped, and no sooner", async () => {
-    await using world = worldWith(keepMajority(), { configure });
-    const systems = await formed(world, 3);
-    const { overlaps, takenOver } = await owned(world, systems, 500);
-    const from = world.clock.now();
-    systems[1]?.cluster.down(systems[0].cluster.self);
-    await takenOver();
-    expect(overlaps).toEqual([]);
-    expect(world.clock.now() - from).toBeLessThan(1_500);
-  });
+  it.each([timeoutDowning(), keepMajority()])(
+    "with $name, the others start as soon as it has stopped, and no sooner",
+    async (strategy) => {
+      await using world = worldWith(strategy, { configure });
+      const systems = await formed(world, 3);
+      const { overlaps, takenOver } = await owned(world, systems, 500);
+      const from = world.clock.now();
+      systems[1]?.cluster.down(systems[0].cluster.self);
+      await takenOver();
+      expect(overlaps).toEqual([]);
+      expect(world.clock.now() - from).toBeLessThan(1_500);
+    },
+  );
+});
+
+it("a node that is down ends without waiting for a member that takes its states", async () => {
+  await using world = worldWith(timeoutDowning());
+  const systems = await formed(world, 3);
+  await owned(world, systems);
+  const from = world.clock.now();
+  systems[1]?.cluster.down(systems[0].cluster.self);
+  await world.clock.settle(systems[0].terminated);
+  expect(world.clock.now() - from).toBeLessThan(4_000);
 });
 
 it("a new node that does not answer does not keep instances from starting", async () => {

@@ -113,8 +113,19 @@ export class NodeSchedule {
     });
     const first = { after: lastRun?.getTime() ?? wallTime(clock), ...(lastRun && { last: lastRun.getTime() }) };
     if (this.isStopped) this.#runner.end();
-    if (this.#stored === undefined) this.#runner.start(handedOver ?? this.#known ?? first);
+    if (this.#stored === undefined) this.#runner.start(this.#afterRival(handedOver ?? this.#known ?? first));
     else this.#stored.start(this.#runner, handedOver ?? this.#known, first);
+  }
+
+  /** Leaves out the times that the other side of a partition may have run. */
+  #afterRival(progress: Progress): Progress {
+    const { clock, guard, logger } = this.#services.node;
+    const { name, options, times } = this.#definition;
+    const after = Math.ceil(wallTime(clock) - Math.max(0, clock.now() - (guard?.().rivalUntil ?? -Infinity)));
+    if (options.guarantee === "at-least-once" || (times.after(progress.after) ?? Infinity) > after) return progress;
+    const details = { schedule: name, until: new Date(after).toISOString() };
+    logger.warn(details, "a scheduled job skips the times that the other side of a partition may have run");
+    return { ...progress, after };
   }
 
   #openStore(): StoredJob | undefined {

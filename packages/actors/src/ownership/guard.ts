@@ -8,6 +8,7 @@ const UNGUARDED: OwnerGuard = Object.freeze({
   isDown: false,
   stopMs: 0,
   mayTakeOver: true,
+  rivalUntil: -Infinity,
   mayBegin: () => true,
   isStraggler: () => false,
   onChange: () => {},

@@ -152,7 +152,8 @@ export class Ownership {
     this.#phase = "leaving";
     this.#services.handover.pending++;
     await Promise.all([...this.#groups.values()].map((group) => group.leave()));
-    await this.states.handOver((name) => this.#recipients(name));
+    // No member accepts a state from a node that is down.
+    if (!this.#guard.isDown) await this.states.handOver((name) => this.#recipients(name));
     this.#services.handover.pending--;
     if (this.#phase === "leaving") this.#phase = "handed-over";
   }

@@ -22,6 +22,8 @@ export interface OwnerGuard {
   readonly stopMs: number;
   /** Whether no member that is down may still run instances. */
   readonly mayTakeOver: boolean;
+  /** Until when another side, which had won first, may have run the instances. By the node's monotonic clock. */
+  readonly rivalUntil: number;
   /** Whether a call, an alarm or an instance may begin. Unlike `work`, this is right in the first moment after a pause. */
   mayBegin(): boolean;
   /** Whether a member is joining, and does not answer this node. */
@@ -52,6 +54,7 @@ export interface NodeGuardContext {
 export class NodeGuard implements OwnerGuard {
   readonly keepsOneSide: boolean;
   isDown = false;
+  rivalUntil = -Infinity;
   readonly #context: NodeGuardContext;
   readonly #takeover: TakeoverWait;
   readonly #listeners: (() => void)[] = [];
@@ -110,6 +113,7 @@ export class NodeGuard implements OwnerGuard {
     const { core, leaving } = this.#context;
     if (change.member.node.id !== core.selfId) {
       if (!this.isDown) this.#takeover.note(change);
+      if (change.kind === "membership" && change.to === "down") this.#noteRival(change.member.node.id);
     } else if (change.member.status === "down" && !leaving.isDone) {
       this.isDown = true;
       this.#takeover.stop();
@@ -151,6 +155,16 @@ export class NodeGuard implements OwnerGuard {
 
   stop(): void {
     this.#takeover.stop();
+  }
+
+  /** If a silent member goes down later than usual, its side may have had the lease first. */
+  #noteRival(nodeId: string): void {
+    const { clock, core, strategy } = this.#context;
+    if (strategy.lease === undefined || this.mayTakeOver) return;
+    const { holdMs, stopMs, takeoverMs } = core.times;
+    const now = clock.now();
+    const since = core.missing.get(nodeId)?.since ?? now;
+    if (now - since > takeoverMs + stopMs || core.downing.gotLateAt > since) this.rivalUntil = now + holdMs + stopMs;
   }
 
   #tell(): void {

@@ -60,8 +60,10 @@ export class TakeoverWait {
   /** Must be called with the changes of other members, before `missing` gets them. */
   note(change: MemberChange): void {
     const { clock, hasLeft, missing, strategy } = this.#context;
-    if (!strategy.keepsOneSide || change.kind !== "membership" || change.to !== "down") return;
+    if (change.kind !== "membership" || change.to !== "down") return;
     const { node, upNumber } = change.member;
+    // With such a strategy, a missing member does not stop by itself.
+    if (!strategy.keepsOneSide && missing.get(node.id) !== undefined) return;
     const isNews = change.from !== undefined && change.from !== "down";
     if (!isNews || upNumber === 0 || hasLeft(node.id) || missing.hasEnded(node.id)) return;
     const now = clock.now();
@@ -82,7 +84,9 @@ export class TakeoverWait {
       strategy.lease === undefined ? times : leaseTimes(times, sides, strategy.decidesWithinMs ?? DECIDES_WITHIN_MS);
     // All end together, because their number tells how long the other side may go on.
     const heardAt = Math.max(...[...this.#awaited.values()].map((each) => each.heardAt));
-    const overAt = Math.max(heardAt + takeoverMs, gotLeaseLateAt() + times.holdMs + 2 * times.stopMs);
+    const overAt = strategy.keepsOneSide
+      ? Math.max(heardAt + takeoverMs, gotLeaseLateAt() + times.holdMs + 2 * times.stopMs)
+      : heardAt + 2 * times.stopMs;
     if (this.isOver || now >= overAt) {
       this.#awaited.clear();
       onOver();
