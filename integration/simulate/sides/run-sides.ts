@@ -36,6 +36,7 @@ async function play(plan: SidesPlan, onTrace?: (line: string) => void): Promise<
     await world.start(number);
     // So that node 0 is the oldest.
     if (number < 2) await clock.advance(300);
+    else if (plan.size > 200 && number % 20 === 0) await clock.advance(500);
   }
   if ((await world.until(isWhole, UNITED_MS, everyMs)) === undefined) {
     world.violate(SIDE_RULES.oneCluster, "no cluster has formed");
