@@ -4,6 +4,8 @@ import type { Report, Task } from "./protocol.ts";
 
 /** Nearly all objects of a scenario end with it, so a large young generation saves most of the garbage collection. */
 const NODE_FLAGS = ["--min-semi-space-size=128", "--max-semi-space-size=128", "--single-threaded-gc"];
+/** For 1,000 nodes. */
+const HEAP = "--max-old-space-size=12288";
 
 export interface PoolOptions {
   readonly workers: number;
@@ -26,7 +28,7 @@ export async function runAll(tasks: Iterator<Task>, options: PoolOptions): Promi
 }
 
 async function work(program: string, tasks: Iterator<Task>, { onReport, signal }: PoolOptions): Promise<void> {
-  const worker = fork(program, { execArgv: NODE_FLAGS });
+  const worker = fork(program, { execArgv: [...NODE_FLAGS, HEAP] });
   try {
     for (let next = tasks.next(); !next.done && !signal.aborted; next = tasks.next()) {
       const report = await ask(worker, next.value, signal);
