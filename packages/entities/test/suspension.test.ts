@@ -127,6 +127,34 @@ describe("a node that is cut off with what it owns", () => {
     expect(overlaps).toEqual([]);
   });
 
+  it.each([1_000, 11_000])("of two halves, it stops first if a node joins the other one after %i ms", async (ms) => {
+    await using world = worldWith(leaseMajority());
+    const systems = await formed(world, 4);
+    const { overlaps, takenOver } = await owned(world, systems);
+    await world.clock.advance(10_000);
+    const lost = hostsOf(systems.filter((_, at) => at === 0 || at === 3));
+    world.network.partition(lost, ["10.0.0.2", "10.0.0.3", "10.0.0.5"]);
+    world.leases.cutOff(lost);
+    await world.clock.advance(ms);
+    entities(await world.start());
+    await takenOver();
+    expect(overlaps).toEqual([]);
+  });
+
+  it("it stops first if it is cut off with new nodes in the moment in which it makes them up", async () => {
+    await using world = worldWith(leaseMajority());
+    const systems = await formed(world, 3);
+    const { overlaps, takenOver } = await owned(world, systems);
+    await world.clock.advance(10_000);
+    const lost = ["10.0.0.1", "10.0.0.4", "10.0.0.5", "10.0.0.6"];
+    for (const system of await world.startMany(3)) entities(system);
+    await world.clock.until(() => systems[0].cluster.membership.withStatus("up").length > 3);
+    world.network.partition(lost, ["10.0.0.2", "10.0.0.3"]);
+    world.leases.cutOff(lost);
+    await takenOver();
+    expect(overlaps).toEqual([]);
+  });
+
   it("it gives up an instance whose call never ends", async () => {
     await using world = worldWith(leaseMajority());
     const systems = await formed(world, 3);

@@ -111,8 +111,9 @@ export class NodeGuard implements OwnerGuard {
   note(change: ClusterChange): void {
     if (change.kind === "leadership") return;
     const { core, leaving } = this.#context;
-    if (change.member.node.id !== core.selfId) {
-      if (!this.isDown) this.#takeover.note(change);
+    const isSelf = change.member.node.id === core.selfId;
+    if (!this.isDown && (!isSelf || change.member.status === "up")) this.#takeover.note(change);
+    if (!isSelf) {
       if (change.kind === "membership" && change.to === "down") this.#noteRival(change.member.node.id);
     } else if (change.member.status === "down" && !leaving.isDone) {
       this.isDown = true;

@@ -1,5 +1,5 @@
 import { Alarm, type Clock, detached } from "@rollcall/core";
-import type { MemberChange } from "../members/member.js";
+import { isLiving, type MemberChange } from "../members/member.js";
 import type { UniqueNode } from "../members/node.js";
 import type { DowningStrategy } from "../settings/downing-strategy.js";
 import type { MissingMembers } from "./missing-members.js";
@@ -9,6 +9,7 @@ import { DECIDES_WITHIN_MS } from "./suspension.js";
 /** The pauses between two questions to a member that is down, in milliseconds. They double. */
 const FIRST_PAUSE_MS = 10;
 const LONGEST_PAUSE_MS = 2_000;
+const REMEMBERED_JOINERS = 1_000;
 
 export interface TakeoverWaitContext {
   readonly strategy: DowningStrategy;
@@ -26,6 +27,7 @@ export interface TakeoverWaitContext {
 
 interface Awaited {
   readonly node: UniqueNode;
+  readonly missingSince: number;
   readonly heardAt: number;
   /** When it is dialled next. Infinite during an attempt. */
   askAt: number;
@@ -43,6 +45,10 @@ export class TakeoverWait {
   readonly #context: TakeoverWaitContext;
   readonly #awaited = new Map<string, Awaited>();
   readonly #alarm: Alarm;
+  /** When this node saw a living member become up. */
+  readonly #upAt = new Map<string, number>();
+  /** When the latest joining members went down in silence. */
+  readonly #joinersDownAt: number[] = [];
 
   constructor(context: TakeoverWaitContext) {
     this.#context = context;
@@ -57,17 +63,26 @@ export class TakeoverWait {
     return [...this.#awaited.values()].map(({ node }) => node);
   }
 
-  /** Must be called with the changes of other members, before `missing` gets them. */
+  /** Must be called with each change of a member, before `missing` gets it. */
   note(change: MemberChange): void {
     const { clock, hasLeft, missing, strategy } = this.#context;
-    if (change.kind !== "membership" || change.to !== "down") return;
+    if (change.kind !== "membership") return;
     const { node, upNumber } = change.member;
-    // With such a strategy, a missing member does not stop by itself.
-    if (!strategy.keepsOneSide && missing.get(node.id) !== undefined) return;
-    const isNews = change.from !== undefined && change.from !== "down";
-    if (!isNews || upNumber === 0 || hasLeft(node.id) || missing.hasEnded(node.id)) return;
     const now = clock.now();
-    this.#awaited.set(node.id, { node, heardAt: missing.get(node.id)?.heardAt ?? now, askAt: now, pauseMs: 0 });
+    if (change.from === "joining" && change.to === "up") this.#upAt.set(node.id, now);
+    if (!isLiving(change.member)) this.#upAt.delete(node.id);
+    if (change.to !== "down") return;
+    const absence = missing.get(node.id);
+    // With such a strategy, a missing member does not stop by itself.
+    if (!strategy.keepsOneSide && absence !== undefined) return;
+    const isNews = change.from !== undefined && change.from !== "down";
+    if (!isNews || hasLeft(node.id) || missing.hasEnded(node.id)) return;
+    if (upNumber === 0) {
+      if (this.#joinersDownAt.push(now) > REMEMBERED_JOINERS) this.#joinersDownAt.shift();
+      return;
+    }
+    const { heardAt = now, since: missingSince = now } = absence ?? {};
+    this.#awaited.set(node.id, { node, missingSince, heardAt, askAt: now, pauseMs: 0 });
     this.#alarm.ringBy(now);
   }
 
@@ -77,11 +92,9 @@ export class TakeoverWait {
   }
 
   #review(now: number): void {
-    const { gotLeaseLateAt, missing, onOver, strategy, times } = this.#context;
-    const { here, there } = missing.count();
-    const sides = { here, there: there + this.#awaited.size };
-    const { takeoverMs } =
-      strategy.lease === undefined ? times : leaseTimes(times, sides, strategy.decidesWithinMs ?? DECIDES_WITHIN_MS);
+    const { gotLeaseLateAt, onOver, strategy, times } = this.#context;
+    const { decidesWithinMs = DECIDES_WITHIN_MS, lease } = strategy;
+    const { takeoverMs } = lease === undefined ? times : leaseTimes(times, this.#sides(), decidesWithinMs);
     // All end together, because their number tells how long the other side may go on.
     const heardAt = Math.max(...[...this.#awaited.values()].map((each) => each.heardAt));
     const overAt = strategy.keepsOneSide
@@ -98,6 +111,22 @@ export class TakeoverWait {
       nextAt = Math.min(nextAt, awaited.askAt);
     }
     this.#alarm.ringBy(nextAt);
+  }
+
+  /**
+   * The sides as the other one may count them, because that tells how long it goes on. It may not know that a new member
+   * of this side is up, and may have made its own joining members up.
+   */
+  #sides(): { readonly here: number; readonly there: number } {
+    const { missing, times } = this.#context;
+    const knownBefore = Math.min(...[...this.#awaited.values()].map((each) => each.missingSince)) - times.noticeMs;
+    const isNew = ([id, at]: [string, number]) => at > knownBefore - times.stopMs && missing.get(id) === undefined;
+    const joiners = [...missing].filter(([{ node, upNumber }]) => upNumber === 0 && !missing.hasEnded(node.id));
+    const { here, there } = missing.count();
+    return {
+      here: here - [...this.#upAt].filter(isNew).length,
+      there: there + this.#awaited.size + joiners.length + this.#joinersDownAt.filter((at) => at > knownBefore).length,
+    };
   }
 
   async #ask(awaited: Awaited): Promise<void> {
