@@ -31,6 +31,7 @@ export async function partition(
   world.tell(`partition ${sides.map((side) => side.map(hostOf).join(" ")).join(" / ")}`.slice(0, 400));
   network.partition(...groups.map((group) => (group as number[]).map(hostOf)));
   const largerHosts = (groups[0] as number[]).map(hostOf);
+  const smallerHosts = (groups.at(-1) as number[]).map(hostOf);
   const meanwhile = (act: () => void, atMostMs = lastsMs) => clock.schedule(between(random, 0, atMostMs), act);
 
   if (twist === "a node of the larger side restarts" || twist === "the oldest node of the larger side dies") {
@@ -41,13 +42,14 @@ export async function partition(
       meanwhile(() => world.end(victim, pick(random, ["kill", "power-off"] as const)), Math.min(lastsMs, 15_000));
     else meanwhile(() => world.crash(victim));
   } else if (twist === "a node of the smaller side restarts") meanwhile(() => world.crash(pick(random, smaller)));
-  else if (twist === "nodes join on both sides") for (const number of joins) meanwhile(() => void world.start(number));
-  else if (twist === "the smaller side is paused") {
+  else if (twist === "nodes join on both sides") {
+    for (const number of joins) meanwhile(() => void world.start(number));
+    if (plan.strategy === "leaseMajority" && random() < 0.5) leases.cutOff(smallerHosts);
+  } else if (twist === "the smaller side is paused") {
     const pauseMs = between(random, 0.3, 1.2) * lastsMs;
     for (const number of smaller) program.pause(world.node(number), pauseMs);
   } else if (twist === "the larger side cannot reach the registry") leases.cutOff(largerHosts);
-  else if (twist === "the smaller side cannot reach the registry")
-    leases.cutOff((groups.at(-1) as number[]).map(hostOf));
+  else if (twist === "the smaller side cannot reach the registry") leases.cutOff(smallerHosts);
   else if (twist === "the larger side loses the registry after its decision") {
     leases.cutOff(smaller.map(hostOf));
     clock.schedule(Math.min(lastsMs, between(random, 3_000, 14_000)), () => leases.cutOff(largerHosts));
