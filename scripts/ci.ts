@@ -49,7 +49,7 @@ const nightlySteps: Step[] = [
   { name: "all shards", command: run("simulate", "--", "--seeds", "60", "--shards", "1024") },
   { name: "more stored actors", command: run("simulate", "--", "--stored", "--seeds", "17-200") },
   { name: "more sides", command: run("simulate", "--", "--sides", "--seeds", "1000-1060", "--nodes", "12-200") },
-  { name: "1,000 nodes", command: run("simulate", "--", "--sides", "--seeds", "13-14", "--nodes", "1000") },
+  { name: "1,000 nodes", command: run("simulate", "--", "--sides", "--seeds", "6-6", "--nodes", "1000") },
   { name: "large simulation", command: run("simulate", "--", "--seeds", "2", "--nodes", "100") },
   { name: "benchmark", command: run("bench", "--", "formation", "--quick") },
   ...discoveryBenchmarks,

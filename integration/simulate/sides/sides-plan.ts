@@ -69,6 +69,8 @@ const LEASE_TWISTS: readonly Twist[] = [
   "the larger side loses the registry after its decision",
   "the oldest node of the larger side dies",
 ];
+/** A registry tells each node of each other one, which takes the time of the size cubed. */
+const LARGEST_REGISTRY = 200;
 /** Beyond it, most members of a ring are unreachable, which is a partition. */
 const LARGEST_RING = 8;
 
@@ -78,7 +80,7 @@ export function makeSidesPlan(seed: number, [least, most]: readonly [number, num
   const size = Math.min(most, Math.floor(least * ((most + 1) / least) ** random()));
   const strategy = pick(random, STRATEGIES);
   const numbers = Array.from({ length: size }, (_, number) => number);
-  const listed = random() < 0.4 ? numbers.slice(0, 3) : undefined;
+  const listed = random() < 0.4 || size > LARGEST_REGISTRY ? numbers.slice(0, 3) : undefined;
   const restartMs = pick(random, [100, 1_000, 5_000]);
   const fault = chooseFault(random, numbers, strategy);
   const list = listed === undefined ? "" : `, ${listed.length} listed`;
