@@ -36,8 +36,8 @@ const NAME = "simulated";
  * all, and loses responses to requests that it has carried out. It outlives the nodes, which each call {@link connect}.
  */
 export class SimulatedStore {
-  /** The number of requests that have arrived. */
-  readonly requests: Record<StoreOperation, number> = { claim: 0, commit: 0, due: 0, keys: 0 };
+  /** The number of requests that have arrived, with those for the tenures of nodes. */
+  readonly requests: Record<StoreOperation | "peek", number> = { claim: 0, commit: 0, due: 0, keys: 0, peek: 0 };
   /** Called with each write at the moment at which it becomes durable. */
   onWrite: ((write: RecordWrite) => void) | undefined;
   readonly #clock: Clock;
@@ -100,7 +100,7 @@ export class SimulatedStore {
    */
   connect(clock: Clock = this.#clock, host = ""): DefinedStore {
     const served =
-      <Input, Result>(operation: StoreOperation, serve: (input: Input) => Result) =>
+      <Input, Result>(operation: StoreOperation | "peek", serve: (input: Input) => Result) =>
       async (input: Input): Promise<Result> => {
         await sleep(this.#clock, this.#lag(this.#random) / 2);
         if (this.#cutOff.has(host)) await new Promise(() => {});
@@ -119,6 +119,7 @@ export class SimulatedStore {
       commit: served("commit", (writes: readonly RecordWrite[]) => writes.map((write) => this.#write(write))),
       due: served("due", (query: DueQuery) => this.#due(query)),
       keys: served("keys", (query: KeysQuery) => this.#keys(query)),
+      peek: served("peek", (ids: readonly RecordId[]) => ids.map((id) => this.read(id)?.state ?? null)),
     });
   }
 

@@ -1,9 +1,10 @@
 import { failure, requireOption, timedOut, toDiscoveryError } from "../contract/discovery-error.js";
 import { after, type Clock, systemClock } from "../runtime/clock.js";
 import { detached, onAbort } from "../runtime/detached.js";
-import type { Store, StoredRecord, StoreRequest } from "./store.js";
+import type { DueAlarm, RecordId, Store, StoredRecord, StoreRequest } from "./store.js";
 
 type Method = "claim" | "commit" | "due" | "keys";
+type States = readonly (string | null)[];
 
 /** What {@link defineStore} needs from a database. The methods are those of {@link Store}, and always get a signal. */
 export type StoreDefinition = {
@@ -13,6 +14,9 @@ export type StoreDefinition = {
   ) => Awaited<ReturnType<Store[Name]>> | ReturnType<Store[Name]>;
 } & {
   readonly name: string;
+  readonly peek?:
+    | ((ids: readonly RecordId[], request: { readonly signal: AbortSignal }) => States | Promise<States>)
+    | undefined;
   /** Closes connections. Called once, after the requests in flight were aborted. */
   dispose?(): void | Promise<void>;
   /** Timeout for each call of a method, in milliseconds. Default: 4,000. */
@@ -27,18 +31,22 @@ export type DefinedStore = Store & AsyncDisposable & { readonly timeoutMs: numbe
 /** Defaults in milliseconds. */
 export const STORE_DEFAULTS: Readonly<Record<"timeoutMs", number>> = Object.freeze({ timeoutMs: 4_000 });
 
-const isRecord = ({ alarms, state, version }: StoredRecord) =>
-  Number.isSafeInteger(version) &&
-  (state === null || typeof state === "string") &&
-  Array.isArray(alarms) &&
-  alarms.every((alarm) => typeof alarm?.name === "string" && Number.isSafeInteger(alarm.at));
+const isState = (state: unknown) => state === null || typeof state === "string";
+const isRecord = (record: StoredRecord | null) =>
+  Number.isSafeInteger(record?.version) &&
+  isState(record?.state) &&
+  Array.isArray(record?.alarms) &&
+  record.alarms.every((alarm) => typeof alarm?.name === "string" && Number.isSafeInteger(alarm.at));
+
+const isDueAlarm = (alarm: DueAlarm | null) => typeof alarm?.key === "string" && Number.isSafeInteger(alarm.at);
 
 /** What each entry of a result has to be. */
-const RESULTS: Record<Method, readonly [what: string, holds: (entry: never) => boolean]> = {
+const RESULTS: Record<Method | "peek", readonly [what: string, holds: (entry: never) => boolean]> = {
   claim: ["one { version: number, state: string | null, alarms: { name, at: number }[] } for each id", isRecord],
   commit: ['one "ok" or "fenced" for each write', (entry) => entry === "ok" || entry === "fenced"],
-  due: ["{ key: string, at: number }", ({ at, key }) => typeof key === "string" && Number.isSafeInteger(at)],
+  due: ["{ key: string, at: number }", isDueAlarm],
   keys: ["strings", (entry) => typeof entry === "string"],
+  peek: ["one string or null for each id", isState],
 };
 
 /**
@@ -51,21 +59,23 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
   const { clock = systemClock, name, timeoutMs = STORE_DEFAULTS.timeoutMs } = definition;
   const need = requireOption.bind(null, name || "defineStore");
   need("name", typeof name === "string" && name !== "", "a string");
-  for (const method in RESULTS) need(method, typeof definition[method as Method] === "function", "a function");
+  for (const method of ["claim", "commit", "due", "keys"] as const) {
+    need(method, typeof definition[method] === "function", "a function");
+  }
   need("timeoutMs", typeof timeoutMs === "number" && timeoutMs > 0, "more than 0 ms");
   const inFlight = new Set<(reason: unknown) => void>();
   const isDisposed = () => failure(name, "DISPOSED", "it has been disposed. Create a new one.");
   let disposed: Promise<void> | undefined;
 
-  const ask = async (method: Method, input: unknown, signal: AbortSignal) => {
-    const result: unknown = await definition[method](input as never, { signal });
+  const ask = async (method: Method | "peek", input: unknown, signal: AbortSignal) => {
+    const result: unknown = await definition[method]?.(input as never, { signal });
     const [what, holds] = RESULTS[method];
     const isComplete = Array.isArray(result) && (!Array.isArray(input) || input.length === result.length);
-    if (isComplete && result.every((entry) => entry != null && holds(entry as never))) return result as never;
+    if (isComplete && result.every((entry) => holds(entry as never))) return result as never;
     throw failure(name, "INVALID_RESPONSE", `${method} has to return an array of ${what}.`);
   };
 
-  const guarded = (method: Method) => (input: unknown, request?: StoreRequest) =>
+  const guarded = (method: Method | "peek") => (input: unknown, request?: StoreRequest) =>
     new Promise<never>((resolve, reject) => {
       const parent = request?.signal;
       if (disposed) throw isDisposed();
@@ -105,6 +115,7 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
     commit: guarded("commit"),
     due: guarded("due"),
     keys: guarded("keys"),
+    ...(typeof definition.peek === "function" && { peek: guarded("peek") }),
     [Symbol.asyncDispose]() {
       for (const abort of inFlight) abort(isDisposed());
       disposed ??= (async () => definition.dispose?.())();

@@ -27,6 +27,12 @@ export interface Store extends Partial<AsyncDisposable> {
   due(query: DueQuery, request?: StoreRequest): Promise<readonly DueAlarm[]>;
   /** Lists the keys of the records that have a state or an alarm, in the store's order of keys. Changes nothing. */
   keys(query: KeysQuery, request?: StoreRequest): Promise<readonly string[]>;
+  /**
+   * Reads the states of records, and changes nothing. A result includes each commit that had resolved before the call, so
+   * it never comes from a replica or a cache. Null stands for a missing record, too. Results are in the order of `ids`,
+   * which are distinct. Without this method, nodes use `claim` to see whether another node still renews its tenure.
+   */
+  peek?(ids: readonly RecordId[], request?: StoreRequest): Promise<readonly (string | null)[]>;
 }
 
 export interface StoreRequest {
