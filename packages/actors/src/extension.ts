@@ -26,6 +26,7 @@ export type {
 } from "./extensions/extension-context.js";
 export { type OutputScope, outputScope } from "./interception/output-scope.js";
 export type { ActorServices, ExtensionPort, VirtualActors } from "./lifecycle/actor-services.js";
+export { Candidacy } from "./ownership/candidacy.js";
 export { type ClaimMessage, type GrantMessage, type OwnershipMessage, viewOf } from "./ownership/claim.js";
 export {
   type HandoverState,
@@ -51,6 +52,7 @@ export {
 } from "./ownership/slot-type.js";
 export { type ActorSystem, actorsOf } from "./runtime/actors-of.js";
 export { defineExtension } from "./runtime/define-extension.js";
+export type { LoneTenant } from "./tenure/lone-tenant.js";
 export { sizeOf } from "./values/check-size.js";
 export type { BatchReader, BatchWriter } from "./values/value-batch.js";
 export { Unreadable } from "./values/value-codec.js";

@@ -1,4 +1,10 @@
-import type { ActorClass, ActorServices, Ownership, SlotGroup } from "@rollcall/cluster/extension";
+import {
+  type ActorClass,
+  type ActorServices,
+  Candidacy,
+  type Ownership,
+  type SlotGroup,
+} from "@rollcall/cluster/extension";
 import { keyOf, nameOf, SHARDS, shardOf } from "./entity-name.js";
 import type { EntitySpec } from "./entity-options.js";
 import type { HostDirectory } from "./host-directory.js";
@@ -42,6 +48,7 @@ export class EntityHost {
         migrations: spec.migrations,
         keyOf: (name) => keyOf(type, name),
         nameOf: (key) => nameOf(type, key),
+        standAside: (isAside) => candidacy.standAside(isAside),
       },
       argsOf: (name) => [keyOf(type, name), ...args],
       slotOf: shardOf,
@@ -53,7 +60,8 @@ export class EntityHost {
       mayKeep,
     });
     const idle = new IdleEntities(this.group, idleMs, maxLive);
-    this.withdraw = nodes.host({ capacity, zone });
+    const candidacy = new Candidacy(() => nodes.host({ capacity, zone }));
+    this.withdraw = () => candidacy.withdraw();
     this.group.review();
   }
 

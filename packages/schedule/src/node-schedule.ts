@@ -1,5 +1,5 @@
 import type { ActorRuntime } from "@rollcall/cluster/actors";
-import { ActorError, DistributedActor } from "@rollcall/cluster/extension";
+import { ActorError, DistributedActor, type LoneTenant } from "@rollcall/cluster/extension";
 import { wallTime } from "@rollcall/core";
 import { type Definition, JobRunner } from "./job-runner.js";
 import { fromText, MAX_AHEAD_MS, type Progress, type RunOutcome, type RunResult, toNote, toText } from "./progress.js";
@@ -51,6 +51,8 @@ export class NodeSchedule {
   readonly #services: ActorRuntime;
   readonly #definition: Definition;
   readonly #history = new RunHistory();
+  /** Undefined without a store. */
+  readonly #tenant: LoneTenant | undefined;
   /** The latest progress that any node has told. */
   #known: Progress | undefined;
   #runner: JobRunner | undefined;
@@ -63,6 +65,10 @@ export class NodeSchedule {
   constructor(services: ActorRuntime, definition: Definition) {
     this.#services = services;
     this.#definition = definition;
+    const { store } = definition.options;
+    const isBusy = () => (this.#runner?.running ?? 0) > 0;
+    this.#tenant =
+      store && services.singletons.tenant(this.singleton, store, { name: `job/${definition.name}`, isBusy });
     this.read();
   }
 
@@ -132,16 +138,18 @@ export class NodeSchedule {
     const { clock, logger, random, self } = this.#services.node;
     const { name, options } = this.#definition;
     const { store } = options;
-    if (store === undefined) return undefined;
+    const tenant = this.#tenant;
+    if (store === undefined || tenant === undefined) return undefined;
     const id = `${self.id}.${Math.floor(random() * 2 ** 32).toString(36)}`;
     const system = self.system;
-    return new StoredJob({ clock, history: this.#history, id, logger, name, options, random, store, system });
+    return new StoredJob({ clock, history: this.#history, id, logger, name, options, random, store, system, tenant });
   }
 
   /** @throws ActorError `STORE_UNAVAILABLE` */
   async runNow(): Promise<boolean> {
     const stored = this.#stored;
-    if (stored !== undefined) await stored.firstStep;
+    await stored?.firstStep;
+    await stored?.holds();
     if (stored?.problem !== undefined) {
       const { name } = this.#definition;
       throw new ActorError("STORE_UNAVAILABLE", `The job ${name} cannot use its store: ${stored.problem}`);
@@ -158,6 +166,8 @@ export class NodeSchedule {
     // This instance was given up meanwhile, and the next one has started.
     if (this.#runner !== runner) return undefined;
     this.#runner = this.#stored = undefined;
+    this.#tenant?.release();
+    await this.#tenant?.returned();
     // A job that no node has any more begins anew when it is scheduled again.
     if (!this.isStopped || this.#services.singletons.isHostedElsewhere(this.singleton)) return progress;
     this.#services.singletons.tell(this.singleton, "");
@@ -169,6 +179,7 @@ export class NodeSchedule {
     this.#stopping ??= Promise.resolve().then(async () => {
       await this.#services.singletons.unhost(this.singleton);
       this.#withdraw();
+      this.#tenant?.close();
     });
     this.#runner?.end();
     return this.#stopping;

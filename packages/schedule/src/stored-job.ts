@@ -1,12 +1,23 @@
+import type { LoneTenant } from "@rollcall/cluster/extension";
 import { type Clock, detached, type Random, sleep, wallTime } from "@rollcall/core";
 import { defineStore, type RecordId, type Store, type StoredRecord } from "@rollcall/core/store";
-import { type JobRecord, latest, merge, parseRecord, type StoredRun, type Writer } from "./job-record.js";
+import {
+  type JobRecord,
+  latest,
+  merge,
+  parseRecord,
+  type Standing,
+  type StoredRun,
+  type Writer,
+} from "./job-record.js";
 import type { JobRunner, JobRunnerContext, RunClaims } from "./job-runner.js";
 import type { Progress } from "./progress.js";
 import { describeError } from "./run-history.js";
 
 /** The range of the backoff after a failed request, in milliseconds. */
 const RETRY_MS = { least: 100, most: 5_000 };
+/** The pause after this node did not get the slot of the job, in milliseconds. */
+const HOLD_AGAIN_MS = 1_000;
 /** This many fenced commits in a row are reported. */
 const MAX_CONFLICTS = 10;
 /** A run of another instance counts as lost after this time, or after `overdueMs` if that is longer. */
@@ -14,6 +25,7 @@ const FOREIGN_RUN_MS = 3_600_000;
 
 export interface StoredJobContext extends Pick<JobRunnerContext, "clock" | "history" | "logger" | "name" | "options"> {
   readonly store: Store;
+  readonly tenant: LoneTenant;
   readonly system: string;
   /** Unique among all instances of the job, in all clusters. */
   readonly id: string;
@@ -22,7 +34,8 @@ export interface StoredJobContext extends Pick<JobRunnerContext, "clock" | "hist
 
 /**
  * Keeps the record of a job and its runner in step. Each step claims the record, merges and commits, so that it
- * takes effect only if no other instance has read the record meanwhile.
+ * takes effect only if no other instance has read the record meanwhile. Only the node that holds the job's slot in the
+ * store takes over runs, or begins one.
  */
 export class StoredJob implements RunClaims {
   /** Why the last step has failed. */
@@ -73,16 +86,35 @@ export class StoredJob implements RunClaims {
    * @param first where the job begins if neither the cluster nor the store knows it
    */
   start(runner: JobRunner, known: Progress | undefined, first: Progress): void {
-    this.#runner = runner;
-    this.#begin = (stored) => runner.start(stored === undefined ? (known ?? first) : this.#resume(stored, known));
-    this.save();
+    void detached(async () => {
+      if (!(await this.#hold())) return;
+      this.#runner = runner;
+      this.#begin = (stored) => runner.start(stored === undefined ? (known ?? first) : this.#resume(stored, known));
+      this.save();
+    });
   }
 
-  claim(): Promise<boolean> {
-    return new Promise((resolve) => {
+  async claim(): Promise<boolean> {
+    if (!(await this.#hold())) return false;
+    const isGranted = await new Promise<boolean>((resolve) => {
       this.#onClaim = resolve;
       this.save();
     });
+    return isGranted && (await this.#hold());
+  }
+
+  /** Whether no other node has the job now. If not, {@link problem} says why. */
+  async holds(): Promise<boolean> {
+    if (this.#closed.signal.aborted) return false;
+    try {
+      await this.#context.tenant.hold();
+      if (!this.#isWorking) this.problem = undefined;
+      return true;
+    } catch (error) {
+      if (!this.#closed.signal.aborted) this.#report(error);
+      this.#firstStep.resolve();
+      return false;
+    }
   }
 
   mayHold(at: number): boolean {
@@ -101,6 +133,18 @@ export class StoredJob implements RunClaims {
   close(): void {
     this.#closed.abort();
     this.#firstStep.resolve();
+  }
+
+  /** Waits until this node holds the slot. @returns false if the job has been closed */
+  async #hold(): Promise<boolean> {
+    const { signal } = this.#closed;
+    while (!signal.aborted && !(await this.holds())) await sleep(this.#context.clock, HOLD_AGAIN_MS, signal);
+    return !signal.aborted;
+  }
+
+  /** A time is wanted only after this node has made sure of the slot. */
+  #standingOf({ standing }: JobRunner): Standing {
+    return this.#onClaim === undefined ? { ...standing, wanted: undefined } : standing;
   }
 
   async #work(runner: JobRunner): Promise<void> {
@@ -133,7 +177,7 @@ export class StoredJob implements RunClaims {
   #isDue(runner: JobRunner): boolean {
     if (this.#record === undefined || this.#onClaim !== undefined) return true;
     // The time of the last run is stored with its end.
-    const merged = { ...merge(this.#record, runner.standing, this.#writer), last: this.#record.last };
+    const merged = { ...merge(this.#record, this.#standingOf(runner), this.#writer), last: this.#record.last };
     return JSON.stringify(merged) !== JSON.stringify(this.#record);
   }
 
@@ -144,7 +188,7 @@ export class StoredJob implements RunClaims {
     request.signal.throwIfAborted();
     const stored = state === null ? undefined : parseRecord(state);
     this.#learn(runner, stored);
-    const { standing } = runner;
+    const standing = this.#standingOf(runner);
     const record = merge(stored, standing, this.#writer);
     const isGranted = record.runs.some(({ at, by }) => at === standing.wanted?.at && by === this.id);
     if (isGranted) this.#asked = standing.wanted?.at;

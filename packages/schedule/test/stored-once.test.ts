@@ -12,14 +12,14 @@ function expectEachOnce({ times }: StoredJobWorld, until: string, step = 1): voi
 }
 
 describe("a job with a store", () => {
-  it.each([1, 2])("runs each time once while both sides of a partition go on (seed %i)", async (seed) => {
+  it.each([1, 2])("runs each time once, on one of two sides that go on (seed %i)", async (seed) => {
     await using world = new StoredJobWorld("* * * * * *", {}, seed);
     const nodes = await world.startHosts(4);
     await world.advanceTo("08:00:10");
     world.split(nodes);
     await world.advanceTo("08:01:02");
     expectEachOnce(world, "08:01:00");
-    expect(new Set(world.runs.filter(({ at }) => at > "08:00:40").map(({ on }) => on)).size).toBe(2);
+    expect(new Set(world.runs.filter(({ at }) => at > "08:00:40").map(({ on }) => on)).size).toBe(1);
   });
 
   it("runs each time once if two sides fence each other in a store whose commits are slow", async () => {

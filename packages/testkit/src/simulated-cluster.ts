@@ -41,6 +41,7 @@ export class SimulatedCluster implements AsyncDisposable {
   /** Every node that was ever started, in order. */
   readonly systems: ClusterSystem[] = [];
   readonly #options: SimulatedClusterOptions;
+  readonly #stores = new WeakMap<ClusterSystem, Store>();
   readonly #processes = new Map<ClusterSystem, SimulatedProcess>();
   #hosts = 0;
   #started = 0;
@@ -73,7 +74,9 @@ export class SimulatedCluster implements AsyncDisposable {
 
   /** A node's connection to {@link store}, for the option `store` of entities, singletons and jobs. */
   storeOf(system: ClusterSystem): Store {
-    return this.store.connect(this.clockOf(system), system.cluster.self.host);
+    const store = this.#stores.get(system) ?? this.store.connect(this.clockOf(system), system.cluster.self.host);
+    this.#stores.set(system, store);
+    return store;
   }
 
   /** The number of scheduled timers of a node. */

@@ -38,7 +38,7 @@ const NAME = "simulated";
 export class SimulatedStore {
   /** The number of requests that have arrived, with those for the tenures of nodes. */
   readonly requests: Record<StoreOperation | "peek", number> = { claim: 0, commit: 0, due: 0, keys: 0, peek: 0 };
-  /** Called with each write at the moment at which it becomes durable. */
+  /** Called with each write of an actor or a job at the moment at which it becomes durable. */
   onWrite: ((write: RecordWrite) => void) | undefined;
   readonly #clock: Clock;
   readonly #random: Random;
@@ -147,7 +147,7 @@ export class SimulatedStore {
       else row.alarms.set(name, at);
     }
     if (write.isLast) rows.delete(write.key);
-    this.onWrite?.(write);
+    if (!write.collection.includes("/$/")) this.onWrite?.(write);
     return "ok";
   }
 

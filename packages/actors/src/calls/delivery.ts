@@ -41,8 +41,8 @@ export interface Delivery extends CallEnd {
 export interface CellStorage {
   /** `this.context.storage`. */
   readonly handle: ActorStorage;
-  /** Called before a call enters the mailbox. */
-  arrives(): void;
+  /** Whether calls have to wait, because the tenure of the node is late. The storage then releases the cell later. */
+  holdsCalls(): boolean;
   /** A call starts. @returns the scope of its method, which ends it when its writes are durable; null if it was refused */
   begin(end: CallEnd): (CallEnd & OutputScope) | null;
   /** Holds a value of a stream until the writes before it are durable. */

@@ -18,7 +18,8 @@ interface StorageControl {
   /** Deletes all values and all alarms. */
   clear(): void;
   /**
-   * Commits the writes so far, and resolves when they are durable. Await it before an effect outside the cluster.
+   * Commits the writes so far, and resolves when they are durable. Also without any, the store confirms that no other
+   * instance has loaded the record. Await it before an effect outside the cluster.
    * Rejects with `NOT_CONFIRMED` if the commit fails.
    */
   flush(): Promise<void>;
@@ -27,7 +28,7 @@ interface StorageControl {
 /**
  * `this.context.storage`: the values and alarms of an entity or a singleton. They are loaded before `onStart`, so all
  * methods but `flush` are synchronous. Responses, stream values, calls and topic messages of the actor wait until its
- * earlier writes are durable. If a method throws, its writes that are not committed yet are undone.
+ * earlier writes are durable, and rest on the current state. If a method throws, its writes that are not committed yet are undone.
  */
 export interface ActorStorage extends StorageControl {
   /** Returns a copy of a value. Changing the copy stores nothing. */
@@ -101,6 +102,13 @@ export interface StoreExplanation {
   readonly waiting: number;
   /** The error of the last request, until one succeeds. */
   readonly problem: string | undefined;
+  /**
+   * Whether the stored actors of this node may respond. `none`: it runs none. `vouched`: the store is unavailable, also for
+   * all other members, so reads go on. `late`: calls wait, or fail. Absent on nodes of earlier releases.
+   */
+  readonly tenure?: "none" | "held" | "vouched" | "late";
+  /** The types, singletons and jobs that this node has left to other hosts, because only those can use the store. */
+  readonly leftToOthers?: readonly string[];
 }
 
 /** The alarms of one type on one node. */

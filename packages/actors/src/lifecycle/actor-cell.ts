@@ -124,6 +124,7 @@ export class ActorCell implements Work {
   /** What keeps calls waiting, as a sentence. Undefined if the actor is not busy. */
   get delay(): string | undefined {
     if (this.group.guard?.mayBegin() === false) return "Its node may be cut off, and begins no calls.";
+    if (this.storage?.holdsCalls() === true) return "Its node waits for its store to confirm that it is the owner.";
     if (!this.#isBusy()) return undefined;
     const others = this.waiting === 1 ? "1 call waits" : `${this.waiting} calls wait`;
     return `The actor is still handling ${this.current}${this.waiting === 0 ? "" : `, and ${others} for it`}.`;
@@ -144,7 +145,6 @@ export class ActorCell implements Work {
 
   /** Handles or queues a call. @returns false if only the process is busy, not the actor: try again in the next turn */
   deliver(delivery: Delivery): boolean {
-    this.storage?.arrives();
     if (this.#stopping !== undefined) {
       this.#observed(delivery).fail(this.#hasStopped());
     } else if (this.#canRun()) {
@@ -240,7 +240,7 @@ export class ActorCell implements Work {
     callSafely(() => this.#actor.onStop?.(), onError);
   }
 
-  /** Goes on with the calls that the guard of the group has held. */
+  /** Goes on with the calls that the guard of the group, or the storage, has held. */
   release(): void {
     if (this.#mailbox === undefined || this.#isScheduled || !this.#isReady()) return;
     this.#isScheduled = true;
@@ -258,7 +258,8 @@ export class ActorCell implements Work {
   // These are methods, because V8 reads a private getter through its runtime.
 
   #isBusy(): boolean {
-    return this.#isHookRunning || (this.#active > 0 && !this.#reentrant) || this.group.guard?.mayBegin() === false;
+    if (this.#isHookRunning || (this.#active > 0 && !this.#reentrant)) return true;
+    return this.group.guard?.mayBegin() === false || this.storage?.holdsCalls() === true;
   }
 
   /** Whether a call can start without waiting for others. */

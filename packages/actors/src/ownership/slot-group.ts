@@ -259,6 +259,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
       this.#onSettled(this.slots);
     });
     alarm.stop();
+    if (this.storage !== undefined && !this.isStopped) await this.storage.returned();
   }
 
   /** Must be called after something was passed to the machines of these slots. */
@@ -276,7 +277,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
       slot.settled();
       if (slot.states.alarms.packed !== undefined && !this.isStopped)
         this.storage ??= new TypeStorage(this.services, this.type, this.slots);
-      this.storage?.alarms.settled(slot);
+      this.storage?.settled(slot);
     }
   }
 }

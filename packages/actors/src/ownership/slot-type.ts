@@ -92,6 +92,8 @@ export interface SlotStorage extends StorageOptions {
   /** The key in the store for the name of an actor, and the inverse. */
   readonly keyOf: (name: string) => string;
   readonly nameOf: (key: string) => string;
+  /** This node has to cease being a candidate for slots, because it cannot use the store; or can be one again. */
+  readonly standAside?: (isAside: boolean) => void;
 }
 
 export interface SingleActor {

@@ -1,18 +1,20 @@
-import { Alarm, sleep, wallTime } from "@rollcall/core";
-import type { DueAlarm } from "@rollcall/core/store";
+import { Alarm, wallTime } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
-import { isActorError } from "../actor-error.js";
+import { type ActorError, isActorError } from "../actor-error.js";
 import type { Delivery } from "../calls/delivery.js";
 import type { AlarmsExplanation } from "../definition/actor-storage.js";
 import { inScope } from "../interception/output-scope.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { SlowHooks } from "../lifecycle/slow-hooks.js";
+import { AlarmListing } from "../storage/alarm-listing.js";
 import { AlarmTimers, HORIZON_MS, type Woken } from "../storage/alarm-timers.js";
 import type { SetAlarm } from "../storage/contents.js";
 import { type AlarmHook, LAST_RETRY_MS } from "../storage/instance-alarms.js";
 import type { NodeStorage } from "../storage/node-storage.js";
 import type { StoreQueue } from "../storage/store-queue.js";
 import type { StoredInstance } from "../storage/stored-instance.js";
+import { KeptElsewhere } from "../tenure/slot-hold.js";
+import type { Tenancy } from "../tenure/tenancy.js";
 import type { SlotAlarms } from "./slot-alarms.js";
 import type { SlotType } from "./slot-type.js";
 
@@ -20,7 +22,6 @@ import type { SlotType } from "./slot-type.js";
 const LIST_EVERY_MS = HORIZON_MS / 2;
 const LIST_SOON_MS = 100;
 const LIST_AGAIN_MS = 1_000;
-const PAGE = 1_000;
 /** A listing goes on only while fewer of its alarms wait in memory. */
 const MAX_LISTED = 20_000;
 /** Errors after which the same alarm can soon succeed. */
@@ -30,10 +31,17 @@ const SENDER = { id: "alarms" } as UniqueNode;
 
 export interface AlarmedSlot {
   readonly number: number;
+  readonly runs: boolean;
   readonly isOpen: boolean;
   readonly states: { readonly alarms: SlotAlarms };
   readonly calls: { resume(nodeId: string): void };
-  readonly residents: ReadonlyMap<string, { readonly stored: StoredInstance | undefined; passivate(): void }>;
+  readonly residents: ReadonlyMap<string, StoredResident>;
+}
+
+interface StoredResident {
+  readonly stored: StoredInstance | undefined;
+  passivate(): void;
+  halt(): void;
 }
 
 export interface TypeAlarmsContext {
@@ -42,6 +50,7 @@ export interface TypeAlarmsContext {
   readonly type: SlotType<never>;
   readonly slots: readonly AlarmedSlot[];
   readonly queue: StoreQueue | undefined;
+  readonly tenancy: Tenancy | undefined;
   readonly collection: string;
   /** The name of the actor for a key of the store. */
   readonly nameOf: (key: string) => string;
@@ -52,6 +61,8 @@ export class TypeAlarms {
   readonly #context: TypeAlarmsContext;
   readonly #timers: AlarmTimers;
   readonly #listing: Alarm;
+  /** Undefined without a store. */
+  readonly #stored: AlarmListing | undefined;
   readonly #stopping = new AbortController();
   readonly #open = new Set<number>();
   /** By actor, the alarms whose handlers have thrown. They outlive the instance, which may stop between two attempts. */
@@ -70,7 +81,19 @@ export class TypeAlarms {
     const quietMs = () => context.node.quietMs();
     this.#timers = new AlarmTimers({ clock, quietMs, wake: (name, done) => this.#wake(name, done) });
     this.#listing = new Alarm(clock, () => void this.#list());
-    const { services, type } = context;
+    const { collection, queue, services, tenancy, type } = context;
+    this.#stored =
+      queue &&
+      new AlarmListing({
+        clock,
+        queue,
+        collection,
+        shards: this.#open,
+        signal: this.#stopping.signal,
+        isPollDue: (askedAt) => tenancy?.isPollDue(askedAt) === true,
+        isFull: () => this.#timers.listed >= MAX_LISTED,
+        found: (key, at) => this.#listKey(key, at),
+      });
     const warn = (name: string, afterMs: number) =>
       services.node.logger.warn(
         { ...type.about(name), hook: "onAlarm", afterMs },
@@ -87,6 +110,7 @@ export class TypeAlarms {
     else if (!this.#open.has(number)) {
       this.#open.add(number);
       this.#hasNewSlots = true;
+      this.#stored?.expect();
       if (!this.#isListing) this.#listing.ringBy(this.#context.services.node.clock.now() + LIST_SOON_MS);
     }
   }
@@ -104,6 +128,11 @@ export class TypeAlarms {
   changed(instance: StoredInstance): void {
     if (this.#failing.has(instance.name)) this.#noteFailing(instance);
     this.#timers.set(instance.name, instance.nextAlarm);
+    for (const { at } of instance.contents.sealedAlarms) this.#stored?.expect(at);
+  }
+
+  doubt(): void {
+    this.#stored?.doubt();
   }
 
   explain(): AlarmsExplanation | undefined {
@@ -126,18 +155,18 @@ export class TypeAlarms {
   }
 
   async #list(): Promise<void> {
-    const { queue, services, slots } = this.#context;
+    const { services, slots } = this.#context;
     const { clock } = services.node;
     const until = Math.ceil(wallTime(clock)) + HORIZON_MS;
     let nextAt = clock.now() + LIST_EVERY_MS;
     this.#isListing = true;
     this.#hasNewSlots = false;
-    if (queue === undefined) {
+    if (this.#stored === undefined) {
       for (const number of this.#open)
         slots[number]?.states.alarms.due(until, (name, at) => this.#timers.list(name, at));
     } else {
       // The queue has logged and counted the error.
-      await this.#listStored(queue, until).catch(() => {
+      await this.#stored.list(until).catch(() => {
         nextAt = clock.now() + LIST_AGAIN_MS;
         this.#hasNewSlots = false;
       });
@@ -145,21 +174,6 @@ export class TypeAlarms {
     this.#isListing = false;
     if (this.#hasNewSlots) this.#listing.ringBy(clock.now() + LIST_SOON_MS);
     else if (this.#open.size > 0) this.#listing.ringBy(nextAt);
-  }
-
-  /** Goes through all alarms that are near, so that those that keep failing hide no others. */
-  async #listStored(queue: StoreQueue, until: number): Promise<void> {
-    const { collection, services } = this.#context;
-    const { signal } = this.#stopping;
-    let after: DueAlarm | undefined;
-    while (this.#open.size > 0 && !signal.aborted) {
-      const query = { collection, shards: [...this.#open], until, after, limit: PAGE };
-      const page = await queue.ask((store, request) => store.due(query, request));
-      for (const { at, key } of page) this.#listKey(key, at);
-      if (page.length < PAGE) return;
-      after = page.at(-1);
-      while (this.#timers.listed >= MAX_LISTED) await sleep(services.node.clock, LIST_SOON_MS, signal);
-    }
   }
 
   #listKey(key: string, at: number): void {
@@ -219,8 +233,13 @@ export class TypeAlarms {
         // The constructor has thrown, whose error otherwise only a caller gets.
         if (!hasThrown && code === undefined)
           services.node.logger.error({ ...type.about(name), err: error }, "cannot start an actor");
+        // The other cluster fires it. If not, a later listing has it again.
+        if (startFailure(error)?.cause instanceof KeptElsewhere) {
+          this.#stored?.expect();
+          return done({ next: undefined });
+        }
         if (hasThrown || code !== "ACTOR_STOPPED" || (error as Error).cause !== undefined) this.#failed++;
-        const isPassing = PASSING.has(startFailure(error) ?? "");
+        const isPassing = PASSING.has(startFailure(error)?.code ?? "");
         if (hasThrown && instance?.failure === undefined) done({ next: instance?.nextAlarm });
         else done({ retryWithinMs: isPassing ? LIST_AGAIN_MS * 2 : LAST_RETRY_MS });
       },
@@ -228,8 +247,8 @@ export class TypeAlarms {
   }
 }
 
-/** The code of an error, or that of the failed start which it reports. */
-function startFailure(error: unknown): string | undefined {
+/** An error of the runtime, or that of the failed start which it reports. */
+function startFailure(error: unknown): ActorError | undefined {
   if (!isActorError(error)) return undefined;
-  return error.code === "ACTOR_STOPPED" && error.cause !== undefined ? startFailure(error.cause) : error.code;
+  return error.code === "ACTOR_STOPPED" && error.cause !== undefined ? startFailure(error.cause) : error;
 }

@@ -1,5 +1,5 @@
-import { type Clock, describeThrown, detached, sleep } from "@rollcall/core";
-import type { RecordId, StoredRecord } from "@rollcall/core/store";
+import { type Clock, describeThrown, detached } from "@rollcall/core";
+import type { RecordId } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
 import type { WireContext } from "../definition/wire-types.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
@@ -7,7 +7,10 @@ import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { AlarmHook } from "../storage/instance-alarms.js";
 import { NodeStorage } from "../storage/node-storage.js";
 import type { StoreQueue } from "../storage/store-queue.js";
-import { StoredInstance, type StoredType } from "../storage/stored-instance.js";
+import { type Loaded, StoredInstance, type StoredType } from "../storage/stored-instance.js";
+import type { Tenant } from "../tenure/slot-hold.js";
+import type { Tenancy } from "../tenure/tenancy.js";
+import type { Term } from "../tenure/term.js";
 import type { SlotType } from "./slot-type.js";
 import { type AlarmedSlot, TypeAlarms } from "./type-alarms.js";
 
@@ -15,9 +18,9 @@ import { type AlarmedSlot, TypeAlarms } from "./type-alarms.js";
 const MAX_STORAGE_BYTES = 1024 * 1024;
 
 /** The storages of the actors of one type on one node. Exists if the type has a store, and from its first alarm on. */
-export class TypeStorage implements StoredType {
+export class TypeStorage implements StoredType, Tenant {
+  readonly name: string;
   readonly services: ActorServices;
-  readonly node: NodeStorage;
   readonly queue: StoreQueue | undefined;
   readonly clock: Clock;
   readonly wire: WireContext;
@@ -30,13 +33,18 @@ export class TypeStorage implements StoredType {
   readonly #type: SlotType<never>;
   readonly #slots: readonly AlarmedSlot[];
   readonly #collection: string;
+  readonly #tenancy: Tenancy | undefined;
 
   constructor(services: ActorServices, type: SlotType<never>, slots: readonly AlarmedSlot[]) {
     const { maxStorageBytes = MAX_STORAGE_BYTES, migrations = [], store } = type.storage ?? {};
     const { self, settings } = services.node;
     this.services = services;
-    this.node = NodeStorage.of(services);
-    this.queue = store && this.node.queueOf(store);
+    const node = NodeStorage.of(services);
+    const { queue, tenancy } = (store && node.use(store)) ?? {};
+    this.name = `${type.single === undefined ? "" : "singleton/"}${type.name}`;
+    this.queue = queue;
+    this.#tenancy = tenancy;
+    tenancy?.tenants.add(this);
     this.clock = services.node.clock;
     this.wire = services.wire;
     this.maxDepth = settings.maxDepth;
@@ -44,10 +52,10 @@ export class TypeStorage implements StoredType {
     this.migrations = [...migrations];
     this.#type = type;
     this.#slots = slots;
-    this.#collection = `${self.system}/${type.single === undefined ? "" : "singleton/"}${type.name}`;
+    this.#collection = `${self.system}/${this.name}`;
     const nameOf = (key: string) => type.storage?.nameOf(fromStoredKey(key)) as string;
-    const context = { services, type, slots, nameOf, node: this.node, queue: this.queue, collection: this.#collection };
-    this.alarms = new TypeAlarms(context);
+    const collection = this.#collection;
+    this.alarms = new TypeAlarms({ services, type, slots, nameOf, node, queue, tenancy, collection });
   }
 
   /** Claims the record of an instance that starts, and migrates it. @throws ActorError `STORE_UNAVAILABLE` or `UNDECODABLE` */
@@ -55,12 +63,13 @@ export class TypeStorage implements StoredType {
     const { name } = cell;
     const shard = this.#type.slotOf(name);
     const id = { collection: this.#collection, key: toStoredKey(this.#type.storage?.keyOf(name) ?? name) };
-    const record = await this.#claim(name, id);
+    const record = await this.#claim(name, id, shard);
     let instance: StoredInstance;
     try {
-      instance = new StoredInstance(this, cell, actor, id, shard, record);
+      instance = new StoredInstance(this, cell, actor, record);
       await instance.migrate();
     } catch (cause) {
+      this.ended(record);
       if (this.queue !== undefined) this.queue.refusals.unreadable++;
       const what = `the state of ${JSON.stringify(id.key)} in ${id.collection} of ${this.queue?.name}`;
       this.problem = `${what} cannot be read or migrated, and stays unchanged: ${describeThrown(cause)}`;
@@ -90,29 +99,78 @@ export class TypeStorage implements StoredType {
   }
 
   drop({ cell, name, shard }: StoredInstance): void {
+    // Its last commit may have stored an alarm.
+    this.alarms.doubt();
     this.#slots[shard]?.residents.get(name)?.passivate();
     // Also if it was to handle the calls that wait before it stops.
     detached(() => void cell.stop());
   }
 
+  ended({ shard }: Pick<Loaded, "shard">): void {
+    this.#tenancy?.holds.leave(this, shard);
+  }
+
+  /** Must be called when a slot may have started or stopped. */
+  settled(slot: AlarmedSlot): void {
+    this.alarms.settled(slot);
+    if (!slot.runs) this.#tenancy?.holds.release(this, slot.number);
+  }
+
+  /** Resolves when the next owners of the slots that have stopped need not wait for this node. */
+  async returned(): Promise<void> {
+    await this.#tenancy?.returned();
+  }
+
+  lost(slot: number): void {
+    for (const { stored } of this.#residentsOf(slot)) stored?.notOwned();
+  }
+
+  vacate(slot: number, isUrgent: boolean): void {
+    for (const resident of this.#residentsOf(slot)) {
+      if (isUrgent) resident.halt();
+      else resident.passivate();
+    }
+  }
+
+  standAside(isAside: boolean): void {
+    this.#type.storage?.standAside?.(isAside);
+    // Their streams would delay the move.
+    if (isAside) for (const { number } of this.#slots) this.lost(number);
+  }
+
   stop(): void {
     this.alarms.stop();
+    this.#tenancy?.remove(this);
     if (this.queue === undefined) return;
     for (const { residents } of this.#slots) for (const { stored } of residents.values()) stored?.end();
   }
 
-  async #claim(name: string, id: RecordId): Promise<StoredRecord> {
-    if (this.queue === undefined) {
-      return { version: 0, state: null, alarms: this.#slots[this.#type.slotOf(name)]?.states.alarms.of(name) ?? [] };
+  #residentsOf(slot: number) {
+    return [...(this.#slots[slot]?.residents.values() ?? [])];
+  }
+
+  async #claim(name: string, id: RecordId, shard: number): Promise<Loaded> {
+    const { queue } = this;
+    const holds = this.#tenancy?.holds;
+    if (queue === undefined || holds === undefined) {
+      const alarms = this.#slots[shard]?.states.alarms.of(name) ?? [];
+      return { id, shard, version: 0, state: null, alarms, term: undefined };
     }
-    // A node that was downed while it stood still would take the record from its new owner.
     const { self, standing } = this.services.node;
-    const quietMs = this.node.quietMs();
-    if (quietMs > 0) await sleep(this.clock, quietMs, this.queue.stopped);
+    let term: Term | undefined;
     try {
       if (standing(self.id) !== "member") throw new Error(`${self} is down, and another node owns it`);
-      return await this.queue.claim(id);
+      for (;;) {
+        term = await holds.enter(this, shard);
+        // A claim without tenure would fence the owner, and so would a hook that writes.
+        const record = (await term.settled()) ? await queue.claim(id) : undefined;
+        if (record !== undefined && (await term.settled())) return { ...record, id, shard, term };
+        if (!term.isOver || queue.stopped.aborted) throw new Error(queue.problem ?? `${queue.name} does not respond`);
+        holds.leave(this, shard);
+        term = undefined;
+      }
     } catch (cause) {
+      if (term !== undefined) holds.leave(this, shard);
       this.problem = `the state cannot be loaded: ${describeThrown(cause).replace(/\.$/, "")}`;
       throw new Refusal("STORE_UNAVAILABLE", `${name} cannot start: ${this.problem}.`, { actor: name, cause });
     }

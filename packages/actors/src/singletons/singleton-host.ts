@@ -3,6 +3,7 @@ import { compareNodes, type UniqueNode } from "@rollcall/membership";
 import type { ActorClass } from "../definition/actor-class.js";
 import { methodTable } from "../definition/distributed-methods.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import { Candidacy } from "../ownership/candidacy.js";
 import { whyGuarded } from "../ownership/guard.js";
 import type { Ownership } from "../ownership/ownership.js";
 import type { Slot } from "../ownership/slot.js";
@@ -25,13 +26,12 @@ export class SingletonHost {
   readonly group: SlotGroup;
   /** The node that should run the instance. */
   chosen: UniqueNode | undefined;
-  /** This node is no candidate any more. */
-  readonly withdraw: () => void;
   readonly #name: string;
   readonly #allocation: SingletonAllocation;
   readonly #context: SingletonHostContext;
   /** Ends the registration of the instance. */
   #unregister: (() => void) | undefined;
+  readonly #candidacy: Candidacy;
   /** Why the allocation failed. */
   #problem: string | undefined;
 
@@ -57,7 +57,14 @@ export class SingletonHost {
       spawn,
       hookTimeoutMs,
       waitForStreamsMs,
-      storage: { store, maxStorageBytes, migrations, keyOf: () => name, nameOf: () => instanceName(name) },
+      storage: {
+        store,
+        maxStorageBytes,
+        migrations,
+        keyOf: () => name,
+        nameOf: () => instanceName(name),
+        standAside: (isAside) => this.standAside(isAside),
+      },
       argsOf: () => args,
       slotOf: () => 0,
       about: () => ({ singleton: name }),
@@ -69,7 +76,17 @@ export class SingletonHost {
         onServing: (isServing) => this.#register(isServing, shape.key),
       },
     });
-    this.withdraw = context.receptionist.registerName(hostsKey(name), instanceName(name), shape.key);
+    const register = () => context.receptionist.registerName(hostsKey(name), instanceName(name), shape.key);
+    this.#candidacy = new Candidacy(register);
+  }
+
+  /** This node is no candidate any more. */
+  withdraw(): void {
+    this.#candidacy.withdraw();
+  }
+
+  standAside(isAside: boolean): void {
+    this.#candidacy.standAside(isAside);
   }
 
   get slot(): Slot {

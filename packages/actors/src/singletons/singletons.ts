@@ -1,4 +1,5 @@
 import { checkValues } from "@rollcall/core";
+import type { Store } from "@rollcall/core/store";
 import { compareNodes, supports } from "@rollcall/membership";
 import { ActorError } from "../actor-error.js";
 import type { ActorClass } from "../definition/actor-class.js";
@@ -11,6 +12,8 @@ import { MovingCalls, MovingTarget } from "../ownership/moving-calls.js";
 import { Ownership } from "../ownership/ownership.js";
 import { LIMIT_RULES, STORAGE_RULES } from "../ownership/slot-type.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
+import { NodeStorage } from "../storage/node-storage.js";
+import { LoneTenant, type LoneTenantContext } from "../tenure/lone-tenant.js";
 import type { SingletonExplanation, SingletonSpec } from "./singleton-api.js";
 import { SingletonHost } from "./singleton-host.js";
 import { fromWire, hostsKey, instanceKey, instanceName, toWire } from "./singleton-message.js";
@@ -159,6 +162,12 @@ export class NodeSingletons {
     const note = this.#notes.get(name);
     this.#find(name).onNote = listener;
     if (note !== undefined) listener(note);
+  }
+
+  /** For a hosted singleton that keeps a record in a store by itself: its slot there, which has to be closed. */
+  tenant(singleton: string, store: Store, context: Omit<LoneTenantContext, "standAside">): LoneTenant {
+    const standAside = (isAside: boolean) => this.#known.get(singleton)?.host?.standAside(isAside);
+    return new LoneTenant(NodeStorage.of(this.#runtime).use(store).tenancy, { ...context, standAside });
   }
 
   /** Whether another node hosts the singleton, as far as this node knows. */

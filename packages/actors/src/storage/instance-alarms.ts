@@ -18,7 +18,7 @@ export interface AlarmHook {
   onAlarm?(name: string): unknown;
 }
 
-export type Writable = Pick<OutputGate, "contents" | "failure" | "flush" | "write">;
+export type Writable = Pick<OutputGate, "contents" | "failure" | "confirm" | "write">;
 
 /** The alarm whose handler runs. */
 interface Firing {

@@ -3,6 +3,8 @@ import type { Store } from "@rollcall/core/store";
 import type { ClusterChange } from "@rollcall/membership";
 import type { AlarmsExplanation, StorageExplanation } from "../definition/actor-storage.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import { Tenancy } from "../tenure/tenancy.js";
+import { Witnesses } from "../tenure/witnesses.js";
 import { StoreQueue } from "./store-queue.js";
 
 /** How often the node checks whether its process has stood still, and for how long that counts. In milliseconds. */
@@ -12,24 +14,31 @@ const PAUSE_MS = 2_000;
 const QUIET_MS = 1_000;
 /** A process that stands still again and again is quiet only this often, so that its alarms fire. In milliseconds. */
 const QUIET_EVERY_MS = 10_000;
-/** A downed member that was only paused may load states until about this long afterwards, in milliseconds. */
-const THAW_MS = 30_000;
 
 const known = new WeakMap<ActorServices, NodeStorage>();
 
-/** The stores of one node, and the events after which another node may have loaded the states of its actors. */
+/** One store, as one node uses it. */
+export interface StoreUse {
+  readonly queue: StoreQueue;
+  readonly tenancy: Tenancy;
+}
+
+/** The alarms of one type. */
+export interface NodeAlarms {
+  explain(): AlarmsExplanation | undefined;
+  /** A member is down without having left. Its last commits may still arrive, or it may go on behind a partition. */
+  doubt(): void;
+}
+
+/** The stores of one node. */
 export class NodeStorage {
-  /** Counts those events. An instance that has not been confirmed since the last one is, before its next call. */
-  doubts = 0;
-  /** The types with alarms. */
-  readonly alarms = new Set<{ explain(): AlarmsExplanation | undefined }>();
+  readonly alarms = new Set<NodeAlarms>();
   readonly #services: ActorServices;
-  readonly #queues = new Map<Store, StoreQueue>();
+  readonly #uses = new Map<Store, StoreUse>();
+  readonly #witnesses: Witnesses;
   readonly #tick: Alarm;
-  readonly #thaw: Alarm;
   #tickedAt: number;
   #quietSince = -Infinity;
-  #hasDowned = false;
 
   static of(services: ActorServices): NodeStorage {
     if (!known.has(services)) known.set(services, new NodeStorage(services));
@@ -40,7 +49,7 @@ export class NodeStorage {
     const storage = known.get(services);
     if (storage === undefined) return undefined;
     return {
-      stores: [...storage.#queues.values()].map((queue) => queue.explain()),
+      stores: [...storage.#uses.values()].map(({ queue, tenancy }) => ({ ...queue.explain(), ...tenancy.explain() })),
       alarms: [...storage.alarms].flatMap((alarms) => alarms.explain() ?? []),
     };
   }
@@ -49,7 +58,7 @@ export class NodeStorage {
     const { clock } = services.node;
     this.#services = services;
     this.#tickedAt = clock.now();
-    this.#thaw = new Alarm(clock, () => this.doubts++);
+    this.#witnesses = new Witnesses(services, () => Array.from(this.#uses.values(), ({ tenancy }) => tenancy));
     this.#tick = new Alarm(clock, (now) => {
       this.quietMs();
       this.#tick.ringAt(now + TICK_MS);
@@ -58,37 +67,37 @@ export class NodeStorage {
     services.onChange((change) => this.#changed(change));
     services.onStop(() => {
       this.#tick.stop();
-      this.#thaw.stop();
-      for (const queue of this.#queues.values()) queue.stop();
+      for (const { queue, tenancy } of this.#uses.values()) {
+        queue.stop();
+        tenancy.stop();
+      }
     });
   }
 
-  queueOf(store: Store): StoreQueue {
-    if (!this.#queues.has(store)) this.#queues.set(store, new StoreQueue(store, this.#services.node));
-    return this.#queues.get(store) as StoreQueue;
+  use(store: Store): StoreUse {
+    const { node } = this.#services;
+    if (!this.#uses.has(store)) {
+      const queue = new StoreQueue(store, node);
+      this.#uses.set(store, { queue, tenancy: new Tenancy(node, queue, this.#uses.size, this.#witnesses) });
+    }
+    return this.#uses.get(store) as StoreUse;
   }
 
   /** How long the node should begin no work of its own, because it has just woken from a pause. */
   quietMs(): number {
     const now = this.#services.node.clock.now();
-    if (now - this.#tickedAt > TICK_MS + PAUSE_MS) {
-      this.doubts++;
-      if (now >= this.#quietSince + QUIET_EVERY_MS) this.#quietSince = now;
-    }
+    if (now - this.#tickedAt > TICK_MS + PAUSE_MS && now >= this.#quietSince + QUIET_EVERY_MS) this.#quietSince = now;
     this.#tickedAt = now;
     return Math.max(0, this.#quietSince + QUIET_MS - now);
   }
 
   #changed(change: ClusterChange): void {
-    if (change.kind !== "membership") return;
-    const { from, member, to } = change;
-    // A node that leaves by itself has ended its work. Any other one may go on, behind a broken network.
-    if (to === "down" && (from !== "leaving" || member.reachability === "unreachable")) {
-      this.#hasDowned = true;
-      this.doubts++;
-      this.#thaw.ringAt(this.#services.node.clock.now() + THAW_MS);
+    if (change.kind === "leadership") return;
+    const { node, reachability } = change.member;
+    if (change.kind === "reachability") {
+      if (reachability === "unreachable") for (const { tenancy } of this.#uses.values()) tenancy.watch(node.id);
+    } else if (change.to === "down" && !this.#services.node.hasLeft(node.id)) {
+      for (const alarms of this.alarms) alarms.doubt();
     }
-    // The other side of a partition has come back, or two clusters merge.
-    if (from === undefined && (this.#hasDowned || to === "up")) this.doubts++;
   }
 }

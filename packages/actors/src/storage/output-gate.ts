@@ -3,6 +3,7 @@ import { Refusal } from "../actor-error.js";
 import type { CallEnd } from "../calls/delivery.js";
 import { CallerContext } from "../interception/call-context.js";
 import { inScope, type OutputScope, outputScope } from "../interception/output-scope.js";
+import type { Term, TermWaiter } from "../tenure/term.js";
 import { snapshot } from "../values/snapshot.js";
 import type { Contents } from "./contents.js";
 import type { StoreQueue, Writer } from "./store-queue.js";
@@ -78,13 +79,18 @@ export class Turn implements CallEnd, Output, OutputScope {
   }
 }
 
-/** Commits the writes of one instance, and holds all that leaves it until they are durable, in order. */
-export abstract class OutputGate implements Writer {
+/**
+ * Commits the writes of one instance. Holds all that leaves it, in order, until they are durable and the tenure of the
+ * node shows that no other instance can have loaded the record.
+ */
+export abstract class OutputGate implements TermWaiter, Writer {
   abstract readonly name: string;
   /** Undefined without a store. Then a write counts as durable as soon as it is sealed. */
   abstract readonly queue: StoreQueue | undefined;
   /** Saves calls that only read a look at the contents, which are rarely in the processor's cache. */
   #isKnownOpen = false;
+  /** Undefined without a store. */
+  readonly term: Term | undefined;
   readonly id: RecordId;
   readonly shard: number;
   readonly contents: Contents;
@@ -103,8 +109,11 @@ export abstract class OutputGate implements Writer {
   /** What waits for the next write, and for the one in flight. */
   #next: Output[] = [];
   #inFlight: { readonly outputs: Output[]; readonly hasAlarms: boolean } | undefined;
+  /** What waits only for the term. */
+  #durable: Output[] | undefined;
 
-  constructor(id: RecordId, shard: number, contents: Contents, version: number) {
+  constructor(id: RecordId, shard: number, contents: Contents, version: number, term: Term | undefined) {
+    this.term = term;
     this.id = id;
     this.shard = shard;
     this.contents = contents;
@@ -128,15 +137,16 @@ export abstract class OutputGate implements Writer {
 
   /** Number of outputs that wait. */
   get waiting(): number {
-    return this.#next.length + (this.#inFlight?.outputs.length ?? 0);
+    return this.#next.length + (this.#inFlight?.outputs.length ?? 0) + (this.#durable?.length ?? 0);
   }
 
-  /** Whether all that the actor has written is durable, and nothing waits. */
+  /** Whether all that the actor has written is durable, nothing waits, and its state is the current one. */
   isOpen(): boolean {
-    if (this.#isKnownOpen || this.#isClosed) return this.#isKnownOpen;
-    const isClean = !this.#isDirty && this.#inFlight === undefined && !this.contents.hasDraft();
-    this.#isKnownOpen = isClean && this.#next.length === 0;
-    return this.#isKnownOpen;
+    if (!this.#isKnownOpen) {
+      const isClean = !this.#isClosed && !this.#isDirty && this.#inFlight === undefined && !this.contents.hasDraft();
+      this.#isKnownOpen = isClean && this.#next.length === 0 && this.#durable === undefined;
+    }
+    return this.#isKnownOpen && this.term?.isTrusted() !== false;
   }
 
   /** Changes the contents. Outside a call or a hook, nothing would seal the change later. @throws the {@link failure} */
@@ -163,7 +173,7 @@ export abstract class OutputGate implements Writer {
     const undone = this.#next.filter(({ isDrafted }) => isDrafted);
     this.#next = this.#next.filter(({ isDrafted }) => !isDrafted);
     const why = `${this.name} has thrown an error, so its writes were undone and what followed them was not sent.`;
-    this.#settle(undone, new Refusal("NOT_CONFIRMED", why));
+    this.#refuse(undone, new Refusal("NOT_CONFIRMED", why));
   }
 
   /** @param turn the call that goes on. Its draft is sealed late, so that its writes up to the next `await` stay together */
@@ -179,13 +189,21 @@ export abstract class OutputGate implements Writer {
       this.#isDraftAwaited ||= output.isDrafted;
       const needsNext = output.isDrafted || this.#isDirty || this.#next.length > 0;
       if (needsNext) queue.write(this);
-      (needsNext ? this.#next : this.#inFlight?.outputs)?.push(output);
+      const outputs = needsNext ? this.#next : this.#inFlight?.outputs;
+      if (outputs === undefined) this.#release([output]);
+      else outputs.push(output);
     }
   }
 
   /** Resolves when the writes so far are durable. */
   flush(): Promise<void> {
     return new Promise((release, refuse) => this.hold({ release, refuse }, this.#current()));
+  }
+
+  /** Like {@link flush}, but the store confirms the record also if nothing was written. */
+  confirm(): Promise<void> {
+    if (!this.contents.hasDraft()) this.verify();
+    return this.flush();
   }
 
   /** Runs a hook like a call. */
@@ -238,7 +256,7 @@ export abstract class OutputGate implements Writer {
     }
     // A new list for each write would live long enough to burden the garbage collector.
     const outputs = this.#next.splice(0);
-    if (!this.#isDirty) return void this.#settle(outputs);
+    if (!this.#isDirty) return void this.#release(outputs);
     this.#isDirty = false;
     const { alarms, state } = this.contents.takeChanges();
     const { id, shard } = this;
@@ -259,17 +277,40 @@ export abstract class OutputGate implements Writer {
     if (written === undefined) return;
     this.#version++;
     if (written.hasAlarms) this.alarmsChanged();
-    // What an output causes at once, such as a listener's message, joins the list and keeps the order.
-    while (written.outputs.length > 0) this.#settle(written.outputs.splice(0));
     this.#inFlight = undefined;
+    this.#release(written.outputs);
     if (this.#isDirty || this.#next.length > 0) this.queue?.write(this);
   }
 
+  termChanged(): void {
+    const { term } = this;
+    const outputs = this.#durable;
+    if (outputs === undefined) return;
+    // What an output causes at once, such as a listener's message, joins the list and keeps the order.
+    while (outputs.length > 0 && term?.isTrusted() !== false) {
+      for (const output of outputs.splice(0)) {
+        (this.queue as StoreQueue).waiting--;
+        output.release();
+      }
+    }
+    if (outputs.length === 0) this.#durable = undefined;
+    else if (term?.isOverdue === false) term.wait(this);
+    else this.notOwned();
+  }
+
+  /** Another instance may have loaded the record. */
+  notOwned(): void {
+    const why = `its node has not renewed its tenure in ${this.queue?.name}, so its state may be out of date`;
+    this.#fail(`What ${this.name} has done was not confirmed: ${why}.`);
+  }
+
   notWritten(why: string): void {
-    if (this.hasEnded) return;
-    const { name } = this;
-    const message = `The writes of ${name} were not confirmed; ${why.replace(/\.$/, "")}.`;
-    this.#failure = new Refusal("NOT_CONFIRMED", message, { actor: name });
+    this.#fail(`The writes of ${this.name} were not confirmed; ${why.replace(/\.$/, "")}.`);
+  }
+
+  #fail(message: string): void {
+    if (this.hasEnded || this.#isDropped) return;
+    this.#failure = new Refusal("NOT_CONFIRMED", message, { actor: this.name });
     this.#close();
     this.#isDropped = true;
     this.drop();
@@ -290,20 +331,29 @@ export abstract class OutputGate implements Writer {
     else if (this.contents.takeChanges().alarms.length > 0) this.alarmsChanged();
   }
 
+  #release(outputs: Output[]): void {
+    if (this.#durable !== undefined) for (const output of outputs) this.#durable.push(output);
+    else if (outputs.length > 0) {
+      this.#durable = outputs;
+      this.#isKnownOpen = false;
+      this.termChanged();
+    }
+  }
+
   #close(): void {
-    const outputs = [...(this.#inFlight?.outputs.splice(0) ?? []), ...this.#next.splice(0)];
+    const outputs = [this.#durable, this.#inFlight?.outputs, this.#next].flatMap((list) => list?.splice(0) ?? []);
+    this.#durable = undefined;
     this.#isClosed = true;
     this.#isKnownOpen = false;
     this.#inFlight = undefined;
     this.#isDirty = this.#isDraftAwaited = false;
-    if (outputs.length > 0) this.#settle(outputs, this.failure);
+    if (outputs.length > 0) this.#refuse(outputs, this.failure);
   }
 
-  #settle(outputs: readonly Output[], failure?: Refusal): void {
+  #refuse(outputs: readonly Output[], failure: Refusal | undefined): void {
     for (const output of outputs) {
       (this.queue as StoreQueue).waiting--;
-      if (failure === undefined) output.release();
-      else output.refuse(failure);
+      output.refuse(failure);
     }
   }
 }

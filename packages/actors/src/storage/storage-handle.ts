@@ -92,7 +92,7 @@ export class StorageHandle implements ActorStorage {
   }
 
   flush(): Promise<void> {
-    const flushed = this.#gate.flush();
+    const flushed = this.#gate.confirm();
     // The caller of the actor gets the error, too. A flush that the actor does not await must not end the process.
     flushed.catch(() => {});
     return flushed;

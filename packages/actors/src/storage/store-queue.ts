@@ -9,6 +9,7 @@ import {
 } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { StoreExplanation } from "../definition/actor-storage.js";
+import type { StoreRequests } from "../tenure/tenure-records.js";
 import { isTimeout, judge, nameOf, takeAfter, type Verdict } from "./failed-requests.js";
 
 /** Limits of one request. A single state can be larger. */
@@ -44,7 +45,7 @@ interface Claim extends PromiseWithResolvers<StoredRecord> {
  * The requests of one node to one store. One claim and one or two commits are in flight; the next ones take what has
  * gathered meanwhile. So there is no timer to tune: a lone write waits for nothing, and many writes share a commit.
  */
-export class StoreQueue {
+export class StoreQueue implements StoreRequests {
   /** Number of responses and messages that wait for a commit. */
   waiting = 0;
   /** The error of the last request, until one succeeds. */
@@ -78,6 +79,7 @@ export class StoreQueue {
             commit: (writes, request) => store.commit(writes, request),
             due: (query, request) => store.due(query, request),
             keys: (query, request) => store.keys(query, request),
+            peek: store.peek?.bind(store),
           });
   }
 

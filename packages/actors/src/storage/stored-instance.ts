@@ -5,11 +5,11 @@ import type { CallEnd, CellStorage } from "../calls/delivery.js";
 import type { ActorStorage } from "../definition/actor-storage.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import type { Term } from "../tenure/term.js";
 import { snapshot } from "../values/snapshot.js";
 import type { Waking } from "./alarm-timers.js";
 import { Contents } from "./contents.js";
 import { type AlarmHook, InstanceAlarms } from "./instance-alarms.js";
-import type { NodeStorage } from "./node-storage.js";
 import { OutputGate, Turn } from "./output-gate.js";
 import { StorageHandle, type StorageRules } from "./storage-handle.js";
 import type { StoreQueue } from "./store-queue.js";
@@ -20,28 +20,33 @@ const MAX_WAITING = 100_000;
 /** What the instances of one type share. */
 export interface StoredType extends StorageRules {
   readonly services: ActorServices;
-  readonly node: NodeStorage;
   readonly migrations: readonly ((storage: ActorStorage) => unknown)[];
   alarmsChanged(instance: StoredInstance): void;
   /** Stops the instance after its current call, without a state for the next one. */
   drop(instance: StoredInstance): void;
+  /** The instance sends nothing any more. */
+  ended(instance: StoredInstance): void;
+}
+
+/** A record as its instance has loaded it, and the term under which that happened. */
+export interface Loaded extends StoredRecord {
+  readonly id: RecordId;
+  readonly shard: number;
+  readonly term: Term | undefined;
 }
 
 /** The storage of one running singleton or entity, as its cell, its hooks and its alarms use it. */
 export class StoredInstance extends OutputGate implements CellStorage {
   readonly #type: StoredType;
-  /** `NodeStorage.doubts` when the store last confirmed this instance. */
-  #doubts: number;
   readonly handle: ActorStorage;
   readonly alarms: InstanceAlarms;
   readonly cell: ActorCell;
 
   /** @throws Error if the state cannot be read */
-  constructor(type: StoredType, cell: ActorCell, actor: AlarmHook, id: RecordId, shard: number, record: StoredRecord) {
-    super(id, shard, new Contents(record, type.migrations.length), record.version);
+  constructor(type: StoredType, cell: ActorCell, actor: AlarmHook, record: Loaded) {
+    super(record.id, record.shard, new Contents(record, type.migrations.length), record.version, record.term);
     this.cell = cell;
     this.#type = type;
-    this.#doubts = type.node.doubts;
     this.alarms = new InstanceAlarms(this, type.clock);
     this.handle = new StorageHandle(this, this.alarms, type, cell.name, typeof actor.onAlarm === "function");
   }
@@ -64,7 +69,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
     const pending = this.#type.migrations.slice(contents.migrations);
     if (pending.length === 0) return;
     // A gate without a store, so that nothing of an unfinished migration can be committed.
-    const drafting = { contents, failure: undefined, write: (change: () => void) => change(), flush: async () => {} };
+    const drafting = { contents, failure: undefined, write: (change: () => void) => change(), confirm: async () => {} };
     const alarms = new InstanceAlarms(drafting, this.#type.clock);
     // A migration does not run again, so a new time that waited in memory for a due alarm could be lost.
     alarms.isStarting = false;
@@ -75,18 +80,27 @@ export class StoredInstance extends OutputGate implements CellStorage {
     this.write(() => {});
   }
 
-  arrives(): void {
-    const { doubts } = this.#type.node;
-    if (this.#doubts === doubts || this.queue === undefined) return;
-    this.#doubts = doubts;
-    this.verify();
-    // Calls wait in the mailbox meanwhile, so the next instance can handle them if this one is out of date.
-    const invoke = () => this.flush();
-    this.cell.notify({ method: "a check of its state", isPersonal: true, bytes: 0, invoke, succeed() {}, fail() {} });
+  holdsCalls(): boolean {
+    const { term } = this;
+    if (term === undefined || term.isTrusted() || term.isOverdue) return false;
+    term.wait(this);
+    return true;
+  }
+
+  override termChanged(): void {
+    super.termChanged();
+    this.cell.release();
+  }
+
+  override end(): void {
+    if (this.hasEnded) return;
+    super.end();
+    this.#type.ended(this);
   }
 
   begin(end: CallEnd): Turn | null {
-    const { queue } = this;
+    const { queue, term } = this;
+    if (term?.isOverdue === true && !term.isTrusted()) return this.#refuseUnowned(end, term);
     const { mailboxSize } = this.#type.services.node.settings;
     if (queue === undefined || queue.waiting < Math.min(mailboxSize, MAX_WAITING)) return new Turn(this, end);
     if (queue.waiting < MAX_WAITING && this.waiting < mailboxSize) return new Turn(this, end);
@@ -111,5 +125,13 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   protected drop(): void {
     this.#type.drop(this);
+  }
+
+  #refuseUnowned(end: CallEnd, term: Term): null {
+    const { name, queue } = this;
+    const why = `its node cannot renew its tenure in ${queue?.name}: ${queue?.problem ?? "the store does not respond"}`;
+    end.fail(new Refusal("STORE_UNAVAILABLE", `${name} handles no calls, because ${why}`, { actor: name }));
+    if (term.isOver) this.notOwned();
+    return null;
   }
 }

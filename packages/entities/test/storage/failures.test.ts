@@ -121,21 +121,6 @@ describe("an entity with a store", () => {
     expect(await world.outcome(first.boxes.get("a").add(0))).toBe(10);
     expect(world.stored("a")).toEqual({ count: 10 });
   });
-
-  it("loses no write of either side of a partition, and reads none that is out of date afterwards", async () => {
-    await using world = new StoredWorld();
-    const nodes = [await world.add(), await world.add()];
-    const [left, right] = nodes.map(({ boxes }) => boxes.get("a"));
-    world.network.partition(...nodes.map(({ system }) => [system.cluster.self.host]));
-    await world.clock.advance(60_000);
-    const outcomes: unknown[] = [];
-    for (const box of [left, right, left, left, right, right]) outcomes.push(await world.outcome(box!.add()));
-    expect(outcomes).toEqual([1, 2, "NOT_CONFIRMED", 3, "NOT_CONFIRMED", 4]);
-    world.kill(nodes[1]!.system);
-    world.network.heal();
-    await world.join([await world.start()], nodes[0]!.system);
-    expect(await world.outcome(left!.add(0))).toBe(4);
-  });
 });
 
 describe("a state that cannot be read (orleans 713)", () => {
@@ -336,10 +321,11 @@ describe("a store that is away", () => {
     ["hangs", () => new Promise(() => {}), "commit took longer than 4000 ms"],
     ["throws", () => JSON.parse("{"), "JSON"],
     ["returns nothing", async () => {}, 'commit has to return an array of one "ok" or "fenced" for each write'],
-  ])("a store of the program whose commit %s confirms nothing", async (_, commit, why) => {
+  ])("a store of the program whose commit %s confirms nothing", async (_, broken, why) => {
     await using world = new StoredWorld();
-    const { claim, due, keys } = world.store.connect();
-    const { boxes } = await world.add({ store: { name: "mine", claim, commit, due, keys } as Store });
+    const { claim, commit: works, due, keys } = world.store.connect();
+    const commit: Store["commit"] = (writes) => (writes[0]?.key === "a" ? (broken() as never) : works(writes));
+    const { boxes } = await world.add({ store: { name: "mine", claim, commit, due, keys } });
     await expect(world.clock.settle(boxes.get("a").add())).rejects.toMatchObject({
       code: "NOT_CONFIRMED",
       message: expect.stringContaining(why),

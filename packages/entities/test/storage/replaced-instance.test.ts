@@ -16,19 +16,16 @@ const DELETIONS: Write[] = [
   ["deleteAlarm", (storage) => storage.deleteAlarm("charge")],
 ];
 
-function grant(storage: ActorStorage, token = "first", at = LATER): void {
-  storage.set("token", token);
-  storage.setAlarm("charge", at);
+function grant(storage: ActorStorage): void {
+  storage.set("token", "first");
+  storage.setAlarm("charge", LATER);
 }
 
 const contentOf = (storage: ActorStorage) => [storage.get("token"), storage.getAlarm("charge")];
 
-/** The same key on both sides of a partition. */
-async function twoSides(world: StoredWorld) {
-  const [left, right] = [await world.add(), await world.add()];
-  world.network.partition([left.system.cluster.self.host], [right.system.cluster.self.host]);
-  await world.clock.advance(60_000);
-  return { replaced: left.boxes.get("a"), current: right.boxes.get("a") };
+/** What a node of an earlier release does, which knows nothing of tenure. */
+function grantElsewhere(world: StoredWorld, token = "first", at = LATER): Promise<void> {
+  return world.plant("a", JSON.stringify({ format: 1, migrations: 0, values: { token } }), [{ name: "charge", at }]);
 }
 
 describe("an instance that another one has replaced", () => {
@@ -36,9 +33,9 @@ describe("an instance that another one has replaced", () => {
     "does not confirm %s of what it has never seen, and a repeated call deletes it",
     async (_, write) => {
       await using world = new StoredWorld();
-      const { current, replaced } = await twoSides(world);
+      const replaced = (await world.add()).boxes.get("a");
       await world.run(replaced, contentOf);
-      await world.run(current, (storage) => grant(storage));
+      await grantElsewhere(world);
       expect(await world.run(replaced, write)).toBe("NOT_CONFIRMED");
       expect(await world.run(replaced, contentOf)).toEqual(["first", LATER]);
       await world.run(replaced, write);
@@ -46,11 +43,11 @@ describe("an instance that another one has replaced", () => {
     },
   );
 
-  it.each(DELETIONS)("does not get past a flush after %s", async (_, write) => {
+  it.each<Write>([...DELETIONS, ["no write", () => {}]])("does not get past a flush after %s", async (_, write) => {
     await using world = new StoredWorld();
-    const { current, replaced } = await twoSides(world);
+    const replaced = (await world.add()).boxes.get("a");
     await world.run(replaced, contentOf);
-    await world.run(current, (storage) => grant(storage));
+    await grantElsewhere(world);
     let flushed: unknown;
     await world.run(replaced, async (storage) => {
       write(storage);
@@ -64,9 +61,9 @@ describe("an instance that another one has replaced", () => {
     ["time of an alarm", (storage) => storage.setAlarm("charge", LATER)],
   ])("does not confirm a write of the %s that it has already", async (_, write) => {
     await using world = new StoredWorld();
-    const { current, replaced } = await twoSides(world);
+    const replaced = (await world.add()).boxes.get("a");
     await world.run(replaced, (storage) => grant(storage));
-    await world.run(current, (storage) => grant(storage, "second", LATER + 1));
+    await grantElsewhere(world, "second", LATER + 1);
     expect(await world.run(replaced, write)).toBe("NOT_CONFIRMED");
   });
 

@@ -7,6 +7,7 @@ import {
   type TimedActorContext,
 } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
+import type { Store } from "@rollcall/core/store";
 import type { SimulatedClusterOptions } from "@rollcall/testkit";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
 import { type EntityRefs, type EntitySpec, entities, type Placement } from "../../src/index.js";
@@ -85,6 +86,8 @@ export class StoredWorld extends Simulation {
   onPassivate: Script | undefined;
   onStop: Script | undefined;
   onAlarm: ((storage: ActorStorage, name: string, key: string) => unknown) | undefined;
+  /** Stands between a node and the store. */
+  wrap: (store: Store) => Store = (store) => store;
   readonly #spec: BoxSpec;
 
   constructor(spec: BoxSpec = {}, options: SimulatedClusterOptions = {}) {
@@ -113,7 +116,11 @@ export class StoredWorld extends Simulation {
   }
 
   host(system: ClusterSystem, spec: BoxSpec = {}): EntityRefs<Box> {
-    return entities(system).host("box", { actor: Box, store: this.storeOf(system), ...this.#spec, ...spec }, this);
+    return entities(system).host(
+      "box",
+      { actor: Box, store: this.wrap(this.storeOf(system)), ...this.#spec, ...spec },
+      this,
+    );
   }
 
   /** Begins a call that runs a script. */
@@ -151,3 +158,19 @@ export function storeOf({ system }: StoredNode): StoreExplanation {
 }
 
 export const keysUpTo = (count: number): string[] => Array.from({ length: count }, (_, at) => `k${at}`);
+
+export const hostsOf = (nodes: readonly StoredNode[]) => nodes.map(({ system }) => system.cluster.self.host);
+
+export async function addMany(world: StoredWorld, count: number): Promise<StoredNode[]> {
+  const nodes: StoredNode[] = [];
+  while (nodes.length < count) nodes.push(await world.add());
+  return nodes;
+}
+
+/** A node that never meets the others. */
+export async function addStranger(world: StoredWorld): Promise<StoredNode> {
+  const system = await world.start();
+  const boxes = world.host(system);
+  await world.clock.advance(2_000);
+  return { system, boxes };
+}

@@ -3,13 +3,15 @@ import type { Associations } from "../connections/associations.js";
 import { isRefusal, isReplacement } from "../connections/reconnector.js";
 import type { FailureDetector } from "../failure/failure-detector.js";
 import type { Logger } from "../logging/logger.js";
-import type { ClusterChange } from "../members/member.js";
+import { type ClusterChange, isLiving, type MembershipChange } from "../members/member.js";
 import type { UniqueNode } from "../members/node.js";
 import type { DowningStrategy } from "../settings/downing-strategy.js";
 import type { OwnedWork } from "../sides/suspension.js";
 import { TakeoverWait } from "../sides/takeover-wait.js";
 import type { ClusterCore } from "./cluster-core.js";
 import type { Leaving } from "./leaving.js";
+
+const REMEMBERED_SILENT = 1_000;
 
 /** Tells the singletons, entities and jobs of a node when they may run, so that the old owner stops before a new one starts. */
 export interface OwnerGuard {
@@ -24,6 +26,10 @@ export interface OwnerGuard {
   readonly mayTakeOver: boolean;
   /** Until when another side, which had won first, may have run the instances. By the node's monotonic clock. */
   readonly rivalUntil: number;
+  /** Whether a former member may still run as another cluster. Never with a strategy that keeps one side. */
+  readonly mayHaveRival?: boolean;
+  /** Number of living members that this node misses: suspected, unreachable, or absent from a roll call. */
+  readonly missing?: number;
   /** Whether a call, an alarm or an instance may begin. Unlike `work`, this is right in the first moment after a pause. */
   mayBegin(): boolean;
   /** Whether a member is joining, and does not answer this node. */
@@ -57,6 +63,8 @@ export class NodeGuard implements OwnerGuard {
   rivalUntil = -Infinity;
   readonly #context: NodeGuardContext;
   readonly #takeover: TakeoverWait;
+  /** The addresses of members that went down in silence, until a new node has the same one. */
+  readonly #silent = new Set<string>();
   readonly #listeners: (() => void)[] = [];
   #told: { readonly work: OwnedWork; readonly isDown: boolean } = { work: "running", isDown: false };
   /** Whether something waits although nothing has been reported. */
@@ -90,6 +98,14 @@ export class NodeGuard implements OwnerGuard {
     return this.#takeover.isOver;
   }
 
+  get missing(): number {
+    return this.#context.core.missing.size;
+  }
+
+  get mayHaveRival(): boolean {
+    return this.#silent.size > 0;
+  }
+
   mayBegin(): boolean {
     if (this.work !== "running") return false;
     if (!this.keepsOneSide || !this.#context.detector.hasPaused) return true;
@@ -114,6 +130,7 @@ export class NodeGuard implements OwnerGuard {
     const isSelf = change.member.node.id === core.selfId;
     if (!this.isDown && (!isSelf || change.member.status === "up")) this.#takeover.note(change);
     if (!isSelf) {
+      if (change.kind === "membership" && !this.keepsOneSide) this.#noteSilent(change);
       if (change.kind === "membership" && change.to === "down") this.#noteRival(change.member.node.id);
     } else if (change.member.status === "down" && !leaving.isDone) {
       this.isDown = true;
@@ -158,6 +175,16 @@ export class NodeGuard implements OwnerGuard {
     this.#takeover.stop();
   }
 
+  #noteSilent({ from, member, to }: MembershipChange): void {
+    const { core, leaving } = this.#context;
+    const { address, id } = member.node;
+    if (from === undefined && isLiving(member)) this.#silent.delete(address);
+    if (to !== "down" || from === undefined || from === "down" || leaving.hasLeft(id) || core.missing.hasEnded(id))
+      return;
+    const isReplaced = [...core.table.members()].some((other) => other.node.address === address && isLiving(other));
+    if (!isReplaced && this.#silent.size < REMEMBERED_SILENT) this.#silent.add(address);
+  }
+
   /** If a silent member goes down later than usual, its side may have had the lease first. */
   #noteRival(nodeId: string): void {
     const { clock, core, strategy } = this.#context;
@@ -174,12 +201,14 @@ export class NodeGuard implements OwnerGuard {
   }
 
   /** If the node runs and does not know yet that it is down, the handshake tells it. */
-  #isFinished(node: UniqueNode): Promise<boolean> {
-    return this.#context.associations
+  async #isFinished(node: UniqueNode): Promise<boolean> {
+    const isFinished = await this.#context.associations
       .dial(node, node.id)
       .then(
         (result) => isReplacement(result) || (result.kind === "rejected" && result.rejection.code === "NODE_DOWN"),
         isRefusal,
       );
+    if (isFinished) this.#silent.delete(node.address);
+    return isFinished;
   }
 }

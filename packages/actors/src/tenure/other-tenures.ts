@@ -1,0 +1,162 @@
+import type { StoredRecord } from "@rollcall/core/store";
+import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
+import { RENEW_MS, TRUST_MS } from "./tenure.js";
+import { type Holder, nodeIdOf, type Records, type TenureRecord } from "./tenure-records.js";
+
+/** Waits are this much longer than the trust, because the clocks of two nodes may each be off by 1 %, or a little more. */
+const DRIFT = 1.04;
+/** A member, or a node that was seen to renew, is more likely to be busy than dead. It gets this long, in milliseconds. */
+const BUSY_MS = 5_000;
+const REMEMBERED = 2_000;
+/** Maximum number of slots that one record asks for. */
+const MAX_ASKED = 5_000;
+
+/** What this node has seen of the record of another one. */
+interface Sighting {
+  readonly record: TenureRecord;
+  /** Its last renewal was sent before this time of this node's clock. */
+  readonly since: number;
+  /** Whether it was read for a slot while its node was no member, and whether it was renewed after that. */
+  readonly isForeign: boolean;
+  readonly isRival: boolean;
+}
+
+/** The holder of a slot. */
+export type Standing =
+  | { readonly kind: "over" }
+  /** It may be dead, or about to give the slot back. */
+  | { readonly kind: "unknown"; readonly node: string; readonly expiresAt: number }
+  /** It is in another cluster, and renews its tenure. */
+  | { readonly kind: "rival"; readonly node: string; readonly side: number };
+
+export interface OtherTenuresContext {
+  readonly node: Pick<ActorRuntimeContext, "clock" | "standing">;
+  readonly records: Records<TenureRecord>;
+  /** When this node last let a member go on without a renewal. */
+  readonly vouchedAt: (nodeId: string) => number;
+  readonly onRival: (node: string) => void;
+}
+
+/** The tenures of other nodes in one store. This node revokes one only after it has seen it unchanged for its whole time. */
+export class OtherTenures {
+  readonly #context: OtherTenuresContext;
+  readonly #sightings = new Map<string, Sighting>();
+
+  constructor(context: OtherTenuresContext) {
+    this.#context = context;
+  }
+
+  /** Begins to count the time of a member that may soon be down. */
+  async watch(tenure: string): Promise<void> {
+    const { records } = this.#context;
+    try {
+      const [state = null] = await records.read([tenure]);
+      this.#see(tenure, records.parse(tenure, state), false);
+    } catch {
+      // The node that needs a slot of it reads the record again, and reports the error.
+    }
+  }
+
+  /** After a failed request. The other nodes may not have been able to renew either, so each gets its time again. */
+  forget(): void {
+    this.#sightings.clear();
+  }
+
+  /**
+   * Reads the records of the holders, and revokes those that have expired. Must be called after their slots were read.
+   *
+   * @returns a function that throws if the record of a holder cannot be read
+   */
+  async judge(holders: readonly Holder[]): Promise<(holder: Holder) => Standing> {
+    const { records } = this.#context;
+    const keys = [...new Set(holders.map(({ tenure }) => tenure))];
+    const states = keys.length === 0 ? [] : await records.read(keys);
+    const seen = new Map<string, Sighting>();
+    const errors = new Map<string, unknown>();
+    for (const [at, key] of keys.entries()) {
+      try {
+        const sighting = this.#see(key, records.parse(key, states[at] ?? null), !this.#isMember(key));
+        if (sighting !== undefined) seen.set(key, sighting);
+      } catch (error) {
+        errors.set(key, error);
+      }
+    }
+    const expired = [...seen].filter(([key, sighting]) => this.#expiresAt(key, sighting) <= this.#now);
+    for (const key of await this.#revoke(expired)) seen.delete(key);
+    return ({ tenure, term }) => {
+      if (errors.has(tenure)) throw errors.get(tenure);
+      const sighting = seen.get(tenure);
+      return this.#standingOf(tenure, sighting?.record.term === term ? sighting : undefined);
+    };
+  }
+
+  /** Asks a node of another cluster to give slots back. It learns that with its next renewal. */
+  async ask({ tenure, term }: Holder, slots: readonly string[]): Promise<void> {
+    const { records } = this.#context;
+    const [{ state, version }] = (await records.claim([tenure])) as [StoredRecord];
+    const record = records.parse(tenure, state);
+    if (record !== undefined && record.term !== term) return;
+    const asked = [...new Set([...(record?.asked ?? []), ...slots])].slice(0, MAX_ASKED);
+    await records.commit([{ key: tenure, version, state: record ? records.format({ ...record, asked }) : null }]);
+  }
+
+  get #now(): number {
+    return this.#context.node.clock.now();
+  }
+
+  #isMember(tenure: string): boolean {
+    return this.#context.node.standing(nodeIdOf(tenure)) === "member";
+  }
+
+  #see(tenure: string, record: TenureRecord | undefined, isForeign: boolean): Sighting | undefined {
+    const before = this.#sightings.get(tenure);
+    this.#sightings.delete(tenure);
+    if (record === undefined) return undefined;
+    const isSame = before !== undefined && isSameRenewal(before.record, record);
+    const isRival = isForeign && before?.isForeign === true && (before.isRival || !isSame);
+    const sighting = { record, since: isSame ? before.since : this.#now, isForeign, isRival };
+    if (isRival && !isSame) this.#context.onRival(record.node);
+    if (this.#sightings.size >= REMEMBERED) this.#sightings.delete(this.#sightings.keys().next().value as string);
+    this.#sightings.set(tenure, sighting);
+    return sighting;
+  }
+
+  #standingOf(tenure: string, sighting: Sighting | undefined): Standing {
+    if (sighting === undefined) {
+      // A member that cannot reach the store does not know that its record is gone.
+      const expiresAt = this.#vouchedUntil(tenure);
+      return expiresAt <= this.#now ? { kind: "over" } : { kind: "unknown", node: nodeIdOf(tenure), expiresAt };
+    }
+    const { node, side, trustMs } = sighting.record;
+    if (sighting.isRival && this.#now < sighting.since + trustMs + RENEW_MS) return { kind: "rival", node, side };
+    return { kind: "unknown", node, expiresAt: this.#expiresAt(tenure, sighting) };
+  }
+
+  #expiresAt(tenure: string, { isForeign, isRival, record, since }: Sighting): number {
+    const waitMs = Math.max(DRIFT * record.trustMs, isRival || !isForeign ? BUSY_MS : 0);
+    return Math.max(since + waitMs, this.#vouchedUntil(tenure));
+  }
+
+  #vouchedUntil(tenure: string): number {
+    return this.#context.vouchedAt(nodeIdOf(tenure)) + DRIFT * TRUST_MS.least;
+  }
+
+  /** Removes the records unless they were renewed meanwhile, so that no later renewal succeeds. @returns those that are gone */
+  async #revoke(expired: readonly (readonly [string, Sighting])[]): Promise<string[]> {
+    if (expired.length === 0) return [];
+    const { records } = this.#context;
+    const claimed = await records.claim(expired.map(([key]) => key));
+    const removals = expired.flatMap(([key, sighting], at) => {
+      const { state, version } = claimed[at] as StoredRecord;
+      const record = records.parse(key, state);
+      const isExpired = record === undefined || isSameRenewal(record, sighting.record);
+      return isExpired ? { key, version, state: null, wasGone: record === undefined } : [];
+    });
+    const areRemoved = await records.commit(removals);
+    return removals.filter(({ wasGone }, at) => wasGone || areRemoved[at]).map(({ key }) => key);
+  }
+}
+
+function isSameRenewal(one: TenureRecord, other: TenureRecord): boolean {
+  return one.term === other.term && one.beat === other.beat;
+}

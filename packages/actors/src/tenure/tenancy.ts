@@ -1,0 +1,133 @@
+import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
+import type { StoreExplanation } from "../definition/actor-storage.js";
+import { OtherTenures } from "./other-tenures.js";
+import type { Tenant } from "./slot-hold.js";
+import { SlotHolds } from "./slot-holds.js";
+import { Tenure } from "./tenure.js";
+import { Records, type StoreRequests } from "./tenure-records.js";
+
+/** The least time between two warnings of another cluster, in milliseconds. */
+const WARN_EVERY_MS = 60_000;
+/** How long a node that leaves waits for the store to take its slots back, in milliseconds. */
+const RETURN_MS = 1_000;
+/** The time between two polls for alarms, in milliseconds. The first one is a little less than a type's own interval. */
+const POLL_MS = { inUse: 4_900, idle: 3_600_000 };
+
+/** The part of {@link Witnesses} that a tenancy uses. */
+export interface TenancyWitnesses {
+  vouchedAt(nodeId: string): number;
+  /** Must be called when a store has become unavailable. */
+  begin(): void;
+}
+
+/** All that one node holds in one store: its tenure, and the slots of the types that use the store. */
+export class Tenancy {
+  readonly requests: StoreRequests;
+  readonly tenure: Tenure;
+  readonly holds: SlotHolds;
+  readonly tenants = new Set<Tenant>();
+  /** The tenants that this node has left to other hosts. */
+  readonly aside = new Set<Tenant>();
+  /** When a node of another cluster was last seen to use the store. */
+  rivalAt = -Infinity;
+  readonly #node: ActorRuntimeContext;
+  readonly #others: OtherTenures;
+  readonly #suffix: string;
+  #warnedAt = -Infinity;
+  #polledAt = -Infinity;
+
+  /** @param place 0 for the first store object of a node. Two of them may be the same database */
+  constructor(node: ActorRuntimeContext, requests: StoreRequests, place: number, witnesses: TenancyWitnesses) {
+    const { logger, self } = node;
+    const records = Records.tenures(requests, self.system);
+    this.requests = requests;
+    this.#node = node;
+    this.#suffix = place === 0 ? "" : `/${place}`;
+    this.#others = new OtherTenures({
+      node,
+      records,
+      vouchedAt: (nodeId) => witnesses.vouchedAt(nodeId),
+      onRival: (other) => this.#noteRival(other),
+    });
+    this.tenure = new Tenure({
+      node,
+      records,
+      key: self.id + this.#suffix,
+      isNeeded: () =>
+        this.holds.users > 0 || this.aside.size > 0 || (this.tenure.isUnavailable && this.tenants.size > 0),
+      onEnd: (isLost) => {
+        const why = "this node did not renew its tenure in time, so its stored actors restart. Look for a pause";
+        if (isLost && this.holds.users > 0) logger.warn({ store: requests.name }, why);
+        this.holds.ended();
+      },
+      onAsked: (slots) => {
+        this.#noteRival(undefined);
+        this.holds.vacate(slots);
+      },
+      onUnavailable: () => {
+        this.#others.forget();
+        witnesses.begin();
+      },
+    });
+    const slots = Records.slots(requests, self.system);
+    this.holds = new SlotHolds({ node, records: slots, tenure: this.tenure, others: this.#others });
+  }
+
+  /** The tenure of a member can then expire while the cluster decides whether it is down. */
+  watch(nodeId: string): void {
+    if (this.tenants.size > 0) void this.#others.watch(nodeId + this.#suffix);
+  }
+
+  /**
+   * Whether a type should look for alarms that another cluster or a person has stored. The types take turns, and a node
+   * without stored actors hardly looks at all, so that a database can fall asleep.
+   */
+  isPollDue(askedAt: number): boolean {
+    const { clock, guard } = this.#node;
+    const now = clock.now();
+    const isInUse = this.holds.users > 0 || guard?.().mayHaveRival === true;
+    const everyMs = isInUse ? POLL_MS.inUse * this.tenants.size : POLL_MS.idle;
+    if (now < askedAt + everyMs || now < this.#polledAt + POLL_MS.inUse) return false;
+    this.#polledAt = now;
+    return true;
+  }
+
+  remove(tenant: Tenant): void {
+    this.tenants.delete(tenant);
+    this.aside.delete(tenant);
+  }
+
+  /** Resolves when the slots that were released are free for their next owners, or after a time. */
+  returned(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#node.clock.schedule(RETURN_MS, resolve);
+      const end = () => resolve(timer.cancel());
+      if (this.tenure.term === undefined || this.tenure.isUnavailable) end();
+      else void this.holds.settled().then(() => this.tenure.endIfUnused().then(end));
+    });
+  }
+
+  explain(): Pick<StoreExplanation, "leftToOthers" | "tenure"> {
+    const { isUnavailable, term } = this.tenure;
+    const trusted = isUnavailable ? "vouched" : "held";
+    return {
+      tenure: term === undefined ? "none" : term.isTrusted() ? trusted : "late",
+      leftToOthers: Array.from(this.aside, ({ name }) => name),
+    };
+  }
+
+  stop(): void {
+    this.holds.stop();
+    this.tenure.stop();
+  }
+
+  #noteRival(other: string | undefined): void {
+    const { clock, logger } = this.#node;
+    this.rivalAt = clock.now();
+    if (this.rivalAt < this.#warnedAt + WARN_EVERY_MS) return;
+    this.#warnedAt = this.rivalAt;
+    const advice = "Expect this in a partition; otherwise, look for a second cluster of the same name";
+    const details = { store: this.requests.name, ...(other !== undefined && { other }) };
+    logger.warn(details, `a node that is no member uses the same keys, and only one side can have each. ${advice}`);
+  }
+}

@@ -1,0 +1,122 @@
+import type { RecordId, Store, StoredRecord, StoreRequest, WriteResult } from "@rollcall/core/store";
+
+/** The version of both kinds of records; see docs/reference/stored-form.md. */
+const FORMAT = 1;
+
+/** One uninterrupted tenure of a node: the key of the node's record, and a number that never repeats for that key. */
+export interface Holder {
+  readonly tenure: string;
+  readonly term: number;
+}
+
+/** The record that a node renews. */
+export interface TenureRecord {
+  /** Its address, for people. */
+  readonly node: string;
+  readonly term: number;
+  /** Changes with each renewal. */
+  readonly beat: number;
+  /** How long the node trusts this renewal, from when it was sent. */
+  readonly trustMs: number;
+  /** Number of members that the node reaches, with itself. */
+  readonly side: number;
+  /** The keys of the slots that nodes of another cluster ask it to give up. */
+  readonly asked?: readonly string[];
+}
+
+/** The record of a slot in which a node may run actors. */
+export interface SlotRecord extends Holder {
+  /** The holder has asked another cluster for it. Only a larger one can ask for it back. */
+  readonly isTaken?: true;
+}
+
+/** The requests of one node to one store. */
+export interface StoreRequests {
+  readonly name: string;
+  /** The error of the last request, until one succeeds. */
+  readonly problem: string | undefined;
+  /** Aborts when the system stops. */
+  readonly stopped: AbortSignal;
+  ask<Result>(request: (store: Store, request: StoreRequest) => Promise<Result>): Promise<Result>;
+}
+
+export interface Change {
+  readonly key: string;
+  readonly version: number;
+  /** Null removes the record. */
+  readonly state: string | null;
+}
+
+/** One collection of records. No name of a type contains `$/`. */
+export class Records<Content extends TenureRecord | SlotRecord> {
+  readonly #requests: StoreRequests;
+  readonly #collection: string;
+  readonly #numbers: readonly (keyof Content)[];
+
+  static tenures(requests: StoreRequests, system: string): Records<TenureRecord> {
+    return new Records<TenureRecord>(requests, `${system}/$/tenures`, ["term", "beat", "trustMs", "side"]);
+  }
+
+  static slots(requests: StoreRequests, system: string): Records<SlotRecord> {
+    return new Records<SlotRecord>(requests, `${system}/$/slots`, ["term"]);
+  }
+
+  private constructor(requests: StoreRequests, collection: string, numbers: readonly (keyof Content)[]) {
+    this.#requests = requests;
+    this.#collection = collection;
+    this.#numbers = numbers;
+  }
+
+  claim(keys: readonly string[]): Promise<readonly StoredRecord[]> {
+    return this.#requests.ask((store, request) => store.claim(keys.map(this.#idOf), request));
+  }
+
+  /** @returns for each change, whether it was applied */
+  async commit(changes: readonly Change[]): Promise<boolean[]> {
+    if (changes.length === 0) return [];
+    const writes = changes.map(({ key, state, version }) => {
+      return { ...this.#idOf(key), version, state, alarms: [], shard: 0, isLast: state === null };
+    });
+    const results: readonly WriteResult[] = await this.#requests.ask((store, request) => store.commit(writes, request));
+    return results.map((result) => result === "ok");
+  }
+
+  /** Without `peek`, this fences the next commit of each record, whose writer then claims it again. */
+  async read(keys: readonly string[]): Promise<readonly (string | null)[]> {
+    const ids = keys.map(this.#idOf);
+    return await this.#requests.ask(async (store, request) => {
+      if (store.peek !== undefined) return await store.peek(ids, request);
+      const records = await store.claim(ids, request);
+      const created = records.flatMap(({ state, version }, at) =>
+        state === null ? { key: keys[at] as string, version, state } : [],
+      );
+      await this.commit(created);
+      return records.map(({ state }) => state);
+    });
+  }
+
+  format(content: Content): string {
+    return JSON.stringify({ format: FORMAT, ...content });
+  }
+
+  /** @throws Error if the state is damaged, or of a later release */
+  parse(key: string, state: string | null): Content | undefined {
+    if (state === null) return undefined;
+    let content: (Content & { format?: unknown }) | undefined;
+    try {
+      content = Object(JSON.parse(state));
+    } catch {
+      // Reported below.
+    }
+    if (content?.format === FORMAT && this.#numbers.every((name) => Number.isFinite(content[name]))) return content;
+    const what = `the record ${JSON.stringify(key)} in ${this.#collection} of ${this.#requests.name} cannot be read`;
+    throw new Error(`${what}. Upgrade Rollcall on this node, or delete the record if it is damaged`);
+  }
+
+  readonly #idOf = (key: string): RecordId => ({ collection: this.#collection, key });
+}
+
+/** The id of the node whose tenure has a key. Its second store object adds a number. */
+export function nodeIdOf(tenure: string): string {
+  return tenure.replace(/\/\d+$/, "");
+}

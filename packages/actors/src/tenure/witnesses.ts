@@ -1,0 +1,199 @@
+import { Alarm } from "@rollcall/core";
+import { type ClusterChange, isLiving } from "@rollcall/membership";
+import type { ActorServices } from "../lifecycle/actor-services.js";
+import type { Tenant } from "./slot-hold.js";
+import type { Tenancy } from "./tenancy.js";
+import { RENEW_MS, TRUST_MS } from "./tenure.js";
+
+const TOPIC = "$tenure";
+/** The time between two questions to a member, in milliseconds. */
+const ASK_EVERY_MS = 250;
+/** How long only other hosts have to reach the store before they get the keys, in milliseconds. */
+const ASIDE_AFTER_MS = 10_000;
+/** How long the store has to work again before this node takes its share back, in milliseconds. */
+const BACK_AFTER_MS = 5_000;
+/** A cluster that was seen in the store counts as running for this long, in milliseconds. */
+const RIVAL_MS = 600_000;
+
+/** Whether a member reaches the store of a tenant. It does not list those that it does not host. */
+type Reach = "works" | "unavailable" | "unknown";
+
+type Message =
+  | { readonly kind: "question"; readonly tenants: readonly string[] }
+  | {
+      readonly kind: "response";
+      readonly reach: readonly (readonly [string, Reach])[];
+      readonly mayHaveRival: boolean;
+    };
+
+/** A member, as this node has asked it. */
+interface Witness {
+  /** When the question was sent that has no response yet, and the tenants in it. */
+  open: { readonly at: number; readonly tenants: ReadonlySet<string> } | undefined;
+  reach: ReadonlyMap<string, Reach>;
+  /** By tenant, since when it has said `works` each time. */
+  worksSince: ReadonlyMap<string, number>;
+  /** By store, when the last question was sent to which it has said that it cannot take anything there. */
+  readonly vouchedAt: Map<Tenancy, number>;
+}
+
+/**
+ * What the members tell a node whose store is unavailable.
+ *
+ * - If none of them reaches the store either, none can take a slot. Each response then extends the trust of the node, as
+ *   a renewal does: the member promises to wait for that long before it takes a slot of the node.
+ * - If other hosts reach it for a while, the node leaves its keys to them.
+ */
+export class Witnesses {
+  readonly #services: ActorServices;
+  readonly #tenancies: () => Iterable<Tenancy>;
+  readonly #send: (to: string, message: Message) => boolean;
+  readonly #alarm: Alarm;
+  readonly #witnesses = new Map<string, Witness>();
+  /** When this node last responded to a member. */
+  readonly #promisedAt = new Map<string, number>();
+  /** When a member last went down without leaving. It may run on, and reach the store. */
+  #lostAt = -Infinity;
+
+  constructor(services: ActorServices, tenancies: () => Iterable<Tenancy>) {
+    this.#services = services;
+    this.#tenancies = tenancies;
+    this.#alarm = new Alarm(services.node.clock, (now) => this.#tick(now));
+    this.#send = services.connect(TOPIC, {
+      receive: (from, message) => this.#receive(from, message as Message),
+      // It has no store.
+      absent: (from) => this.#receive(from, { kind: "response", reach: [], mayHaveRival: false }),
+      gone: (nodeId) => this.#witnesses.delete(nodeId),
+    });
+    services.onChange((change) => this.#changed(change));
+    services.onStop(() => this.#alarm.stop());
+  }
+
+  vouchedAt(nodeId: string): number {
+    return this.#promisedAt.get(nodeId) ?? -Infinity;
+  }
+
+  begin(): void {
+    this.#alarm.ringBy(this.#now);
+  }
+
+  get #now(): number {
+    return this.#services.node.clock.now();
+  }
+
+  /** Whether a node that is no member may be running, and would not ask before it takes a slot. */
+  get #mayHaveRival(): boolean {
+    const isSeen = [...this.#tenancies()].some(({ rivalAt }) => this.#now < rivalAt + RIVAL_MS);
+    return isSeen || this.#services.node.guard?.().mayHaveRival === true;
+  }
+
+  #changed(change: ClusterChange): void {
+    if (change.kind !== "membership" || change.to !== "down") return;
+    const now = this.#now;
+    if (!this.#services.node.hasLeft(change.member.node.id)) this.#lostAt = now;
+    for (const [nodeId, at] of this.#promisedAt) if (now - at > TRUST_MS.most) this.#promisedAt.delete(nodeId);
+  }
+
+  #tick(now: number): void {
+    const { members, self } = this.#services.node;
+    const troubled = [...this.#tenancies()].filter(({ aside, tenants, tenure }) => {
+      return aside.size > 0 || (tenure.isUnavailable && tenants.size > 0);
+    });
+    if (troubled.length === 0) {
+      for (const witness of this.#witnesses.values()) witness.worksSince = new Map();
+      return;
+    }
+    const tenants = new Set(troubled.flatMap((tenancy) => [...tenancy.tenants].map(({ name }) => name)));
+    for (const { node } of [...members()].filter(isLiving)) {
+      const witness = node.id === self.id ? undefined : this.#witnessOf(node.id);
+      // One question at a time, so that a response belongs to a known one.
+      if (witness === undefined || witness.open !== undefined) continue;
+      if (this.#send(node.id, { kind: "question", tenants: [...tenants] })) witness.open = { at: now, tenants };
+    }
+    for (const tenancy of troubled) {
+      this.#extendTrust(tenancy);
+      for (const tenant of tenancy.tenants) this.#review(tenancy, tenant, now);
+    }
+    this.#alarm.ringAt(now + ASK_EVERY_MS);
+  }
+
+  #witnessOf(nodeId: string): Witness {
+    const known = this.#witnesses.get(nodeId);
+    const witness = known ?? { open: undefined, reach: new Map(), worksSince: new Map(), vouchedAt: new Map() };
+    this.#witnesses.set(nodeId, witness);
+    return witness;
+  }
+
+  #receive(from: string, message: Message): void {
+    if (message.kind === "question") this.#respond(from, new Set(message.tenants));
+    const witness = this.#witnesses.get(from);
+    if (message.kind !== "response" || witness?.open === undefined) return;
+    const { at, tenants } = witness.open;
+    const reach = new Map(message.reach);
+    const working = [...reach.keys()].filter((name) => reach.get(name) === "works");
+    witness.open = undefined;
+    witness.reach = reach;
+    witness.worksSince = new Map(working.map((name) => [name, witness.worksSince.get(name) ?? at]));
+    const cannotTake = ({ name }: Tenant) => tenants.has(name) && (reach.get(name) ?? "unavailable") === "unavailable";
+    for (const tenancy of this.#tenancies()) {
+      if (message.mayHaveRival || ![...tenancy.tenants].every(cannotTake)) continue;
+      witness.vouchedAt.set(tenancy, at);
+      // The next tick is early enough for a term that is trusted, and this takes time in a large cluster.
+      if (tenancy.tenure.term?.isTrusted() === false) this.#extendTrust(tenancy);
+    }
+  }
+
+  #respond(to: string, asked: ReadonlySet<string>): void {
+    const { self, standing } = this.#services.node;
+    if (standing(to) !== "member" || standing(self.id) !== "member") return;
+    const reach: [string, Reach][] = [];
+    for (const { aside, tenants, tenure } of this.#tenancies()) {
+      const works = tenure.worksSince < Infinity && this.#now < tenure.workedAt + TRUST_MS.least + RENEW_MS;
+      for (const tenant of [...tenants].filter(({ name }) => asked.has(name))) {
+        tenure.probe(2 * RENEW_MS);
+        if (!tenure.isUnavailable) reach.push([tenant.name, works && !aside.has(tenant) ? "works" : "unknown"]);
+        else if (!aside.has(tenant)) reach.push([tenant.name, "unavailable"]);
+      }
+    }
+    // Unless each of its tenants works here, the member may take this for a promise.
+    if (reach.filter(([, each]) => each === "works").length < asked.size) this.#promisedAt.set(to, this.#now);
+    this.#send(to, { kind: "response", reach, mayHaveRival: this.#mayHaveRival });
+  }
+
+  #extendTrust(tenancy: Tenancy): void {
+    const { members, self } = this.#services.node;
+    const { isUnavailable, term, workedAt } = tenancy.tenure;
+    if (!isUnavailable || term === undefined || this.#lostAt > workedAt || this.#mayHaveRival) return;
+    let vouchedAt = this.#now;
+    for (const member of members()) {
+      const { id } = member.node;
+      // This node may know of a downing before its listeners do.
+      if (!isLiving(member) && (id === self.id || this.#witnesses.has(id))) return;
+      if (id === self.id || !isLiving(member)) continue;
+      vouchedAt = Math.min(vouchedAt, this.#witnesses.get(id)?.vouchedAt.get(tenancy) ?? -Infinity);
+      if (vouchedAt + TRUST_MS.least <= this.#now) return;
+    }
+    term.trustUntil(vouchedAt + TRUST_MS.least);
+  }
+
+  #review({ aside, requests, tenure }: Tenancy, tenant: Tenant, now: number): void {
+    const { logger } = this.#services.node;
+    const { name } = tenant;
+    const details = { store: requests.name, type: name };
+    const witnesses = [...this.#witnesses.values()];
+    if (aside.has(tenant)) {
+      const hasOtherHost = witnesses.some(({ reach }) => reach.has(name));
+      if (hasOtherHost && now < tenure.worksSince + BACK_AFTER_MS) return;
+      aside.delete(tenant);
+      logger.info(details, "this node takes its share of the keys again");
+      tenant.standAside(false);
+    } else if (tenure.isUnavailable) {
+      const isLongEnough = (since = Infinity) => now >= Math.max(since, tenure.workedAt) + ASIDE_AFTER_MS;
+      if (!witnesses.some(({ worksSince }) => isLongEnough(worksSince.get(name)))) return;
+      aside.add(tenant);
+      const advice = "Check its network and its credentials";
+      logger.warn(details, `this node cannot use the store and other nodes can, so it gives them its keys. ${advice}`);
+      tenant.standAside(true);
+    }
+  }
+}
