@@ -3,6 +3,7 @@ import { ENTITY_MUTANTS } from "./entity-mutants.ts";
 import { LEASE_MUTANTS } from "./lease-mutants.ts";
 import { SIDE_MUTANTS } from "./side-mutants.ts";
 import { STORE_MUTANTS } from "./store-mutants.ts";
+import { TENURE_MUTANTS } from "./tenure-mutants.ts";
 
 /** At least one mutant for each invariant, which proves that each can fail. */
 export const MUTANTS: readonly Mutant[] = [
@@ -10,6 +11,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LEASE_MUTANTS,
   ...SIDE_MUTANTS,
   ...STORE_MUTANTS,
+  ...TENURE_MUTANTS,
   {
     invariant: "statuses only move forward, and to removed only from down",
     fault: "the last message wins instead of the latest status",

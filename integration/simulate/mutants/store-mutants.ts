@@ -20,9 +20,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: STORE_RULES.durable,
     fault: "a response waits for the commit in flight, and not for its own",
     file: `${STORAGE}/output-gate.ts`,
-    edits: [
-      ["(needsNext ? this.#next : this.#inFlight?.outputs)?.push(", "(this.#inFlight?.outputs ?? this.#next).push("],
-    ],
+    edits: [["needsNext ? this.#next : this.#inFlight?.outputs;", "this.#inFlight?.outputs ?? this.#next;"]],
   },
   {
     invariant: STORE_RULES.durable,

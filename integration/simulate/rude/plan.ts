@@ -35,6 +35,8 @@ export interface Plan {
   readonly isPlanned: boolean;
   readonly habits: ReadonlySet<Habit>;
   readonly steps: readonly Step[];
+  /** The clock of each process is too fast or too slow by this share. Default 0. */
+  readonly drift?: number;
 }
 
 const STEPS = 4;

@@ -90,9 +90,14 @@ export class RudeWorld {
     });
   }
 
-  /** Starts a process, which the supervisor restarts if it is downed. */
-  async start(host = `10.0.0.${++this.#hosts}`): Promise<RudeNode> {
-    const { habits, size, strategy } = this.plan;
+  /**
+   * Starts a process, which the supervisor restarts if it is downed.
+   *
+   * @param isStranger whether it forms a cluster of its own
+   */
+  async start(host = `10.0.0.${++this.#hosts}`, isStranger = false): Promise<RudeNode> {
+    const { drift, habits, size } = this.plan;
+    const strategy = isStranger ? "timeoutDowning" : this.plan.strategy;
     const knowsMoney = !habits.has("unreadable states") || this.nodes.length < size || this.random() < 0.3;
     const errorsAt: number[] = [];
     const log = (level: string) => (details: object, message: string) => {
@@ -101,7 +106,12 @@ export class RudeWorld {
     };
     const system = await this.cluster.start({
       host,
+      clockRate: drift === undefined ? 1 : pick(this.random, [1 - drift, 1 + drift]),
       configure(settings) {
+        if (isStranger) {
+          settings.discovery = settings.lease = undefined;
+          settings.leadership.minimumMembers = 1;
+        }
         settings.downing = STRATEGIES[strategy]();
         if (strategy === "keepMajority") settings.formation.minimumMembers = Math.floor(size / 2) + 1;
         settings.actors.types = knowsMoney ? [MONEY] : [];

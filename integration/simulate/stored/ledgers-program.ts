@@ -1,4 +1,5 @@
 import { type ActorRef, DistributedActor } from "@rollcall/cluster/actors";
+import type { Store } from "@rollcall/core/store";
 import { entities } from "@rollcall/entities";
 import { schedule } from "@rollcall/schedule";
 import type { SimulatedStore } from "@rollcall/testkit";
@@ -35,15 +36,15 @@ class Witness extends DistributedActor.with("note") {
 export class LedgersProgram implements RudeProgram {
   readonly history: WriteHistory;
   readonly #world: RudeWorld;
-  readonly #store: SimulatedStore;
+  readonly #storeOf: (node: RudeNode) => Store;
   readonly #refs = new Map<RudeNode, (name: string) => ActorRef<Ledger>>();
   /** The host that has run each time of the job. */
   readonly #runs = new Map<number, string>();
   readonly #idleMs: number;
 
-  constructor(world: RudeWorld, store: SimulatedStore) {
+  constructor(world: RudeWorld, store: SimulatedStore, storeOf: (node: RudeNode) => Store) {
     this.#world = world;
-    this.#store = store;
+    this.#storeOf = storeOf;
     this.history = new WriteHistory(world, store);
     this.#idleMs = pick(world.random, [500, 3_000, 120_000]);
   }
@@ -52,7 +53,7 @@ export class LedgersProgram implements RudeProgram {
     const { history } = this;
     const { host, system } = node;
     const world = this.#world;
-    const store = this.#store.connect(world.cluster.clockOf(system), host);
+    const store = this.#storeOf(node);
     const witnesses = entities(system).host("witness", Witness, history);
     const news = topic<number>(system, "entries");
     const around: Surroundings = {

@@ -1,10 +1,13 @@
+import type { Store } from "@rollcall/core/store";
 import { SimulatedStore, seededRandom } from "@rollcall/testkit";
 import type { Report, Task } from "../lib/protocol.ts";
 import { pick } from "../rude/plan.ts";
-import { RudeWorld } from "../rude/rude-world.ts";
+import { type RudeNode, RudeWorld } from "../rude/rude-world.ts";
 import { STORE_RULES } from "../rude/rules.ts";
 import { type Played, report } from "../rude/run-rude.ts";
 import { LedgersProgram } from "./ledgers-program.ts";
+import { RegistersProgram } from "./registers-program.ts";
+import { SteadyFaults } from "./steady-faults.ts";
 import { makeStoredPlan, type StoredPlan, StoredSteps } from "./stored-steps.ts";
 
 /** The time without calls at the end, in milliseconds. It outlasts the latest alarm by more than a minute. */
@@ -21,20 +24,38 @@ async function play(seed: number, onTrace?: (line: string) => void): Promise<Pla
   const { clock } = world.cluster;
   const random = seededRandom(`${seed} store`);
   const store = new SimulatedStore({ clock, random, lagMs: [1, pick(random, [5, 30, 300])] });
-  const program = new LedgersProgram(world, store);
-  world.programs.push(program);
-  await perform(plan, world, new StoredSteps(world, store), program);
+  const stores = new Map<RudeNode, Store>();
+  const storeOf = (node: RudeNode) => {
+    if (!stores.has(node)) {
+      const { peek, ...required } = store.connect(world.cluster.clockOf(node.system), node.host);
+      stores.set(node, { ...required, ...(plan.hasPeek && peek && { peek }) });
+    }
+    return stores.get(node) as Store;
+  };
+  const program = new LedgersProgram(world, store, storeOf);
+  const registers = new RegistersProgram(world, storeOf);
+  world.programs.push(program, registers);
+  await perform(plan, world, new StoredSteps(world, store), new SteadyFaults(world, store, registers), program);
+  registers.history.check();
   // Frames contain the names of streams, whose numbers go on from one scenario of a process to the next.
   const frames = { frames: world.frames.frames, digest: program.history.writes.digest };
   return { frames, plan, now: world.now, violations: world.violations };
 }
 
-async function perform(plan: StoredPlan, world: RudeWorld, steps: StoredSteps, program: LedgersProgram): Promise<void> {
+async function perform(
+  plan: StoredPlan,
+  world: RudeWorld,
+  steps: StoredSteps,
+  steady: SteadyFaults,
+  program: LedgersProgram,
+): Promise<void> {
   const { clock } = world.cluster;
   for (let count = 0; count < plan.size; count++) await world.start();
   if (!(await steps.recover())) return;
   program.begin();
   await clock.advance(3_000);
+  await steady.perform(plan.steady);
+  if (!(await steps.recover())) return;
   for (const step of plan.events) await steps.perform(step);
   world.isOver = true;
   if (!(await steps.recover())) return;

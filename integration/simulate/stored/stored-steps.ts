@@ -2,8 +2,20 @@ import { type SimulatedStore, seededRandom } from "@rollcall/testkit";
 import { between, type Plan, pick, type Strategy } from "../rude/plan.ts";
 import type { RudeNode, RudeWorld } from "../rude/rude-world.ts";
 import { RULES } from "../rude/rules.ts";
+import { STEADY_FAULTS } from "./steady-faults.ts";
 
-const EVENTS = ["join", "leave", "kill", "kill all", "pause", "partition", "partition", "calm"] as const;
+const EVENTS = [
+  "join",
+  "leave",
+  "kill",
+  "kill all",
+  "pause",
+  "pause",
+  "partition",
+  "partition",
+  "cut",
+  "calm",
+] as const;
 const STORE_FAULTS = ["works", "works", "stalls", "fails", "loses responses", "is cut off"] as const;
 const STEPS = 5;
 const RECOVERY_MS = 180_000;
@@ -13,17 +25,23 @@ type Step = readonly [event: (typeof EVENTS)[number], store: (typeof STORE_FAULT
 
 export interface StoredPlan extends Plan {
   readonly events: readonly Step[];
+  /** Comes before them. */
+  readonly steady: (typeof STEADY_FAULTS)[number];
+  readonly hasPeek: boolean;
 }
 
 /** In most scenarios, both sides of a partition go on. */
 export function makeStoredPlan(seed: number): StoredPlan {
   const random = seededRandom(`${seed} stored plan`);
-  const strategy = pick<Strategy>(random, ["timeoutDowning", "timeoutDowning", "timeoutDowning", "keepMajority"]);
+  const strategy = pick<Strategy>(random, [...Array(4).fill("timeoutDowning"), "keepMajority", "leaseMajority"]);
   const size = pick(random, [3, 4, 4, 5]);
   const events = Array.from({ length: STEPS }, (): Step => [pick(random, EVENTS), pick(random, STORE_FAULTS)]);
   const told = events.map(([event, store]) => (store === "works" ? event : `${event} while the store ${store}`));
-  const about = `${size} nodes, ${strategy}; ${told.join(", ")}`;
-  return { seed, about, size, strategy, isPlanned: false, habits: new Set(), steps: [], events };
+  const steady = pick(random, STEADY_FAULTS);
+  const hasPeek = random() < 0.75;
+  const about = `${size} nodes, ${strategy}${hasPeek ? "" : ", no peek"}; ${[steady, ...told].join(", ")}`;
+  const plan = { seed, about, size, strategy, isPlanned: false, habits: new Set<never>(), steps: [], drift: 0.01 };
+  return { ...plan, events, steady, hasPeek };
 }
 
 /** Carries out the steps of a scenario. The next one may begin before the cluster has recovered. */
@@ -52,7 +70,7 @@ export class StoredSteps {
       await world.start();
     }
     if (victim !== undefined && cluster.isRunning(victim.system)) this.#strike(event, victim);
-    await this.#pass(2_000, event === "partition" ? 30_000 : 8_000);
+    await this.#pass(2_000, event === "partition" || event === "cut" ? 30_000 : 8_000);
     timer.cancel();
     world.tell("the store works");
     this.#store.recover();
@@ -81,18 +99,19 @@ export class StoredSteps {
     const world = this.#world;
     if (event === "kill") world.kill(victim);
     if (event === "kill all") for (const node of world.running) if (node.leavesAt === undefined) world.kill(node);
-    if (event === "pause") void world.pause(victim, between(world.random, 3_000, 20_000));
+    if (event === "pause") void world.pause(victim, between(world.random, 1_000, pick(world.random, [3_000, 20_000])));
     if (event === "leave") {
       world.tell(`${victim.host} begins to leave`);
       victim.leavesAt = world.now;
       this.#size--;
       void victim.system.shutdown();
     }
-    if (event === "partition") {
+    if (event === "partition" || event === "cut") {
       const hosts = [victim, ...world.running.filter((node) => node !== victim)].map(({ host }) => host);
       const count = Math.floor(hosts.length / 2);
       world.tell(`${hosts.slice(0, count).join(", ")} cannot reach the others`);
-      world.cluster.network.partition(hosts.slice(0, count), hosts.slice(count));
+      const { network } = world.cluster;
+      network.cut(hosts.slice(0, count), hosts.slice(count), event === "cut" ? "one-way" : "both");
     }
   }
 

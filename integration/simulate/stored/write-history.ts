@@ -37,7 +37,7 @@ export class WriteHistory {
   constructor(world: RudeWorld, store: SimulatedStore) {
     this.#world = world;
     this.#store = store;
-    store.onWrite = (write) => write.collection.endsWith("/job") || this.#onWrite(write);
+    store.onWrite = (write) => /\/(job|register)$/.test(write.collection) || this.#onWrite(write);
   }
 
   get confirmed(): number {

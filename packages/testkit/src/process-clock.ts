@@ -11,13 +11,18 @@ export class ProcessClock implements Clock, CallOwner {
   readonly #queue: TimerQueue;
   readonly #now: () => number;
   readonly #startsAt: number;
+  readonly #rate: number;
   #state: CallOwner["state"] = "running";
   #held: ScheduledCall[] = [];
   /** Callbacks for events from outside that arrived while the process was frozen. */
   #inbox: (() => void)[] = [];
 
-  /** @param startsAt the calendar time at the virtual time 0, in milliseconds since 1970 */
-  constructor(queue: TimerQueue, now: () => number, startsAt = 0) {
+  /**
+   * @param startsAt the calendar time at the virtual time 0, in milliseconds since 1970
+   * @param rate the speed of its monotonic time
+   */
+  constructor(queue: TimerQueue, now: () => number, startsAt = 0, rate = 1) {
+    this.#rate = rate;
     this.#queue = queue;
     this.#now = now;
     this.#startsAt = startsAt;
@@ -28,7 +33,7 @@ export class ProcessClock implements Clock, CallOwner {
   }
 
   now(): number {
-    return this.#now();
+    return this.#now() * this.#rate;
   }
 
   wallTime(): number {
@@ -37,7 +42,9 @@ export class ProcessClock implements Clock, CallOwner {
 
   schedule(delayMs: number, callback: () => void): Timer {
     if (this.#state === "dead") return NEVER;
-    return this.#queue.add(this.#now() + Math.max(0, delayMs), callback, this);
+    // With another rate, rounding could make a call early again and again.
+    const afterMs = this.#rate === 1 || delayMs <= 0 ? delayMs : delayMs / this.#rate + 1e-6;
+    return this.#queue.add(this.#now() + Math.max(0, afterMs), callback, this);
   }
 
   /**

@@ -10,6 +10,8 @@ export interface SimulatedNodeOptions {
   readonly nodeId?: string;
   /** The seed of this node. Default: derived from the cluster's seed and the number of nodes started before. */
   readonly seed?: number | string;
+  /** The speed of its monotonic clock, such as 1.01 for one that gains 1 %. Its calendar time stays right. Default 1. */
+  readonly clockRate?: number;
   readonly configure?: (settings: ClusterSettings) => void;
 }
 
@@ -27,7 +29,7 @@ export class SimulatedProcess {
   constructor(world: VirtualClock, options: SimulatedProcess["options"]) {
     this.#world = world;
     this.options = options;
-    this.clock = world.process();
+    this.clock = world.process(options.clockRate);
   }
 
   get isRunning(): boolean {

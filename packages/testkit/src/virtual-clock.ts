@@ -58,9 +58,13 @@ export class VirtualClock implements Clock {
     return this.#outside.schedule(delayMs, callback);
   }
 
-  /** Creates a clock for a simulated process, which can be frozen or killed on its own. */
-  process(): ProcessClock {
-    return new ProcessClock(this.#queue, () => this.#now, this.#startsAt);
+  /**
+   * Creates a clock for a simulated process, which can be frozen or killed on its own.
+   *
+   * @param rate the speed of its monotonic time and its timers
+   */
+  process(rate = 1): ProcessClock {
+    return new ProcessClock(this.#queue, () => this.#now, this.#startsAt, rate);
   }
 
   /**

@@ -163,6 +163,8 @@ describe("tenure", () => {
       await world.clock.advance(700);
       expect(await timed(world, () => box.add(0))).toBeLessThan(50);
     }
+    await world.clock.settle(Promise.all(world.running.map((system) => system.shutdown())));
+    await world.clock.advance(2_000);
   });
 
   it("fails only the keys of a slot whose record is damaged, and names it", async () => {

@@ -1,0 +1,91 @@
+import type { Mutant } from "../lib/bundle.ts";
+import { STORE_RULES } from "../rude/rules.ts";
+
+const TENURE = "packages/actors/src/tenure";
+const STORAGE = "packages/actors/src/storage";
+
+const FAULTS: readonly Mutant[] = [
+  {
+    invariant: STORE_RULES.linearizable,
+    fault: "a tenure is revoked without waiting for its time",
+    file: `${TENURE}/other-tenures.ts`,
+    edits: [["return Math.max(since + waitMs, this.#vouchedUntil(tenure));", "return since;"]],
+  },
+  {
+    invariant: STORE_RULES.linearizable,
+    fault: "a renewal is trusted from its response on",
+    file: `${TENURE}/tenure.ts`,
+    edits: [["term.trustUntil(sentAt + trustMs);", "term.trustUntil(clock.now() + trustMs);"]],
+  },
+  {
+    invariant: STORE_RULES.linearizable,
+    fault: "a node whose tenure was revoked keeps its actors",
+    file: `${TENURE}/tenure.ts`,
+    edits: [["if (record?.term !== this.term?.number) this.#end(true);", "if (record === undefined) this.#beat++;"]],
+  },
+  {
+    invariant: STORE_RULES.linearizable,
+    fault: "a slot is given back while its actors run",
+    file: `${TENURE}/slot-holds.ts`,
+    edits: [["hold.tenant.vacate(hold.slot, false);", "this.#return([hold]).catch(() => {});"]],
+  },
+  {
+    invariant: STORE_RULES.oneSide,
+    fault: "each side may ask for each slot",
+    file: `${TENURE}/slot-holds.ts`,
+    edits: [["own < side || (own === side && isTaken === true)", "false"]],
+  },
+  {
+    invariant: STORE_RULES.linearizable,
+    fault: "the tenure is checked when a call begins, and not when its outputs leave",
+    file: `${STORAGE}/output-gate.ts`,
+    edits: [["this.#isKnownOpen && this.term?.isTrusted() !== false", "this.#isKnownOpen"]],
+  },
+  {
+    invariant: STORE_RULES.alarmOwner,
+    fault: "calls and alarms begin without a tenure",
+    file: `${STORAGE}/stored-instance.ts`,
+    edits: [
+      ["if (term === undefined || term.isTrusted() || term.isOverdue) return false;", "if (this.handle) return false;"],
+      ["term?.isOverdue === true && !term.isTrusted()", "false"],
+    ],
+  },
+  {
+    invariant: STORE_RULES.linearizable,
+    fault: "a node without the store reads on although its members do not vouch for it",
+    file: `${TENURE}/witnesses.ts`,
+    edits: [["if (id === self.id || !isLiving(member)) continue;", "if (id) continue;"]],
+  },
+  {
+    invariant: STORE_RULES.linearizable,
+    fault: "a node without the store reads on after it has downed the other side",
+    file: `${TENURE}/witnesses.ts`,
+    edits: [[" || this.#lostAt > workedAt || this.#mayHaveRival", ""]],
+  },
+  {
+    invariant: STORE_RULES.readsGoOn,
+    fault: "the responses of members extend no trust",
+    file: `${TENURE}/witnesses.ts`,
+    edits: [["term.trustUntil(vouchedAt + TRUST_MS.least);", ""]],
+  },
+  {
+    invariant: STORE_RULES.moves,
+    fault: "a node that alone has lost the store keeps its slots",
+    file: `${TENURE}/witnesses.ts`,
+    edits: [["tenant.standAside(true);", ""]],
+  },
+  {
+    invariant: STORE_RULES.linearizable,
+    fault: "a holder that was never a member counts as gone",
+    file: `${TENURE}/other-tenures.ts`,
+    edits: [
+      [
+        "const sighting = seen.get(tenure);",
+        'const sighting = this.#context.node.standing(tenure) === "unknown" ? undefined : seen.get(tenure);',
+      ],
+    ],
+  },
+];
+
+/** A fault for each rule of tenure; see decision 0032. */
+export const TENURE_MUTANTS: readonly Mutant[] = FAULTS.map((mutant) => ({ ...mutant, stored: true }));
