@@ -107,6 +107,8 @@ export interface StoreExplanation {
    * all other members, so reads go on. `late`: calls wait, or fail. Absent on nodes of earlier releases.
    */
   readonly tenure?: "none" | "held" | "vouched" | "late";
+  /** Whether a node that is no member has held or wanted keys of this node within the last minute. */
+  readonly hasOtherCluster?: boolean;
   /** The types, singletons and jobs that this node has left to other hosts, because only those can use the store. */
   readonly leftToOthers?: readonly string[];
 }

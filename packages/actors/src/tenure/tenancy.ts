@@ -107,11 +107,12 @@ export class Tenancy {
     });
   }
 
-  explain(): Pick<StoreExplanation, "leftToOthers" | "tenure"> {
+  explain(): Pick<StoreExplanation, "hasOtherCluster" | "leftToOthers" | "tenure"> {
     const { isUnavailable, term } = this.tenure;
     const trusted = isUnavailable ? "vouched" : "held";
     return {
       tenure: term === undefined ? "none" : term.isTrusted() ? trusted : "late",
+      hasOtherCluster: this.#node.clock.now() < this.rivalAt + WARN_EVERY_MS,
       leftToOthers: Array.from(this.aside, ({ name }) => name),
     };
   }

@@ -73,9 +73,33 @@ export function storageFindings(clusterReport: ClusterReport): Finding[] {
   const late = findAlarms(clusterReport).filter(({ overdue }) => overdue > 0);
   return [
     ...firstFindings(stores.flatMap(failing), "More stores fail.", "The metric rollcall_store_failing names them."),
+    ...tenureFindings(clusterReport),
     ...firstFindings(late.map(overdue), "More alarms are overdue.", "The metric rollcall_alarms_overdue names them."),
     ...stores.flatMap(unreadable),
   ];
+}
+
+function tenureFindings({ reports }: ClusterReport): Finding[] {
+  const nodesWith = (holds: (store: StoreExplanation) => unknown) =>
+    addresses(reports.filter(({ explanation }) => explanation?.actors?.storage?.stores.some(holds)));
+  const aside = nodesWith(({ leftToOthers }) => leftToOthers?.length);
+  const contested = nodesWith(({ hasOtherCluster }) => hasOtherCluster);
+  const findings: Finding[] = [];
+  if (aside.length > 0) {
+    findings.push({
+      severity: "warning",
+      what: `Other nodes have the stored actors of ${enumerate(aside)}, which cannot use the store.`,
+      todo: "Check the network and the credentials there. The keys return by themselves when the store works.",
+    });
+  }
+  if (contested.length > 0) {
+    findings.push({
+      severity: "warning",
+      what: `Another cluster uses the same stored keys as ${enumerate(contested)}.`,
+      todo: "Heal the partition, or stop the other cluster of this name. Until then, each key works in only one of them.",
+    });
+  }
+  return findings;
 }
 
 function failing({ failsOn, name, problem }: StoreSummary): Finding[] {

@@ -110,3 +110,30 @@ it("an alarm whose handler throws is a finding and a metric until it has fired",
   await world.clock.advance(60_000);
   expect(findings()).toEqual([]);
 });
+
+it("reports a node that has given its stored actors away, because only it has lost the store", async () => {
+  await using world = new SimulatedCluster({ discovery: true });
+  const nodes = [await world.start(), await world.start()] as const;
+  const [memo] = nodes.map((node) =>
+    node.singleton.host("memo", { actor: Memo, store: world.storeOf(node) }, { isOn: false }),
+  );
+  await world.clock.settle(Promise.resolve(memo?.write("a")));
+  world.store.cutOff(["10.0.0.1"]);
+  await world.clock.advance(20_000);
+  expect(findAll(pictureFrom(world, nodes[1])).map(({ what }) => what)).toContain(
+    "Other nodes have the stored actors of 10.0.0.1:7337, which cannot use the store.",
+  );
+  world.store.recover();
+});
+
+it("reports another cluster that uses the same keys", async () => {
+  await using world = new SimulatedCluster({ discovery: true });
+  const nodes = [await world.start(), await world.start()] as const;
+  for (const node of nodes) node.singleton.host("memo", { actor: Memo, store: world.storeOf(node) }, { isOn: false });
+  await world.clock.advance(5_000);
+  world.network.partition(["10.0.0.1"], ["10.0.0.2"]);
+  await world.clock.advance(120_000);
+  expect(findAll(pictureFrom(world, nodes[0])).map(({ what }) => what)).toContainEqual(
+    expect.stringContaining("Another cluster uses the same stored keys as 10.0.0.1:7337"),
+  );
+});
