@@ -1,16 +1,17 @@
-/** Measures entities with `postgresStore`: writes against SQL by hand, reads against entities without a store, and alarms. */
+/** Measures entities with `postgresStore`: writes against SQL by hand, reads against entities without a store, alarms, and tenure. */
 import { cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
 import { findPostgres, PostgresServer } from "../servers/postgres.ts";
 import { Verdicts } from "./lib/verdicts.ts";
 import { measureAlarms } from "./store/alarms.ts";
 import { measureReads, measureWrites } from "./store/calls.ts";
+import { measureTenure } from "./store/tenure.ts";
 
 const HELP = `npm run bench -- store [options]
 
   --rounds 15     measurements of each candidate (default: 15)
-  --only writes   measures one part: writes, reads or alarms
-  --quick         3 rounds, and 100,000 alarms of which 3,000 fire
+  --only writes   measures one part: writes, reads, alarms or tenure
+  --quick         3 rounds, and 100,000 alarms of which 3,000 fire; tenure with 3 nodes
   --check         exit with 1 if a limit was missed
   --help`;
 
@@ -25,7 +26,7 @@ const { values: options } = parseArgs({
 });
 
 const rounds = Number(options.rounds ?? (options.quick ? 3 : 15));
-const PARTS = ["writes", "reads", "alarms"];
+const PARTS = ["writes", "reads", "alarms", "tenure"];
 if (options.help) {
   console.log(HELP);
 } else if (!(rounds >= 1) || (options.only !== undefined && !PARTS.includes(options.only))) {
@@ -48,6 +49,7 @@ if (options.help) {
     const [stored, firing] = options.quick ? [100_000, 3_000] : [1_000_000, 30_000];
     await measureAlarms(server.url(), { stored, firing, rounds }, verdicts);
   }
+  if (has("tenure")) await measureTenure(options.quick ? [3] : [3, 12], options.quick ? 1 : 5, verdicts);
   const met = verdicts.conclude();
   if (options.check && !met) process.exitCode = 1;
 }

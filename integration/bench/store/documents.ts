@@ -1,10 +1,21 @@
 /** The candidates with entities: one node, whose callers name the key with `get(key)` for each call. */
-import { ClusterSystem } from "@rollcall/cluster";
-import { DistributedActor } from "@rollcall/cluster/actors";
-import { entities } from "@rollcall/entities";
-import { postgresStore } from "@rollcall/postgres";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import type * as Cluster from "@rollcall/cluster";
+import type * as Actors from "@rollcall/cluster/actors";
+import type * as Entities from "@rollcall/entities";
+import type * as Postgres from "@rollcall/postgres";
 import pg from "pg";
 import { type Call, type Document, documentOf, fill } from "./workload.ts";
+
+/** `ROLLCALL_PACKAGES` is the folder of a release to measure instead of today's packages. */
+const require = createRequire(
+  process.env.ROLLCALL_PACKAGES ? join(process.env.ROLLCALL_PACKAGES, "package.json") : import.meta.url,
+);
+const { ClusterSystem } = require("@rollcall/cluster") as typeof Cluster;
+const { DistributedActor } = require("@rollcall/cluster/actors") as typeof Actors;
+const { entities } = require("@rollcall/entities") as typeof Entities;
+const { postgresStore } = require("@rollcall/postgres") as typeof Postgres;
 
 class Stored extends DistributedActor.with("write", "read") {
   write(document: Document): void {
@@ -28,7 +39,7 @@ class InField extends DistributedActor.with("write", "read") {
   }
 }
 
-export function startNode(): Promise<ClusterSystem> {
+export function startNode(): Promise<Cluster.ClusterSystem> {
   return ClusterSystem.start("bench", (settings) => {
     settings.node.port = 0;
     settings.leadership.minimumMembers = 1;
@@ -45,9 +56,13 @@ export async function writesOfEntities(url: string, via: "url" | "pool" = "url")
   return write;
 }
 
-export async function readsOfEntities(url: string, kind: "plain" | "field" | "storage"): Promise<Call> {
+export async function readsOfEntities(
+  url: string,
+  kind: "plain" | "field" | "storage",
+  tablePrefix: string = kind,
+): Promise<Call> {
   const system = await startNode();
-  const store = kind === "plain" ? undefined : postgresStore({ url, tablePrefix: kind });
+  const store = kind === "plain" ? undefined : postgresStore({ url, tablePrefix });
   const documents =
     kind === "storage"
       ? entities(system).host("document", { actor: Stored, store })

@@ -7,13 +7,13 @@ import { Instances } from "../../leases/support/instances.ts";
 import { type Packages, TODAY } from "./released-packages.ts";
 
 /** Node.js loads the module itself, because vitest would give a release the sources of today as its dependencies. */
-function load<Module>({ folder }: Packages, name: string): Module {
+export function load<Module>({ folder }: Packages, name: string): Module {
   return createRequire(join(folder, "package.json"))(name) as Module;
 }
 
 const { randomNodeId, seededRandom, SimulatedCluster } = load<typeof Testkit>(TODAY, "@rollcall/testkit");
 
-/** Nodes of several releases on one simulated network, in virtual time. All use `leaseMajority()` and host a singleton. */
+/** Nodes of several releases on one simulated network, in virtual time. All host a singleton. */
 export class MixedWorld implements AsyncDisposable {
   readonly simulated: Testkit.SimulatedCluster;
   readonly instances = new Instances();
@@ -21,14 +21,17 @@ export class MixedWorld implements AsyncDisposable {
   readonly logged = new Set<string>();
   readonly #systems: Cluster.ClusterSystem[] = [];
   readonly #seed: number;
+  readonly #strategy: "leaseMajority" | "timeoutDowning";
+  readonly #clocks = new Map<Cluster.ClusterSystem, Testkit.ProcessClock>();
 
-  constructor(seed: number) {
+  constructor(seed: number, strategy: "leaseMajority" | "timeoutDowning" = "leaseMajority") {
+    this.#strategy = strategy;
     this.#seed = seed;
     this.simulated = new SimulatedCluster({ seed });
   }
 
   async start(packages: Packages, host: string): Promise<Cluster.ClusterSystem> {
-    const { CLUSTER_TOKENS, ClusterSystem, leaseMajority } = load<typeof Cluster>(packages, "@rollcall/cluster");
+    const { CLUSTER_TOKENS, ClusterSystem, ...strategies } = load<typeof Cluster>(packages, "@rollcall/cluster");
     const { DistributedActor } = load<typeof Actors>(packages, "@rollcall/cluster/actors");
     const { instances, simulated } = this;
     const clock = simulated.clock.process();
@@ -38,8 +41,8 @@ export class MixedWorld implements AsyncDisposable {
       settings.node.host = host;
       settings.logger = { debug() {}, info() {}, warn: log, error: log };
       settings.discovery = simulated.registry.discovery(clock);
-      settings.lease = simulated.leases.lease(clock, host);
-      settings.downing = leaseMajority();
+      if (this.#strategy === "leaseMajority") settings.lease = simulated.leases.lease(clock, host);
+      settings.downing = strategies[this.#strategy]();
       settings.register = (container) => {
         container.registerInstance(CLUSTER_TOKENS.clock, clock);
         container.registerInstance(CLUSTER_TOKENS.random, random);
@@ -48,6 +51,7 @@ export class MixedWorld implements AsyncDisposable {
       };
     });
     this.#systems.push(system);
+    this.#clocks.set(system, clock);
 
     class Owner extends DistributedActor.with("touch") {
       touch(): void {}
@@ -64,7 +68,17 @@ export class MixedWorld implements AsyncDisposable {
     return system;
   }
 
+  clockOf(system: Cluster.ClusterSystem): Testkit.ProcessClock {
+    return this.#clocks.get(system) as Testkit.ProcessClock;
+  }
+
+  kill(system: Cluster.ClusterSystem): void {
+    this.clockOf(system).kill();
+    this.simulated.network.crash(system.cluster.self.host);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.simulated.clock.settle(Promise.all(this.#systems.map((system) => system.shutdown())));
+    const running = this.#systems.filter((system) => this.clockOf(system).state !== "dead");
+    await this.simulated.clock.settle(Promise.all(running.map((system) => system.shutdown())), 600_000);
   }
 }

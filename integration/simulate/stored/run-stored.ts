@@ -1,4 +1,3 @@
-import type { Store } from "@rollcall/core/store";
 import { SimulatedStore, seededRandom } from "@rollcall/testkit";
 import type { Report, Task } from "../lib/protocol.ts";
 import { pick } from "../rude/plan.ts";
@@ -8,6 +7,7 @@ import { type Played, report } from "../rude/run-rude.ts";
 import { LedgersProgram } from "./ledgers-program.ts";
 import { RegistersProgram } from "./registers-program.ts";
 import { SteadyFaults } from "./steady-faults.ts";
+import { StoreConnections } from "./store-connections.ts";
 import { makeStoredPlan, type StoredPlan, StoredSteps } from "./stored-steps.ts";
 
 /** The time without calls at the end, in milliseconds. It outlasts the latest alarm by more than a minute. */
@@ -24,18 +24,18 @@ async function play(seed: number, onTrace?: (line: string) => void): Promise<Pla
   const { clock } = world.cluster;
   const random = seededRandom(`${seed} store`);
   const store = new SimulatedStore({ clock, random, lagMs: [1, pick(random, [5, 30, 300])] });
-  const stores = new Map<RudeNode, Store>();
-  const storeOf = (node: RudeNode) => {
-    if (!stores.has(node)) {
-      const { peek, ...required } = store.connect(world.cluster.clockOf(node.system), node.host);
-      stores.set(node, { ...required, ...(plan.hasPeek && peek && { peek }) });
-    }
-    return stores.get(node) as Store;
-  };
+  const connections = new StoreConnections(world, store, plan.hasPeek);
+  const storeOf = (node: RudeNode) => connections.of(node);
   const program = new LedgersProgram(world, store, storeOf);
   const registers = new RegistersProgram(world, storeOf);
   world.programs.push(program, registers);
-  await perform(plan, world, new StoredSteps(world, store), new SteadyFaults(world, store, registers), program);
+  await perform(
+    plan,
+    world,
+    new StoredSteps(world, store, connections),
+    new SteadyFaults(world, store, registers),
+    program,
+  );
   registers.history.check();
   // Frames contain the names of streams, whose numbers go on from one scenario of a process to the next.
   const frames = { frames: world.frames.frames, digest: program.history.writes.digest };

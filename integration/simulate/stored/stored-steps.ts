@@ -3,6 +3,7 @@ import { between, type Plan, pick, type Strategy } from "../rude/plan.ts";
 import type { RudeNode, RudeWorld } from "../rude/rude-world.ts";
 import { RULES } from "../rude/rules.ts";
 import { STEADY_FAULTS } from "./steady-faults.ts";
+import type { StoreConnections } from "./store-connections.ts";
 
 const EVENTS = [
   "join",
@@ -10,7 +11,7 @@ const EVENTS = [
   "kill",
   "kill all",
   "pause",
-  "pause",
+  "pause in a renewal",
   "partition",
   "partition",
   "cut",
@@ -48,10 +49,12 @@ export function makeStoredPlan(seed: number): StoredPlan {
 export class StoredSteps {
   readonly #world: RudeWorld;
   readonly #store: SimulatedStore;
+  readonly #connections: StoreConnections;
   /** The number of nodes that have to be up. */
   #size: number;
 
-  constructor(world: RudeWorld, store: SimulatedStore) {
+  constructor(world: RudeWorld, store: SimulatedStore, connections: StoreConnections) {
+    this.#connections = connections;
     this.#world = world;
     this.#store = store;
     this.#size = world.plan.size;
@@ -100,6 +103,10 @@ export class StoredSteps {
     if (event === "kill") world.kill(victim);
     if (event === "kill all") for (const node of world.running) if (node.leavesAt === undefined) world.kill(node);
     if (event === "pause") void world.pause(victim, between(world.random, 1_000, pick(world.random, [3_000, 20_000])));
+    if (event === "pause in a renewal") {
+      // The response then waits in the socket, and is read before the timeout.
+      this.#connections.onRenewal.set(victim, () => void world.pause(victim, between(world.random, 5_000, 20_000)));
+    }
     if (event === "leave") {
       world.tell(`${victim.host} begins to leave`);
       victim.leavesAt = world.now;

@@ -1,0 +1,89 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type * as Cluster from "@rollcall/cluster";
+import type * as Actors from "@rollcall/cluster/actors";
+import type * as Sqlite from "@rollcall/sqlite";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { numbersTo } from "../registries/until.ts";
+import { THIRD_RELEASE } from "./releases.ts";
+import { type CounterNode, CounterWorld } from "./support/counter-world.ts";
+import { load } from "./support/mixed-world.ts";
+import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
+
+const release = (await findRelease(THIRD_RELEASE)) ?? TODAY;
+const KEYS = numbersTo(20).map((number) => `key-${number}`);
+
+/** Starts a node with the actors of one release and the SQLite store of another, and counts up once. */
+async function countUp(actors: Packages, adapter: Packages, path: string): Promise<number> {
+  const { ClusterSystem } = load<typeof Cluster>(actors, "@rollcall/cluster");
+  const { DistributedActor } = load<typeof Actors>(actors, "@rollcall/cluster/actors");
+  class Counter extends DistributedActor.with("add") {
+    add(): number {
+      const count = (this.context.storage.get<number>("count") ?? 0) + 1;
+      this.context.storage.set("count", count);
+      return count;
+    }
+  }
+  await using store = load<typeof Sqlite>(adapter, "@rollcall/sqlite").sqliteStore({ path, timeoutMs: 60_000 });
+  await using system = await ClusterSystem.start("orders", (settings) => {
+    settings.node.port = 0;
+    settings.leadership.minimumMembers = 1;
+    settings.actors.callTimeoutMs = 60_000;
+  });
+  return await system.singleton.host("counter", { actor: Counter, store }).add();
+}
+
+describe.skipIf(release === TODAY)(`nodes of release ${THIRD_RELEASE} and of today on one store`, () => {
+  it.for(["leave", "kill"] as const)("lose no write or alarm in an upgrade and a rollback by %s", async (how) => {
+    await using world = new CounterWorld(1, "timeoutDowning");
+    const { clock } = world.simulated;
+    const nodes: CounterNode[] = [];
+    for (const number of numbersTo(3)) nodes.push(await world.add(release, `10.0.0.${number}`));
+    await clock.advance(10_000);
+    await clock.settle(Promise.all(KEYS.map((key, at) => nodes[0]?.counter(key).remind(2_000 * at))));
+    const tallies = KEYS.map((key) => ({ key, confirmed: 0, failed: 0 }));
+    const callFor = async (ms: number, caller: CounterNode) => {
+      for (let left = ms; left > 0; left -= 100) {
+        for (const tally of tallies) {
+          const adding = caller.counter(tally.key).add(1);
+          void adding.then(
+            () => tally.confirmed++,
+            () => tally.failed++,
+          );
+        }
+        await clock.advance(100);
+      }
+    };
+    for (const packages of [TODAY, release]) {
+      for (const [at, { host, system }] of nodes.entries()) {
+        const caller = nodes[(at + 1) % nodes.length] as CounterNode;
+        if (how === "leave") void system.shutdown();
+        else world.kill(system);
+        await callFor(5_000, caller);
+        nodes[at] = await world.add(packages, host);
+        await callFor(3_000, caller);
+        await clock.advance(5_000);
+      }
+    }
+    for (const { confirmed, failed, key } of tallies) {
+      const count = (await clock.settle((nodes[0] as CounterNode).counter(key).add(0))) - 1_000_000;
+      expect(count, key).toBeGreaterThanOrEqual(confirmed);
+      expect(count, key).toBeLessThanOrEqual(confirmed + failed);
+      expect(failed, key).toBeLessThanOrEqual(how === "leave" ? 0 : confirmed / 10);
+    }
+  });
+
+  it("take turns on a SQLite file, and today's nodes work with the adapter of that release", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "rollcall-released-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const path = join(folder, "orders.db");
+    const counts = [
+      await countUp(release, release, path),
+      await countUp(TODAY, release, path),
+      await countUp(TODAY, TODAY, path),
+      await countUp(release, release, path),
+    ];
+    expect(counts).toEqual([1, 2, 3, 4]);
+  });
+});

@@ -1,0 +1,37 @@
+import type { Store } from "@rollcall/core/store";
+import type { SimulatedStore } from "@rollcall/testkit";
+import type { RudeNode, RudeWorld } from "../rude/rude-world.ts";
+
+/** The one store object of each node. */
+export class StoreConnections {
+  /** Called once, when a node has sent its next renewal. */
+  readonly onRenewal = new Map<RudeNode, () => void>();
+  readonly #world: RudeWorld;
+  readonly #store: SimulatedStore;
+  readonly #hasPeek: boolean;
+  readonly #stores = new Map<RudeNode, Store>();
+
+  constructor(world: RudeWorld, store: SimulatedStore, hasPeek: boolean) {
+    this.#world = world;
+    this.#store = store;
+    this.#hasPeek = hasPeek;
+  }
+
+  of(node: RudeNode): Store {
+    if (!this.#stores.has(node)) this.#stores.set(node, this.#connect(node));
+    return this.#stores.get(node) as Store;
+  }
+
+  #connect(node: RudeNode): Store {
+    const { peek, ...store } = this.#store.connect(this.#world.cluster.clockOf(node.system), node.host);
+    const commit: Store["commit"] = (writes, request) => {
+      const committing = store.commit(writes, request);
+      if (writes[0]?.collection.endsWith("/tenures")) {
+        this.onRenewal.get(node)?.();
+        this.onRenewal.delete(node);
+      }
+      return committing;
+    };
+    return { ...store, commit, ...(this.#hasPeek && peek && { peek }) };
+  }
+}
