@@ -7,7 +7,7 @@ import { Term } from "./term.js";
 
 /** The time between two renewals, and the least and the most for which one is trusted. In milliseconds. */
 export const RENEW_MS = 600;
-export const TRUST_MS = Object.freeze({ least: 900, most: 15_000 });
+export const TRUST_MS = Object.freeze({ least: 850, most: 15_000 });
 /** The least time between two attempts, in milliseconds. */
 const RETRY_MS = 20;
 /** After so many fenced renewals in a row, actors no longer wait for one. */
