@@ -1,6 +1,7 @@
 import { systemClock } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { STORE_CONFORMANCE_GROUPS, type StoreHarness, storeConformance } from "../src/index.js";
+import { brokenPeeks } from "./broken/store-peeks.js";
 import { brokenRecords } from "./broken/store-records.js";
 import { brokenRequests } from "./broken/store-requests.js";
 import { runStoreSuite } from "./support/collecting-runner.js";
@@ -8,7 +9,7 @@ import { MapStore, mapHarness } from "./support/map-store.js";
 import { inVirtualTime } from "./support/virtual-time.js";
 
 const HANDLES = "a disposed store leaves no handles open";
-const broken = [...brokenRecords, ...brokenRequests];
+const broken = [...brokenRecords, ...brokenRequests, ...brokenPeeks];
 const names = STORE_CONFORMANCE_GROUPS.flatMap(({ cases }) => cases.map(({ name }) => name));
 
 describe("the suite for stores", () => {
@@ -37,6 +38,16 @@ describe("the suite for stores", () => {
     expect((await run(mapHarness())).failed).toEqual([]);
     const { failed } = await run(mapHarness(Leaking));
     expect(failed[0]?.error?.message).toMatch(/still open after dispose: \d+ × Timeout/);
+  });
+
+  it("skips the cases of peek for a store without it, and prints why", async () => {
+    class Earlier extends MapStore {
+      override peek = undefined as never;
+    }
+    const run = () => runStoreSuite(mapHarness(Earlier), (name) => name.startsWith("peek"));
+    const { failed, printed, results } = await inVirtualTime(run);
+    expect(failed).toEqual([]);
+    expect(printed).toEqual(results.map(() => expect.stringContaining("(peek: the store has no peek())")));
   });
 
   it("has a broken store for each case", () => {

@@ -4,9 +4,10 @@ import { batches, races } from "./cases/batches.js";
 import { contents } from "./cases/contents.js";
 import { durability, failures } from "./cases/failures.js";
 import { due, keys } from "./cases/listings.js";
+import { peek } from "./cases/peek.js";
 import { versions } from "./cases/versions.js";
-import { type StoreCase, StoreContext, type StoreGroup } from "./context/context.js";
-import { checkStoreHarness, type StoreCapability, type StoreHarness, type StoreTiming } from "./context/harness.js";
+import { StoreContext, type StoreGroup } from "./context/context.js";
+import { checkStoreHarness, type StoreCapability, type StoreHarness } from "./context/harness.js";
 
 /** All cases, in the order in which an author should fix failures. */
 export const STORE_CONFORMANCE_GROUPS: readonly StoreGroup[] = Object.freeze([
@@ -15,6 +16,7 @@ export const STORE_CONFORMANCE_GROUPS: readonly StoreGroup[] = Object.freeze([
   batches,
   due,
   keys,
+  peek,
   races,
   durability,
   failures,
@@ -44,15 +46,15 @@ export function storeConformance(
     groups: STORE_CONFORMANCE_GROUPS,
     timeoutMs: limitMs + timing.settleMs,
     print,
-    run: (one) => runCase(one, harness, timing, limitMs),
+    async run(one, skip) {
+      const context = new StoreContext(await harness.open(), timing);
+      try {
+        if (one.needs.includes("peek") && !(await context.canPeek())) return skip("peek", "the store has no peek()");
+        const late = "the case did not finish: a promise of the store or harness never settles";
+        await within(one.run(context), limitMs, late);
+      } finally {
+        await context.close();
+      }
+    },
   });
-}
-
-async function runCase(one: StoreCase, harness: StoreHarness, timing: StoreTiming, limitMs: number): Promise<void> {
-  const context = new StoreContext(await harness.open(), timing);
-  try {
-    await within(one.run(context), limitMs, "the case did not finish: a promise of the store or harness never settles");
-  } finally {
-    await context.close();
-  }
 }

@@ -59,6 +59,11 @@ export class MapStore implements Store {
       .slice(0, limit);
   }
 
+  async peek(ids: readonly RecordId[]): Promise<readonly (string | null)[]> {
+    await this.travel();
+    return ids.map((id) => this.stateOf(id));
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {}
 
   /** What a crash of the database does to the rows. */
@@ -72,6 +77,10 @@ export class MapStore implements Store {
     const row = this.rows.get(this.idOf(id)) ?? { ...id, version: 0, state: null, shard: 0, alarms: new Map() };
     this.rows.set(this.idOf(id), row);
     return row;
+  }
+
+  stateOf(id: RecordId): string | null {
+    return this.rows.get(this.idOf(id))?.state ?? null;
   }
 
   raise(row: Row): Row {

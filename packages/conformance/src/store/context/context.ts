@@ -38,6 +38,10 @@ export class StoreContext {
     return { store, door };
   }
 
+  async canPeek(): Promise<boolean> {
+    return typeof (await this.create()).peek === "function";
+  }
+
   async restart(): Promise<void> {
     if (!this.backend.restart) fail("the backend has no restart(): add it, or give the reason in without.restart.");
     await this.backend.restart();

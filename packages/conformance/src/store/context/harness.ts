@@ -8,6 +8,7 @@ type Awaitable<T> = T | PromiseLike<T>;
 export const STORE_CAPABILITIES = Object.freeze({
   door: "each store reaches the database through a door of its own, such as a faultProxy()",
   restart: "the backend has restart()",
+  peek: "the store has peek(). The suite finds that out itself",
   handles: "the suite can count the open handles of the process",
 } as const);
 

@@ -22,7 +22,7 @@ export interface Change extends Partial<Omit<RecordWrite, "alarms" | "version">>
 
 export const EMPTY: Content = { state: null, alarms: {} };
 
-function idOf({ collection = COLLECTION, key = KEY }: Change = {}): RecordId {
+export function idOf({ collection = COLLECTION, key = KEY }: Change = {}): RecordId {
   return { collection, key };
 }
 
