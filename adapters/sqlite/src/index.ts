@@ -8,7 +8,7 @@ import { type OptionRules, readOptions } from "@rollcall/core";
 import { isText, millisecondsRule } from "@rollcall/core/adapter";
 import { type DefinedStore, defineStore, STORE_DEFAULTS } from "@rollcall/core/store";
 import { Database } from "./database.js";
-import { claim, commit, due, keys } from "./statements.js";
+import { claim, commit, due, keys, peek } from "./statements.js";
 
 /** Options of `sqliteStore`. */
 export interface SqliteStoreOptions {
@@ -54,6 +54,7 @@ export function sqliteStore(options: SqliteStoreOptions): DefinedStore {
     commit: (writes) => commit(database, writes),
     due: (query) => due(database, query),
     keys: (query) => keys(database, query),
+    peek: (ids) => peek(database, ids),
     dispose: () => database.close(),
   });
 }

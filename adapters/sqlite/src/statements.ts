@@ -31,6 +31,14 @@ export async function claim(database: Database, ids: readonly RecordId[]): Promi
   }));
 }
 
+const PEEK = `SELECT state FROM rollcall_states WHERE ${ID}`;
+
+export async function peek(database: Database, ids: readonly RecordId[]): Promise<(string | null)[]> {
+  const runs = ids.map(({ collection, key }) => ({ collection, key }));
+  const [records = []] = await database.run("read", [PEEK, runs]);
+  return records.map(([record]) => (record?.state ?? null) as string | null);
+}
+
 const SET_ALARM = `
   INSERT INTO rollcall_alarms (collection, key, name, at, shard)
   SELECT :collection, :key, :name, :at, :shard WHERE ${IS_CURRENT}
