@@ -1,4 +1,6 @@
+import { writeFile } from "node:fs/promises";
 import type { Socket } from "node:net";
+import { join } from "node:path";
 import { faultProxy } from "@rollcall/conformance";
 import { createStoreTablesSql } from "@rollcall/postgres";
 import pg from "pg";
@@ -9,6 +11,7 @@ import { cart, outcome, poolWith, storeWith, writesTo } from "./support.ts";
 
 describe.skipIf(!postgres)("the connections and locks of postgresStore", async () => {
   if (!postgres) return;
+  const program = postgres;
   const settings = { default_transaction_isolation: "serializable", synchronous_commit: "off" };
   // A deadlock would outlast the timeout of its request.
   const server = await PostgresServer.start(postgres, { ...settings, deadlock_timeout: "1min" });
@@ -122,6 +125,36 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     await Promise.all(listings);
   });
 
+  it("let peek read a locked row, and not wait for a listing", async () => {
+    const store = storeWith({ url });
+    await store.commit(await writesTo(store, [cart("p")], { state: "committed" }));
+    const release = await hold("UPDATE rollcall_states SET state = 'open' WHERE key = 'p'; LOCK rollcall_alarms");
+    const listing = store.due({ collection: "x", shards: [0], until: 1, limit: 1 });
+    await expect.poll(waiting).toBe(1);
+    expect(await store.peek?.([cart("p")])).toEqual(["committed"]);
+    await release();
+    await listing;
+  });
+
+  it("renew a tenure while five other requests wait, and are closed when only the renewals go on", async () => {
+    const store = storeWith({ url: `${url}?application_name=resting` });
+    const open = () => sessions("application_name = 'resting'");
+    const renew = async () =>
+      store.commit(await writesTo(store, [{ collection: "shop/$/tenures", key: "node" }], { state: "" }));
+    const writes = await writesTo(store, ["r1", "r2", "r3", "r4"].map(cart), { state: "" });
+    expect(await open()).toBe(1);
+    const release = await hold("SELECT FROM rollcall_states WHERE key LIKE 'r_' FOR UPDATE; LOCK rollcall_alarms");
+    const slow = [store.keys({ collection: "x", from: "", limit: 1 }), ...writes.map((write) => store.commit([write]))];
+    await expect.poll(waiting).toBe(5);
+    // A claim reads the alarms, which are locked.
+    const { rows } = await admin.query("INSERT INTO rollcall_states VALUES ('shop/$/tenures', 'node', 1) RETURNING *");
+    expect(await store.commit([{ ...rows[0], version: 1, state: "", alarms: [], shard: 0 }])).toEqual(["ok"]);
+    expect([await waiting(), await open()]).toEqual([5, 6]);
+    await release();
+    await Promise.all(slow);
+    await expect.poll(() => renew().then(open), { interval: 600 }).toBe(1);
+  });
+
   it("leave no statement on the server after a timeout, and work again", async () => {
     const patient = storeWith({ url });
     const writes = await writesTo(patient, [cart("e")], { state: "" });
@@ -203,6 +236,18 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     await release();
     expect(await result).toMatch(/^UNAVAILABLE/);
     expect(await store.claim([cart("g")])).toMatchObject([{ state: "written" }]);
+  });
+
+  it("do not peek at a replica, whose states may be old", async () => {
+    await using replica = await PostgresServer.start(program);
+    const pool = poolWith({ connectionString: replica.url() });
+    await pool.query(createStoreTablesSql());
+    await writeFile(join((await pool.query("SHOW data_directory")).rows[0].data_directory, "standby.signal"), "");
+    await replica.kill();
+    await replica.start();
+    expect(await outcome(storeWith({ url: replica.url() }).peek?.([cart(1)]))).toMatch(
+      /^UNAVAILABLE.*name the primary/,
+    );
   });
 
   it("name a read-only server as the reason for a failed claim", async () => {

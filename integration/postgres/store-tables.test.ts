@@ -155,6 +155,7 @@ describe.skipIf(!postgres)("the tables of postgresStore", async () => {
     await store.due({ collection: "shop/cart", shards: [0, 1], until: 1e6, after: { key: "", at: 9e3 }, limit: 20 });
     await store.commit(await writesTo(store, ids, { state: null, alarms: [{ name: "b", at: null }], isLast: true }));
     await store.claim([cart("0")]);
+    expect(await store.peek?.([cart(2), ...ids])).toEqual(["[]", ...ids.map(() => null)]);
     await store.keys({ collection: "shop/cart", from: "", limit: 20 });
     expect((await rowsRead()) - before).toBeLessThan(1_000);
   });

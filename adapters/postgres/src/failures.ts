@@ -50,7 +50,7 @@ const RULES: readonly Rule[] = [
   [/^57P05/, "UNAVAILABLE", "The adapter connects again. To avoid this, turn idle_session_timeout off for its user"],
   [/^53300/, "UNAVAILABLE", "Raise max_connections, or close connections of other programs"],
   [
-    /^25006/,
+    /^25006|read-write mode during recovery/,
     "UNAVAILABLE",
     "The server is read-only. If it is a replica, name the primary in the option url, or several hosts with target_session_attrs=read-write. If not, check default_transaction_read_only and the disk",
   ],

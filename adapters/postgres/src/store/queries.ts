@@ -158,6 +158,15 @@ export function lockedQuery({ alarms, states }: StoreTables, ids: readonly Recor
   return { text, trailing: 1 };
 }
 
+/** Rows: `place` in `ids` and `state`, of the records that exist. */
+export function peekQuery({ states }: StoreTables, ids: readonly RecordId[]): Query {
+  const rows = ids.map(({ collection, key }, place) => ({ collection, key, place }));
+  // A replica, whose states may be old, refuses the first statement.
+  const text = `SET TRANSACTION READ WRITE; ${BY_INDEX} SET LOCAL jit = off;
+    SELECT place, state FROM ${recordset(rows, "place text")} JOIN ${states} AS stored ON ${SAME_ID}; COMMIT`;
+  return { text, trailing: 1 };
+}
+
 /** Rows: `key` and `time`. */
 export function dueQuery({ alarms }: StoreTables, { after, collection, limit, shards, until }: DueQuery): Query {
   const later = after ? `AND (at, key) > (${integer(after.at)}, ${constant(after.key)})` : "";

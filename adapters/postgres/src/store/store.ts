@@ -13,7 +13,7 @@ import { endSessions, type Result, type Row } from "../connections/sessions.js";
 import { REJECTED } from "../failures.js";
 import { type PostgresDiscoveryOptions, RULES } from "../options.js";
 import { type PostgresClient, serverOf } from "../server/server.js";
-import { claimQuery, commitQuery, dueQuery, keysQuery, lockedQuery, type Query } from "./queries.js";
+import { claimQuery, commitQuery, dueQuery, keysQuery, lockedQuery, peekQuery, type Query } from "./queries.js";
 import { type PostgresStoreTables, storeTables } from "./tables.js";
 import { LOCK_TIMEOUT, lockTimeoutOf, type Transact, transactionsOn } from "./transactions.js";
 
@@ -41,8 +41,11 @@ export const POSTGRES_STORE_DEFAULTS = Object.freeze({
 });
 
 const OWNER = "postgresStore";
-/** For a listing, and for the claims and commits in flight. Each is opened when it is needed. */
-const CONNECTIONS = 4;
+/**
+ * One for each request that a node has in flight: a listing, a claim, two commits, one for its tenure and one for its
+ * slots. So the tenure never waits for a connection. Each is opened when it is needed.
+ */
+const CONNECTIONS = 6;
 
 const STORE_RULES: OptionRules<PostgresStoreOptions> = {
   url: RULES.url,
@@ -138,6 +141,12 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
       return rows.map(({ key, time }) => ({ key: key as string, at: Number(time) }));
     },
     keys: async (query, { signal }) => (await list(signal, keysQuery(tables, query))).map(({ key }) => key as string),
+    async peek(ids, { signal }) {
+      const states = ids.map((): string | null => null);
+      const { rows } = await transact(signal, peekQuery(tables, ids));
+      for (const { place, state } of rows) states[Number(place)] = state as string | null;
+      return states;
+    },
     dispose: () => endSessions(sessions),
   });
 }
