@@ -95,6 +95,13 @@ export class NodePresence implements TopicState, Subscriber {
     };
   }
 
+  /** For an entry that is tracked later. @throws as {@link track} */
+  check(key: string, meta: unknown): void {
+    if (this.#topics.isStopped) throw stopped();
+    this.#used();
+    this.#measure(key, meta);
+  }
+
   /** Resolves when the table has the entries of all members that can be reached. */
   async table(): Promise<PresenceTable> {
     this.#used();
@@ -178,14 +185,17 @@ export class NodePresence implements TopicState, Subscriber {
   /** If this throws, nothing has changed. */
   #put(id: number, number: number, key: string, meta: unknown): void {
     // Without subscribers on other nodes, publishing does not look at the value.
-    const bytes = ENTRY_BYTES + Buffer.byteLength(key) + this.#sizeOf(meta);
-    if (bytes > this.#maxBytes) {
-      const allowed = `settings.actors.maxMessageBytes leaves room for ${this.#maxBytes}`;
-      throw new ActorError("TOO_LARGE", `The entry of ${key} has ${bytes} bytes, and ${allowed}.`);
-    }
+    const bytes = this.#measure(key, meta);
     const entry = { id, number, bytes, present: { key, meta, node: this.#services.node.self.id } };
     this.#topics.publishChange(this.#topic, writeEntry(entry));
     this.#table.set(entry);
+  }
+
+  #measure(key: string, meta: unknown): number {
+    const bytes = ENTRY_BYTES + Buffer.byteLength(key) + this.#sizeOf(meta);
+    if (bytes <= this.#maxBytes) return bytes;
+    const allowed = `settings.actors.maxMessageBytes leaves room for ${this.#maxBytes}`;
+    throw new ActorError("TOO_LARGE", `The entry of ${key} has ${bytes} bytes, and ${allowed}.`);
   }
 
   #sizeOf(meta: unknown): number {

@@ -128,6 +128,10 @@ export class NodeTopics {
     return this.#held.add(() => this.#publish(name, value, keepsLast));
   }
 
+  get isStopped(): boolean {
+    return this.#isStopped;
+  }
+
   /** Publishes a change of a {@link TopicState}. Is never `CONGESTED`, because the change has already happened. */
   publishChange(name: string, change: unknown): void {
     if (!this.#held.isHolding) {

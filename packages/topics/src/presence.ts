@@ -1,5 +1,6 @@
-import { type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
+import { type ActorSystem, actorsOf, outputScope } from "@rollcall/cluster/extension";
 import { optionRule } from "@rollcall/core";
+import { GatedEntry } from "./gated-entry.js";
 import { NodePresence } from "./node-presence.js";
 import { topicsOf } from "./node-topics.js";
 import type { PresenceChange, PresenceUpdate, Present } from "./presence-table.js";
@@ -11,7 +12,8 @@ import { checkName } from "./topic-options.js";
 export interface Presence<Meta = unknown> {
   /**
    * Says that a key is present on this node, until the returned object is disposed or the node is gone. A key can be
-   * present several times, on one node or on several.
+   * present several times, on one node or on several. In an actor with a storage, this, `update` and the disposal take
+   * effect after its commit. If that fails, only the disposal does.
    *
    * @param meta can contain what messages can contain
    * @throws ActorError `NOT_SENDABLE`, `TOO_LARGE` or `SHUT_DOWN`
@@ -61,22 +63,29 @@ export function presence<Meta = unknown>(system: ActorSystem, name: string): Clu
   checkName("name of a presence", name);
   const services = actorsOf(system);
   const here = () => NodePresence.of(topicsOf(system), name);
+  const table = () => {
+    const scope = outputScope();
+    if (scope === undefined) return here().table();
+    // An actor reads what it has tracked before. A read tells no other node anything, so a failed commit does not fail it.
+    const read = () => here().table();
+    return scope.send(undefined, async () => {}).then(read, read);
+  };
   return {
     track(key, meta) {
       checkName("key", key);
-      const { end, update } = here().track(key, meta);
-      return { update, [Symbol.asyncDispose]: async () => end() };
+      const entry = new GatedEntry(topicsOf(system), name, key, meta);
+      return { update: (changed) => entry.update(changed), [Symbol.asyncDispose]: async () => entry.dispose() };
     },
-    list: async () => (await here().table()).list() as Present<Meta>[],
+    list: async () => (await table()).list() as Present<Meta>[],
     async has(key) {
       checkName("key", key);
-      return (await here().table()).has(key);
+      return (await table()).has(key);
     },
     async get(key) {
       checkName("key", key);
-      return (await here().table()).get(key) as Present<Meta>[];
+      return (await table()).get(key) as Present<Meta>[];
     },
-    count: async () => (await here().table()).count,
+    count: async () => (await table()).count,
     subscribe(options: SubscribeOptions & { readonly updates?: boolean } = {}) {
       const source = {
         services,
