@@ -1,6 +1,7 @@
-import type { ActorSystem } from "@rollcall/cluster/extension";
+import { type ActorSystem, outputScope } from "@rollcall/cluster/extension";
 import { readOptions } from "@rollcall/core";
 import { type BroadcastFlags, type ClusterMessage, MessageType, type Room } from "socket.io-adapter";
+import { afterCommit } from "./after-commit.js";
 import { EVENT } from "./event-packet.js";
 import { selectionOf } from "./immediate-adapter.js";
 import { eventIn } from "./losses.js";
@@ -49,7 +50,8 @@ const RESERVED_EVENTS = ["connect", "connect_error", "disconnect", "disconnectin
 
 /**
  * Sends events from a node without a Socket.IO server, like `@socket.io/redis-emitter`. What it sends after
- * `cluster.joined()` and before `system.shutdown()` reaches the servers of all members.
+ * `cluster.joined()` and before `system.shutdown()` reaches the servers of all members. What an actor with a storage
+ * sends waits for its commit.
  *
  * @throws DiscoveryError `INVALID_OPTION`
  */
@@ -62,9 +64,21 @@ export function rollcallEmitter<Events extends EmitterEvents<Events> = Record<st
 
   const emitterFor = (target: Target): RollcallEmitter<Events> => {
     const { except, flags, nsp, rooms } = target;
-    const publish = (type: MessageType, data: object) => {
+    const send = (type: MessageType, data: object) => {
+      // Offsets have to grow in the order in which events leave.
+      if (type === MessageType.BROADCAST) (data as { offset?: string }).offset = bus.nextOffset();
       const message = { type, data } as ClusterMessage;
       bus.publish(undefined, { kind: "do", nsp: name + nsp, message }, eventIn(message));
+    };
+    const publish = (type: MessageType, data: object) => {
+      const scope = outputScope();
+      if (scope === undefined) return send(type, data);
+      afterCommit(scope, {
+        value: data,
+        copy: (value) => bus.copy(value),
+        send: (value) => send(type, value),
+        fail: (error) => bus.dropped(error, name + nsp, eventIn({ type, data } as ClusterMessage)),
+      });
     };
     const to = (more: Room | readonly Room[]) => emitterFor({ ...target, rooms: new Set([...rooms, ...listOf(more)]) });
     return {
@@ -79,7 +93,7 @@ export function rollcallEmitter<Events extends EmitterEvents<Events> = Record<st
       emit(event, ...args) {
         // Each server encodes the event with its own parser.
         const packet = { type: EVENT, data: eventOf(event, args) };
-        publish(MessageType.BROADCAST, { opts: selectionOf(target), packet, offset: bus.nextOffset() });
+        publish(MessageType.BROADCAST, { opts: selectionOf(target), packet, offset: "" });
         return true;
       },
       socketsJoin: (more) => publish(MessageType.SOCKETS_JOIN, { opts: selectionOf(target), rooms: listOf(more) }),

@@ -40,7 +40,7 @@ export class EventPacket {
   }
 
   get data(): unknown[] {
-    this.#data ??= this.#decode();
+    this.#data ??= this.#decode(this.encoded);
     return this.#data;
   }
 
@@ -52,15 +52,28 @@ export class EventPacket {
     return this.#frame;
   }
 
-  #decode(): unknown[] {
+  /** The event as clients would get it. It shares nothing with the values of the program. */
+  copyData(): unknown[] {
+    return this.#decode(this.encoded.map(copyOf));
+  }
+
+  #decode(encoded: EventPacket["encoded"]): unknown[] {
     const decoder = new this.#parser.Decoder(UNLIMITED);
     let data: unknown[] = [];
     decoder.on("decoded", (packet) => {
       data = packet.data;
     });
-    for (const chunk of this.encoded) decoder.add(chunk);
+    for (const chunk of encoded) decoder.add(chunk);
     return data;
   }
+}
+
+/** Attachments are the program's own buffers, or any other view. */
+function copyOf(chunk: string | ArrayBuffer | ArrayBufferView): string | Uint8Array {
+  if (chunk instanceof ArrayBuffer) return Buffer.from(chunk.slice(0));
+  return ArrayBuffer.isView(chunk)
+    ? Buffer.from(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength))
+    : chunk;
 }
 
 /** An Engine.IO message in a WebSocket frame of a server: final, text, without a mask. */

@@ -11,6 +11,8 @@ const MAX_RUNS = 500;
 const REASONS = Object.freeze({
   tooLarge: "The event is above the size limit. Send less in one event, or raise maxMessageBytes on all nodes",
   congested: "This server emits faster than the other one receives. Pause between batches of events",
+  uncommitted:
+    "The event followed writes of an actor that were undone or not confirmed. Look for the error of that actor",
   unconfirmed: "The other server crashed or was cut off. Let its clients ask for what they missed when they reconnect",
 });
 
@@ -60,7 +62,7 @@ export class Losses {
     else if (runs.push({ namespace, event, count: 1 }) > 2 * MAX_RUNS) runs.splice(0, MAX_RUNS);
   }
 
-  refused(reason: "tooLarge" | "congested", server: string, namespace?: string, event?: string): void {
+  refused(reason: Exclude<Loss["reason"], "unconfirmed">, server: string, namespace?: string, event?: string): void {
     this.unsent++;
     this.#add({ reason, server, namespace, event, count: 1 });
   }

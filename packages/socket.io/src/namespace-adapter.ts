@@ -39,7 +39,7 @@ export interface NamespaceAdapterContext {
 }
 
 /** An event that the program emits. */
-interface Packet {
+export interface Packet {
   readonly type: number;
   readonly data: unknown[];
   /** The acknowledgement that one socket expects. With connection state recovery, its events are broadcasts. */
@@ -78,14 +78,14 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
 
   /** The number of nodes with Socket.IO servers. */
   override serverCount(): Promise<number> {
-    return Promise.resolve(1 + this.#nodes().length);
+    return Promise.resolve(1 + this.nodes().length);
   }
 
   override broadcast(packet: Packet, opts: BroadcastOptions): Promise<void> {
     const selection = selectionOf(opts);
-    this.#unlessTooDeep(() => {
+    this.unlessTooDeep(() => {
       const offset = this.#isKept(packet, selection) ? this.#recovery?.nextOffset(this.uid) : undefined;
-      const event = this.#encode(packet, offset);
+      const event = this.encode(packet, offset);
       const emitted = { ...selection, offset };
       if (selection.flags.local || this.#emit(event, emitted)) this.#deliver(event, emitted);
     });
@@ -93,7 +93,7 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
   }
 
   override broadcastWithAck(...args: Parameters<ImmediateAdapter["broadcastWithAck"]>): void {
-    this.#unlessTooDeep(() => this.#broadcastWithAck(...args));
+    this.unlessTooDeep(() => this.#broadcastWithAck(...args));
   }
 
   #broadcastWithAck(
@@ -103,11 +103,11 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
     ack: (...args: unknown[]) => void,
   ): void {
     const selection = selectionOf(opts);
-    const nodes = this.#nodes();
+    const nodes = this.nodes();
     // Socket.IO expects a number from each server, also if only this one is asked.
     if (selection.flags.local) for (const _ of nodes) clientCountCallback(0);
     else {
-      const event = this.#encode(packet);
+      const event = this.encode(packet);
       const request = this.#context.bus.requests.start({
         nodes,
         timeoutMs: selection.flags.timeout ?? 0,
@@ -229,7 +229,7 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
       // An event of an emitter.
       const { offset, opts, packet } = message.data as unknown as { offset: string; opts: Selection; packet: Packet };
       const kept = this.#isKept(packet, opts) ? offset : undefined;
-      this.#unlessTooDeep(() => this.#deliver(this.#encode(packet, kept), { ...opts, offset: kept }));
+      this.unlessTooDeep(() => this.#deliver(this.encode(packet, kept), { ...opts, offset: kept }));
     } else if (message.type === MessageType.FETCH_SOCKETS && Reflect.get(message.data, "isForRooms") === true) {
       const data = { requestId: message.data.requestId, sockets: [{ rooms: [...this.rooms.keys()] }] };
       this.publishResponse(from, { type: MessageType.FETCH_SOCKETS_RESPONSE, data });
@@ -264,7 +264,7 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
     return this.#recovery !== undefined && type === EVENT && id === undefined && flags.volatile === undefined;
   }
 
-  #encode({ data, id, type }: Packet, offset?: string): EventPacket {
+  protected encode({ data, id, type }: Packet, offset?: string): EventPacket {
     const { name: nsp, server } = this.nsp;
     // The children of a dynamic namespace share the array.
     const all = offset === undefined ? data : [...data, offset];
@@ -273,7 +273,7 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
   }
 
   /** The parser of Socket.IO reads values of any depth from clients, but overflows the stack when it writes them. */
-  #unlessTooDeep(send: () => void): void {
+  protected unlessTooDeep(send: () => void): void {
     try {
       send();
     } catch (err) {
@@ -282,7 +282,7 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
     }
   }
 
-  #nodes(): string[] {
+  protected nodes(): string[] {
     return this.#context.bus.nodesFor(this.#key, this);
   }
 
@@ -300,7 +300,7 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
         reject(new ActorError("TOO_LARGE", `The Socket.IO server of ${why}.`));
       };
       const id = requests.start({
-        nodes: this.#nodes(),
+        nodes: this.nodes(),
         answers: 1,
         timeoutMs,
         onAnswer: answered,

@@ -2,7 +2,8 @@ import { type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
 import { optionRule, readOptions } from "@rollcall/core";
 import type { ServerOptions } from "socket.io";
 import type { Adapter, Room } from "socket.io-adapter";
-import { type Namespace, NamespaceAdapter } from "./namespace-adapter.js";
+import { GatedAdapter } from "./gated-adapter.js";
+import type { Namespace } from "./namespace-adapter.js";
 import { serverBusOf } from "./server-bus.js";
 
 /** The options of {@link rollcallAdapter}. */
@@ -39,7 +40,7 @@ export function rollcallAdapter(system: ActorSystem, options: RollcallAdapterOpt
   const { name, timeoutMs } = readOptions("rollcallAdapter", options, RULES, { name: "", timeoutMs: 5_000 });
   const services = actorsOf(system);
   const bus = serverBusOf(system);
-  return class RollcallAdapter extends NamespaceAdapter {
+  return class RollcallAdapter extends GatedAdapter {
     constructor(nsp: Namespace) {
       super(nsp, { bus, group: name, node: services.node, timeoutMs });
     }

@@ -1,5 +1,6 @@
+import { isActorError } from "@rollcall/cluster/actors";
 import { type ActorServices, actorsOf, defineExtension, type ExtensionContext } from "@rollcall/cluster/extension";
-import type { ClusterResponse } from "socket.io-adapter";
+import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
 import { MessageType } from "socket.io-adapter";
 import type { Answer, EmitMessage, Message } from "./message.js";
 import { type Packed, packMessage, sendable, unpackMessage, wholeBytes } from "./packing.js";
@@ -118,6 +119,20 @@ export class ServerBus {
     for (const to of receivers) this.#nodes.send(to, packed, nsp, event);
     if (hasOther) this.#loop(from, packed);
     return true;
+  }
+
+  /** Copies the data of a message as other servers would get it. @throws ActorError `NOT_SENDABLE` */
+  copy<Data extends object>(data: Data): Data {
+    const message = { data } as { data: Data } & ClusterMessage;
+    const packed = packMessage(this.#services, { kind: "do", nsp: "", message });
+    return (unpackMessage(this.#services, packed) as Message & { message: typeof message }).message.data;
+  }
+
+  /** Reports a message that has waited for the commit of an actor, and is never sent. */
+  dropped(err: unknown, nsp: string, event: string | undefined): void {
+    if (isActorError(err) && err.code === "NOT_CONFIRMED") this.#nodes.losses.refused("uncommitted", "all", nsp, event);
+    else
+      this.#services.node.logger.warn({ namespace: nsp, event, err }, "cannot send a Socket.IO event after its commit");
   }
 
   answer(to: string, server: string, response: Answer): void {
