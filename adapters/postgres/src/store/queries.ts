@@ -14,11 +14,11 @@ const MICROSECONDS = "(1000000 * extract(epoch FROM clock_timestamp()))::bigint"
  * given row, whatever the statistics say. So the rows are also locked in the given order.
  */
 const SAME_ID = "stored.collection = ANY (ARRAY[given.collection]) AND stored.key = given.key";
-const BY_INDEX = "SET LOCAL enable_seqscan = off;";
+export const BY_INDEX = "SET LOCAL enable_seqscan = off;";
 /** Reads a range of an index in its order. Wrong estimates could also start the slow JIT compiler. */
 const IN_ORDER = `${BY_INDEX} SET LOCAL enable_sort = off; SET LOCAL jit = off;`;
 /** The application or the administrator may have turned it off. */
-const DURABLE = "SET LOCAL synchronous_commit = on;";
+export const DURABLE = "SET LOCAL synchronous_commit = on;";
 
 const PLACES = "SELECT string_agg(place::text, ',') AS places FROM written";
 
@@ -29,19 +29,26 @@ export interface Query {
   readonly trailing: number;
   /** The same as one statement, for a connection that has run {@link preparation}. */
   readonly prepared?: string | undefined;
+  /** The values for {@link loneWriteOf}, if that does the same. */
+  readonly loneWrite?: string | undefined;
+}
+
+/** What follows the name in `PREPARE`. */
+export function loneWriteOf({ states }: StoreTables): string {
+  return `(text, text, bigint, text) AS UPDATE ${states} SET version = version + 1, state = $4
+    WHERE collection = $1 AND key = $2 AND version = $3`;
 }
 
 /** Settings and plans for the most frequent commits, which then need neither. Not for connections that others share. */
-export function preparation({ states }: StoreTables): string {
+export function preparation(tables: StoreTables): string {
   const arrays = ["text[]", "text[]", "text[]", "text[]", "bigint[]", "integer[]"];
   const update = updateOf(
-    states,
+    tables.states,
     arrays.map((_, at) => `$${at + 1}`),
   );
   return `${`${DURABLE} ${BY_INDEX}`.replaceAll("LOCAL", "SESSION")} SET jit = off; SET plan_cache_mode = force_generic_plan;
     SET default_transaction_isolation = 'read committed';
-    PREPARE rollcall_write (text, text, bigint, text) AS UPDATE ${states} SET version = version + 1, state = $4
-      WHERE collection = $1 AND key = $2 AND version = $3;
+    PREPARE rollcall_write ${loneWriteOf(tables)};
     PREPARE rollcall_writes (${arrays}) AS WITH written AS (${update}) ${PLACES};`;
 }
 
@@ -110,11 +117,9 @@ function singleQuery({ states }: StoreTables, { collection, key, state, version 
   ];
   const text = `${DURABLE} UPDATE ${states} SET version = version + 1${state === undefined ? "" : `, state = ${values[3]}`}
     WHERE collection = ${values[0]} AND key = ${values[1]} AND version = ${values[2]}; COMMIT`;
-  return {
-    text,
-    trailing: 1,
-    prepared: state === undefined ? undefined : `EXECUTE rollcall_write (${listOf(values)})`,
-  };
+  if (state === undefined) return { text, trailing: 1 };
+  const loneWrite = listOf(values);
+  return { text, trailing: 1, prepared: `EXECUTE rollcall_write (${loneWrite})`, loneWrite };
 }
 
 /** The lock on the row of a record also protects its alarms. */

@@ -3,6 +3,7 @@ import { toPostgresError } from "../failures.js";
 import type { Server } from "../server/server.js";
 import { literal } from "../server/table.js";
 import { CONFLICTS, LOCK, settingsOf } from "../statements.js";
+import { borrowedPlans } from "./borrowed-plans.js";
 import { preparation, type Query } from "./queries.js";
 import type { StoreTables } from "./tables.js";
 
@@ -28,6 +29,7 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
   const begin = `BEGIN ISOLATION LEVEL READ COMMITTED; ${settingsOf(server)}`;
   let isChecked = false;
   const isDirect = new WeakMap<object, boolean>();
+  const plannedWrite = server.client && borrowedPlans(tables, `${begin} ${lockTimeoutOf(server, "LOCAL")}`);
 
   /** Only a connection of its own keeps settings and plans. A pooler gives its clients process ids that it makes up. */
   const prepare = async (ask: Ask, { client }: Session) => {
@@ -53,7 +55,7 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
     isChecked = true;
   };
 
-  return async (signal, { prepared, text, trailing }, isProof) => {
+  return async (signal, { loneWrite, prepared, text, trailing }, isProof) => {
     let interruption: unknown;
     for (let retries = 0; ; retries++) {
       let isConnected = false;
@@ -66,7 +68,8 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
             if (!isDirect.has(session.client)) await prepare(ask, session);
             if (isDirect.get(session.client)) return (await ask(prepared))[0] as Result;
           }
-          return (await ask(`${begin} ${text}`)).at(-1 - trailing) as Result;
+          const written = loneWrite === undefined ? undefined : await plannedWrite?.(ask, session, loneWrite);
+          return written ?? ((await ask(`${begin} ${text}`)).at(-1 - trailing) as Result);
         });
       } catch (error) {
         const { code = "", message } = Object(error) as { code?: string; message?: string };
