@@ -28,7 +28,7 @@ export async function measureWrites(url: string, rounds: number, verdicts: Verdi
   console.log(`         with pool: ${speedUp(pooled, grouped).toFixed(2)} × grouped statements`);
   const [statement, , , alone, pooledAlone] = await candidates.compare(1, rounds);
   verdicts.atMost("a write of one caller alone", speedUp(statement, alone), 1.5, " × the time of one statement");
-  console.log(`         with pool: ${speedUp(statement, pooledAlone).toFixed(2)} × the time of one statement`);
+  verdicts.atMost("the same, with pool", speedUp(statement, pooledAlone), 1.4, " × the time of one statement");
 }
 
 export async function measureReads(url: string, rounds: number, verdicts: Verdicts): Promise<void> {
