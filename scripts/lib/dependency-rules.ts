@@ -63,6 +63,8 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
   "socket.io": {
     packages: ["core", "cluster"],
     external: { "socket.io": ["rollcall-adapter.ts"], "socket.io-adapter": EVERYWHERE },
+    // Callbacks of an actor keep its async context.
+    builtins: ["gated-adapter.ts"],
     nondeterminism: [],
   },
   schedule: { packages: ["core", "join", "cluster"], external: { croner: ["cron-times.ts"] }, nondeterminism: [] },
