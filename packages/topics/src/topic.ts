@@ -94,7 +94,8 @@ export function topic<T = unknown>(system: ActorSystem, name: string, options: T
       }
     },
     subscribe: (given = {}) => subscription<T>(source, given),
-    release: async () => await topics.release(name),
+    // It must not overtake a message that waits for a commit.
+    release: async () => await (outputScope()?.send(name, (held) => topics.release(held)) ?? topics.release(name)),
   };
 }
 

@@ -150,3 +150,15 @@ describe("the presence of an actor with a storage", () => {
     expect(result).toBe("checked");
   });
 });
+
+it("the release of a topic does not overtake a message that waits for a commit", async () => {
+  await using world = new StoredWorld();
+  const { stalled, system } = await start(world);
+  const status = topic<string>(system, "status", { keepLast: true });
+  await stalled(() => Promise.all([status.publish("shipped"), status.release()]));
+  world.store.recover();
+  await world.clock.advance(1_000);
+  const late = new Reader(status.subscribe());
+  await world.clock.advance(100);
+  expect(late.values).toEqual([]);
+});
