@@ -1,5 +1,7 @@
 import { fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
+import { THIRD_RELEASE } from "../../released/releases.ts";
+import { findRelease } from "../../released/support/released-packages.ts";
 import { ask, endAll } from "../lib/children.ts";
 import { median, spread } from "../lib/statistics.ts";
 import { Table } from "../lib/table.ts";
@@ -7,6 +9,7 @@ import type { Verdicts } from "../lib/verdicts.ts";
 import type { CandidateName, Load, Loaded } from "./child.ts";
 
 const PROGRAM = fileURLToPath(new URL("child.ts", import.meta.url));
+const WITHOUT_TENURE = "storage.get, without tenure";
 const ROUND_MS = 500;
 const WARM_UP_MS = 1_500;
 
@@ -32,15 +35,23 @@ export async function measureWrites(url: string, rounds: number, verdicts: Verdi
 }
 
 export async function measureReads(url: string, rounds: number, verdicts: Verdicts): Promise<void> {
-  await using candidates = start(url, ["a field, without a store", "a field, with a store", "storage.get"]);
-  const [plain, field, stored] = await candidates.compare(64, rounds);
+  const release = await findRelease(THIRD_RELEASE);
+  if (release === undefined) throw new Error(`The commit ${THIRD_RELEASE} is missing in this clone.`);
+  const names = ["a field, without a store", "a field, with a store", "storage.get", WITHOUT_TENURE] as const;
+  await using candidates = start(url, names, release.folder);
+  const [plain, field, stored, earlier] = await candidates.compare(64, rounds);
+  verdicts.atMost("a call that reads with storage.get", speedUp(earlier, stored), 1.05, ` × that of ${THIRD_RELEASE}`);
   verdicts.atMost("a call that reads a field", speedUp(plain, field), 1.1, " × the time without a store");
   verdicts.atMost("a call that reads with storage.get", speedUp(plain, stored), 1.1, " × the time without a store");
 }
 
 /** Each candidate has a process and a table of its own. They take turns in each round. */
-function start(url: string, names: readonly CandidateName[]) {
-  const children = names.map((name) => ({ name, process: fork(PROGRAM, [name, url]) }));
+function start(url: string, names: readonly CandidateName[], release?: string) {
+  const envOf = (name: CandidateName) => ({
+    ...process.env,
+    ROLLCALL_PACKAGES: name === WITHOUT_TENURE ? release : "",
+  });
+  const children = names.map((name) => ({ name, process: fork(PROGRAM, [name, url], { env: envOf(name) }) }));
   return {
     async compare(callers: number, rounds: number): Promise<Rounds[]> {
       const entries = children.map((child) => ({ ...child, results: [] as Loaded[] }));

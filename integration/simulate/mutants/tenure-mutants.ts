@@ -27,7 +27,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: STORE_RULES.linearizable,
     fault: "a slot is given back while its actors run",
     file: `${TENURE}/slot-holds.ts`,
-    edits: [["hold.tenant.vacate(hold.slot, false);", "this.#return([hold]).catch(() => {});"]],
+    edits: [["hold.tenant.vacate(hold.slot, false);", "hold.users = 0;\nthis.#giveBack(hold);"]],
   },
   {
     invariant: STORE_RULES.oneSide,

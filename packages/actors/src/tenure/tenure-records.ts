@@ -51,20 +51,24 @@ export interface Change {
 export class Records<Content extends TenureRecord | SlotRecord> {
   readonly #requests: StoreRequests;
   readonly #collection: string;
-  readonly #numbers: readonly (keyof Content)[];
+  readonly #isValid: (content: Content) => boolean;
 
   static tenures(requests: StoreRequests, system: string): Records<TenureRecord> {
-    return new Records<TenureRecord>(requests, `${system}/$/tenures`, ["term", "beat", "trustMs", "side"]);
+    return new Records<TenureRecord>(requests, `${system}/$/tenures`, ({ asked = [], beat, side, term, trustMs }) => {
+      return Array.isArray(asked) && [beat, side, term, trustMs].every(Number.isFinite);
+    });
   }
 
   static slots(requests: StoreRequests, system: string): Records<SlotRecord> {
-    return new Records<SlotRecord>(requests, `${system}/$/slots`, ["term"]);
+    return new Records<SlotRecord>(requests, `${system}/$/slots`, ({ tenure, term }) => {
+      return typeof tenure === "string" && Number.isFinite(term);
+    });
   }
 
-  private constructor(requests: StoreRequests, collection: string, numbers: readonly (keyof Content)[]) {
+  private constructor(requests: StoreRequests, collection: string, isValid: (content: Content) => boolean) {
     this.#requests = requests;
     this.#collection = collection;
-    this.#numbers = numbers;
+    this.#isValid = isValid;
   }
 
   claim(keys: readonly string[]): Promise<readonly StoredRecord[]> {
@@ -108,7 +112,7 @@ export class Records<Content extends TenureRecord | SlotRecord> {
     } catch {
       // Reported below.
     }
-    if (content?.format === FORMAT && this.#numbers.every((name) => Number.isFinite(content[name]))) return content;
+    if (content?.format === FORMAT && this.#isValid(content)) return content;
     const what = `the record ${JSON.stringify(key)} in ${this.#collection} of ${this.#requests.name} cannot be read`;
     throw new Error(`${what}. Upgrade Rollcall on this node, or delete the record if it is damaged`);
   }
