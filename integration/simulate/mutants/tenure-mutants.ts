@@ -42,7 +42,7 @@ const FAULTS: readonly Mutant[] = [
     edits: [["this.#isKnownOpen && this.term?.isTrusted() !== false", "this.#isKnownOpen"]],
   },
   {
-    invariant: STORE_RULES.alarmOwner,
+    invariant: STORE_RULES.owner,
     fault: "calls and alarms begin without a tenure",
     file: `${STORAGE}/stored-instance.ts`,
     edits: [

@@ -54,6 +54,8 @@ export class RudeWorld {
   readonly programs: RudeProgram[] = [];
   readonly nodes: RudeNode[] = [];
   readonly violations = new Map<Rule, Violation>();
+  /** The nodes on which a program is to block the event loop, in the middle of a method. */
+  readonly blockNext = new Set<RudeNode>();
   /** When the last pause of any node ended, or will end. */
   pausedUntil = Number.NEGATIVE_INFINITY;
   /** Whether the steps are over. The programs begin nothing rude then. */

@@ -37,7 +37,7 @@ export const STORE_RULES = Object.freeze({
   alarmDue: "store: only an alarm that is set and due fires",
   writable: "store: after the faults, every actor can write again",
   linearizable: "store: each history is linearizable",
-  alarmOwner: "store: no handler begins on an instance that was replaced",
+  owner: "store: no read or handler begins on an instance that was replaced",
   oneSide: "store: after 15 s, one side writes each key",
   moves: "store: the keys of a node that has lost the store move",
   readsGoOn: "store: reads go on while no node reaches the store",

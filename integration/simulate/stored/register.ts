@@ -33,6 +33,7 @@ export class Register extends DistributedActor.with("read", "write", "swap", "re
   }
 
   read(): Value {
+    this.#requireOwner();
     return this.#value;
   }
 
@@ -60,7 +61,10 @@ export class Register extends DistributedActor.with("read", "write", "swap", "re
   /** Sends a message that rests on the value, perhaps after a pause in the middle of the method. */
   async tell(): Promise<void> {
     const { history, node, publish, world } = this.#around;
-    await world.sleep(node, between(world.random, 0, 300));
+    const blocks = world.blockNext.delete(node);
+    await (blocks
+      ? world.pause(node, between(world.random, 5_000, 20_000))
+      : world.sleep(node, between(world.random, 0, 300)));
     const end = history.begin(this.#key, `a message of ${node.host}`, {});
     const found = this.#value;
     await publish();
@@ -70,12 +74,18 @@ export class Register extends DistributedActor.with("read", "write", "swap", "re
   onAlarm(): void {
     const { history, node, world } = this.#around;
     const found = this.#value;
-    const where = `${this.#key} on ${node.host}`;
-    if (history.latest.get(this.#key) !== this) world.violate(STORE_RULES.alarmOwner, `${where} was replaced`);
-    if (!history.expiring.has(found)) world.violate(STORE_RULES.alarmDue, `${where} expires ${found}`);
+    this.#requireOwner();
+    if (!history.expiring.has(found))
+      world.violate(STORE_RULES.alarmDue, `${this.#key} on ${node.host} expires ${found}`);
     const written = history.newValue();
     history.begin(this.#key, `the alarm of ${node.host}`, { found, written });
     this.context.storage.set("value", written);
+  }
+
+  #requireOwner(): void {
+    const { history, node, world } = this.#around;
+    if (history.latest.get(this.#key) === this) return;
+    world.violate(STORE_RULES.owner, `${this.#key} on ${node.host} was replaced`);
   }
 
   get #value(): Value {

@@ -12,6 +12,7 @@ const EVENTS = [
   "kill all",
   "pause",
   "pause in a renewal",
+  "pause in a method",
   "partition",
   "partition",
   "cut",
@@ -75,6 +76,8 @@ export class StoredSteps {
     if (victim !== undefined && cluster.isRunning(victim.system)) this.#strike(event, victim);
     await this.#pass(2_000, event === "partition" || event === "cut" ? 30_000 : 8_000);
     timer.cancel();
+    world.blockNext.clear();
+    this.#connections.onRenewal.clear();
     world.tell("the store works");
     this.#store.recover();
     if (event === "partition") await this.#pass(0, 15_000);
@@ -103,6 +106,7 @@ export class StoredSteps {
     if (event === "kill") world.kill(victim);
     if (event === "kill all") for (const node of world.running) if (node.leavesAt === undefined) world.kill(node);
     if (event === "pause") void world.pause(victim, between(world.random, 1_000, pick(world.random, [3_000, 20_000])));
+    if (event === "pause in a method") world.blockNext.add(victim);
     if (event === "pause in a renewal") {
       // The response then waits in the socket, and is read before the timeout.
       this.#connections.onRenewal.set(victim, () => void world.pause(victim, between(world.random, 5_000, 20_000)));
