@@ -9,7 +9,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: STORE_RULES.linearizable,
     fault: "a tenure is revoked without waiting for its time",
     file: `${TENURE}/other-tenures.ts`,
-    edits: [["return Math.max(since + waitMs, this.#vouchedUntil(tenure));", "return since;"]],
+    edits: [["return since + Math.max(", "return since + 0 * Math.max("]],
   },
   {
     invariant: STORE_RULES.linearizable,

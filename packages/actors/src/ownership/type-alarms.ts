@@ -167,6 +167,7 @@ export class TypeAlarms {
     } else {
       // The queue has logged and counted the error.
       await this.#stored.list(until).catch(() => {
+        this.#context.tenancy?.suspect();
         nextAt = clock.now() + LIST_AGAIN_MS;
         this.#hasNewSlots = false;
       });

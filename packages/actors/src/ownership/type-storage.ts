@@ -87,6 +87,7 @@ export class TypeStorage implements StoredType, Tenant {
     try {
       return ((await this.queue?.ask((store, request) => store.keys(query, request))) ?? []).map(fromStoredKey);
     } catch (cause) {
+      this.#tenancy?.suspect();
       const message = `The keys of ${this.#type.name} cannot be listed: ${describeThrown(cause)}`;
       throw new Refusal("STORE_UNAVAILABLE", message, { cause });
     }

@@ -33,7 +33,7 @@ export interface OtherTenuresContext {
   readonly node: Pick<ActorRuntimeContext, "clock" | "standing">;
   readonly records: Records<TenureRecord>;
   /** When this node last let a member go on without a renewal. */
-  readonly vouchedAt: (nodeId: string) => number;
+  readonly promisedAt: (nodeId: string, tenant: string) => number;
   readonly onRival: (node: string) => void;
 }
 
@@ -67,7 +67,7 @@ export class OtherTenures {
    *
    * @returns a function that throws if the record of a holder cannot be read
    */
-  async judge(holders: readonly Holder[]): Promise<(holder: Holder) => Standing> {
+  async judge(holders: readonly Holder[]): Promise<(holder: Holder, tenant: string) => Standing> {
     const { records } = this.#context;
     const keys = [...new Set(holders.map(({ tenure }) => tenure))];
     const states = keys.length === 0 ? [] : await records.read(keys);
@@ -81,12 +81,12 @@ export class OtherTenures {
         errors.set(key, error);
       }
     }
-    const expired = [...seen].filter(([key, sighting]) => this.#expiresAt(key, sighting) <= this.#now);
+    const expired = [...seen].filter(([, sighting]) => expiryOf(sighting) <= this.#now);
     for (const key of await this.#revoke(expired)) seen.delete(key);
-    return ({ tenure, term }) => {
+    return ({ tenure, term }, tenant) => {
       if (errors.has(tenure)) throw errors.get(tenure);
       const sighting = seen.get(tenure);
-      return this.#standingOf(tenure, sighting?.record.term === term ? sighting : undefined);
+      return this.#standingOf(tenure, tenant, sighting?.record.term === term ? sighting : undefined);
     };
   }
 
@@ -121,24 +121,15 @@ export class OtherTenures {
     return sighting;
   }
 
-  #standingOf(tenure: string, sighting: Sighting | undefined): Standing {
+  #standingOf(tenure: string, tenant: string, sighting: Sighting | undefined): Standing {
     if (sighting === undefined) {
       // A member that cannot reach the store does not know that its record is gone.
-      const expiresAt = this.#vouchedUntil(tenure);
+      const expiresAt = this.#context.promisedAt(nodeIdOf(tenure), tenant) + DRIFT * TRUST_MS.least;
       return expiresAt <= this.#now ? { kind: "over" } : { kind: "unknown", node: nodeIdOf(tenure), expiresAt };
     }
     const { node, side, trustMs } = sighting.record;
     if (sighting.isRival && this.#now < sighting.since + trustMs + RENEW_MS) return { kind: "rival", node, side };
-    return { kind: "unknown", node, expiresAt: this.#expiresAt(tenure, sighting) };
-  }
-
-  #expiresAt(tenure: string, { isForeign, isRival, record, since }: Sighting): number {
-    const waitMs = Math.max(DRIFT * record.trustMs, isRival || !isForeign ? BUSY_MS : 0);
-    return Math.max(since + waitMs, this.#vouchedUntil(tenure));
-  }
-
-  #vouchedUntil(tenure: string): number {
-    return this.#context.vouchedAt(nodeIdOf(tenure)) + DRIFT * TRUST_MS.least;
+    return { kind: "unknown", node, expiresAt: expiryOf(sighting) };
   }
 
   /** Removes the records unless they were renewed meanwhile, so that no later renewal succeeds. @returns those that are gone */
@@ -159,4 +150,8 @@ export class OtherTenures {
 
 function isSameRenewal(one: TenureRecord, other: TenureRecord): boolean {
   return one.term === other.term && one.beat === other.beat;
+}
+
+function expiryOf({ isForeign, isRival, record, since }: Sighting): number {
+  return since + Math.max(DRIFT * record.trustMs, isRival || !isForeign ? BUSY_MS : 0);
 }

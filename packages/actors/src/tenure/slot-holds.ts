@@ -243,7 +243,7 @@ export class SlotHolds {
     const asked: { readonly key: string; readonly holder: SlotRecord }[] = [];
     for (const { hold, holder, version } of found) {
       const { key } = hold;
-      const standing = holder && this.#unlessUnreadable(hold, () => standingOf(holder));
+      const standing = holder && this.#unlessUnreadable(hold, () => standingOf(holder, hold.tenant.name));
       if (holder === undefined || standing?.kind === "over") {
         const isTaken = this.#now - hold.askedAt < UNUSED_MS && { isTaken: true as const };
         taken.set(hold, { key, version, state: records.format({ tenure: tenure.key, term: term.number, ...isTaken }) });

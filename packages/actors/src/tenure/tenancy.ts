@@ -3,7 +3,7 @@ import type { StoreExplanation } from "../definition/actor-storage.js";
 import { OtherTenures } from "./other-tenures.js";
 import type { Tenant } from "./slot-hold.js";
 import { SlotHolds } from "./slot-holds.js";
-import { Tenure } from "./tenure.js";
+import { RENEW_MS, Tenure } from "./tenure.js";
 import { Records, type StoreRequests } from "./tenure-records.js";
 
 /** The least time between two warnings of another cluster, in milliseconds. */
@@ -15,7 +15,7 @@ const POLL_MS = { inUse: 4_900, idle: 3_600_000 };
 
 /** The part of {@link Witnesses} that a tenancy uses. */
 export interface TenancyWitnesses {
-  vouchedAt(nodeId: string): number;
+  promisedAt(nodeId: string, tenant: string): number;
   /** Must be called when a store has become unavailable. */
   begin(): void;
 }
@@ -46,7 +46,7 @@ export class Tenancy {
     this.#others = new OtherTenures({
       node,
       records,
-      vouchedAt: (nodeId) => witnesses.vouchedAt(nodeId),
+      promisedAt: (nodeId, tenant) => witnesses.promisedAt(nodeId, tenant),
       onRival: (other) => this.#noteRival(other),
     });
     this.tenure = new Tenure({
@@ -90,6 +90,11 @@ export class Tenancy {
     if (now < askedAt + everyMs || now < this.#polledAt + POLL_MS.inUse) return false;
     this.#polledAt = now;
     return true;
+  }
+
+  /** After a request has failed. The node may have no tenure, whose renewals would show whether it has lost the store. */
+  suspect(): void {
+    this.tenure.probe(RENEW_MS);
   }
 
   remove(tenant: Tenant): void {

@@ -50,8 +50,8 @@ export class Witnesses {
   readonly #send: (to: string, message: Message) => boolean;
   readonly #alarm: Alarm;
   readonly #witnesses = new Map<string, Witness>();
-  /** When this node last responded to a member. */
-  readonly #promisedAt = new Map<string, number>();
+  /** By member and tenant, when this node last said that it cannot take a slot. */
+  readonly #promisedAt = new Map<string, Map<string, number>>();
   /** When a member last went down without leaving. It may run on, and reach the store. */
   #lostAt = -Infinity;
 
@@ -69,8 +69,8 @@ export class Witnesses {
     services.onStop(() => this.#alarm.stop());
   }
 
-  vouchedAt(nodeId: string): number {
-    return this.#promisedAt.get(nodeId) ?? -Infinity;
+  promisedAt(nodeId: string, tenant: string): number {
+    return this.#promisedAt.get(nodeId)?.get(tenant) ?? -Infinity;
   }
 
   begin(): void {
@@ -91,7 +91,9 @@ export class Witnesses {
     if (change.kind !== "membership" || change.to !== "down") return;
     const now = this.#now;
     if (!this.#services.node.hasLeft(change.member.node.id)) this.#lostAt = now;
-    for (const [nodeId, at] of this.#promisedAt) if (now - at > TRUST_MS.most) this.#promisedAt.delete(nodeId);
+    for (const [nodeId, times] of this.#promisedAt) {
+      if (now - Math.max(...times.values()) > TRUST_MS.most) this.#promisedAt.delete(nodeId);
+    }
   }
 
   #tick(now: number): void {
@@ -134,9 +136,9 @@ export class Witnesses {
     witness.open = undefined;
     witness.reach = reach;
     witness.worksSince = new Map(working.map((name) => [name, witness.worksSince.get(name) ?? at]));
-    const cannotTake = ({ name }: Tenant) => tenants.has(name) && (reach.get(name) ?? "unavailable") === "unavailable";
+    const isPromised = ({ name }: Tenant) => tenants.has(name) && cannotTake(reach, name);
     for (const tenancy of this.#tenancies()) {
-      if (message.mayHaveRival || ![...tenancy.tenants].every(cannotTake)) continue;
+      if (message.mayHaveRival || ![...tenancy.tenants].every(isPromised)) continue;
       witness.vouchedAt.set(tenancy, at);
       // The next tick is early enough for a term that is trusted, and this takes time in a large cluster.
       if (tenancy.tenure.term?.isTrusted() === false) this.#extendTrust(tenancy);
@@ -155,8 +157,10 @@ export class Witnesses {
         else if (!aside.has(tenant)) reach.push([tenant.name, "unavailable"]);
       }
     }
-    // Unless each of its tenants works here, the member may take this for a promise.
-    if (reach.filter(([, each]) => each === "works").length < asked.size) this.#promisedAt.set(to, this.#now);
+    const promised = this.#promisedAt.get(to) ?? new Map<string, number>();
+    const said = new Map(reach);
+    for (const name of asked) if (cannotTake(said, name)) promised.set(name, this.#now);
+    this.#promisedAt.set(to, promised);
     this.#send(to, { kind: "response", reach, mayHaveRival: this.#mayHaveRival });
   }
 
@@ -196,4 +200,8 @@ export class Witnesses {
       tenant.standAside(true);
     }
   }
+}
+
+function cannotTake(reach: ReadonlyMap<string, Reach>, tenant: string): boolean {
+  return (reach.get(tenant) ?? "unavailable") === "unavailable";
 }

@@ -51,6 +51,16 @@ describe("a node that alone has lost the store", () => {
     expect(await world.outcome(healthy.boxes.get("a").add())).toBe(1);
   });
 
+  it("does so also if it runs no actor, when an alarm is due", async () => {
+    await using world = new StoredWorld({ idleMs: 1_000 });
+    const [, victim] = (await addMany(world, 2)) as [StoredNode, StoredNode];
+    await world.run(victim.boxes.get("a"), (storage) => storage.setAlarm("a", world.now + 600_000));
+    await world.clock.advance(60_000);
+    world.store.cutOff(hostsOf([victim]));
+    await world.clock.advance(570_000);
+    expect(world.fired).toMatchObject([{ key: "a", host: "10.0.0.1" }]);
+  });
+
   it("keeps a type that no other node hosts, and takes one back whose other hosts have left", async () => {
     await using world = new StoredWorld();
     const [healthy, victim] = (await addMany(world, 2)) as [StoredNode, StoredNode];
@@ -58,7 +68,7 @@ describe("a node that alone has lost the store", () => {
     await world.outcome(victim.boxes.get("a").add());
     world.store.cutOff(hostsOf([victim]));
     await world.clock.advance(30_000);
-    expect(storeOf(victim).leftToOthers).toEqual(["box"]);
+    expect([storeOf(victim).leftToOthers, await world.outcome(victim.boxes.get("a").add())]).toEqual([["box"], 2]);
     await world.clock.settle(healthy.system.shutdown());
     await world.clock.advance(2_000);
     expect(storeOf(victim).leftToOthers).toEqual([]);
