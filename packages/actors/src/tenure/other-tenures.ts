@@ -41,14 +41,18 @@ export interface OtherTenuresContext {
 export class OtherTenures {
   readonly #context: OtherTenuresContext;
   readonly #sightings = new Map<string, Sighting>();
+  readonly #watchedAt = new Map<string, number>();
 
   constructor(context: OtherTenuresContext) {
     this.#context = context;
   }
 
-  /** Begins to count the time of a member that may soon be down. */
-  async watch(tenure: string): Promise<void> {
+  /** Begins to count the time of a member whose slots may soon be needed. */
+  async watch(tenure: string, atMostEveryMs: number): Promise<void> {
     const { records } = this.#context;
+    if (this.#now < (this.#watchedAt.get(tenure) ?? -Infinity) + atMostEveryMs) return;
+    if (this.#watchedAt.size >= REMEMBERED) this.#watchedAt.clear();
+    this.#watchedAt.set(tenure, this.#now);
     try {
       const [state = null] = await records.read([tenure]);
       this.#see(tenure, records.parse(tenure, state), false);

@@ -73,9 +73,9 @@ export class Tenancy {
     this.holds = new SlotHolds({ node, records: slots, tenure: this.tenure, others: this.#others });
   }
 
-  /** The tenure of a member can then expire while the cluster decides whether it is down. */
-  watch(nodeId: string): void {
-    if (this.tenants.size > 0) void this.#others.watch(nodeId + this.#suffix);
+  /** The tenure of a member can then expire before its slots are needed, such as while the cluster downs it. */
+  watch(nodeId: string, atMostEveryMs = 0): void {
+    if (this.tenants.size > 0) void this.#others.watch(nodeId + this.#suffix, atMostEveryMs);
   }
 
   /**

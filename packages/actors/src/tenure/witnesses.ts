@@ -12,6 +12,8 @@ const ASK_EVERY_MS = 250;
 const ASIDE_AFTER_MS = 10_000;
 /** How long the store has to work again before this node takes its share back, in milliseconds. */
 const BACK_AFTER_MS = 5_000;
+/** How often this node reads the record of a member that cannot renew it, in milliseconds. */
+const WATCH_EVERY_MS = 4_000;
 /** A cluster that was seen in the store counts as running for this long, in milliseconds. */
 const RIVAL_MS = 600_000;
 
@@ -149,8 +151,11 @@ export class Witnesses {
     const { self, standing } = this.#services.node;
     if (standing(to) !== "member" || standing(self.id) !== "member") return;
     const reach: [string, Reach][] = [];
-    for (const { aside, tenants, tenure } of this.#tenancies()) {
+    for (const tenancy of this.#tenancies()) {
+      const { aside, tenants, tenure } = tenancy;
       const works = tenure.worksSince < Infinity && this.#now < tenure.workedAt + TRUST_MS.least + RENEW_MS;
+      // Its tenure has then expired when it gives its keys up.
+      if (works) tenancy.watch(to, WATCH_EVERY_MS);
       for (const tenant of [...tenants].filter(({ name }) => asked.has(name))) {
         tenure.probe(2 * RENEW_MS);
         if (!tenure.isUnavailable) reach.push([tenant.name, works && !aside.has(tenant) ? "works" : "unknown"]);
