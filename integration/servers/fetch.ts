@@ -14,6 +14,7 @@ import { findMoto } from "./moto.ts";
 import { findNats } from "./nats.ts";
 import { findNginx } from "./nginx.ts";
 import { findNomad } from "./nomad.ts";
+import { findPorcupine } from "./porcupine.ts";
 import { findPgBouncer, findPostgres } from "./postgres.ts";
 import { findPrometheus } from "./prometheus.ts";
 import { findRedis, findValkey } from "./redis.ts";
@@ -42,6 +43,7 @@ const SERVERS = {
   "nats-new": { find: () => findNats("new"), from: "Go modules", minutes: 1 },
   "etcd-new": { find: () => findEtcd("new"), from: "Go modules", minutes: 2 },
   coredns: { find: findCoreDns, from: "Go modules", minutes: 1 },
+  porcupine: { find: findPorcupine, from: "Go modules", minutes: 1 },
   consul: { find: findConsul, from: "Go modules", minutes: 4 },
   kubernetes: { find: findKubeApiServer, ...(HAS_CONDA ? CONDA : { from: "Go modules", minutes: 15 }) },
   kubectl: { find: findKubectl, ...(HAS_CONDA ? CONDA : { from: "Go modules", minutes: 2 }) },

@@ -1,4 +1,5 @@
-import { writeFile } from "node:fs/promises";
+import { createHash } from "node:crypto";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { cached, serverCache } from "./cache.ts";
@@ -53,6 +54,23 @@ export async function builtTool(tool: GoTool, cache = serverCache()): Promise<st
     );
   };
   return join(await cached(`${name}-${version}`, build, cache), name);
+}
+
+/**
+ * Builds a Go module of this repository into a folder of the cache, once for each state of its files.
+ *
+ * @param folder contains `go.mod`, `go.sum` and the main package, and no folders
+ * @returns the path of the program
+ * @throws Error if the program cannot be built, with the reason
+ */
+export async function builtModule(name: string, folder: string): Promise<string> {
+  const hash = createHash("sha256");
+  for (const file of (await readdir(folder)).sort()) hash.update(await readFile(join(folder, file)));
+  const build = async (root: string) => {
+    const env = { ...process.env, GOFLAGS: "-trimpath -buildvcs=false -mod=readonly", GOWORK: "off", CGO_ENABLED: "0" };
+    await run([await toolchain(name), "build", "-o", join(root, name), "."], { cwd: folder, env });
+  };
+  return join(await cached(`${name}-${hash.digest("hex").slice(0, 8)}`, build), name);
 }
 
 async function toolchain(name: string): Promise<string> {

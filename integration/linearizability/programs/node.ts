@@ -1,0 +1,115 @@
+/**
+ * One node: `node.ts SETUP`, with {@link NodeSetup} as JSON. It hosts all actors with `postgresStore`, calls all of them,
+ * and schedules jobs. Prints {@link NodeLine}s as JSON. The settings are the defaults, except for the strategy.
+ */
+import { writeSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { ClusterSystem, leaseMajority } from "@rollcall/cluster";
+import type { ActorRef } from "@rollcall/cluster/actors";
+import type { Store } from "@rollcall/core/store";
+import { entities } from "@rollcall/entities";
+import { postgresDiscovery, postgresLease, postgresStore } from "@rollcall/postgres";
+import { schedule } from "@rollcall/schedule";
+import pg from "pg";
+import {
+  type Invocation,
+  type NodeLine,
+  type NodeSetup,
+  now,
+  type Result,
+  SYSTEM,
+  typeOf,
+} from "../support/protocol.ts";
+import { Caller } from "./caller.ts";
+import { FencedList } from "./fenced-list.ts";
+import { Account, List, Registers } from "./stored-actors.ts";
+
+const setup = JSON.parse(process.argv[2] ?? "") as NodeSetup;
+const { host, strategy, url } = setup;
+// Synchronous, so that a kill loses no line.
+const say = (line: NodeLine) => void writeSync(1, `${JSON.stringify(line)}\n`);
+
+const caller = new Caller(setup, perform, say);
+createInterface(process.stdin)
+  .on("line", (round) => caller.beginRound(Number(round)))
+  // The pipe closes when the test ends, even if it is killed.
+  .on("close", () => process.exit(1));
+
+const system = await ClusterSystem.start(SYSTEM, (settings) => {
+  settings.node.host = host;
+  // The other machines are in the test's own network.
+  settings.insecure = true;
+  settings.discovery = postgresDiscovery({ service: SYSTEM, url });
+  if (strategy === "default") return;
+  settings.lease = postgresLease({ service: SYSTEM, url });
+  settings.downing = leaseMajority();
+});
+void system.terminated.then(() => process.exit(1));
+
+const store = setup.ignoresVersions ? ignoringVersions(postgresStore({ url })) : postgresStore({ url });
+// The server's default is `off`.
+const pool = new pg.Pool({ connectionString: url, max: 4, options: "-c synchronous_commit=on" }).on("error", () => {});
+const accountOf = (key: string): ActorRef<Account> => accounts.get(key);
+const accounts = entities(system).host("account", { actor: Account, store }, accountOf);
+const registers = entities(system).host("register", { actor: Registers, store });
+const lists = entities(system).host("list", { actor: List, store });
+const fencedLists = entities(system).host("fenced", FencedList, pool);
+const singleton = system.singleton.host("registers", { actor: Registers, store });
+
+function scheduleJob(job: string, options: { readonly store?: Store }): void {
+  const run = (time: Date) => say({ kind: "run", run: { job, host, time: time.toISOString() } });
+  schedule(system, job, "* * * * * *", ({ scheduledAt }) => run(scheduledAt), options);
+}
+scheduleJob("stored", { store });
+// With the default strategy, each side of a partition would run this job.
+if (strategy === "leaseMajority") scheduleJob("plain", {});
+
+await system.cluster.joined();
+setInterval(() => {
+  const up = [...system.cluster.membership].filter(({ status }) => status === "up").map(({ node }) => node.id);
+  say({ kind: "members", up: up.sort(), at: now() });
+}, 100);
+caller.start();
+
+async function perform(call: Invocation): Promise<Result> {
+  const { id, key } = call;
+  const type = typeOf(key);
+  const register = () => (type === "singleton" ? singleton : registers.get(key));
+  switch (call.method) {
+    case "read":
+      return type === "list" ? { values: await lists.get(key).read() } : { value: await register().read(key) };
+    case "write":
+      await register().write(key, id);
+      return {};
+    case "compareAndSet":
+      return { value: await register().compareAndSet(key, call.expected, id) };
+    case "delete":
+      await register().delete(key);
+      return {};
+    case "append":
+      if (type === "fenced") return { number: await fencedLists.get(key).append(id) };
+      return { number: await lists.get(key).append(id, call.alarmInMs) };
+    case "balance":
+      return { number: await accountOf(key).balance() };
+    case "deposit":
+    case "withdraw":
+      return { number: await accountOf(key)[call.method](id, call.amount) };
+    case "transfer":
+      return accountOf(key).transfer(id, call.amount, call.to);
+  }
+}
+
+/** A broken store, which applies the writes that it has to refuse. */
+function ignoringVersions(correct: Store): Store {
+  return {
+    ...correct,
+    async commit(writes, request) {
+      const results = await correct.commit(writes, request);
+      const fenced = writes.filter((_, at) => results[at] === "fenced");
+      if (fenced.length === 0) return results;
+      const records = await correct.claim(fenced, request);
+      await correct.commit(fenced.map((write, at) => ({ ...write, version: records[at]?.version ?? 0 })));
+      return results.map(() => "ok");
+    },
+  };
+}

@@ -1,0 +1,78 @@
+import { type ActorRef, DistributedActor } from "@rollcall/cluster/actors";
+import { INSUFFICIENT_FUNDS } from "../support/protocol.ts";
+
+/** Registers by name. An entity has one, and the singleton has one for each round. */
+export class Registers extends DistributedActor.with("read", "write", "compareAndSet", "delete") {
+  read(name: string): string {
+    return this.context.storage.get<string>(name) ?? "";
+  }
+
+  write(name: string, value: string): void {
+    this.context.storage.set(name, value);
+  }
+
+  /** @returns the value that it has found */
+  compareAndSet(name: string, expected: string, value: string): string {
+    const found = this.read(name);
+    if (found === expected) this.write(name, value);
+    return found;
+  }
+
+  delete(name: string): void {
+    this.context.storage.delete(name);
+  }
+}
+
+export class List extends DistributedActor.with("read", "append") {
+  read(): string[] {
+    return this.context.storage.get<string[]>("entries") ?? [];
+  }
+
+  /** @returns the index of the entry */
+  append(id: string, alarmInMs: number | undefined): number {
+    if (alarmInMs !== undefined) this.context.storage.setAlarm(id, this.context.now() + alarmInMs);
+    const earlier = this.read();
+    this.context.storage.set("entries", [...earlier, id]);
+    return earlier.length;
+  }
+
+  onAlarm(name: string): void {
+    const { storage } = this.context;
+    storage.set("fired", [...(storage.get<string[]>("fired") ?? []), name]);
+  }
+}
+
+/** Each method returns the balance after it. The account also stores the ids of the calls that have changed it. */
+export class Account extends DistributedActor.with("balance", "deposit", "withdraw", "transfer") {
+  readonly #accountOf: (key: string) => ActorRef<Account>;
+
+  constructor(_key: string, accountOf: (key: string) => ActorRef<Account>) {
+    super();
+    this.#accountOf = accountOf;
+  }
+
+  balance(): number {
+    return this.context.storage.get<number>("balance") ?? 0;
+  }
+
+  deposit(id: string, amount: number): number {
+    return this.#book(id, amount);
+  }
+
+  withdraw(id: string, amount: number): number {
+    if (amount > this.balance()) throw new Error(INSUFFICIENT_FUNDS);
+    return this.#book(id, -amount);
+  }
+
+  async transfer(id: string, amount: number, to: string): Promise<{ number: number; received: number }> {
+    const number = this.withdraw(id, amount);
+    return { number, received: await this.#accountOf(to).deposit(id, amount) };
+  }
+
+  #book(id: string, amount: number): number {
+    const { storage } = this.context;
+    storage.set("entries", [...(storage.get<string[]>("entries") ?? []), id]);
+    storage.set("balance", this.balance() + amount);
+    return this.balance();
+  }
+}
