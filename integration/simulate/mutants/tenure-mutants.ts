@@ -33,7 +33,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: STORE_RULES.oneSide,
     fault: "each side may ask for each slot",
     file: `${TENURE}/slot-holds.ts`,
-    edits: [["own < side || (own === side && isTaken === true)", "false"]],
+    edits: [['isOutranked || demand === "alarm"', "false"]],
   },
   {
     invariant: STORE_RULES.linearizable,

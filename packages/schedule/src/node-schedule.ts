@@ -66,9 +66,13 @@ export class NodeSchedule {
     this.#services = services;
     this.#definition = definition;
     const { store } = definition.options;
-    const isBusy = () => (this.#runner?.running ?? 0) > 0;
     this.#tenant =
-      store && services.singletons.tenant(this.singleton, store, { name: `job/${definition.name}`, isBusy });
+      store &&
+      services.singletons.tenant(this.singleton, store, {
+        name: `job/${definition.name}`,
+        isBusy: () => (this.#runner?.running ?? 0) > 0,
+        mayReturn: () => !this.#known?.unfinished?.length || !services.singletons.isHostedElsewhere(this.singleton),
+      });
     this.read();
   }
 
@@ -189,6 +193,7 @@ export class NodeSchedule {
   end(): void {
     this.#runner?.end();
     this.#stored?.close();
+    this.#tenant?.close();
   }
 
   /** Remembers what the other nodes tell, because that goes with a node that crashes. */

@@ -53,6 +53,23 @@ describe("a job with a store", () => {
     expect(world.said).not.toContain("a scheduled job was missed");
   });
 
+  it("moves away from a node that has lost the store, and back only between two runs", async () => {
+    await using world = new StoredJobWorld("0 * * * * *");
+    world.work = () => sleep(world.clock, 40_000);
+    const [owner] = (await world.startHosts(3)) as [ClusterSystem];
+    await world.advanceTo("08:00:20");
+    world.store.cutOff([hostOf(owner)]);
+    await world.advanceTo("08:01:05");
+    world.store.recover();
+    await world.advanceTo("08:02:45");
+    expect(world.runs.map(({ at, on }) => [at, on === owner])).toEqual([
+      ["08:01:00", false],
+      ["08:02:00", true],
+    ]);
+    expect(world.explained?.lastResult).toMatchObject({ outcome: "succeeded" });
+    expect(world.said.filter((message) => /signal|interrupted/.test(message))).toEqual([]);
+  });
+
   it("runs a time once if its owner is paused between the commit and the run", async () => {
     await using world = new StoredJobWorld("*/10 * * * * *");
     const [owner] = (await world.startHosts(3)) as [ClusterSystem];

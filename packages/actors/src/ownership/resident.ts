@@ -32,6 +32,7 @@ export interface ResidentHost {
   readonly hookTimeoutMs: number;
   readonly isLeaving: boolean;
   readonly isStopped: boolean;
+  readonly storage: { readonly isUnavailable: boolean } | undefined;
   /** Undefined if the instance needs no storage. */
   loadStorage(cell: ActorCell, instance: ResidentHooks): Promise<StoredInstance> | undefined;
   /** Calls `act` after a time, unless the type has stopped by then. */

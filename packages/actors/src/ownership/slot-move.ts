@@ -27,7 +27,8 @@ export interface MovingSlot {
  *
  * An *attempt* passivates all of them while their calls wait. If one is slow, or its `onPassivate` fails, the node
  * *keeps* the slot: the others handle calls again, and the next attempt follows when that actor has stopped. It also
- * keeps a slot that has open streams, up to a limit, and one with a state that cannot be sent.
+ * keeps a slot that has open streams, up to a limit, one with a state that cannot be sent, and one whose actors can only be
+ * read here, because the store is unavailable.
  */
 export class SlotMove {
   readonly #slot: MovingSlot;
@@ -73,6 +74,7 @@ export class SlotMove {
   get problem(): string | undefined {
     if (this.#keptFor === "state" || (this.#keptFor === undefined && this.#slowForMs < PATIENCE_MS)) return undefined;
     const [slow] = this.#awaited ?? [];
+    if (slow === undefined && this.#waitsForStore) return "the move waits until the store is available";
     if (slow === undefined) return this.#streaming && `the move waits for a stream of ${this.#streaming.name}`;
     return `the move waits for ${slow.failingSince === undefined ? slow.work : "onPassivate"} of ${slow.name}`;
   }
@@ -98,7 +100,7 @@ export class SlotMove {
       this.#attemptAt = host.services.node.clock.now();
       this.#since ??= this.#attemptAt;
       this.#awaited = undefined;
-      if (this.#waitsForStreams) {
+      if (this.#waitsForStreams || this.#waitsForStore) {
         this.#stay("actors");
         return;
       }
@@ -174,12 +176,20 @@ export class SlotMove {
     return isInTime && !isLeaving && this.#streaming !== undefined && !this.isFinal && type.mayKeep?.() !== false;
   }
 
+  get #waitsForStore(): boolean {
+    const { isLeaving, storage, type } = this.#slot.host;
+    const mayStay = !isLeaving && !this.isFinal && type.mayKeep?.() !== false;
+    return storage?.isUnavailable === true && this.#slot.residents.size > 0 && mayStay;
+  }
+
   get #mayTryAgain(): boolean {
     const { isLeaving, services } = this.#slot.host;
     if (this.isFinal) return true;
     if (this.#keptFor === "state") return isLeaving;
     if ((this.#awaited?.size ?? 0) > 0) return false;
-    return isLeaving || (services.node.clock.now() >= this.#notBefore && !this.#waitsForStreams);
+    return (
+      isLeaving || (services.node.clock.now() >= this.#notBefore && !this.#waitsForStreams && !this.#waitsForStore)
+    );
   }
 
   #finish(): void {

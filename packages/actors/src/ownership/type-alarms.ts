@@ -40,6 +40,7 @@ export interface AlarmedSlot {
 
 interface StoredResident {
   readonly stored: StoredInstance | undefined;
+  readonly cell: { readonly waiting: number };
   passivate(): void;
   halt(): void;
 }
@@ -129,6 +130,11 @@ export class TypeAlarms {
     if (this.#failing.has(instance.name)) this.#noteFailing(instance);
     this.#timers.set(instance.name, instance.nextAlarm);
     for (const { at } of instance.contents.sealedAlarms) this.#stored?.expect(at);
+  }
+
+  /** Whether an alarm waits for the actor, or is being handled. */
+  isWaking(name: string): boolean {
+    return this.#timers.isDue(name);
   }
 
   doubt(): void {

@@ -1,4 +1,4 @@
-import { type Clock, describeThrown, detached } from "@rollcall/core";
+import { Alarm, type Clock, describeThrown, detached } from "@rollcall/core";
 import type { RecordId } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
 import type { WireContext } from "../definition/wire-types.js";
@@ -17,6 +17,9 @@ import { type AlarmedSlot, TypeAlarms } from "./type-alarms.js";
 /** Default of `maxStorageBytes`. */
 const MAX_STORAGE_BYTES = 1024 * 1024;
 
+/** How long the methods of a node that has lost its store may go on, in milliseconds. */
+const HALT_AFTER_MS = 5_000;
+
 /** The storages of the actors of one type on one node. Exists if the type has a store, and from its first alarm on. */
 export class TypeStorage implements StoredType, Tenant {
   readonly name: string;
@@ -34,6 +37,7 @@ export class TypeStorage implements StoredType, Tenant {
   readonly #slots: readonly AlarmedSlot[];
   readonly #collection: string;
   readonly #tenancy: Tenancy | undefined;
+  readonly #halting: Alarm;
 
   constructor(services: ActorServices, type: SlotType<never>, slots: readonly AlarmedSlot[]) {
     const { maxStorageBytes = MAX_STORAGE_BYTES, migrations = [], store } = type.storage ?? {};
@@ -45,6 +49,10 @@ export class TypeStorage implements StoredType, Tenant {
     this.queue = queue;
     this.#tenancy = tenancy;
     tenancy?.tenants.add(this);
+    this.#halting = new Alarm(services.node.clock, () => {
+      const residents = slots.flatMap(({ number }) => this.#residentsOf(number));
+      for (const resident of residents) if (resident.stored?.failure !== undefined) resident.halt();
+    });
     this.clock = services.node.clock;
     this.wire = services.wire;
     this.maxDepth = settings.maxDepth;
@@ -122,6 +130,17 @@ export class TypeStorage implements StoredType, Tenant {
     await this.#tenancy?.returned();
   }
 
+  /** Whether slots should stay for now, because their next owners could not load what runs here. */
+  get isUnavailable(): boolean {
+    return this.#tenancy?.tenure.isUnavailable === true && !this.#tenancy.aside.has(this);
+  }
+
+  demand(slot: number): "call" | "start" | "alarm" {
+    if (this.#type.single !== undefined) return "start";
+    const residents = [...(this.#slots[slot]?.residents ?? [])];
+    return residents.some(([name, { cell }]) => cell.waiting > Number(this.alarms.isWaking(name))) ? "call" : "alarm";
+  }
+
   lost(slot: number): void {
     for (const { stored } of this.#residentsOf(slot)) stored?.notOwned();
   }
@@ -135,12 +154,15 @@ export class TypeStorage implements StoredType, Tenant {
 
   standAside(isAside: boolean): void {
     this.#type.storage?.standAside?.(isAside);
-    // Their streams would delay the move.
-    if (isAside) for (const { number } of this.#slots) this.lost(number);
+    if (!isAside) return;
+    // Their streams and their slow methods, whose results are lost anyway, would delay the move.
+    for (const { number } of this.#slots) this.lost(number);
+    this.#halting.ringAt(this.clock.now() + HALT_AFTER_MS);
   }
 
   stop(): void {
     this.alarms.stop();
+    this.#halting.stop();
     this.#tenancy?.remove(this);
     if (this.queue === undefined) return;
     for (const { residents } of this.#slots) for (const { stored } of residents.values()) stored?.end();

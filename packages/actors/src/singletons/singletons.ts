@@ -167,7 +167,8 @@ export class NodeSingletons {
   /** For a hosted singleton that keeps a record in a store by itself: its slot there, which has to be closed. */
   tenant(singleton: string, store: Store, context: Omit<LoneTenantContext, "standAside">): LoneTenant {
     const standAside = (isAside: boolean) => this.#known.get(singleton)?.host?.standAside(isAside);
-    return new LoneTenant(NodeStorage.of(this.#runtime).use(store).tenancy, { ...context, standAside });
+    const { tenancy } = NodeStorage.of(this.#runtime).use(store);
+    return new LoneTenant(tenancy, this.#runtime.node.clock, { ...context, standAside });
   }
 
   /** Whether another node hosts the singleton, as far as this node knows. */

@@ -71,6 +71,11 @@ export class AlarmTimers {
     if (!this.#entries.has(name)) this.#add(name, { at, nextAt: at }, 0, true);
   }
 
+  isDue(name: string): boolean {
+    const entry = this.#entries.get(name);
+    return entry !== undefined && entry.timer === undefined;
+  }
+
   overdue(): { readonly overdue: number; readonly overdueMs: number } {
     const now = wallTime(this.#context.clock);
     let overdue = 0;

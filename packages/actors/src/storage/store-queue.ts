@@ -252,12 +252,12 @@ export class StoreQueue implements StoreRequests {
 
   #fenced(writer: Writer, { collection, key }: RecordWrite): void {
     this.refusals.fenced++;
-    const advice = "Expect this after a partition or a pause; otherwise, look for a second cluster of the same name";
+    const advice = "Expect this after a correction with SQL, and with older nodes after a partition or a pause";
     this.#warn(
       { collection, key },
       `another instance has loaded the state of an actor, so this one restarts. ${advice}`,
     );
-    writer.notWritten("another instance has loaded its state. The next call starts it again");
+    writer.notWritten("another instance has loaded its state, or SQL has changed it. The next call starts it again");
   }
 
   /** @returns whether the warning was due */

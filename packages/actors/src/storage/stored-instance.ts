@@ -129,8 +129,9 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   #refuseUnowned(end: CallEnd, term: Term): null {
     const { name, queue } = this;
-    const why = `its node cannot renew its tenure in ${queue?.name}: ${queue?.problem ?? "the store does not respond"}`;
-    end.fail(new Refusal("STORE_UNAVAILABLE", `${name} handles no calls, because ${why}`, { actor: name }));
+    const why = "its node cannot renew its tenure, and not all members confirm that the store is unavailable for them";
+    const problem = queue?.problem ?? `${queue?.name} does not respond`;
+    end.fail(new Refusal("STORE_UNAVAILABLE", `${name} handles no calls: ${why}. ${problem}`, { actor: name }));
     if (term.isOver) this.notOwned();
     return null;
   }

@@ -1,27 +1,37 @@
+import { Alarm, type Clock } from "@rollcall/core";
 import type { Tenant } from "./slot-hold.js";
 import type { Tenancy } from "./tenancy.js";
 import type { Term } from "./term.js";
+
+const RETURN_EVERY_MS = 1_000;
 
 export interface LoneTenantContext {
   readonly name: string;
   /** Whether work is in progress, for which another cluster should wait a little. */
   readonly isBusy: () => boolean;
+  /** Whether it can move back to this node without interrupting another one. */
+  readonly mayReturn: () => boolean;
   readonly standAside: (isAside: boolean) => void;
 }
 
 /** The one slot of a job, which keeps its record by itself. */
 export class LoneTenant implements Tenant {
   readonly name: string;
-  readonly standAside: (isAside: boolean) => void;
   readonly #tenancy: Tenancy;
-  readonly #isBusy: () => boolean;
+  readonly #context: LoneTenantContext;
+  readonly #return: Alarm;
+  readonly #clock: Clock;
   #entered: Promise<Term> | undefined;
 
-  constructor(tenancy: Tenancy, { isBusy, name, standAside }: LoneTenantContext) {
-    this.name = name;
-    this.standAside = standAside;
+  constructor(tenancy: Tenancy, clock: Clock, context: LoneTenantContext) {
+    this.name = context.name;
     this.#tenancy = tenancy;
-    this.#isBusy = isBusy;
+    this.#context = context;
+    this.#return = new Alarm(clock, (now) => {
+      if (context.mayReturn()) context.standAside(false);
+      else this.#return.ringAt(now + RETURN_EVERY_MS);
+    });
+    this.#clock = clock;
     tenancy.tenants.add(this);
   }
 
@@ -55,12 +65,21 @@ export class LoneTenant implements Tenant {
     entered?.then(leave, () => {});
   }
 
+  demand(): "start" {
+    return "start";
+  }
+
+  standAside(isAside: boolean): void {
+    this.#return.ringAt(isAside ? Infinity : this.#clock.now());
+    if (isAside) this.#context.standAside(true);
+  }
+
   lost(): void {
     this.release();
   }
 
   vacate(_slot: number, isUrgent: boolean): void {
-    if (isUrgent || !this.#isBusy()) this.release();
+    if (isUrgent || !this.#context.isBusy()) this.release();
   }
 
   /** Resolves when the next owner need not wait for this node. */
@@ -69,6 +88,7 @@ export class LoneTenant implements Tenant {
   }
 
   close(): void {
+    this.#return.stop();
     this.release();
     this.#tenancy.remove(this);
   }

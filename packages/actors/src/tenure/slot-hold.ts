@@ -5,6 +5,8 @@ import type { Term } from "./term.js";
 export interface Tenant {
   /** Its collection without the system: `cart`, `singleton/billing` or `job/report`. */
   readonly name: string;
+  /** What waits for a slot: a call, a singleton or a job that starts by itself, or only alarms. */
+  demand(slot: number): "call" | "start" | "alarm";
   /** The term under which the slot was held has ended. Its actors can send nothing any more. */
   lost(slot: number): void;
   /** Another cluster gets the slot when its actors have stopped. @param isUrgent whether they have had their time */

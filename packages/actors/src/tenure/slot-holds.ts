@@ -273,14 +273,19 @@ export class SlotHolds {
     }
   }
 
-  /** The larger cluster gets a slot. Between equal ones it changes sides once, so that they do not take it in turn. */
+  /**
+   * The larger cluster gets a slot. Between equal ones it changes sides once, for a call, so that they do not take it in
+   * turn. An alarm is no reason, because the holder fires it.
+   */
   #mayAsk(hold: SlotHold, { isTaken }: SlotRecord, { node, side }: Standing & { kind: "rival" }): boolean {
     const own = this.#context.tenure.side;
     const now = this.#now;
-    if (own < side || (own === side && isTaken === true)) {
+    const demand = hold.tenant.demand(hold.slot);
+    const isOutranked = own < side || (own === side && (isTaken === true || demand === "start"));
+    if (isOutranked || demand === "alarm") {
       const advice = "Expect this in a partition; otherwise, look for a second cluster of the same name";
       const error = new KeptElsewhere(`${node} keeps its key, and is no member of this cluster. ${advice}`);
-      hold.refusal = { error, until: now + ASK_EVERY_MS };
+      if (isOutranked) hold.refusal = { error, until: now + ASK_EVERY_MS };
       this.#refuse(hold, error);
       return false;
     }

@@ -14,6 +14,8 @@ const ASIDE_AFTER_MS = 10_000;
 const BACK_AFTER_MS = 5_000;
 /** How often this node reads the record of a member that cannot renew it, in milliseconds. */
 const WATCH_EVERY_MS = 4_000;
+/** A member whose process has ended is down within this time of its last response, in milliseconds. */
+const LAST_WORD_MS = 5_000;
 /** A cluster that was seen in the store counts as running for this long, in milliseconds. */
 const RIVAL_MS = 600_000;
 
@@ -54,7 +56,7 @@ export class Witnesses {
   readonly #witnesses = new Map<string, Witness>();
   /** By member and tenant, when this node last said that it cannot take a slot. */
   readonly #promisedAt = new Map<string, Map<string, number>>();
-  /** When a member last went down without leaving. It may run on, and reach the store. */
+  /** When a member last went down that may have taken slots. Only a renewal shows that it has not. */
   #lostAt = -Infinity;
 
   constructor(services: ActorServices, tenancies: () => Iterable<Tenancy>) {
@@ -65,7 +67,6 @@ export class Witnesses {
       receive: (from, message) => this.#receive(from, message as Message),
       // It has no store.
       absent: (from) => this.#receive(from, { kind: "response", reach: [], mayHaveRival: false }),
-      gone: (nodeId) => this.#witnesses.delete(nodeId),
     });
     services.onChange((change) => this.#changed(change));
     services.onStop(() => this.#alarm.stop());
@@ -90,12 +91,24 @@ export class Witnesses {
   }
 
   #changed(change: ClusterChange): void {
-    if (change.kind !== "membership" || change.to !== "down") return;
+    if (change.kind !== "membership" || isLiving(change.member)) return;
+    const { id } = change.member.node;
     const now = this.#now;
-    if (!this.#services.node.hasLeft(change.member.node.id)) this.#lostAt = now;
+    if (change.from !== "down" && this.#mayHaveTaken(id)) this.#lostAt = now;
+    this.#witnesses.delete(id);
     for (const [nodeId, times] of this.#promisedAt) {
       if (now - Math.max(...times.values()) > TRUST_MS.most) this.#promisedAt.delete(nodeId);
     }
+  }
+
+  /** Whether a member that is down may have downed this node instead, and reached the store. */
+  #mayHaveTaken(nodeId: string): boolean {
+    const { guard, hasLeft } = this.#services.node;
+    const { keepsOneSide = false, mayHaveRival = true, rivalUntil = Infinity } = guard?.() ?? {};
+    if (hasLeft(nodeId) || (keepsOneSide && rivalUntil < this.#now)) return false;
+    // A firewall can make a member look dead, but hardly one that has just been without the store, too.
+    const vouchedAt = Math.max(...(this.#witnesses.get(nodeId)?.vouchedAt.values() ?? []));
+    return mayHaveRival || vouchedAt < this.#now - LAST_WORD_MS;
   }
 
   #tick(now: number): void {

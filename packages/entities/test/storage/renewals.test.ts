@@ -1,3 +1,4 @@
+import { keepMajority, timeoutDowning } from "@rollcall/cluster";
 import { withOptions } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
@@ -61,6 +62,16 @@ describe("a node that alone has lost the store", () => {
     expect(world.fired).toMatchObject([{ key: "a", host: "10.0.0.1" }]);
   });
 
+  it("does not keep a shard for a method that hangs", async () => {
+    await using world = new StoredWorld();
+    const [healthy, victim] = (await addMany(world, 2)) as [StoredNode, StoredNode];
+    void world.call(healthy.boxes.get("a"), () => new Promise(() => {})).catch(() => {});
+    await world.clock.advance(100);
+    world.store.cutOff(hostsOf([victim]));
+    await world.clock.advance(25_000);
+    expect(await world.outcome(healthy.boxes.get("a").add())).toBe(1);
+  });
+
   it("keeps a type that no other node hosts, and takes one back whose other hosts have left", async () => {
     await using world = new StoredWorld();
     const [healthy, victim] = (await addMany(world, 2)) as [StoredNode, StoredNode];
@@ -93,6 +104,51 @@ describe("while the store is unavailable for all", () => {
     world.store.recover();
     await world.clock.advance(20_000);
     expect([await all(1), world.starts.length]).toEqual([Array(20).fill(2), 20]);
+  });
+});
+
+describe("reads in an outage go on, and no running actor moves,", () => {
+  async function outage(world: StoredWorld) {
+    const nodes = await addMany(world, 3);
+    const { boxes } = nodes[0] as StoredNode;
+    const keys = keysUpTo(40).filter((key) => !boxes.ownerOf(key)?.includes("10.0.0.3"));
+    const all = (by: number) => world.outcome(Promise.all(keys.map((key) => boxes.get(key).add(by))));
+    const counts = await all(1);
+    world.store.fail();
+    await world.clock.advance(5_000);
+    return { last: (nodes[2] as StoredNode).system, read: () => all(0), counts };
+  }
+
+  it("when a node joins, which gets its share afterwards", async () => {
+    await using world = new StoredWorld(SPREAD);
+    const { counts, read } = await outage(world);
+    await world.add();
+    await world.clock.advance(30_000);
+    expect([await read(), world.starts.length]).toEqual([counts, counts.length]);
+    world.store.recover();
+    await world.clock.advance(10_000);
+    expect(await read()).toEqual(counts);
+    expect(world.starts.length).toBeGreaterThan(counts.length);
+  });
+
+  it("when another node is killed", async () => {
+    await using world = new StoredWorld(SPREAD);
+    const { counts, last, read } = await outage(world);
+    world.kill(last);
+    await world.clock.advance(10_000);
+    expect(await read()).toEqual(counts);
+  });
+
+  it("when another node falls silent, but only with a strategy that keeps one side", async () => {
+    for (const downing of [keepMajority, timeoutDowning]) {
+      await using world = new StoredWorld(SPREAD, {
+        configure: (settings) => void Object.assign(settings, { downing: downing() }),
+      });
+      const { counts, last, read } = await outage(world);
+      world.powerOff(last);
+      await world.clock.advance(30_000);
+      expect(await read()).toEqual(downing === keepMajority ? counts : "STORE_UNAVAILABLE");
+    }
   });
 });
 

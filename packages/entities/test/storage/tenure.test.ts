@@ -236,6 +236,19 @@ describe("a second cluster on the same store", () => {
     expect(await world.outcome(second.boxes.get("a").add())).toBe(2);
   });
 
+  it("that gets no calls takes neither keys for their alarms, nor a singleton", async () => {
+    await using world = new StoredWorld();
+    world.onAlarm = (storage) => storage.setAlarm("tick", world.now + 3_000);
+    const hostOne = ({ system }: StoredNode) =>
+      system.singleton.host("one", { actor: Box, store: world.storeOf(system) }, "one", world);
+    const blue = await world.add();
+    await world.outcome(hostOne(blue).add());
+    await world.run(blue.boxes.get("a"), (storage) => storage.setAlarm("tick", world.now));
+    hostOne(await addStranger(world));
+    await world.clock.advance(60_000);
+    expect([world.starts, world.fired.length > 15]).toEqual([["one", "a"], true]);
+  });
+
   it("gets a key whose method hangs", async () => {
     await using world = new StoredWorld();
     const [first, second] = [await world.add(), await addStranger(world)];

@@ -133,7 +133,7 @@ it("reports another cluster that uses the same keys", async () => {
   await world.clock.advance(5_000);
   world.network.partition(["10.0.0.1"], ["10.0.0.2"]);
   await world.clock.advance(120_000);
-  expect(findAll(pictureFrom(world, nodes[0])).map(({ what }) => what)).toContainEqual(
-    expect.stringContaining("Another cluster uses the same stored keys as 10.0.0.1:7337"),
+  expect(findAll(pictureFrom(world, nodes[1])).map(({ what }) => what)).toContainEqual(
+    expect.stringContaining("Another cluster uses the same stored keys as 10.0.0.2:7337"),
   );
 });
