@@ -18,7 +18,8 @@ export interface AlarmHook {
   onAlarm?(name: string): unknown;
 }
 
-export type Writable = Pick<OutputGate, "contents" | "failure" | "confirm" | "write">;
+export type Writable = Pick<OutputGate, "contents" | "failure" | "confirm" | "write"> &
+  Partial<Pick<OutputGate, "undo">>;
 
 /** The alarm whose handler runs. */
 interface Firing {
@@ -105,6 +106,8 @@ export class InstanceAlarms {
       if (typeof Object(result).then === "function") await result;
     } catch (error) {
       if (this.#gate.failure !== undefined) throw error;
+      // Before a stream or another call can see the writes, which would commit them.
+      this.#gate.undo?.();
       alarm.nextAt = wallTime(this.#clock) + Math.min(FIRST_RETRY_MS * 2 ** alarm.failures++, LAST_RETRY_MS);
       onFailure(name, error);
       throw error;

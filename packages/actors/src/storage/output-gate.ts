@@ -164,8 +164,8 @@ export abstract class OutputGate implements TermWaiter, Writer {
   }
 
   /** Undoes the writes of a call that has thrown. */
-  undo(turn: Turn): void {
-    if (this.#author !== turn || !this.contents.hasDraft()) return;
+  undo(turn = this.#current()): void {
+    if (turn === undefined || this.#author !== turn || !this.contents.hasDraft()) return;
     this.contents.undo();
     this.#author = undefined;
     if (!this.#isDraftAwaited) return;

@@ -87,6 +87,10 @@ export class StoreQueue implements StoreRequests {
     return this.#store.name;
   }
 
+  get canPeek(): boolean {
+    return this.#store.peek !== undefined;
+  }
+
   /** Aborts when the system stops. */
   get stopped(): AbortSignal {
     return this.#stopping.signal;

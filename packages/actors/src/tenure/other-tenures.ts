@@ -16,6 +16,7 @@ interface Sighting {
   readonly record: TenureRecord;
   /** Its last renewal was sent before this time of this node's clock. */
   readonly since: number;
+  readonly readAt: number;
   /** Whether it was read for a slot while its node was no member, and whether it was renewed after that. */
   readonly isForeign: boolean;
   readonly isRival: boolean;
@@ -73,9 +74,16 @@ export class OtherTenures {
    */
   async judge(holders: readonly Holder[]): Promise<(holder: Holder, tenant: string) => Standing> {
     const { records } = this.#context;
-    const keys = [...new Set(holders.map(({ tenure }) => tenure))];
-    const states = keys.length === 0 ? [] : await records.read(keys);
     const seen = new Map<string, Sighting>();
+    const due = new Set<string>();
+    for (const { tenure, term } of holders) {
+      const sighting = this.#sightings.get(tenure);
+      if (sighting?.record.term === term && this.#now < this.#nextReadAt(sighting)) seen.set(tenure, sighting);
+      else due.add(tenure);
+    }
+    const keys = [...due];
+    for (const key of keys) seen.delete(key);
+    const states = keys.length === 0 ? [] : await records.read(keys);
     const errors = new Map<string, unknown>();
     for (const [at, key] of keys.entries()) {
       try {
@@ -112,13 +120,18 @@ export class OtherTenures {
     return this.#context.node.standing(nodeIdOf(tenure)) === "member";
   }
 
+  /** A read without `peek` fences the next renewal, so the node must get the time for two requests in between. */
+  #nextReadAt({ isRival, readAt, record }: Sighting): number {
+    return this.#context.records.canPeek ? -Infinity : readAt + (isRival ? BUSY_MS : DRIFT * record.trustMs);
+  }
+
   #see(tenure: string, record: TenureRecord | undefined, isForeign: boolean): Sighting | undefined {
     const before = this.#sightings.get(tenure);
     this.#sightings.delete(tenure);
     if (record === undefined) return undefined;
     const isSame = before !== undefined && isSameRenewal(before.record, record);
     const isRival = isForeign && before?.isForeign === true && (before.isRival || !isSame);
-    const sighting = { record, since: isSame ? before.since : this.#now, isForeign, isRival };
+    const sighting = { record, since: isSame ? before.since : this.#now, readAt: this.#now, isForeign, isRival };
     if (isRival && !isSame) this.#context.onRival(record.node);
     if (this.#sightings.size >= REMEMBERED) this.#sightings.delete(this.#sightings.keys().next().value as string);
     this.#sightings.set(tenure, sighting);
@@ -132,7 +145,7 @@ export class OtherTenures {
       return expiresAt <= this.#now ? { kind: "over" } : { kind: "unknown", node: nodeIdOf(tenure), expiresAt };
     }
     const { node, side, trustMs } = sighting.record;
-    if (sighting.isRival && this.#now < sighting.since + trustMs + RENEW_MS) return { kind: "rival", node, side };
+    if (sighting.isRival && sighting.readAt < sighting.since + trustMs + RENEW_MS) return { kind: "rival", node, side };
     return { kind: "unknown", node, expiresAt: expiryOf(sighting) };
   }
 

@@ -6,6 +6,8 @@ import { SlotHolds } from "./slot-holds.js";
 import { RENEW_MS, Tenure } from "./tenure.js";
 import { Records, type StoreRequests } from "./tenure-records.js";
 
+/** A cluster that was seen in the store counts as running for this long, in milliseconds. */
+export const RIVAL_MS = 600_000;
 /** The least time between two warnings of another cluster, in milliseconds. */
 const WARN_EVERY_MS = 60_000;
 /** How long a node that leaves waits for the store to take its slots back, in milliseconds. */
@@ -35,6 +37,8 @@ export class Tenancy {
   readonly #suffix: string;
   #warnedAt = -Infinity;
   #polledAt = -Infinity;
+  /** When another cluster may last have stored an alarm. */
+  #sharedAt = -Infinity;
 
   /** @param place 0 for the first store object of a node. Two of them may be the same database */
   constructor(node: ActorRuntimeContext, requests: StoreRequests, place: number, witnesses: TenancyWitnesses) {
@@ -85,7 +89,9 @@ export class Tenancy {
   isPollDue(askedAt: number): boolean {
     const { clock, guard } = this.#node;
     const now = clock.now();
-    const isInUse = this.holds.users > 0 || guard?.().mayHaveRival === true;
+    if (guard?.().mayHaveRival === true || now < this.rivalAt + RIVAL_MS) this.#sharedAt = now;
+    // Each type looks once more after the other cluster has ended.
+    const isInUse = this.holds.users > 0 || askedAt < this.#sharedAt + POLL_MS.inUse;
     const everyMs = isInUse ? POLL_MS.inUse * this.tenants.size : POLL_MS.idle;
     if (now < askedAt + everyMs || now < this.#polledAt + POLL_MS.inUse) return false;
     this.#polledAt = now;

@@ -35,6 +35,7 @@ export interface StoreRequests {
   readonly name: string;
   /** The error of the last request, until one succeeds. */
   readonly problem: string | undefined;
+  readonly canPeek: boolean;
   /** Aborts when the system stops. */
   readonly stopped: AbortSignal;
   ask<Result>(request: (store: Store, request: StoreRequest) => Promise<Result>): Promise<Result>;
@@ -69,6 +70,11 @@ export class Records<Content extends TenureRecord | SlotRecord> {
     this.#requests = requests;
     this.#collection = collection;
     this.#isValid = isValid;
+  }
+
+  /** Whether {@link read} disturbs no writer. */
+  get canPeek(): boolean {
+    return this.#requests.canPeek;
   }
 
   claim(keys: readonly string[]): Promise<readonly StoredRecord[]> {

@@ -2,7 +2,7 @@ import { Alarm } from "@rollcall/core";
 import { type ClusterChange, isLiving } from "@rollcall/membership";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { Tenant } from "./slot-hold.js";
-import type { Tenancy } from "./tenancy.js";
+import { RIVAL_MS, type Tenancy } from "./tenancy.js";
 import { RENEW_MS, TRUST_MS } from "./tenure.js";
 
 const TOPIC = "$tenure";
@@ -16,8 +16,6 @@ const BACK_AFTER_MS = 5_000;
 const WATCH_EVERY_MS = 4_000;
 /** A member whose process has ended is down within this time of its last response, in milliseconds. */
 const LAST_WORD_MS = 5_000;
-/** A cluster that was seen in the store counts as running for this long, in milliseconds. */
-const RIVAL_MS = 600_000;
 
 /** Whether a member reaches the store of a tenant. It does not list those that it does not host. */
 type Reach = "works" | "unavailable" | "unknown";

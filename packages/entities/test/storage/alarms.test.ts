@@ -1,4 +1,4 @@
-import { sleep } from "@rollcall/core";
+import { detached, sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { nameOf, shardOf } from "../../src/entity-name.js";
 import { entities } from "../../src/index.js";
@@ -198,6 +198,19 @@ describe("stored alarms", () => {
       await world.outcome(sleep(world.clock, 7).then(() => node.boxes.get("a").add()));
     expect(world.store.read({ collection: "simulated/box", key: "a" })?.alarms).toEqual([]);
     expect([world.stored("a"), world.starts]).toEqual([{ count: 130 }, ["a"]]);
+  });
+
+  it("store nothing of a handler that throws at once, also if other code of the actor runs next", async () => {
+    await using world = new StoredWorld();
+    const node = await world.add();
+    world.onAlarm = (storage) => {
+      storage.set("undone", true);
+      detached(() => queueMicrotask(() => storage.set("other", true)));
+      throw new Error("the mail server is away");
+    };
+    await setAll(world, node, ["a"], 0);
+    await world.clock.advance(500);
+    expect(world.stored("a")).toEqual({ other: true });
   });
 
   it("do not fire after a call that is still running has cancelled them", async () => {

@@ -4,7 +4,7 @@ import { sleep } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import { topic } from "@rollcall/topics";
 import { describe, expect, it } from "vitest";
-import { rendezvous } from "../../src/index.js";
+import { entities, rendezvous } from "../../src/index.js";
 import { codeOf } from "../support/rude-world.js";
 import { addMany, addStranger, Box, hostsOf, keysUpTo, type StoredNode, StoredWorld } from "../support/stored-world.js";
 
@@ -119,6 +119,23 @@ describe("in a partition", () => {
     world.network.partition(hostsOf(nodes.slice(0, 2)), hostsOf(nodes.slice(2)));
     await world.clock.advance(120_000);
     expect(world.fired.map(({ key }) => key).sort()).toEqual(keysUpTo(20).sort());
+  });
+
+  it("an idle side fires the alarm that the other one has set just before its end", async () => {
+    await using world = new StoredWorld({ idleMs: 1_000 });
+    const nodes = await addMany(world, 2);
+    const [left, right] = nodes as [StoredNode, StoredNode];
+    // With many types, the turn of each one to look for alarms is rare.
+    for (const type of keysUpTo(20))
+      entities(left.system).host(type, { actor: Box, store: world.storeOf(left.system) }, world);
+    world.network.partition(...nodes.map((node) => hostsOf([node])));
+    await world.clock.advance(30_000);
+    await world.run(right.boxes.get("a"), (storage) => storage.setAlarm("a", world.now + 20_000));
+    const restarted = await world.restart(right.system);
+    world.network.heal();
+    await world.join([restarted], left.system);
+    await world.clock.advance(180_000);
+    expect(world.fired).toMatchObject([{ key: "a", host: "10.0.0.1" }]);
   });
 
   it("a singleton runs on the larger side only", async () => {
