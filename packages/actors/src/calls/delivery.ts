@@ -1,3 +1,4 @@
+import type { Clock } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
 import type { ActorStorage } from "../definition/actor-storage.js";
 import type { TerminationReason } from "../definition/distributed-actor.js";
@@ -41,6 +42,8 @@ export interface Delivery extends CallEnd {
 export interface CellStorage {
   /** `this.context.storage`. */
   readonly handle: ActorStorage;
+  /** `this.context.clock`. What its timers send waits like the outputs of a call. */
+  readonly clock: Clock;
   /** Whether calls have to wait, because the tenure of the node is late. The storage then releases the cell later. */
   holdsCalls(): boolean;
   /** A call starts. @returns the scope of its method, which ends it when its writes are durable; null if it was refused */

@@ -235,11 +235,11 @@ class SpawnedContext implements TimedActorContext {
   }
 
   get clock(): Clock {
-    return this.#runtime.node.clock;
+    return this.#cell.storage?.clock ?? this.#runtime.node.clock;
   }
 
   now(): number {
-    return wallTime(this.clock);
+    return wallTime(this.#runtime.node.clock);
   }
 
   get storage(): ActorStorage {

@@ -19,7 +19,7 @@ export interface AlarmHook {
 }
 
 export type Writable = Pick<OutputGate, "contents" | "failure" | "confirm" | "write"> &
-  Partial<Pick<OutputGate, "undo">>;
+  Partial<Pick<OutputGate, "hasEnded" | "readAfterEnd" | "undo">>;
 
 /** The alarm whose handler runs. */
 interface Firing {

@@ -1,3 +1,4 @@
+import { disown } from "@rollcall/core";
 import type { RecordId, RecordWrite } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
 import type { CallEnd } from "../calls/delivery.js";
@@ -16,10 +17,14 @@ interface Output {
   isDrafted?: boolean;
 }
 
+const NO_END: CallEnd = { succeed() {}, fail() {} };
+
 /** One call or hook. Its writes are the draft until it ends, or until other work of the actor may have seen them. */
 export class Turn implements CallEnd, Output, OutputScope {
   isOver = false;
   isDrafted = false;
+  /** Whether it has read the storage after its actor had stopped. */
+  isStale = false;
   readonly gate: OutputGate;
   readonly #end: CallEnd;
   /** The result, while it waits. */
@@ -65,7 +70,8 @@ export class Turn implements CallEnd, Output, OutputScope {
 
   send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result> {
     // A timer or a connection that the actor has created may outlive it, and serve others.
-    if (this.gate.isOpen() || (this.isOver && this.gate.hasEnded)) return inScope(undefined, act, value);
+    if (this.gate.isOpen() || (this.isOver && this.gate.hasEnded && !this.isStale))
+      return inScope(undefined, act, value);
     const { promise, reject, resolve } = Promise.withResolvers<Result>();
     const held = snapshot(value);
     const context = inScope(undefined, () => new CallerContext());
@@ -204,6 +210,22 @@ export abstract class OutputGate implements TermWaiter, Writer {
   confirm(): Promise<void> {
     if (!this.contents.hasDraft()) this.verify();
     return this.flush();
+  }
+
+  /** Runs the callback of a timer, outside any call. */
+  runTimer(callback: () => unknown): void {
+    const turn = new Turn(this, NO_END);
+    turn.isOver = true;
+    // The failure has been logged, and must not end the process.
+    disown(inScope(turn, callback), (error) => {
+      if (error !== this.failure) throw error;
+    });
+  }
+
+  /** The storage is read after the actor has stopped, so nothing that follows may be sent. */
+  readAfterEnd(): void {
+    const scope = outputScope();
+    if (scope instanceof Turn && scope.gate === this) scope.isStale = true;
   }
 
   /** Runs a hook like a call. */

@@ -39,6 +39,7 @@ export class StorageHandle implements ActorStorage {
   }
 
   get<Value>(name: string): Value | undefined {
+    this.#noteRead();
     const stored = this.#last !== undefined && name === this.#lastName ? this.#last : this.#find(name);
     if (stored === undefined) return void checkName(name);
     try {
@@ -79,6 +80,7 @@ export class StorageHandle implements ActorStorage {
   }
 
   names(): string[] {
+    this.#noteRead();
     return [...this.#gate.contents.values.keys()].sort();
   }
 
@@ -111,6 +113,7 @@ export class StorageHandle implements ActorStorage {
   }
 
   getAlarm(name: string): number | undefined {
+    this.#noteRead();
     return this.#alarms.get(name)?.at;
   }
 
@@ -123,6 +126,10 @@ export class StorageHandle implements ActorStorage {
 
   as<Values extends object>(): TypedStorage<Values> {
     return this as unknown as TypedStorage<Values>;
+  }
+
+  #noteRead(): void {
+    if (this.#gate.hasEnded === true) this.#gate.readAfterEnd?.();
   }
 
   #find(name: string): Stored | undefined {

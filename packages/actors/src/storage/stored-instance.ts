@@ -1,4 +1,4 @@
-import { detached } from "@rollcall/core";
+import { type Clock, detached, wallTime } from "@rollcall/core";
 import type { RecordId, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
 import type { CallEnd, CellStorage } from "../calls/delivery.js";
@@ -38,6 +38,8 @@ export interface Loaded extends StoredRecord {
 /** The storage of one running singleton or entity, as its cell, its hooks and its alarms use it. */
 export class StoredInstance extends OutputGate implements CellStorage {
   readonly #type: StoredType;
+  #clock: Clock | undefined;
+  #hasWarned = false;
   readonly handle: ActorStorage;
   readonly alarms: InstanceAlarms;
   readonly cell: ActorCell;
@@ -57,6 +59,16 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   get queue(): StoreQueue | undefined {
     return this.#type.queue;
+  }
+
+  get clock(): Clock {
+    const { clock } = this.#type;
+    this.#clock ??= {
+      now: () => clock.now(),
+      wallTime: () => wallTime(clock),
+      schedule: (delayMs, callback) => clock.schedule(delayMs, () => this.runTimer(callback)),
+    };
+    return this.#clock;
   }
 
   get nextAlarm(): Waking | undefined {
@@ -90,6 +102,16 @@ export class StoredInstance extends OutputGate implements CellStorage {
   override termChanged(): void {
     super.termChanged();
     this.cell.release();
+  }
+
+  override readAfterEnd(): void {
+    if (this.term === undefined) return;
+    super.readAfterEnd();
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    const why =
+      "an actor has stopped and still reads its storage, so what it sends is dropped. End its timers in onStop";
+    this.#type.services.node.logger.warn({ actor: this.name }, why);
   }
 
   override end(): void {

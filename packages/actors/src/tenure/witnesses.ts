@@ -4,14 +4,13 @@ import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { Tenant } from "./slot-hold.js";
 import { RIVAL_MS, type Tenancy } from "./tenancy.js";
 import { RENEW_MS, TRUST_MS } from "./tenure.js";
+import { Trouble } from "./trouble.js";
 
 const TOPIC = "$tenure";
 /** The time between two questions to a member, in milliseconds. */
 const ASK_EVERY_MS = 250;
-/** How long only other hosts have to reach the store before they get the keys, in milliseconds. */
-const ASIDE_AFTER_MS = 10_000;
-/** How long the store has to work again before this node takes its share back, in milliseconds. */
-const BACK_AFTER_MS = 5_000;
+/** A response says how things stand for this long, in milliseconds. */
+const FRESH_MS = 2_000;
 /** How often this node reads the record of a member that cannot renew it, in milliseconds. */
 const WATCH_EVERY_MS = 4_000;
 /** A member whose process has ended is down within this time of its last response, in milliseconds. */
@@ -33,8 +32,8 @@ interface Witness {
   /** When the question was sent that has no response yet, and the tenants in it. */
   open: { readonly at: number; readonly tenants: ReadonlySet<string> } | undefined;
   reach: ReadonlyMap<string, Reach>;
-  /** By tenant, since when it has said `works` each time. */
-  worksSince: ReadonlyMap<string, number>;
+  /** When the question to which that is the response was sent. */
+  askedAt: number;
   /** By store, when the last question was sent to which it has said that it cannot take anything there. */
   readonly vouchedAt: Map<Tenancy, number>;
 }
@@ -52,6 +51,7 @@ export class Witnesses {
   readonly #send: (to: string, message: Message) => boolean;
   readonly #alarm: Alarm;
   readonly #witnesses = new Map<string, Witness>();
+  readonly #troubles = new WeakMap<Tenant, Trouble>();
   /** By member and tenant, when this node last said that it cannot take a slot. */
   readonly #promisedAt = new Map<string, Map<string, number>>();
   /** When a member last went down that may have taken slots. Only a renewal shows that it has not. */
@@ -114,10 +114,7 @@ export class Witnesses {
     const troubled = [...this.#tenancies()].filter(({ aside, tenants, tenure }) => {
       return aside.size > 0 || (tenure.isUnavailable && tenants.size > 0);
     });
-    if (troubled.length === 0) {
-      for (const witness of this.#witnesses.values()) witness.worksSince = new Map();
-      return;
-    }
+    if (troubled.length === 0) return;
     const tenants = new Set(troubled.flatMap((tenancy) => [...tenancy.tenants].map(({ name }) => name)));
     for (const { node } of [...members()].filter(isLiving)) {
       const witness = node.id === self.id ? undefined : this.#witnessOf(node.id);
@@ -134,7 +131,7 @@ export class Witnesses {
 
   #witnessOf(nodeId: string): Witness {
     const known = this.#witnesses.get(nodeId);
-    const witness = known ?? { open: undefined, reach: new Map(), worksSince: new Map(), vouchedAt: new Map() };
+    const witness = known ?? { open: undefined, reach: new Map(), askedAt: -Infinity, vouchedAt: new Map() };
     this.#witnesses.set(nodeId, witness);
     return witness;
   }
@@ -145,10 +142,9 @@ export class Witnesses {
     if (message.kind !== "response" || witness?.open === undefined) return;
     const { at, tenants } = witness.open;
     const reach = new Map(message.reach);
-    const working = [...reach.keys()].filter((name) => reach.get(name) === "works");
     witness.open = undefined;
     witness.reach = reach;
-    witness.worksSince = new Map(working.map((name) => [name, witness.worksSince.get(name) ?? at]));
+    witness.askedAt = at;
     const isPromised = ({ name }: Tenant) => tenants.has(name) && cannotTake(reach, name);
     for (const tenancy of this.#tenancies()) {
       if (message.mayHaveRival || ![...tenancy.tenants].every(isPromised)) continue;
@@ -201,15 +197,18 @@ export class Witnesses {
     const { name } = tenant;
     const details = { store: requests.name, type: name };
     const witnesses = [...this.#witnesses.values()];
+    const trouble = this.#troubles.get(tenant) ?? new Trouble();
+    this.#troubles.set(tenant, trouble);
     if (aside.has(tenant)) {
       const hasOtherHost = witnesses.some(({ reach }) => reach.has(name));
-      if (hasOtherHost && now < tenure.worksSince + BACK_AFTER_MS) return;
+      if (hasOtherHost && now < tenure.worksSince + trouble.backAfterMs) return;
+      trouble.returned(now);
       aside.delete(tenant);
       logger.info(details, "this node takes its share of the keys again");
       tenant.standAside(false);
     } else if (tenure.isUnavailable) {
-      const isLongEnough = (since = Infinity) => now >= Math.max(since, tenure.workedAt) + ASIDE_AFTER_MS;
-      if (!witnesses.some(({ worksSince }) => isLongEnough(worksSince.get(name)))) return;
+      const isAlone = witnesses.some(({ askedAt, reach }) => reach.get(name) === "works" && now < askedAt + FRESH_MS);
+      if (!isAlone || !trouble.add(ASK_EVERY_MS, now)) return;
       aside.add(tenant);
       const advice = "Check its network and its credentials";
       logger.warn(details, `this node cannot use the store and other nodes can, so it gives them its keys. ${advice}`);

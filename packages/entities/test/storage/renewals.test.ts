@@ -62,6 +62,30 @@ describe("a node that alone has lost the store", () => {
     expect(world.fired).toMatchObject([{ key: "a", host: "10.0.0.1" }]);
   });
 
+  it.each([
+    [8_000, 1_000],
+    [5_000, 4_000],
+    [6_000, 6_000],
+    [5_000, 10_000],
+  ])("gives its keys away for good if it loses the store for %i ms, with %i ms in between", async (downMs, upMs) => {
+    await using world = new StoredWorld();
+    const [healthy, victim] = (await addMany(world, 2)) as [StoredNode, StoredNode];
+    await world.outcome(healthy.boxes.get("a").add());
+    const owners: (string | undefined)[] = [];
+    for (const until = world.clock.now() + 240_000; world.clock.now() < until; ) {
+      void healthy.boxes
+        .get("a")
+        .add()
+        .catch(() => {});
+      world.store.cutOff(hostsOf([victim]));
+      await world.clock.advance(downMs);
+      world.store.recover();
+      await world.clock.advance(upMs);
+      if (world.clock.now() > until - 120_000) owners.push(healthy.boxes.ownerOf("a"));
+    }
+    expect(new Set(owners)).toEqual(new Set([`${healthy.system.cluster.self}`]));
+  });
+
   it("does not keep a shard for a method that hangs", async () => {
     await using world = new StoredWorld();
     const [healthy, victim] = (await addMany(world, 2)) as [StoredNode, StoredNode];

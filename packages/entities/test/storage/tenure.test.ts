@@ -192,6 +192,18 @@ describe("a node that wakes from a pause in which another cluster has taken its 
     expect([sent, world.stored("b")]).toEqual([["NOT_CONFIRMED", "NOT_CONFIRMED"], undefined]);
   });
 
+  it("sends nothing from a timer of its clock", async () => {
+    await using world = new StoredWorld();
+    const [owner, other] = [await world.add(), await addStranger(world)];
+    await world.run(owner.boxes.get("a"), (storage, { clock }) => {
+      clock.schedule(1_000, async () => await owner.boxes.get("copy").add(storage.get<number>("count") ?? 100));
+    });
+    world.pause(owner.system, 5_000);
+    expect(await world.outcome(other.boxes.get("a").add())).toBe(1);
+    await world.clock.advance(10_000);
+    expect(world.stored("copy")).toBeUndefined();
+  });
+
   it("yields no value of a stream", async () => {
     await using world = new StoredWorld();
     const [owner, other] = [await world.add(), await addStranger(world)];
@@ -284,4 +296,17 @@ describe("a second cluster on the same store", () => {
     await world.clock.advance(32_000);
     expect(world.fired).toMatchObject([{ key: "a", host: "10.0.0.1" }]);
   });
+});
+
+it("a timer that outlives its actor sends on, unless it has read the storage, which is logged", async () => {
+  await using world = new StoredWorld({ idleMs: 1_000 });
+  const { boxes } = await world.add();
+  await world.run(boxes.get("a"), (storage, { clock }) => {
+    storage.set("count", 7);
+    clock.schedule(10_000, () => void boxes.get("unrelated").add());
+    clock.schedule(10_000, () => void boxes.get("copy").add(storage.get("count")));
+  });
+  await world.clock.advance(11_000);
+  expect([world.stored("unrelated"), world.stored("copy")]).toEqual([{ count: 1 }, undefined]);
+  expect(world.logged).toMatchObject([{ actor: "$entity.box.a", message: expect.stringContaining("onStop") }]);
 });
