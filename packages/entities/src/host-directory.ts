@@ -147,7 +147,7 @@ export class HostDirectory {
   }
 
   #reviewKeepers(): void {
-    const { member, standing } = this.#services.node;
+    const { member, self, standing } = this.#services.node;
     const texts = [...this.#services.advertised(this.#keptKey)].filter(([nodeId]) => standing(nodeId) !== "gone");
     if (String(texts) === this.#keptTexts) return;
     this.#keptTexts = String(texts);
@@ -157,7 +157,9 @@ export class HostDirectory {
       const node = member(nodeId)?.node;
       const bits = Buffer.from(text, "base64url");
       for (let shard = 0; shard < SHARDS && node !== undefined; shard++) {
-        if ((bits[shard >> 3] ?? 0) & (1 << (shard & 7))) this.#keepers.set(shard, node);
+        // After a merge, two nodes may keep a shard. What this node says must not change where it has to move.
+        const yields = nodeId === self.id && this.#keepers.has(shard);
+        if (!yields && (bits[shard >> 3] ?? 0) & (1 << (shard & 7))) this.#keepers.set(shard, node);
       }
     }
   }
