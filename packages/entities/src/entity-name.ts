@@ -8,6 +8,7 @@ export const HASH_VERSION = 1;
 
 /** Maximum size of a key in UTF-8, in bytes. */
 const MAX_KEY_BYTES = 1_024;
+const PLAIN = /^[\w.:-]+$/;
 
 /** The actors of a type have names that begin with this. */
 export function prefixOf(type: string): string {
@@ -20,19 +21,23 @@ export function prefixOf(type: string): string {
  *
  * @throws ActorError `INVALID_OPTION` if the key is no string, empty, too long, or not valid Unicode
  */
-export function nameOf(type: string, key: string): string {
+export function nameOf(type: string, key: string, prefix = prefixOf(type)): string {
+  const isPlain = typeof key === "string" && key.length <= MAX_KEY_BYTES && PLAIN.test(key);
+  return prefix + (isPlain ? key : escaped(checked(type, key)));
+}
+
+function checked(type: string, key: string): string {
   const fail = (why: string) => {
     throw new ActorError("INVALID_OPTION", `A key of ${type} ${why}.`);
   };
   if (typeof key !== "string") fail(`is ${describeValue(key)}; it has to be a string, such as String(id)`);
   if (key === "") fail("is empty");
-  const isPlain = /^[\w.:-]+$/.test(key);
-  const bytes = isPlain ? key.length : Buffer.byteLength(key);
+  const bytes = Buffer.byteLength(key);
   if (bytes > MAX_KEY_BYTES)
     fail(`has ${bytes} bytes in UTF-8, and ${MAX_KEY_BYTES} are allowed: ${key.slice(0, 60)}…`);
   // Two of them would be encoded alike.
-  if (!isPlain && /\p{Surrogate}/u.test(key)) fail("contains a lone surrogate; the string may be truncated");
-  return prefixOf(type) + (isPlain ? key : escaped(key));
+  if (/\p{Surrogate}/u.test(key)) fail("contains a lone surrogate; the string may be truncated");
+  return key;
 }
 
 export function keyOf(type: string, name: string): string {

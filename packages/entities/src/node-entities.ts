@@ -105,10 +105,11 @@ export class NodeEntities {
       const why = `this node already places ${type} by ${name}, not by ${placement.name}: use one placement.`;
       throw new ActorError("INVALID_OPTION", why);
     }
+    const prefix = prefixOf(type);
     const ask: AskShard = (shard, method, name) => this.#ask(known, shard, method, name);
     return {
       get: (key) => {
-        const target = this.#target(known, nameOf(type, key));
+        const target = this.#target(known, nameOf(type, key, prefix));
         target.className = className;
         return shape.make(target) as AnyActorRef as never;
       },

@@ -97,10 +97,10 @@ export abstract class OutputGate implements TermWaiter, Writer {
   #isKnownOpen = false;
   /** Undefined without a store. */
   readonly term: Term | undefined;
+  hasEnded = false;
   readonly id: RecordId;
   readonly shard: number;
   readonly contents: Contents;
-  hasEnded = false;
   #version: number;
   #failure: Refusal | undefined;
   #isClosed = false;

@@ -39,7 +39,6 @@ export class StorageHandle implements ActorStorage {
   }
 
   get<Value>(name: string): Value | undefined {
-    this.#noteRead();
     const stored = this.#last !== undefined && name === this.#lastName ? this.#last : this.#find(name);
     if (stored === undefined) return void checkName(name);
     try {
@@ -128,16 +127,22 @@ export class StorageHandle implements ActorStorage {
     return this as unknown as TypedStorage<Values>;
   }
 
+  /** The actor has stopped, so each read has to be noticed. */
+  ended(): void {
+    this.#last = undefined;
+  }
+
   #noteRead(): void {
     if (this.#gate.hasEnded === true) this.#gate.readAfterEnd?.();
   }
 
   #find(name: string): Stored | undefined {
-    const { contents } = this.#gate;
+    const { contents, hasEnded } = this.#gate;
     const stored = contents.values.get(name)?.stored;
+    this.#noteRead();
     this.#lastName = name;
     // A draft may still be undone.
-    this.#last = contents.hasDraft() ? undefined : stored;
+    this.#last = contents.hasDraft() || hasEnded ? undefined : stored;
     return stored;
   }
 

@@ -17,6 +17,9 @@ import type { StoreQueue } from "./store-queue.js";
 /** Maximum number of responses and messages of one node that wait for one store. */
 const MAX_WAITING = 100_000;
 
+/** The instances whose storage was read after their end. */
+const warned = new WeakSet<StoredInstance>();
+
 /** What the instances of one type share. */
 export interface StoredType extends StorageRules {
   readonly services: ActorServices;
@@ -38,9 +41,7 @@ export interface Loaded extends StoredRecord {
 /** The storage of one running singleton or entity, as its cell, its hooks and its alarms use it. */
 export class StoredInstance extends OutputGate implements CellStorage {
   readonly #type: StoredType;
-  #clock: Clock | undefined;
-  #hasWarned = false;
-  readonly handle: ActorStorage;
+  readonly handle: StorageHandle;
   readonly alarms: InstanceAlarms;
   readonly cell: ActorCell;
 
@@ -63,12 +64,11 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   get clock(): Clock {
     const { clock } = this.#type;
-    this.#clock ??= {
+    return {
       now: () => clock.now(),
       wallTime: () => wallTime(clock),
       schedule: (delayMs, callback) => clock.schedule(delayMs, () => this.runTimer(callback)),
     };
-    return this.#clock;
   }
 
   get nextAlarm(): Waking | undefined {
@@ -107,8 +107,8 @@ export class StoredInstance extends OutputGate implements CellStorage {
   override readAfterEnd(): void {
     if (this.term === undefined) return;
     super.readAfterEnd();
-    if (this.#hasWarned) return;
-    this.#hasWarned = true;
+    if (warned.has(this)) return;
+    warned.add(this);
     const why =
       "an actor has stopped and still reads its storage, so what it sends is dropped. End its timers in onStop";
     this.#type.services.node.logger.warn({ actor: this.name }, why);
@@ -117,6 +117,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
   override end(): void {
     if (this.hasEnded) return;
     super.end();
+    this.handle.ended();
     this.#type.ended(this);
   }
 

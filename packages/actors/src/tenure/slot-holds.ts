@@ -200,8 +200,9 @@ export class SlotHolds {
       if (hold.wish === undefined) continue;
       const backoffMs = Math.min(AGAIN_MS.first * 2 ** hold.wish.attempts++, AGAIN_MS.most);
       const againAt = now + spread * Math.max(backoffMs, now - begunAt);
-      const expiresAt = expiries.get(hold) ?? -Infinity;
-      this.#due(hold, expiresAt > begunAt ? Math.min(againAt, expiresAt) : againAt);
+      const expiresAt = expiries.get(hold) ?? Infinity;
+      // If the tenure had expired already, another node has fenced its revocation, and has removed it as a rule.
+      this.#due(hold, Math.min(againAt, expiresAt > begunAt ? expiresAt : now + spread * (now - begunAt + 1)));
     }
   }
 

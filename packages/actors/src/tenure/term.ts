@@ -13,17 +13,18 @@ export class Term {
   readonly number: number;
   /** Whether it has ended. It is never trusted again. */
   isOver = false;
+  /** Whether nothing should wait for a renewal any longer. Only meaningful while the term is not trusted. */
+  isOverdue = false;
   readonly #clock: Clock;
   readonly #patience: Alarm;
   #waiters = new Set<TermWaiter>();
   #trustedUntil = -Infinity;
-  #isOverdue = false;
 
   constructor(number: number, clock: Clock) {
     this.number = number;
     this.#clock = clock;
     this.#patience = new Alarm(clock, () => {
-      this.#isOverdue = true;
+      this.isOverdue = true;
       this.#tell();
     });
   }
@@ -31,11 +32,6 @@ export class Term {
   /** Reads the clock each time, so that it is right after a pause, too. */
   isTrusted(): boolean {
     return this.#clock.now() < this.#trustedUntil;
-  }
-
-  /** Whether nothing should wait for a renewal any longer. Only meaningful while the term is not trusted. */
-  get isOverdue(): boolean {
-    return this.#isOverdue || this.isOver;
   }
 
   /** Tells the waiter once. Only for a term that is neither trusted nor overdue. */
@@ -57,7 +53,7 @@ export class Term {
     if (this.isOver) return;
     this.#trustedUntil = Math.max(this.#trustedUntil, at);
     if (!this.isTrusted()) return;
-    this.#isOverdue = false;
+    this.isOverdue = false;
     this.#patience.ringAt(Infinity);
     this.#tell();
   }
@@ -67,7 +63,7 @@ export class Term {
   }
 
   end(): void {
-    this.isOver = true;
+    this.isOver = this.isOverdue = true;
     this.#trustedUntil = -Infinity;
     this.#patience.stop();
     this.#tell();

@@ -58,8 +58,9 @@ function estimate(value: unknown, levels: number): number {
   }
   let bytes = NUMBER_BYTES;
   // The fields of the objects that are being examined still count, so that a large one after a long list is found.
-  if (steps > -STEPS)
-    for (const key of Object.keys(value)) bytes += key.length + estimate(Reflect.get(value, key), levels - 1);
+  if (steps <= -STEPS) return bytes;
+  // V8 reads the fields of such a loop by their place, without a list of the keys.
+  for (const key in value) bytes += key.length + estimate((value as Record<string, unknown>)[key], levels - 1);
   return bytes;
 }
 
