@@ -4,7 +4,7 @@ import { parseArgs } from "node:util";
 import { findPostgres, PostgresServer } from "../servers/postgres.ts";
 import { Verdicts } from "./lib/verdicts.ts";
 import { measureAlarms } from "./store/alarms.ts";
-import { measureReads, measureWrites } from "./store/calls.ts";
+import { measureReads, measureReadsAgainstRelease, measureWrites } from "./store/calls.ts";
 import { measureTenure } from "./store/tenure.ts";
 
 const HELP = `npm run bench -- store [options]
@@ -45,6 +45,7 @@ if (options.help) {
   const has = (part: string) => options.only === undefined || options.only === part;
   if (has("writes")) await measureWrites(server.url(), rounds, verdicts);
   if (has("reads")) await measureReads(server.url(), rounds, verdicts);
+  if (has("reads")) await measureReadsAgainstRelease(server.url(), rounds, verdicts);
   if (has("alarms")) {
     const [stored, firing] = options.quick ? [100_000, 3_000] : [1_000_000, 30_000];
     await measureAlarms(server.url(), { stored, firing, rounds }, verdicts);

@@ -41,6 +41,8 @@ export async function measureAlarms(url: string, plan: AlarmsPlan, verdicts: Ver
     for (const prefix of round % 2 === 0 ? (["none", "many"] as const) : (["many", "none"] as const)) {
       const child = fork(PROGRAM, [url, prefix]);
       times[prefix].push(await ask<number>(child, { kind: "start" }).finally(() => endAll([child])));
+      // The next node would wait for the tenure of the killed one, which would hide the cost of the alarms.
+      await database.query(`DELETE FROM ${prefix}_states WHERE collection = 'bench/$/tenures'`);
     }
   }
   const starts = new Table("start until the first confirmed write", ["ms"]);

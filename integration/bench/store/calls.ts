@@ -35,14 +35,23 @@ export async function measureWrites(url: string, rounds: number, verdicts: Verdi
 }
 
 export async function measureReads(url: string, rounds: number, verdicts: Verdicts): Promise<void> {
-  const release = await findRelease(THIRD_RELEASE);
-  if (release === undefined) throw new Error(`The commit ${THIRD_RELEASE} is missing in this clone.`);
-  const names = ["a field, without a store", "a field, with a store", "storage.get", WITHOUT_TENURE] as const;
-  await using candidates = start(url, names, release.folder);
-  const [plain, field, stored, earlier] = await candidates.compare(64, rounds);
-  verdicts.atMost("a call that reads with storage.get", speedUp(earlier, stored), 1.05, ` × that of ${THIRD_RELEASE}`);
+  await using candidates = start(url, ["a field, without a store", "a field, with a store", "storage.get"]);
+  const [plain, field, stored] = await candidates.compare(64, rounds);
   verdicts.atMost("a call that reads a field", speedUp(plain, field), 1.1, " × the time without a store");
   verdicts.atMost("a call that reads with storage.get", speedUp(plain, stored), 1.1, " × the time without a store");
+}
+
+/** Two processes of the same code differ by up to a tenth, so each release has several. */
+export async function measureReadsAgainstRelease(url: string, rounds: number, verdicts: Verdicts): Promise<void> {
+  const release = await findRelease(THIRD_RELEASE);
+  if (release === undefined) throw new Error(`The commit ${THIRD_RELEASE} is missing in this clone.`);
+  const names = Array.from({ length: 12 }, (_, at): CandidateName => (at % 2 === 0 ? "storage.get" : WITHOUT_TENURE));
+  await using candidates = start(url, names, release.folder);
+  const results = await candidates.compare(64, rounds);
+  const rateOf = (name: CandidateName) =>
+    median(results.flatMap((each, at) => (names[at] === name ? each.map(({ rate }) => rate) : [])));
+  const ratio = rateOf(WITHOUT_TENURE) / rateOf("storage.get");
+  verdicts.atMost("a call that reads with storage.get", ratio, 1.05, ` × the time with ${THIRD_RELEASE}`);
 }
 
 /** Each candidate has a process and a table of its own. They take turns in each round. */

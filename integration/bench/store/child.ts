@@ -25,7 +25,7 @@ const CANDIDATES = {
   "a field, without a store": (url) => readsOfEntities(url, "plain"),
   "a field, with a store": (url) => readsOfEntities(url, "field"),
   "storage.get": (url) => readsOfEntities(url, "storage"),
-  "storage.get, without tenure": (url) => readsOfEntities(url, "storage", "earlier"),
+  "storage.get, without tenure": (url) => readsOfEntities(url, "storage"),
 } satisfies Record<string, (url: string) => Promise<Call>>;
 
 export type CandidateName = keyof typeof CANDIDATES;

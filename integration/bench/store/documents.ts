@@ -56,13 +56,9 @@ export async function writesOfEntities(url: string, via: "url" | "pool" = "url")
   return write;
 }
 
-export async function readsOfEntities(
-  url: string,
-  kind: "plain" | "field" | "storage",
-  tablePrefix: string = kind,
-): Promise<Call> {
+export async function readsOfEntities(url: string, kind: "plain" | "field" | "storage"): Promise<Call> {
   const system = await startNode();
-  const store = kind === "plain" ? undefined : postgresStore({ url, tablePrefix });
+  const store = kind === "plain" ? undefined : postgresStore({ url, tablePrefix: `reads_${process.pid}` });
   const documents =
     kind === "storage"
       ? entities(system).host("document", { actor: Stored, store })
