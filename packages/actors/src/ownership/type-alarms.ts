@@ -31,18 +31,10 @@ const SENDER = { id: "alarms" } as UniqueNode;
 
 export interface AlarmedSlot {
   readonly number: number;
-  readonly runs: boolean;
   readonly isOpen: boolean;
   readonly states: { readonly alarms: SlotAlarms };
   readonly calls: { resume(nodeId: string): void };
-  readonly residents: ReadonlyMap<string, StoredResident>;
-}
-
-interface StoredResident {
-  readonly stored: StoredInstance | undefined;
-  readonly cell: { readonly waiting: number };
-  passivate(): void;
-  halt(): void;
+  readonly residents: ReadonlyMap<string, { readonly stored: StoredInstance | undefined; passivate(): void }>;
 }
 
 export interface TypeAlarmsContext {

@@ -20,10 +20,23 @@ const MAX_STORAGE_BYTES = 1024 * 1024;
 /** How long the methods of a node that has lost its store may go on, in milliseconds. */
 const HALT_AFTER_MS = 5_000;
 
+interface StoredSlot extends AlarmedSlot {
+  readonly runs: boolean;
+  readonly residents: ReadonlyMap<string, StoredResident>;
+}
+
+interface StoredResident {
+  readonly stored: StoredInstance | undefined;
+  readonly cell: { readonly waiting: number };
+  passivate(): void;
+  halt(): void;
+}
+
 /** The storages of the actors of one type on one node. Exists if the type has a store, and from its first alarm on. */
 export class TypeStorage implements StoredType, Tenant {
   readonly name: string;
   readonly services: ActorServices;
+  readonly node: NodeStorage;
   readonly queue: StoreQueue | undefined;
   readonly clock: Clock;
   readonly wire: WireContext;
@@ -34,16 +47,17 @@ export class TypeStorage implements StoredType, Tenant {
   /** Why the last instance could not load its state. */
   problem: string | undefined;
   readonly #type: SlotType<never>;
-  readonly #slots: readonly AlarmedSlot[];
+  readonly #slots: readonly StoredSlot[];
   readonly #collection: string;
   readonly #tenancy: Tenancy | undefined;
   readonly #halting: Alarm;
 
-  constructor(services: ActorServices, type: SlotType<never>, slots: readonly AlarmedSlot[]) {
+  constructor(services: ActorServices, type: SlotType<never>, slots: readonly StoredSlot[]) {
     const { maxStorageBytes = MAX_STORAGE_BYTES, migrations = [], store } = type.storage ?? {};
     const { self, settings } = services.node;
     this.services = services;
     const node = NodeStorage.of(services);
+    this.node = node;
     const { queue, tenancy } = (store && node.use(store)) ?? {};
     this.name = `${type.single === undefined ? "" : "singleton/"}${type.name}`;
     this.queue = queue;
@@ -120,7 +134,7 @@ export class TypeStorage implements StoredType, Tenant {
   }
 
   /** Must be called when a slot may have started or stopped. */
-  settled(slot: AlarmedSlot): void {
+  settled(slot: StoredSlot): void {
     this.alarms.settled(slot);
     if (!slot.runs) this.#tenancy?.holds.release(this, slot.number);
   }

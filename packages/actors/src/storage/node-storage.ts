@@ -32,6 +32,8 @@ export interface NodeAlarms {
 
 /** The stores of one node. */
 export class NodeStorage {
+  /** @deprecated Always 0. */
+  doubts = 0;
   readonly alarms = new Set<NodeAlarms>();
   readonly #services: ActorServices;
   readonly #uses = new Map<Store, StoreUse>();
@@ -72,6 +74,11 @@ export class NodeStorage {
         tenancy.stop();
       }
     });
+  }
+
+  /** @deprecated Use {@link use}. */
+  queueOf(store: Store): StoreQueue {
+    return this.use(store).queue;
   }
 
   use(store: Store): StoreUse {

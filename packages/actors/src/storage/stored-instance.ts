@@ -92,6 +92,9 @@ export class StoredInstance extends OutputGate implements CellStorage {
     this.write(() => {});
   }
 
+  /** @deprecated Does nothing. */
+  arrives(): void {}
+
   holdsCalls(): boolean {
     const { term } = this;
     if (term === undefined || term.isTrusted() || term.isOverdue) return false;
