@@ -19,7 +19,10 @@ export interface Tenant {
 export class KeptElsewhere extends Error {}
 
 /** Actors that wait for a slot. */
-export interface Wish extends PromiseWithResolvers<Term> {
+export interface Wish {
+  readonly promise: Promise<Term>;
+  readonly resolve: (term: Term) => void;
+  readonly reject: (error: unknown) => void;
   readonly since: number;
   attempts: number;
   /** The node that had the slot at the last attempt. */
