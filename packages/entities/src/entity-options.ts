@@ -9,7 +9,7 @@ import {
   STORAGE_RULES,
   type StorageOptions,
 } from "@rollcall/cluster/extension";
-import { checkValues, listNames, optionRule } from "@rollcall/core";
+import { checkOptionNames, checkValues, optionRule } from "@rollcall/core";
 import type { Placement } from "./placement.js";
 
 /** Optional hooks of entities, besides those of all actors. */
@@ -102,11 +102,12 @@ const RULES = Object.freeze({
   },
 });
 
+/** `proxy` accepts them too, so that it can be given the options of `host`. */
+export const SPEC_NAMES: readonly string[] = [...Object.keys(RULES), "actor"];
+
 /** @throws ActorError `INVALID_OPTION` */
 export function checkSpec(spec: EntitySpec<ActorClass>): void {
-  const names = [...Object.keys(RULES), "actor"];
-  const unknown = Object.keys(spec).find((name) => !names.includes(name));
-  if (unknown !== undefined) throw invalid(`there is no option ${unknown}: ${listNames(unknown, names)}`);
+  checkOptionNames("entities().host", spec, SPEC_NAMES, invalid);
   const { actor: _, ...options } = spec;
   checkValues(options, RULES, (name, what, shown) => invalid(`${name} is ${shown}; it has to be ${what}.`));
 }

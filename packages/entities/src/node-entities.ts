@@ -11,10 +11,17 @@ import {
   Refusal,
   type SlotGroup,
 } from "@rollcall/cluster/extension";
-import { detached } from "@rollcall/core";
+import { checkOptionNames, detached } from "@rollcall/core";
 import { EntityHost } from "./entity-host.js";
 import { nameOf, prefixOf, shardOf } from "./entity-name.js";
-import { checkSpec, checkType, type EntityRefs, type EntitySpec, type EntityTypeOptions } from "./entity-options.js";
+import {
+  checkSpec,
+  checkType,
+  type EntityRefs,
+  type EntitySpec,
+  type EntityTypeOptions,
+  SPEC_NAMES,
+} from "./entity-options.js";
 import { EntityPeers } from "./entity-peers.js";
 import { HostDirectory, hostsKey } from "./host-directory.js";
 import { type Placement, rendezvous } from "./placement.js";
@@ -96,7 +103,9 @@ export class NodeEntities {
     return refs;
   }
 
-  proxy(type: string, actor: ActorClass, { placement }: EntityTypeOptions = {}): EntityRefs<never> {
+  proxy(type: string, actor: ActorClass, options: EntityTypeOptions = {}): EntityRefs<never> {
+    checkOptionNames("entities().proxy", options, SPEC_NAMES, this.#services.node.logger);
+    const { placement } = options;
     const { className, shape } = methodTable(actor);
     checkType(type, placement);
     const known = this.#types.get(type) ?? this.#add(type, placement ?? rendezvous());

@@ -47,7 +47,7 @@ describe("hosting", () => {
     [{ zone: "eu:west" }, "zone is"],
     [{ mailboxSize: 0 }, "mailboxSize is 0"],
     [{ placement: {} }, "placement is"],
-    [{ idleMS: 5 }, "there is no option idleMS"],
+    [{ idleMS: 5 }, "has no option idleMS"],
   ])("the options %j are refused, and the error says why", async (options, why) => {
     await using simulation = new Simulation();
     const system = await simulation.start();

@@ -3,6 +3,8 @@ import { ClusterError, requireArgument, shutDown } from "./cluster-error.js";
 
 export interface WaitOptions {
   /** Time limit in milliseconds. Default: none. */
+  readonly timeoutMs?: number;
+  /** The same as `timeoutMs`, and counts if both are given. */
   readonly withinMs?: number;
   /** Cancels the wait, which then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
@@ -31,9 +33,15 @@ export class Waits {
    */
   until<T>(probe: () => T | undefined, options: WaitOptions, describe = () => ""): Promise<T> {
     return new Promise<T>((resolve, reject) => {
-      const { withinMs, signal } = options;
+      const { timeoutMs, withinMs = timeoutMs, signal } = options;
       const isTime = withinMs === undefined || (typeof withinMs === "number" && withinMs >= 0);
-      requireArgument("waiting", "withinMs", withinMs, isTime, "a number of milliseconds");
+      requireArgument(
+        "waiting",
+        options.withinMs === undefined ? "timeoutMs" : "withinMs",
+        withinMs,
+        isTime,
+        "a number of milliseconds",
+      );
       const settle = (action: () => void) => {
         this.#waits.delete(wait);
         release();

@@ -7,7 +7,7 @@ import {
   formatLogLine,
   type Logger,
 } from "@rollcall/cluster";
-import { checkValues, listNames, optionRule } from "@rollcall/core";
+import { checkOptionNames, checkValues, optionRule } from "@rollcall/core";
 import { type HttpExceptionClass, httpExceptionType, isHttpExceptionClass } from "./http-exceptions.js";
 
 const LEVELS = ["debug", "info", "warn", "error"] as const;
@@ -60,9 +60,7 @@ export async function startSystem(options: RollcallOptions): Promise<ClusterSyst
 function checkOptions(options: RollcallOptions): void {
   const invalid = (message: string) => new ClusterError("INVALID_SETTING", `RollcallModule: ${message}`);
   if (typeof options !== "object" || options === null) throw invalid("the options have to be an object.");
-  const names = Object.keys(RULES);
-  const unknown = Object.keys(options).find((name) => !names.includes(name));
-  if (unknown !== undefined) throw invalid(`there is no option ${unknown}: ${listNames(unknown, names)}`);
+  checkOptionNames("RollcallModule", options, Object.keys(RULES), (why) => new ClusterError("INVALID_SETTING", why));
   checkValues(options, RULES, (name, what, shown) => invalid(`${name} is ${shown}; it has to be ${what}.`));
 }
 

@@ -1,5 +1,5 @@
 import { ActorError } from "@rollcall/cluster/extension";
-import { checkValues, listNames, type OptionRules, optionRule } from "@rollcall/core";
+import { checkOptionNames, checkValues, type OptionRules, optionRule } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 
 /** Options of a schedule, the same on all nodes. Durations are milliseconds. */
@@ -92,8 +92,7 @@ function isTimeZone(value: unknown): boolean {
 /** @throws ActorError `INVALID_OPTION` */
 export function resolveOptions(name: string, given: ScheduleOptions): ResolvedOptions {
   const refuse = (why: string) => new ActorError("INVALID_OPTION", `schedule ${name}: ${why}`);
-  const unknown = Object.keys(given).find((option) => !Object.hasOwn(RULES, option));
-  if (unknown !== undefined) throw refuse(`there is no option ${unknown}: ${listNames(unknown, Object.keys(RULES))}`);
+  checkOptionNames(`schedule ${name}`, given, Object.keys(RULES), (why) => new ActorError("INVALID_OPTION", why));
   checkValues(given, RULES, (option, what, shown) =>
     refuse(`${option} is ${shown || "invalid"}; it has to be ${what}.`),
   );

@@ -1,5 +1,5 @@
 import { ActorError, type StandardSchema } from "@rollcall/cluster/extension";
-import { checkValues, describeValue, listNames, type OptionRule, optionRule } from "@rollcall/core";
+import { checkOptionNames, checkValues, describeValue, type OptionRule, optionRule } from "@rollcall/core";
 
 export interface TopicOptions<T> {
   /**
@@ -70,11 +70,7 @@ export function checkOptions(owner: string, given: object, rules: Readonly<Recor
   if (typeof given !== "object" || given === null) {
     throw invalid(`${owner} expects an object with options, not ${describeValue(given)}`);
   }
-  const names = Object.keys(rules);
-  const unknown = Object.keys(given).find((name) => !names.includes(name));
-  if (unknown !== undefined) {
-    throw new ActorError("INVALID_OPTION", `${owner} has no option ${unknown}; it has ${listNames(unknown, names)}`);
-  }
+  checkOptionNames(owner, given, Object.keys(rules), (message) => new ActorError("INVALID_OPTION", message));
   checkValues(given as Record<string, unknown>, rules, (name, what, shown) => {
     return invalid(`${owner}: ${name} is ${shown}; it has to be ${what}`);
   });

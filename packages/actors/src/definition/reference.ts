@@ -1,4 +1,4 @@
-import { parseEndpoint } from "@rollcall/core";
+import { checkOptionNames, parseEndpoint } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
 import { ActorError } from "../actor-error.js";
 import type { ActorCall } from "../interception/call-channels.js";
@@ -66,6 +66,10 @@ export interface CallOptions {
   /** Aborts the call with the signal's reason. A call that the actor has not begun by then is not begun. */
   readonly signal?: AbortSignal | undefined;
 }
+
+const CALL_OPTIONS: readonly string[] = ["timeoutMs", "signal"];
+/** A reference does not know the logger of its system. */
+const PROCESS_WARNINGS = { warn: (_: object, message: string) => process.emitWarning(`@rollcall/cluster: ${message}`) };
 
 // Registered symbols, because two copies of this package may be installed.
 const TARGET: unique symbol = Symbol.for("@rollcall/cluster.actorTarget") as never;
@@ -230,6 +234,7 @@ export function actorId(ref: AnyActorRef): ActorId {
 /** A copy of a reference with options for its calls: `await withOptions(greeter, { timeoutMs: 200 }).greet("you")`. */
 export function withOptions<Ref extends AnyActorRef>(ref: Ref, options: CallOptions): Ref {
   const { timeoutMs } = options;
+  checkOptionNames("withOptions", options, CALL_OPTIONS, PROCESS_WARNINGS);
   if (timeoutMs !== undefined && !(timeoutMs >= 0)) {
     const message = `timeoutMs is ${timeoutMs}; it has to be a number of milliseconds, at least 0.`;
     throw new ActorError("INVALID_OPTION", message);

@@ -1,4 +1,4 @@
-import { checkValues } from "@rollcall/core";
+import { checkOptionNames, checkValues } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import { compareNodes, supports } from "@rollcall/membership";
 import { ActorError } from "../actor-error.js";
@@ -21,6 +21,14 @@ import { fromWire, hostsKey, instanceKey, instanceName, toWire } from "./singlet
 /** Topics of the messages of singletons, and of those that hand over their states. */
 export const SINGLETON_TOPIC = "$singleton";
 export const HANDOVER_TOPIC = "$handover";
+
+const SPEC_NAMES = [
+  "actor",
+  "allocation",
+  "reentrant",
+  "mailboxSize",
+  ...Object.keys({ ...LIMIT_RULES, ...STORAGE_RULES }),
+];
 
 interface Known {
   readonly calls: MovingCalls;
@@ -89,6 +97,7 @@ export class NodeSingletons {
   host(name: string, spec: SingletonSpec<ActorClass>, args: readonly unknown[]): AnyActorRef {
     const known = this.#find(name);
     const ref = this.proxy(name, spec.actor);
+    checkOptionNames("singleton.host", spec, SPEC_NAMES, this.#runtime.node.logger);
     const { hookTimeoutMs, maxStorageBytes, migrations, store, waitForStreamsMs } = spec;
     const options = { hookTimeoutMs, waitForStreamsMs, store, maxStorageBytes, migrations };
     checkValues(options, { ...LIMIT_RULES, ...STORAGE_RULES }, (option, what, shown) => {

@@ -1,4 +1,4 @@
-import { detached, type Endpoint, formatEndpoint } from "@rollcall/core";
+import { checkOptionNames, detached, type Endpoint, formatEndpoint } from "@rollcall/core";
 import type { JoinRequestOptions } from "@rollcall/join/scheduler";
 import {
   ClusterError,
@@ -17,6 +17,8 @@ import type { ClusterEvent } from "../node/cluster-events.js";
 import type { RunningNode } from "../node/running-node.js";
 import type { ClusterExplanation } from "./cluster-explanation.js";
 import { explainSystem } from "./explain-system.js";
+
+const WAIT_NAMES: readonly string[] = ["timeoutMs", "withinMs", "signal"];
 
 /** Arguments of `waitFor` for a number of members. */
 export interface WaitForMembers extends WaitOptions {
@@ -133,6 +135,8 @@ export class ClusterControl {
     options: WaitOptions = {},
   ): Promise<Member[]> {
     const { waits } = this.#node.shell;
+    const [given, known] = isIterable(what) ? [options, WAIT_NAMES] : [what, ["atLeast", "status", ...WAIT_NAMES]];
+    checkOptionNames("a wait for members", Object(given), known, this.#node.stopping.logger);
     if (!isIterable(what)) {
       const { atLeast, status: wanted = "up" } = what;
       const isCount = Number.isInteger(atLeast) && atLeast >= 0;

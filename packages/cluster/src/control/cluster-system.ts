@@ -15,7 +15,7 @@ import type {
   Watch,
 } from "@rollcall/actors";
 import { ActorError, type CreateActorRuntime, RUNTIME } from "@rollcall/actors/host";
-import { describeValue, detached } from "@rollcall/core";
+import { checkOptionNames, describeValue, detached } from "@rollcall/core";
 import type { HeldLease } from "@rollcall/core/lease";
 import type { UniqueNode } from "@rollcall/membership";
 import { readPorts } from "../address/own-address.js";
@@ -23,6 +23,8 @@ import { RunningNode, type Stopping, type Termination } from "../node/running-no
 import { type ClusterSettings, defaultSettings } from "../settings.js";
 import { validateSettings } from "../validate-settings.js";
 import { ClusterControl } from "./cluster-control.js";
+
+const SPAWN_NAMES: readonly string[] = ["actor", "name", "reentrant", "mailboxSize"];
 
 /** Changes the settings of a system before it starts. */
 export type Configure = (settings: ClusterSettings) => void | Promise<void>;
@@ -77,7 +79,9 @@ export class ClusterSystem implements AsyncDisposable {
   ): ActorRef<InstanceType<Class>>;
   spawn(actor: ActorClass | ActorSpec<ActorClass>, ...args: readonly unknown[]): AnyActorRef {
     const spec = typeof actor === "function" ? { actor } : actor;
-    return this.#actorsFor(spec?.actor ?? actor).spawn(spec.actor, spec, args);
+    const actors = this.#actorsFor(spec?.actor ?? actor);
+    if (spec === actor) checkOptionNames("spawn", spec, SPAWN_NAMES, this.#node.stopping.logger);
+    return actors.spawn(spec.actor, spec, args);
   }
 
   /**

@@ -44,6 +44,13 @@ export const optionRule = Object.freeze({
 /** All discoveries accept these options, even if they do not use them. */
 const COMMON = ["clock", "random"];
 
+interface Warner {
+  warn(details: object, message: string): void;
+}
+
+const MAX_WARNINGS = 100;
+const warned = new WeakMap<Warner, Set<string>>();
+
 /** The TLS options that adapters document. */
 const TLS_OPTIONS = ["ca", "cert", "key", "passphrase", "servername"];
 
@@ -107,13 +114,26 @@ export function checkValues<Values extends object>(
  * Rejects unknown options, which would otherwise be ignored. For nested options, `owner` is for example
  * `consulDiscovery: tls`.
  *
+ * @param otherwise for packages that are no discovery: creates their error, or is the logger for a warning. A logger gets
+ * each message once
  * @throws DiscoveryError `INVALID_OPTION`, with the valid names and the one that was probably meant
  */
-export function checkOptionNames(owner: string, given: object, names: readonly string[]): void {
-  for (const [name, value] of Object.entries(given)) {
-    if (value === undefined || names.includes(name) || COMMON.includes(name)) continue;
+export function checkOptionNames(
+  owner: string,
+  given: object,
+  names: readonly string[],
+  otherwise?: ((message: string) => Error) | Warner,
+): void {
+  for (const name of Object.keys(given)) {
+    if (names.includes(name) || Reflect.get(given, name) === undefined) continue;
+    if (otherwise === undefined && COMMON.includes(name)) continue;
     const message = `${owner} has no option ${name}; it has ${listNames(name, names)}`;
-    throw new DiscoveryError("INVALID_OPTION", message, { adapter: owner });
+    if (otherwise === undefined) throw new DiscoveryError("INVALID_OPTION", message, { adapter: owner });
+    if (typeof otherwise === "function") throw otherwise(message);
+    const said = warned.get(otherwise) ?? new Set();
+    if (said.has(message) || said.size >= MAX_WARNINGS) continue;
+    warned.set(otherwise, said.add(message));
+    otherwise.warn({ option: name }, message);
   }
 }
 

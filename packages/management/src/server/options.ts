@@ -1,6 +1,6 @@
 import { ClusterError, type ClusterSystem, type Logger } from "@rollcall/cluster";
 import { actorsOf } from "@rollcall/cluster/actors";
-import { callSafely, checkValues, listNames, type OptionRules, optionRule } from "@rollcall/core";
+import { callSafely, checkOptionNames, checkValues, type OptionRules, optionRule } from "@rollcall/core";
 import { isToken, TOKEN_VARIABLE, type Token } from "../access/token.js";
 import type { ReadyCheck } from "../health/readiness.js";
 import type { MetricsOptions } from "../metrics/index.js";
@@ -80,10 +80,7 @@ const RULES: OptionRules<ManagementOptions> = {
 /** @throws ClusterError `INVALID_SETTING` */
 export function readManagementOptions(owner: string, system: ClusterSystem, given: ManagementOptions): CompleteOptions {
   const invalid = (message: string) => new ClusterError("INVALID_SETTING", `${owner}: ${message}`);
-  for (const [name, value] of Object.entries(given)) {
-    if (value !== undefined && !Object.hasOwn(RULES, name))
-      throw invalid(`there is no option ${name}; there are ${listNames(name, Object.keys(RULES))}`);
-  }
+  checkOptionNames(owner, given, Object.keys(RULES), (message) => new ClusterError("INVALID_SETTING", message));
   const refuse = (name: string, what: string, shown: string) =>
     invalid(`${name} has to be ${what}${shown && `, not ${shown}`}.`);
   checkValues(given, RULES, refuse);

@@ -1,3 +1,4 @@
+import { checkOptionNames } from "@rollcall/core";
 import { ClusterError, requireArgument } from "../cluster-error.js";
 
 /** Waiting times of the strategies that let one side of a partition survive. */
@@ -41,10 +42,7 @@ export function readOptions<Options extends object>(
 ): Required<Options> {
   const defaults = DOWNING_DEFAULTS[strategy];
   const names: readonly string[] = [...others, ...Object.keys(defaults)];
-  const unknown = Object.keys(given).find((name) => !names.includes(name));
-  if (unknown !== undefined) {
-    throw new ClusterError("INVALID_SETTING", `${strategy} has no option ${unknown}; it has ${names.join(", ")}.`);
-  }
+  checkOptionNames(strategy, given, names, (message) => new ClusterError("INVALID_SETTING", message));
   const options: Record<string, unknown> = {
     ...defaults,
     ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
