@@ -10,11 +10,9 @@ import { BUNDLED } from "./lib/dependency-rules.ts";
 import { buildPage } from "./lib/page.ts";
 import { entryPoints, type Manifest, REPOSITORY, readJson, workspacePackages } from "./lib/workspace.ts";
 
-const PACKAGES: ReadonlySet<string> = new Set([
-  ...["core", "join", "swim", "membership", "actors", "cluster"].map((name) => `packages/${name}`),
-  // For its size limit: a bundle has fewer comments and imports, and one CommonJS twin.
-  "adapters/kubernetes",
-]);
+const PACKAGES: ReadonlySet<string> = new Set(
+  ["core", "join", "swim", "membership", "actors", "cluster"].map((name) => `packages/${name}`),
+);
 
 for (const pkg of workspacePackages()) {
   if (!PACKAGES.has(pkg.folder)) continue;
@@ -34,8 +32,8 @@ for (const pkg of workspacePackages()) {
     target: "node22",
     packages: "external",
     legalComments: "none",
-    // For the size limit of the Kubernetes adapter. Names stay, so stack traces can be read.
-    ...(["adapters/kubernetes", "packages/core"].includes(pkg.folder) && { minifyWhitespace: true, lineLimit: 120 }),
+    // Authors of plugins step through core, and a bundle has no comments.
+    sourcemap: pkg.folder === "packages/core",
     logLevel: "warning",
     plugins: [bundled()],
   });

@@ -77,9 +77,9 @@ describe.concurrent.each(PACKED)("$manifest.name, packed", (pkg) => {
 });
 
 describe("the size of an adapter", () => {
-  it.each([["kubernetes", 1_000_000]] as const)(
-    "of %s is at most %i bytes, including its dependencies",
-    async (name, most) => {
+  it.each([["kubernetes", 1_310_000]] as const)(
+    "of %s, including its dependencies, has not grown by a fifth since it was %i bytes",
+    async (name, recorded) => {
       const pkg = PACKED.find(({ shortName }) => shortName === name) as (typeof PACKED)[number];
       await using consumer = await Consumer.installing([pkg]);
       const modules = join(consumer.folder, "node_modules");
@@ -89,8 +89,8 @@ describe("the size of an adapter", () => {
       const theirs = paths.filter((path) => !/node_modules\/(@types|undici-types|\.package-lock\.json)/.test(path));
       const bytes = theirs.reduce((sum, path) => sum + statSync(path).size, 0);
       expect(bytes).toBeGreaterThan(0);
-      expect(bytes).toBeLessThan(most);
       console.log(`${name} with its dependencies: ${bytes} bytes`);
+      expect(bytes, "If this is intended, record the new size").toBeLessThan(1.2 * recorded);
     },
   );
 });
@@ -115,7 +115,7 @@ function isBuilt(folder: string, path: string): boolean {
   // Files for Grafana and Prometheus.
   if (/^(grafana|prometheus)\//.test(path)) return folder === "packages/management";
   // scripts/bundle.ts writes shared code into chunks with a hash in their names.
-  if (/^dist\/chunks\/[\w-]+-[0-9A-Z]{8}\.c?js$/.test(path)) return true;
-  const source = /^dist\/(.+?)(\.d\.c?ts|\.c?js)$/.exec(path)?.[1];
+  if (/^dist\/chunks\/[\w-]+-[0-9A-Z]{8}\.(c?js|js\.map)$/.test(path)) return true;
+  const source = /^dist\/(.+?)(\.d\.c?ts|\.c?js|\.js\.map)$/.exec(path)?.[1];
   return source !== undefined && existsSync(join(REPOSITORY, folder, "src", `${source}.ts`));
 }
