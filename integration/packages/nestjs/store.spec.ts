@@ -27,11 +27,14 @@ class Note extends DistributedActor.with("append") {
   }
 }
 
+/** The other records are the tenure of the node and its slots. */
+const isOfActor = ({ collection }: { collection: string }) => !collection.includes("/$/");
+
 async function storeIn({ writes }: Database): Promise<Store> {
   const state = JSON.stringify({ format: 1, migrations: 0, values: { text: "old" } });
   return {
     name: "test",
-    claim: async (ids) => ids.map(() => ({ version: 1, state, alarms: [] })),
+    claim: async (ids) => ids.map((id) => ({ version: 1, state: isOfActor(id) ? state : null, alarms: [] })),
     commit: async (given) => given.map((write) => (writes.push(write) > 0 ? "ok" : "fenced")),
     due: async () => [],
     keys: async () => [],
@@ -54,7 +57,14 @@ it("entities and singletons get a store from an async factory, with their migrat
     expect(await note.append("!")).toBe("migrated!");
     await expect(note.append("!".repeat(100))).rejects.toThrow(/maxStorageBytes/);
   }
-  expect(new Set(module.get(Database).writes.map(({ collection }) => collection)).size).toBe(2);
+  expect(
+    new Set(
+      module
+        .get(Database)
+        .writes.filter(isOfActor)
+        .map(({ collection }) => collection),
+    ).size,
+  ).toBe(2);
 });
 
 @Controller("code")
