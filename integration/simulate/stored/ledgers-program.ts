@@ -36,6 +36,7 @@ class Witness extends DistributedActor.with("note") {
 export class LedgersProgram implements RudeProgram {
   readonly history: WriteHistory;
   readonly #world: RudeWorld;
+  readonly #store: SimulatedStore;
   readonly #storeOf: (node: RudeNode) => Store;
   readonly #refs = new Map<RudeNode, (name: string) => ActorRef<Ledger>>();
   /** The host that has run each time of the job. */
@@ -44,6 +45,7 @@ export class LedgersProgram implements RudeProgram {
 
   constructor(world: RudeWorld, store: SimulatedStore, storeOf: (node: RudeNode) => Store) {
     this.#world = world;
+    this.#store = store;
     this.#storeOf = storeOf;
     this.history = new WriteHistory(world, store);
     this.#idleMs = pick(world.random, [500, 3_000, 120_000]);
@@ -79,6 +81,11 @@ export class LedgersProgram implements RudeProgram {
 
   begin(): void {
     const { cluster, random } = this.#world;
+    // A node of an earlier release loads records without asking their owners.
+    this.#world.repeat(5_000, () => {
+      const key = pick(random, KEYS);
+      void failureOf(this.#store.connect().claim([{ collection: `simulated/${key.split(".")[0]}`, key }]));
+    });
     // Bursts of calls to one actor, so that calls run while a commit is on its way.
     this.#world.repeat(300, (node) => {
       const name = pick(random, ACTORS);
