@@ -216,9 +216,9 @@ export abstract class OutputGate implements TermWaiter, Writer {
   runTimer(callback: () => unknown): void {
     const turn = new Turn(this, NO_END);
     turn.isOver = true;
-    // The failure has been logged, and must not end the process.
+    // A failure that has been logged must not end the process. A write after an ordinary stop has not been.
     disown(inScope(turn, callback), (error) => {
-      if (error !== this.failure) throw error;
+      if (error !== this.failure || !(this.#isDropped || turn.isStale)) throw error;
     });
   }
 
