@@ -5,7 +5,9 @@ import { type Answer, ECHOES, type Echo, type Numbers } from "./actor-classes.js
 import type { CallId } from "./handled-calls.js";
 
 /** The time-out of a call, in milliseconds. */
-export const CALL_TIMEOUT_MS = 5_000;
+const CALL_TIMEOUT_MS = 5_000;
+/** Every fourth call waits longer than a takeover lasts, so that it can reach the next instance. In milliseconds. */
+const PATIENT_TIMEOUT_MS = 30_000;
 /** The maximum number of concurrent calls. */
 const MAX_IN_FLIGHT = 6;
 /** The maximum number of calls at the same time. */
@@ -17,6 +19,7 @@ const WHILE_QUIET = 0.03;
 
 export interface MadeCall extends CallId {
   readonly atMs: number;
+  readonly timeoutMs: number;
   readonly toSingleton: boolean;
 }
 
@@ -76,9 +79,10 @@ export class Caller {
 
   async #call(echo: ActorRef<Echo> | undefined): Promise<void> {
     const { clock, numbers, onEnd, system } = this.#options;
-    const call = { caller: system.cluster.self.id, call: ++this.#calls, atMs: clock.now(), toSingleton: !echo };
+    const options = { timeoutMs: ++this.#calls % 4 === 0 ? PATIENT_TIMEOUT_MS : CALL_TIMEOUT_MS };
+    const caller = system.cluster.self.id;
+    const call = { ...options, caller, call: this.#calls, atMs: clock.now(), toSingleton: !echo };
     this.#inFlight.add(call);
-    const options = { timeoutMs: CALL_TIMEOUT_MS };
     const answering =
       echo === undefined
         ? withOptions(numbers, options).next(call.caller, call.call)

@@ -5,7 +5,7 @@ import { seededRandom } from "../../seeded-random.js";
 import type { SimulatedCluster } from "../../simulated-cluster.js";
 import { type ActorsObserver, ECHOES, Echo, Numbers } from "./actor-classes.js";
 import { CallRules } from "./call-rules.js";
-import { CALL_TIMEOUT_MS, Caller } from "./caller.js";
+import { Caller } from "./caller.js";
 import { type CallId, HandledCalls } from "./handled-calls.js";
 import { SingletonInstances } from "./singleton-instances.js";
 
@@ -110,13 +110,14 @@ export class SimulatedActors implements ActorsObserver {
   check(): void {
     const { cluster, onViolation } = this.#context;
     for (const [system, { caller }] of this.#programs) {
-      const [oldest] = caller.inFlight;
       const clock = cluster.clockOf(system);
-      if (oldest === undefined || clock.state !== "running") continue;
-      const takesMs = clock.now() - oldest.atMs;
-      if (takesMs < CALL_TIMEOUT_MS + OVERDUE_MS && cluster.isRunning(system)) continue;
-      const state = cluster.isRunning(system) ? `after ${Math.round(takesMs)} ms` : "although its node has shut down";
-      onViolation("every call ends", `call ${oldest.call} of ${system.cluster.self} has not ended ${state}`);
+      if (clock.state !== "running") continue;
+      for (const { atMs, call, timeoutMs } of caller.inFlight) {
+        const takesMs = clock.now() - atMs;
+        if (takesMs < timeoutMs + OVERDUE_MS && cluster.isRunning(system)) continue;
+        const state = cluster.isRunning(system) ? `after ${Math.round(takesMs)} ms` : "although its node has shut down";
+        onViolation("every call ends", `call ${call} of ${system.cluster.self} has not ended ${state}`);
+      }
     }
   }
 
