@@ -47,10 +47,14 @@ export async function measureReadsAgainstRelease(url: string, rounds: number, ve
   if (release === undefined) throw new Error(`The commit ${THIRD_RELEASE} is missing in this clone.`);
   const names = Array.from({ length: 12 }, (_, at): CandidateName => (at % 2 === 0 ? "storage.get" : WITHOUT_TENURE));
   await using candidates = start(url, names, release.folder);
-  const results = await candidates.compare(64, rounds);
-  const rateOf = (name: CandidateName) =>
-    median(results.flatMap((each, at) => (names[at] === name ? each.map(({ rate }) => rate) : [])));
-  const ratio = rateOf(WITHOUT_TENURE) / rateOf("storage.get");
+  // The speed of the machine changes within seconds, so the rounds are short.
+  const results = await candidates.compare(64, 5 * rounds, ROUND_MS / 5);
+  const together = (name: CandidateName): Rounds => {
+    const own = results.filter((_, at) => names[at] === name);
+    const rateIn = (round: number) => own.reduce((sum, each) => sum + (each[round]?.rate ?? Number.NaN), 0);
+    return Array.from({ length: 5 * rounds }, (_, round) => ({ rate: rateIn(round), processorUs: Number.NaN }));
+  };
+  const ratio = speedUp(together(WITHOUT_TENURE), together("storage.get"));
   verdicts.atMost("a call that reads with storage.get", ratio, 1.05, ` × the time with ${THIRD_RELEASE}`);
 }
 
@@ -62,13 +66,13 @@ function start(url: string, names: readonly CandidateName[], release?: string) {
   });
   const children = names.map((name) => ({ name, process: fork(PROGRAM, [name, url], { env: envOf(name) }) }));
   return {
-    async compare(callers: number, rounds: number): Promise<Rounds[]> {
+    async compare(callers: number, rounds: number, roundMs = ROUND_MS): Promise<Rounds[]> {
       const entries = children.map((child) => ({ ...child, results: [] as Loaded[] }));
       const load = (ms: number): Load => ({ kind: "load", callers, ms });
       for (const { process } of entries) await ask(process, load(WARM_UP_MS));
       for (let round = 0; round < rounds; round++) {
         for (const { process, results } of round % 2 === 0 ? entries : entries.toReversed()) {
-          results.push(await ask<Loaded>(process, load(ROUND_MS)));
+          results.push(await ask<Loaded>(process, load(roundMs)));
         }
       }
       const title = callers === 1 ? "one caller" : `${callers} callers`;

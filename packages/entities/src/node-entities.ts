@@ -13,7 +13,7 @@ import {
 } from "@rollcall/cluster/extension";
 import { checkOptionNames, detached } from "@rollcall/core";
 import { EntityHost } from "./entity-host.js";
-import { nameOf, prefixOf, shardOf } from "./entity-name.js";
+import { nameOf, prefixOf, SHARDS, shardOf } from "./entity-name.js";
 import {
   checkSpec,
   checkType,
@@ -36,7 +36,8 @@ interface EntityType {
   readonly type: string;
   readonly nodes: HostDirectory;
   /** By shard, those that calls have been made to. */
-  readonly routes: Map<number, ShardRoute>;
+  /** By shard, with holes. Each call looks one up, which misses the processor's cache more often in a map. */
+  readonly routes: ShardRoute[];
   host: EntityHost | undefined;
 }
 
@@ -74,7 +75,7 @@ export class NodeEntities {
     });
     services.onStop(() => {
       this.#isStopped = true;
-      for (const { routes } of this.#types.values()) for (const route of routes.values()) route.stop();
+      for (const { routes } of this.#types.values()) for (const route of Object.values(routes)) route.stop();
     });
     services.explainWith("entities", () => this.explain());
   }
@@ -140,7 +141,7 @@ export class NodeEntities {
   explain() {
     return Object.fromEntries(
       [...this.#types].map(([type, { host, nodes, routes }]) => {
-        const waiting = [...routes.values()].reduce((sum, { calls }) => sum + calls.waiting, 0);
+        const waiting = routes.reduce((sum, { calls }) => sum + calls.waiting, 0);
         const hostedBy = nodes.nodes.map(({ node }) => node.toString());
         return [type, { hostedBy, waitingCalls: waiting, problem: nodes.problem, host: host?.explain() }];
       }),
@@ -153,9 +154,9 @@ export class NodeEntities {
     const group = () => this.#ownership.group(type);
     const nodes = new HostDirectory(services, type, placement, () => {
       group()?.review();
-      for (const route of known.routes.values()) route.review();
+      for (const route of Object.values(known.routes)) route.review();
     });
-    const known: EntityType = { type, nodes, routes: new Map(), host: undefined };
+    const known: EntityType = { type, nodes, routes: new Array(SHARDS), host: undefined };
     this.#types.set(type, known);
     const refuse = (name: string, call: Delivery) =>
       call.fail(new Refusal("UNKNOWN_ACTOR", `${self} does not host ${type}.`, { actor: name }));
@@ -193,13 +194,13 @@ export class NodeEntities {
   }
 
   #target({ nodes, routes, type }: EntityType, name: string, shard = shardOf(name)): MovingTarget {
-    let route = routes.get(shard);
+    let route = routes[shard];
     if (route === undefined) {
       route = new ShardRoute(this.#services, type, shard, nodes, {
         isHere: () => this.#ownership.group(type)?.slots[shard]?.runs === true,
         resume: (nodeId) => this.#peers.resume(nodeId, type, shard),
       });
-      routes.set(shard, route);
+      routes[shard] = route;
       if (this.#isStopped) route.stop();
     }
     return new MovingTarget(route.calls, name);

@@ -220,6 +220,7 @@ const NEVER = new AbortController().signal;
 class SpawnedContext implements TimedActorContext {
   readonly #runtime: ActorServices;
   readonly #cell: ActorCell;
+  #storage: ActorStorage | undefined;
 
   constructor(runtime: ActorServices, cell: ActorCell) {
     this.#runtime = runtime;
@@ -243,8 +244,10 @@ class SpawnedContext implements TimedActorContext {
   }
 
   get storage(): ActorStorage {
-    const { name, storage } = this.#cell;
-    if (storage !== undefined) return storage.handle;
+    // Saves each read a look at the stored instance, which is rarely in the processor's cache.
+    this.#storage ??= this.#cell.storage?.handle;
+    if (this.#storage !== undefined) return this.#storage;
+    const { name } = this.#cell;
     const why =
       this.#runtime.virtual(name) === undefined
         ? "it is neither a singleton nor an entity"

@@ -6,14 +6,17 @@ import { CallerContext } from "../interception/call-context.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { guardOf, whyGuarded } from "./guard.js";
 
-/** A call that no instance has handled, as far as this node knows. */
-interface MovingCall {
+interface MadeCall {
   readonly number: number;
   readonly to: MovingTarget;
   readonly method: string;
   readonly args: readonly unknown[];
   readonly options: CallOptions | undefined;
   readonly intercepted: ActorCall | undefined;
+}
+
+/** A call that no instance has handled, as far as this node knows. */
+interface MovingCall extends MadeCall {
   readonly until: number;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
@@ -90,19 +93,16 @@ export class MovingCalls {
     if (options?.signal?.aborted) return Promise.reject(options.signal.reason);
     const number = ++this.#lastNumber;
     const begunAt = this.runtime.turnTime;
-    const wait = () =>
-      new Promise((resolve, reject) => {
-        const until = begunAt + (options?.timeoutMs ?? this.runtime.node.settings.callTimeoutMs);
-        const call = { number, to, method, args, options, intercepted, until, resolve, reject };
-        this.#wait({ ...call, release: undefined, context: undefined });
-      });
-    if (this.#waiting.length > 0 || !this.#canSend()) return wait();
+    if (this.#waiting.length > 0 || !this.#canSend()) {
+      return this.#defer({ number, to, method, args, options, intercepted }, begunAt);
+    }
     const place = this.#enter();
     return to
       .at(place)
       .call(method, args, options, intercepted)
       .then(this.#answered, (error: unknown) => {
-        const waiting = this.#isRefused(error, place, to) ? wait() : Promise.reject(error);
+        const call = { number, to, method, args, options, intercepted };
+        const waiting = this.#isRefused(error, place, to) ? this.#defer(call, begunAt) : Promise.reject(error);
         this.#answered();
         return waiting;
       });
@@ -178,6 +178,13 @@ export class MovingCalls {
     if (place === this.#current) this.#hasRefused = true;
     this.place.onRefused?.(place);
     return true;
+  }
+
+  #defer(call: MadeCall, begunAt: number): Promise<unknown> {
+    const until = begunAt + (call.options?.timeoutMs ?? this.runtime.node.settings.callTimeoutMs);
+    return new Promise((resolve, reject) => {
+      this.#wait({ ...call, until, resolve, reject, release: undefined, context: undefined });
+    });
   }
 
   #wait(call: MovingCall): void {

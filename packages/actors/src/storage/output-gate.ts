@@ -1,5 +1,5 @@
 import { disown } from "@rollcall/core";
-import type { RecordId, RecordWrite } from "@rollcall/core/store";
+import type { RecordId, RecordWrite, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
 import type { CallEnd } from "../calls/delivery.js";
 import { CallerContext } from "../interception/call-context.js";
@@ -18,6 +18,13 @@ interface Output {
 }
 
 const NO_END: CallEnd = { succeed() {}, fail() {} };
+
+/** A record as its instance has loaded it, and the term under which that happened. */
+export interface Loaded extends StoredRecord {
+  readonly id: RecordId;
+  readonly shard: number;
+  readonly term: Term | undefined;
+}
 
 /** One call or hook. Its writes are the draft until it ends, or until other work of the actor may have seen them. */
 export class Turn implements CallEnd, Output, OutputScope {
@@ -92,7 +99,7 @@ export class Turn implements CallEnd, Output, OutputScope {
 export abstract class OutputGate implements TermWaiter, Writer {
   abstract readonly name: string;
   /** Undefined without a store. Then a write counts as durable as soon as it is sealed. */
-  abstract readonly queue: StoreQueue | undefined;
+  readonly queue: StoreQueue | undefined;
   /** Saves calls that only read a look at the contents, which are rarely in the processor's cache. */
   #isKnownOpen = false;
   /** Undefined without a store. */
@@ -118,7 +125,8 @@ export abstract class OutputGate implements TermWaiter, Writer {
   /** What waits only for the term. */
   #durable: Output[] | undefined;
 
-  constructor(id: RecordId, shard: number, contents: Contents, version: number, term: Term | undefined) {
+  constructor({ id, shard, term, version }: Loaded, contents: Contents, queue: StoreQueue | undefined) {
+    this.queue = queue;
     this.term = term;
     this.id = id;
     this.shard = shard;

@@ -1,5 +1,4 @@
 import { type Clock, detached, wallTime } from "@rollcall/core";
-import type { RecordId, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
 import type { CallEnd, CellStorage } from "../calls/delivery.js";
 import type { ActorStorage } from "../definition/actor-storage.js";
@@ -10,9 +9,8 @@ import { snapshot } from "../values/snapshot.js";
 import type { Waking } from "./alarm-timers.js";
 import { Contents } from "./contents.js";
 import { type AlarmHook, InstanceAlarms } from "./instance-alarms.js";
-import { OutputGate, Turn } from "./output-gate.js";
+import { type Loaded, OutputGate, Turn } from "./output-gate.js";
 import { StorageHandle, type StorageRules } from "./storage-handle.js";
-import type { StoreQueue } from "./store-queue.js";
 
 /** Maximum number of responses and messages of one node that wait for one store. */
 const MAX_WAITING = 100_000;
@@ -31,13 +29,6 @@ export interface StoredType extends StorageRules {
   ended(instance: StoredInstance): void;
 }
 
-/** A record as its instance has loaded it, and the term under which that happened. */
-export interface Loaded extends StoredRecord {
-  readonly id: RecordId;
-  readonly shard: number;
-  readonly term: Term | undefined;
-}
-
 /** The storage of one running singleton or entity, as its cell, its hooks and its alarms use it. */
 export class StoredInstance extends OutputGate implements CellStorage {
   readonly #type: StoredType;
@@ -47,7 +38,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   /** @throws Error if the state cannot be read */
   constructor(type: StoredType, cell: ActorCell, actor: AlarmHook, record: Loaded) {
-    super(record.id, record.shard, new Contents(record, type.migrations.length), record.version, record.term);
+    super(record, new Contents(record, type.migrations.length), type.queue);
     this.cell = cell;
     this.#type = type;
     this.alarms = new InstanceAlarms(this, type.clock);
@@ -56,10 +47,6 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   get name(): string {
     return this.cell.name;
-  }
-
-  get queue(): StoreQueue | undefined {
-    return this.#type.queue;
   }
 
   get clock(): Clock {
@@ -127,8 +114,9 @@ export class StoredInstance extends OutputGate implements CellStorage {
   begin(end: CallEnd): Turn | null {
     const { queue, term } = this;
     if (term?.isOverdue === true && !term.isTrusted()) return this.#refuseUnowned(end, term);
+    if (queue === undefined || queue.waiting === 0) return new Turn(this, end);
     const { mailboxSize } = this.#type.services.node.settings;
-    if (queue === undefined || queue.waiting < Math.min(mailboxSize, MAX_WAITING)) return new Turn(this, end);
+    if (queue.waiting < Math.min(mailboxSize, MAX_WAITING)) return new Turn(this, end);
     if (queue.waiting < MAX_WAITING && this.waiting < mailboxSize) return new Turn(this, end);
     queue.refusals.congested++;
     const waiting =
