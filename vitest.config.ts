@@ -2,8 +2,8 @@ import { availableParallelism } from "node:os";
 import { transform } from "esbuild";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { WITHOUT_VARIABLE } from "./integration/servers/report.ts";
 import { results } from "./scripts/lib/results-reporter.ts";
+import { WITHOUT_VARIABLE } from "./scripts/lib/server-report.ts";
 import {
   NIGHTLY_TESTS,
   PACKED_TESTS,
@@ -63,7 +63,7 @@ export default defineConfig({
     // The second says at the end which real servers the tests ran against, and fails the run if a required one was not.
     reporters: [
       `${REPOSITORY}/scripts/lib/progress-reporter.ts`,
-      `${REPOSITORY}/integration/servers/reporter.ts`,
+      `${REPOSITORY}/integration/harness/servers/reporter.ts`,
       ...results("tests"),
     ],
     setupFiles: [`${REPOSITORY}/scripts/lib/test-output.ts`],

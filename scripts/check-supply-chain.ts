@@ -5,8 +5,8 @@
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { requiredServers } from "../integration/servers/report.ts";
 import { installScripts, readLockFile } from "./lib/install-scripts.ts";
+import { requiredServers } from "./lib/server-report.ts";
 import { signatureVerdict } from "./lib/signatures.ts";
 import { REPOSITORY, workspacePackages } from "./lib/workspace.ts";
 

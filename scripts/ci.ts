@@ -7,7 +7,6 @@ import { spawn } from "node:child_process";
 import { constants, setPriority } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { REPORT_VARIABLE, requiredServers } from "../integration/servers/report.ts";
 import {
   clearResults,
   closingLine,
@@ -17,6 +16,7 @@ import {
   readResults,
   readRuns,
 } from "./lib/results.ts";
+import { REPORT_VARIABLE, requiredServers } from "./lib/server-report.ts";
 import { allPassed, runSteps, type Step, summary } from "./lib/steps.ts";
 import { isNightly, WITHOUT_NIGHTLY_VARIABLE } from "./lib/test-groups.ts";
 import { runAgain } from "./lib/unsteady.ts";
@@ -58,7 +58,9 @@ const nightlySteps: Step[] = [
 clearResults(folder);
 clearResults(again);
 // Builds servers at low priority while the first steps run. The step "servers" waits for them.
-const fetching = spawn(process.execPath, [join(REPOSITORY, "integration/servers/fetch.ts")], { stdio: "ignore" });
+const fetching = spawn(process.execPath, [join(REPOSITORY, "integration/harness/servers/fetch.ts")], {
+  stdio: "ignore",
+});
 if (fetching.pid !== undefined) setPriority(fetching.pid, constants.priority.PRIORITY_LOW);
 
 const results = await runSteps([

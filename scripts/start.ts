@@ -11,12 +11,12 @@ import { constants } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { findNamed } from "../integration/servers/bind.ts";
-import { findConsul } from "../integration/servers/consul.ts";
-import { findEtcd } from "../integration/servers/etcd.ts";
-import type { Program } from "../integration/servers/find-program.ts";
-import { findKubeApiServer } from "../integration/servers/kube-apiserver.ts";
-import { findNats } from "../integration/servers/nats.ts";
+import { findNamed } from "../integration/harness/servers/bind.ts";
+import { findConsul } from "../integration/harness/servers/consul.ts";
+import { findEtcd } from "../integration/harness/servers/etcd.ts";
+import type { Program } from "../integration/harness/servers/find-program.ts";
+import { findKubeApiServer } from "../integration/harness/servers/kube-apiserver.ts";
+import { findNats } from "../integration/harness/servers/nats.ts";
 import { REPOSITORY } from "./lib/workspace.ts";
 
 const anyEtcd = () => findEtcd("any");

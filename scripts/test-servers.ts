@@ -37,7 +37,7 @@ async function main(): Promise<number> {
   const results = await runSteps([
     { name: "build", command: ["npm", "run", "--silent", "build"], essential: true },
     ...(servers.length > 0
-      ? [{ name: "servers", command: ["node", "integration/servers/fetch.ts", ...servers] as const }]
+      ? [{ name: "servers", command: ["node", "integration/harness/servers/fetch.ts", ...servers] as const }]
       : []),
     { name: "tests", command: ["vitest", "run", "--project=servers", ...args] },
   ]);

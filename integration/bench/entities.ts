@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { cpus, loadavg } from "node:os";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { findRedis, RedisServer } from "../servers/redis.ts";
+import { findRedis, RedisServer } from "../harness/servers/redis.ts";
 import { NodeSubject } from "./calls/node-subject.ts";
 import type { Subject } from "./calls/subject.ts";
 import type { ManyKeysFigures } from "./entities/many-keys-node.ts";

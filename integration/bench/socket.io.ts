@@ -5,7 +5,7 @@
  */
 import { cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
-import { findRedis, RedisServer } from "../servers/redis.ts";
+import { findRedis, RedisServer } from "../harness/servers/redis.ts";
 import { median } from "./lib/statistics.ts";
 import { Table } from "./lib/table.ts";
 import { Verdicts } from "./lib/verdicts.ts";

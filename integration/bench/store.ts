@@ -1,7 +1,7 @@
 /** Measures entities with `postgresStore`: writes against SQL by hand, reads against entities without a store, alarms, and tenure. */
 import { cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
-import { findPostgres, PostgresServer } from "../servers/postgres.ts";
+import { findPostgres, PostgresServer } from "../harness/servers/postgres.ts";
 import { Verdicts } from "./lib/verdicts.ts";
 import { measureAlarms } from "./store/alarms.ts";
 import { measureReads, measureReadsAgainstRelease, measureWrites } from "./store/calls.ts";

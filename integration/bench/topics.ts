@@ -4,8 +4,8 @@
  */
 import { cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
-import { findNats, NatsServer } from "../servers/nats.ts";
-import { findRedis, RedisServer } from "../servers/redis.ts";
+import { findNats, NatsServer } from "../harness/servers/nats.ts";
+import { findRedis, RedisServer } from "../harness/servers/redis.ts";
 import { median, spread } from "./lib/statistics.ts";
 import { Table } from "./lib/table.ts";
 import { Verdicts } from "./lib/verdicts.ts";

@@ -1,5 +1,5 @@
 import { describe, it } from "vitest";
-import { freePort } from "../support/ports.ts";
+import { freePort } from "../harness/ports.ts";
 import { FIRST_RELEASE, RELEASES } from "./releases.ts";
 import { eachSeesAll, leaseFile, type NodeProcess, startCluster, startNode } from "./support/node-process.ts";
 import type { NumberGiven } from "./support/protocol.ts";

@@ -1,5 +1,5 @@
 import { describe, type ExpectStatic, it } from "vitest";
-import { IN_TIME_MS } from "../support/timeouts.ts";
+import { IN_TIME_MS } from "../harness/timeouts.ts";
 import { FIRST_RELEASE, RELEASES, SECOND_RELEASE } from "./releases.ts";
 import { eachSeesAll, leaseFile, type NodeProcess, startCluster } from "./support/node-process.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { describe, it } from "vitest";
-import { run } from "../servers/run.ts";
+import { run } from "../harness/servers/run.ts";
 import { Fixture } from "../workspace/fixture.ts";
 import { RELEASES } from "./releases.ts";
 import { startCluster } from "./support/node-process.ts";

@@ -5,7 +5,7 @@ import type * as Cluster from "@rollcall/cluster";
 import type * as Actors from "@rollcall/cluster/actors";
 import type * as Sqlite from "@rollcall/sqlite";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { numbersTo } from "../registries/until.ts";
+import { numbersTo } from "../harness/registries/until.ts";
 import { THIRD_RELEASE } from "./releases.ts";
 import { type CounterNode, CounterWorld } from "./support/counter-world.ts";
 import { load } from "./support/mixed-world.ts";

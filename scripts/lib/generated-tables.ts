@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
-import { fromSources, WITH_REQUIRE } from "../../integration/support/from-sources.ts";
+import { fromSources, WITH_REQUIRE } from "./from-sources.ts";
 import { type Cells, withCells, withPart } from "./markdown-tables.ts";
 import { REPOSITORY, SCOPE, workspacePackages } from "./workspace.ts";
 

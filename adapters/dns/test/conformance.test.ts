@@ -19,7 +19,7 @@ const CANNOT = {
   credentials: "name servers ask for none",
 } as const;
 
-/** Records in memory, served on real sockets. `integration/dns` runs the suite with real name servers. */
+/** Records in memory, served on real sockets. `integration/adapters/dns` runs the suite with real name servers. */
 class Zone {
   readonly services: Answer[] = [];
   readonly hosts: Answer[] = [];

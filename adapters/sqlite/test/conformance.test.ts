@@ -7,7 +7,10 @@ import { sqliteStore } from "../src/index.js";
 
 storeConformance(vitest, {
   name: "sqlite",
-  without: { door: "there is no connection", restart: "there is no server; integration/sqlite kills processes" },
+  without: {
+    door: "there is no connection",
+    restart: "there is no server; integration/adapters/sqlite kills processes",
+  },
   open() {
     const folder = mkdtempSync(join(tmpdir(), "rollcall-sqlite-"));
     return {

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { run, which } from "../../servers/run.ts";
+import { run, which } from "../../harness/servers/run.ts";
 import { median } from "../lib/statistics.ts";
 import { Table } from "../lib/table.ts";
 import type { Verdicts } from "../lib/verdicts.ts";

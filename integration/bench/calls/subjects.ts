@@ -1,4 +1,4 @@
-import { findNats, NatsServer } from "../../servers/nats.ts";
+import { findNats, NatsServer } from "../../harness/servers/nats.ts";
 import { ErlangSubject } from "./erlang-subject.ts";
 import { NodeSubject } from "./node-subject.ts";
 import type { StartSubject, Subject } from "./subject.ts";

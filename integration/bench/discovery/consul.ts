@@ -1,7 +1,7 @@
 import { CONSUL_DEFAULTS } from "@rollcall/consul";
 import Consul from "consul";
-import { consulRegistry } from "../../consul/registry.ts";
-import { findConsul } from "../../servers/consul.ts";
+import { consulRegistry } from "../../adapters/consul/registry.ts";
+import { findConsul } from "../../harness/servers/consul.ts";
 import type { LoadSubject } from "./subject.ts";
 
 /** Consul, against the watch of the package `consul`. */

@@ -1,7 +1,7 @@
 import { ETCD_DEFAULTS } from "@rollcall/etcd";
 import { Etcd3 } from "etcd3";
-import { etcdRegistry } from "../../etcd/registry.ts";
-import { findEtcd } from "../../servers/etcd.ts";
+import { etcdRegistry } from "../../adapters/etcd/registry.ts";
+import { findEtcd } from "../../harness/servers/etcd.ts";
 import type { LoadSubject } from "./subject.ts";
 
 /** The newest etcd, against the watch of microsoft/etcd3. */

@@ -1,7 +1,7 @@
 import { request } from "node:https";
 import { KUBERNETES_DEFAULTS } from "@rollcall/kubernetes";
-import { kubernetesRegistry, type RunningKubernetes } from "../../kubernetes/registry.ts";
-import { findKubernetes } from "../../kubernetes/support/real-server.ts";
+import { kubernetesRegistry, type RunningKubernetes } from "../../adapters/kubernetes/registry.ts";
+import { findKubernetes } from "../../adapters/kubernetes/support/real-server.ts";
 import type { LoadSubject } from "./subject.ts";
 
 /** A real API server, against one bare watch request. */

@@ -1,5 +1,5 @@
 import type { Listing } from "@rollcall/core";
-import type { RegistryServer } from "../../registries/registry.ts";
+import type { RegistryServer } from "../../harness/registries/registry.ts";
 import { median } from "../lib/statistics.ts";
 import type { Verdicts } from "../lib/verdicts.ts";
 import type { Subject } from "./subject.ts";

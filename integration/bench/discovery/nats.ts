@@ -1,7 +1,7 @@
 import { connect } from "@nats-io/transport-node";
 import { NATS_DEFAULTS } from "@rollcall/nats";
-import { natsRegistry } from "../../nats/registry.ts";
-import { findNats } from "../../servers/nats.ts";
+import { natsRegistry } from "../../adapters/nats/registry.ts";
+import { findNats } from "../../harness/servers/nats.ts";
 import type { LoadSubject } from "./subject.ts";
 
 /** The newest NATS, against a subscription of its official client. */

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { FaultyProxy } from "../../support/faulty-proxy.ts";
+import { FaultyProxy } from "../../harness/faulty-proxy.ts";
 import type { Verdicts } from "../lib/verdicts.ts";
 import type { Subject } from "./subject.ts";
 

@@ -1,4 +1,4 @@
-import type { Registry, RegistryServer } from "../../registries/registry.ts";
+import type { Registry, RegistryServer } from "../../harness/registries/registry.ts";
 
 /** The adapter and the bare client that the benchmark compares. */
 export interface Subject {

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { ClusterSystem } from "@rollcall/cluster";
 import { entities } from "@rollcall/entities";
 import { staticDiscovery } from "@rollcall/static";
-import { freePort } from "../../support/ports.ts";
+import { freePort } from "../../harness/ports.ts";
 import { endAll } from "../lib/children.ts";
 import type { Verdicts } from "../lib/verdicts.ts";
 import { CallLog } from "./call-log.ts";

@@ -12,7 +12,7 @@ import type * as Cluster from "@rollcall/cluster";
 import type * as Actors from "@rollcall/cluster/actors";
 import type { ServiceDiscovery } from "@rollcall/core";
 import type { HeldLease, Lease } from "@rollcall/core/lease";
-import type { AdapterSetup } from "../../failure/support/setup.ts";
+import type { AdapterSetup } from "../../system/failure/support/setup.ts";
 import type { NodeSetup, NumberGiven, Request, Response, View } from "../support/protocol.ts";
 import type { newPackages } from "./new-packages.ts";
 

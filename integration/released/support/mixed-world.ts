@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type * as Cluster from "@rollcall/cluster";
 import type * as Actors from "@rollcall/cluster/actors";
 import type * as Testkit from "@rollcall/testkit";
-import { Instances } from "../../leases/support/instances.ts";
+import { Instances } from "../../system/leases/support/instances.ts";
 import { type Packages, TODAY } from "./released-packages.ts";
 
 /** Node.js loads the module itself, because vitest would give a release the sources of today as its dependencies. */

@@ -1,5 +1,5 @@
 import type { TlsSettings } from "@rollcall/cluster";
-import type { AdapterSetup } from "../../failure/support/setup.ts";
+import type { AdapterSetup } from "../../system/failure/support/setup.ts";
 
 /** The argument of a node process, as JSON. */
 export interface NodeSetup {

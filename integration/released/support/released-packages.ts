@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdir, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { type Found, findServer } from "../../../scripts/lib/server-report.ts";
 import {
   REPOSITORY,
   readJson,
@@ -10,9 +11,8 @@ import {
   type WorkspacePackage,
   workspacePackages,
 } from "../../../scripts/lib/workspace.ts";
-import { cached } from "../../servers/cache.ts";
-import { type Found, findServer } from "../../servers/report.ts";
-import { run } from "../../servers/run.ts";
+import { cached } from "../../harness/servers/cache.ts";
+import { run } from "../../harness/servers/run.ts";
 
 /** The packages of a release or of today, for programs to run and compile with. */
 export interface Packages {

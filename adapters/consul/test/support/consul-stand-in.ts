@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { freePort } from "../../../../integration/support/ports.js";
+import { freePort } from "../../../../integration/harness/ports.js";
 import { StandInCatalog } from "./stand-in-catalog.js";
 
 /** A faulty answer in place of the correct one. */

@@ -1,7 +1,7 @@
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Server, type Socket as TcpSocket } from "node:net";
-import { freePort } from "../../../../integration/support/ports.js";
+import { freePort } from "../../../../integration/harness/ports.js";
 import { readQuery, respond } from "./replies.js";
 import type { Behaviour, Deed } from "./simulated-servers.js";
 

@@ -34,7 +34,7 @@ export const ADMIN_TOKEN = "admin-token";
 
 /**
  * A server for the part of the Kubernetes API that the adapter uses: paged lists, watches, conditional writes, bearer
- * tokens and permissions. The suite in `integration/kubernetes/support/behaviour.ts` passes with it and with a real server.
+ * tokens and permissions. The suite in `integration/adapters/kubernetes/support/behaviour.ts` passes with it and with a real server.
  */
 export class StandIn implements AsyncDisposable {
   readonly store: StandInStore;

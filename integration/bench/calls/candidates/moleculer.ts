@@ -1,6 +1,6 @@
 /** Two moleculer brokers that call each other over the TCP transporter with fixed addresses and default settings. */
 import { ServiceBroker } from "moleculer";
-import { freePort } from "../../../support/ports.ts";
+import { freePort } from "../../../harness/ports.ts";
 import type { Candidate, Order } from "../candidate.ts";
 
 export const candidate: Candidate = {

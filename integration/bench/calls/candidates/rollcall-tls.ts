@@ -1,5 +1,5 @@
 /** Both nodes use one certificate, issued by an authority made for this run. */
-import { Authority } from "../../../support/certificates.ts";
+import { Authority } from "../../../harness/certificates.ts";
 import { rollcallCandidate } from "../rollcall-candidate.ts";
 
 export const candidate = rollcallCandidate(async () => {

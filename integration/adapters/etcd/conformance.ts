@@ -1,0 +1,69 @@
+import { discoveryConformance, faultProxy, type PassOptions } from "@rollcall/conformance";
+import { etcdDiscovery } from "@rollcall/etcd";
+import { Etcd3 } from "etcd3";
+import * as vitest from "vitest";
+import { EtcdServer } from "../../harness/servers/etcd.ts";
+import { EtcdClient } from "./etcd-client.ts";
+import type { EtcdVersion } from "./versions.ts";
+
+let places = 0;
+
+export interface Variant {
+  /** Discoveries get a client of the package `etcd3`. */
+  readonly withClient?: boolean;
+}
+
+/**
+ * Runs the conformance suite with one version of etcd. Each version needs its own test file, because the suite
+ * measures the heap of the process.
+ */
+export async function etcdConformance(
+  { name, program }: EtcdVersion,
+  { withClient = false }: Variant = {},
+): Promise<void> {
+  if (program === undefined) {
+    vitest.it.skip(`${name}: discovery conformance`);
+    return;
+  }
+  const server = await EtcdServer.start(program);
+  const client = new EtcdClient(server.port);
+
+  discoveryConformance(vitest, {
+    name: withClient ? `${name} with a client of etcd3` : name,
+    settleMs: 30_000,
+    quietMs: 1500, // two renewals, at a third of the shortest lease
+    lookupTimeoutMs: 3000,
+    releaseMs: 2500,
+    async open() {
+      const service = `c${++places}`;
+      const door = await faultProxy({ port: server.port });
+      const hosts = [`http://${door.host}:${door.port}`];
+      const short = { ttlMs: 2000, keepAliveMs: 1000, progressMs: 1000, requestTimeoutMs: 2500 };
+      const create = (service: string, pass: PassOptions) => {
+        if (!withClient) return etcdDiscovery(pass({ service, urls: hosts, ...short }));
+        const etcd3 = new Etcd3({ hosts });
+        // Not passed on, because one case freezes the options deeply.
+        const discovery = etcdDiscovery({ ...pass({ service, ...short }), client: etcd3 });
+        const dispose = discovery[Symbol.asyncDispose].bind(discovery);
+        return Object.assign(Object.create(discovery), {
+          [Symbol.asyncDispose]: () => dispose().finally(() => etcd3.close()),
+        });
+      };
+      return {
+        create: (pass) => create(service, pass),
+        createUnknown: (pass) => create(`u${places}`, pass),
+        add: (instance) => client.put(service, [instance]),
+        remove: (instance) => client.remove(service, [instance]),
+        addMalformed: () => client.putText(service, "malformed", "{"),
+        addDuplicate: ({ host, port }) => client.put(service, [{ host, port, id: "duplicate" }]),
+        forget: (instance) => client.endLease(service, instance),
+        door,
+      };
+    },
+    without: { order: "keys are ordered", credentials: "the server has no users; faults.test.ts has" },
+    async dispose() {
+      client.close();
+      await server[Symbol.asyncDispose]();
+    },
+  });
+}

@@ -1,0 +1,71 @@
+import { faultProxy, leaseConformance, type PassOptions } from "@rollcall/conformance";
+import { etcdLease } from "@rollcall/etcd";
+import { Etcd3 } from "etcd3";
+import * as vitest from "vitest";
+import { EtcdServer } from "../../harness/servers/etcd.ts";
+import { EtcdClient } from "./etcd-client.ts";
+import { etcdNew, etcdOld } from "./versions.ts";
+
+/** Long enough for a busy machine, as a request may take a quarter of it. */
+const TTL_MS = 12_000;
+const ROOT = { username: "root", password: "root-of-a-test" };
+const READER = { username: "reader", password: "password-of-reader" };
+const WRITER = { username: "writer", password: "password-of-writer" };
+
+const [old, latest] = [await etcdOld(), await etcdNew()];
+const variants = [
+  { ...old, withClient: false },
+  { ...latest, withClient: true },
+];
+for (const { name: version, program, withClient } of variants) {
+  const name = withClient ? `${version} with a client of etcd3` : version;
+  if (program === undefined) {
+    vitest.it.skip(`${name}: lease conformance`);
+    continue;
+  }
+  // The usual cost of a password would keep a busy machine occupied for seconds when all rivals log in at once.
+  const server = await EtcdServer.start(program, { flags: ["--bcrypt-cost", "4"] });
+  const setup = new EtcdClient(server.port);
+  await setup.addUser("root", ROOT.password);
+  await setup.etcd3.user("root").addRole("root");
+  await setup.addUser(WRITER.username, WRITER.password, "rollcall/");
+  await setup.addUser(READER.username, READER.password);
+  await setup.etcd3.auth.authEnable();
+  setup.close();
+  const root = new EtcdClient(server.port, { auth: ROOT });
+  let places = 0;
+
+  leaseConformance(vitest, {
+    name,
+    without: withClient ? { connecting: "the sockets belong to the client, whose close() leaves them" } : {},
+    // etcd checks twice a second for expired leases.
+    expiryMs: TTL_MS + 3_000,
+    open() {
+      const service = `c${++places}`;
+      const create = async (pass: PassOptions, auth: typeof WRITER) => {
+        const door = await faultProxy({ port: server.port });
+        const urls = `http://${door.host}:${door.port}`;
+        if (!withClient) return { lease: etcdLease(pass({ service, urls, auth, ttlMs: TTL_MS })), door };
+        const client = new Etcd3({ hosts: urls, auth });
+        const lease = etcdLease({ ...pass({ service, ttlMs: TTL_MS }), client });
+        const dispose = lease[Symbol.asyncDispose];
+        return { lease: { ...lease, [Symbol.asyncDispose]: () => dispose().finally(() => client.close()) }, door };
+      };
+      return {
+        create: (pass) => create(pass, WRITER),
+        createWithoutRights: (pass) => create(pass, READER),
+        async forget(key) {
+          await root.etcd3.delete().key(`rollcall/${service}.leases/${key}`).exec();
+        },
+        async restart() {
+          await server.process.kill();
+          await server.process.start();
+        },
+      };
+    },
+    async dispose() {
+      root.close();
+      await server[Symbol.asyncDispose]();
+    },
+  });
+}

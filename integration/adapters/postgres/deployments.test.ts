@@ -1,0 +1,117 @@
+import { type ServiceInstance, supervise } from "@rollcall/core";
+import { type PostgresDiscoveryOptions, postgresDiscovery } from "@rollcall/postgres";
+import pg from "pg";
+import { afterAll, describe, expect, it } from "vitest";
+import type { Cleanup } from "../../harness/cleanup.ts";
+import {
+  ADMIN,
+  type PgBouncer,
+  type Postgres,
+  PostgresServer,
+  startPgBouncer,
+} from "../../harness/servers/postgres.ts";
+import { pgbouncer, postgres } from "./programs.ts";
+
+const [ONE, TWO] = [1, 2].map((number) => ({ host: `10.0.0.${number}`, port: 7337, id: `n${number}` })) as [
+  ServiceInstance,
+  ServiceInstance,
+];
+
+/** A discovery that is disposed after the test. */
+function opened(options: Partial<PostgresDiscoveryOptions>, onEnd: Cleanup) {
+  const discovery = postgresDiscovery({ service: "orders", ttlMs: 60_000, timeoutMs: 10_000, ...options });
+  onEnd(() => discovery[Symbol.asyncDispose]());
+  return discovery;
+}
+
+/** The ids of the latest listing of a subscription, as a cluster follows it. */
+function following(options: Partial<PostgresDiscoveryOptions>, onEnd: Cleanup): () => string {
+  const discovery = supervise(opened(options, onEnd));
+  onEnd(() => discovery[Symbol.asyncDispose]?.());
+  let ids = "none";
+  void (async () => {
+    for await (const listing of discovery.subscribe()) ids = String(listing.map(({ id }) => id).sort());
+  })();
+  return () => ids;
+}
+
+/** Expects that two discoveries find the announcements of each other, and their withdrawals. */
+async function meet(
+  here: Partial<PostgresDiscoveryOptions>,
+  there: Partial<PostgresDiscoveryOptions>,
+  onEnd: Cleanup,
+): Promise<void> {
+  const [one, two] = [opened(here, onEnd), opened(there, onEnd)];
+  const [seenHere, seenThere] = [following(here, onEnd), following(there, onEnd)];
+  const first = await one.announce(ONE);
+  const second = await two.announce(TWO);
+  await expect.poll(() => [seenHere(), seenThere()]).toEqual(["n1,n2", "n1,n2"]);
+  await first[Symbol.asyncDispose]();
+  await expect.poll(() => [seenHere(), seenThere()]).toEqual(["n2", "n2"]);
+  await second[Symbol.asyncDispose]();
+  expect(await one.lookup()).toEqual([]);
+}
+
+describe.skipIf(!postgres)("a discovery in PostgreSQL", async () => {
+  if (!postgres) return;
+  const server = await PostgresServer.start(postgres as Postgres);
+  afterAll(() => server[Symbol.asyncDispose]());
+  const url = server.url();
+
+  it("can create its table on many nodes at once", async ({ onTestFinished }) => {
+    for (let round = 0; round < 5; round++) {
+      const nodes = Array.from({ length: 8 }, () => opened({ url, table: `round-${round}` }, onTestFinished));
+      expect(await Promise.all(nodes.map((node) => node.lookup()))).toEqual(nodes.map(() => []));
+    }
+  });
+
+  it("can use a schema and a table with quotes in their names", async ({ onTestFinished }) => {
+    const admin = new pg.Client(url);
+    await admin.connect();
+    onTestFinished(() => admin.end());
+    const names = { schema: `Bob's "shop"`, table: `a "table" in Bob's; shop` };
+    await admin.query(`CREATE SCHEMA ${admin.escapeIdentifier(names.schema)}`);
+    await meet({ url, ...names }, { url, ...names }, onTestFinished);
+  });
+
+  it("can use the pool of the application, and leaves it open", async ({ onTestFinished }) => {
+    const client = new pg.Pool({ connectionString: url });
+    onTestFinished(() => client.end());
+    const discovery = opened({ client }, onTestFinished);
+    await meet({ client }, { url }, onTestFinished);
+    await discovery[Symbol.asyncDispose]();
+    expect((await client.query("SELECT 1 AS one")).rows).toEqual([{ one: 1 }]);
+  });
+
+  it("can use the connected client of the application, and leaves it open", async ({ onTestFinished }) => {
+    const client = new pg.Client(url);
+    await client.connect();
+    onTestFinished(() => client.end());
+    const discovery = opened({ client }, onTestFinished);
+    await meet({ client }, { url }, onTestFinished);
+    await discovery[Symbol.asyncDispose]();
+    expect((await client.query("SELECT 1 AS one")).rows).toEqual([{ one: 1 }]);
+  });
+
+  it.skipIf(!pgbouncer)("polls through PgBouncer, where it could not listen", async ({ onTestFinished }) => {
+    const pooler = await startPgBouncer(pgbouncer as PgBouncer, server);
+    onTestFinished(() => pooler.process[Symbol.asyncDispose]());
+    const pooled = { url: server.url(ADMIN, pooler.port), ttlMs: 3000 };
+    await meet(pooled, { url }, onTestFinished);
+    const discovery = opened({ ...pooled, ttlMs: 60_000 }, onTestFinished);
+    await discovery.announce(ONE);
+    expect(await discovery.lookup()).toMatchObject([ONE]);
+  });
+
+  it("removes rows that have expired long ago when an instance registers", async ({ onTestFinished }) => {
+    const discovery = opened({ url, table: "old" }, onTestFinished);
+    const admin = new pg.Client(url);
+    await admin.connect();
+    onTestFinished(() => admin.end());
+    await discovery.lookup();
+    await admin.query("INSERT INTO old VALUES ('orders', 'a', 1, 'old', null, now() - interval '1 day')");
+    expect(await discovery.lookup()).toEqual([]);
+    await discovery.announce(ONE);
+    expect((await admin.query("SELECT id FROM old")).rows).toEqual([{ id: "n1" }]);
+  });
+});

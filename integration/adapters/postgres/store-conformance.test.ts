@@ -1,0 +1,70 @@
+import { faultProxy, storeConformance } from "@rollcall/conformance";
+import type { Store } from "@rollcall/core/store";
+import { postgresStore } from "@rollcall/postgres";
+import pg from "pg";
+import * as vitest from "vitest";
+import { ADMIN, PostgresServer, startPgBouncer } from "../../harness/servers/postgres.ts";
+import { pgbouncer, postgres } from "./programs.ts";
+
+/** Long enough for a busy machine. */
+const TIMEOUT_MS = 4_000;
+
+type Connect = (url: string, tablePrefix: string) => Store;
+
+const withUrl: Connect = (url, tablePrefix) => postgresStore({ url, tablePrefix, timeoutMs: TIMEOUT_MS });
+
+/** The pool has settings and parsers that the store must not depend on. */
+const withPool: Connect = (connectionString, tablePrefix) => {
+  const pool = new pg.Pool({
+    connectionString,
+    options:
+      "-c synchronous_commit=off -c default_transaction_isolation=serializable -c standard_conforming_strings=off",
+    types: { getTypeParser: (type: number) => (type === pg.types.builtins.TEXT ? String : () => "parsed") },
+  }).on("error", () => {});
+  const store = postgresStore({ pool, tablePrefix, timeoutMs: TIMEOUT_MS });
+  return {
+    ...store,
+    async [Symbol.asyncDispose]() {
+      await store[Symbol.asyncDispose]();
+      if (!pool.ending) await pool.end();
+    },
+  };
+};
+
+for (const [name, connect, isPooled] of [
+  ["PostgreSQL", withUrl, false],
+  ["PostgreSQL with the pool of the application", withPool, false],
+  ["PostgreSQL through PgBouncer", withUrl, true],
+] as const) {
+  if (!postgres || (isPooled && !pgbouncer)) {
+    vitest.it.skip(`${name}: store conformance`);
+    continue;
+  }
+  const server = await PostgresServer.start(postgres);
+  let places = 0;
+
+  storeConformance(vitest, {
+    name,
+    async open() {
+      // One for each case, because PgBouncer 1.18 can crash if a door cuts off a request to cancel.
+      const pooler = isPooled && pgbouncer ? await startPgBouncer(pgbouncer, server) : undefined;
+      const tablePrefix = `c${++places}`;
+      return {
+        async create() {
+          const door = await faultProxy({ port: pooler?.port ?? server.port });
+          return { store: connect(server.url(ADMIN, door.port), tablePrefix), door };
+        },
+        async restart() {
+          await pooler?.process.kill();
+          await server.kill();
+          await server.start();
+          await pooler?.process.start();
+        },
+        dispose: () => pooler?.process[Symbol.asyncDispose](),
+      };
+    },
+    async dispose() {
+      await server[Symbol.asyncDispose]();
+    },
+  });
+}

@@ -1,0 +1,80 @@
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { expect, it, onTestFinished } from "vitest";
+import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { freePort } from "../../harness/ports.ts";
+import { Program } from "../../system/cluster/support/program.ts";
+
+const EXAMPLE = join(REPOSITORY, "examples/auction");
+/** So many that each node owns some, most likely. */
+const LOTS = ["vase", "clock", "lamp", "chair", "rug", "map"];
+
+interface Status {
+  readonly bids: readonly { readonly bidder: string; readonly cents: number }[];
+  readonly closesAt?: number;
+  readonly closedAt?: number;
+}
+
+it("the auction of the example has at most 30 lines", () => {
+  expect(readFileSync(join(EXAMPLE, "src/auction.ts"), "utf8").trimEnd().split("\n").length).toBeLessThanOrEqual(30);
+});
+
+it("auctions keep every confirmed bid through a kill of all nodes, and then close without a call", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "rollcall-auction-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, "auctions.db");
+  const ports = await Promise.all([0, 1, 2].map(async () => ({ http: await freePort(), node: await freePort() })));
+  const peers = ports.map(({ node }) => `127.0.0.1:${node}`).join(",");
+  const startAll = async () => {
+    const main = join(EXAMPLE, "dist/main.js");
+    const nodes = ports.map(({ http, node }) => Program.start(main, { args: [`${http}`, `${node}`, peers, path] }));
+    await Promise.all(nodes.map((node) => node.line()));
+    return nodes;
+  };
+  let turn = 0;
+  const send = (method: string, target: string) =>
+    fetch(`http://127.0.0.1:${ports[turn++ % ports.length]?.http}/${target}`, { method });
+  const statusOf = async (method: string, target: string) => {
+    const response = await send(method, target);
+    expect(response.status).toBe(200);
+    return (await response.json()) as Status;
+  };
+
+  const began = performance.now();
+  const nodes = await startAll();
+  const startSeconds = (performance.now() - began) / 1_000;
+  for (const lot of LOTS) await statusOf("PUT", `${lot}?seconds=86400`);
+  const confirmed = LOTS.map((): number[] => []);
+  // Each bidder ends with the error of the request that the kill cuts.
+  const bidding = Promise.allSettled(
+    LOTS.map(async (lot, index) => {
+      for (let cents = 1; ; cents++) {
+        const response = await send("POST", `${lot}?bidder=ada&cents=${cents}`);
+        if (response.ok) confirmed[index]?.push(cents);
+        await response.text();
+      }
+    }),
+  );
+  await expect.poll(() => Math.min(...confirmed.map(({ length }) => length))).toBeGreaterThan(20);
+  // The end is late enough for the nodes to be back, on a machine of any speed.
+  const ends = await Promise.all(LOTS.map((lot) => statusOf("PUT", `${lot}?seconds=${1 + 2 * startSeconds}`)));
+  for (const node of nodes) node.kill("SIGKILL");
+  await Promise.all([bidding, ...nodes.map(({ exited }) => exited)]);
+  const killedAt = Date.now();
+
+  await startAll();
+  // A call would wake an auction, so only the file is read.
+  using database = new DatabaseSync(path, { readOnly: true, timeout: 60_000 });
+  const closed = database.prepare("SELECT key FROM rollcall_states WHERE state ->> '$.values.closedAt' IS NOT NULL");
+  await expect.poll(() => closed.all()).toHaveLength(LOTS.length);
+
+  for (const [index, lot] of LOTS.entries()) {
+    const { bids, closedAt, closesAt } = await statusOf("GET", lot);
+    expect(bids.map(({ cents }) => cents)).toEqual(expect.arrayContaining(confirmed[index] as number[]));
+    expect(closedAt).toBeGreaterThanOrEqual(Math.max(killedAt, Number(ends[index]?.closesAt)));
+    expect(closesAt).toBeUndefined();
+    expect((await send("POST", `${lot}?bidder=bo&cents=1000000`)).status).toBe(409);
+  }
+});

@@ -1,0 +1,100 @@
+import { execFile } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { promisify } from "node:util";
+import { sqliteStore } from "@rollcall/sqlite";
+import { beforeEach, expect, it, onTestFinished } from "vitest";
+import { Program } from "../../system/cluster/support/program.ts";
+
+const README = readFileSync(new URL("../../../adapters/sqlite/README.md", import.meta.url), "utf8");
+const WRITER = join(import.meta.dirname, "programs/writer.ts");
+/** With 2 KB each, a copy takes much longer than the pause between two commits. */
+const CARTS = 20_000;
+
+let folder: string;
+let path: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), "rollcall-sqlite-"));
+  path = join(folder, "data/shop.db");
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+});
+
+/** Runs the commands below a heading of the README. */
+async function follow(heading: "Backup" | "Restore", signal: AbortSignal): Promise<void> {
+  const commands = README.split(`\n## ${heading}\n`)[1]?.match(/```sh\n(.*?)```/s)?.[1];
+  if (commands === undefined) throw new Error(`The README has no commands below "${heading}".`);
+  const env = { ...process.env, PATH: `${dirname(process.execPath)}${delimiter}${process.env.PATH}` };
+  await promisify(execFile)("sh", ["-c", commands], { cwd: folder, env, signal });
+}
+
+async function storeCarts(count: number): Promise<void> {
+  await using store = sqliteStore({ path, timeoutMs: 100_000 });
+  const ids = Array.from({ length: count }, (_, at) => ({ collection: "shop/cart", key: `${at}` }));
+  await store.claim(ids);
+  await store.commit(ids.map((id) => ({ ...id, version: 1, state: id.key.padEnd(2_000), alarms: [], shard: 0 })));
+}
+
+/** Starts a process that counts in one record without a pause. Resolves after its first write. */
+async function startWriter(): Promise<Program> {
+  const writer = Program.start(WRITER, { args: [path, "visits"] });
+  await writer.line();
+  return writer;
+}
+
+const confirmedBy = ({ stdout }: Program) => Number(stdout.trim().split("\n").at(-1));
+
+function contentOf(file: string) {
+  using database = new DatabaseSync(file);
+  const all = (sql: string) => database.prepare(sql).all();
+  return {
+    integrity: all("PRAGMA integrity_check"),
+    states: all("SELECT collection, key, version, trim(state) AS state FROM rollcall_states ORDER BY 1, 2"),
+    alarms: all("SELECT key, at FROM rollcall_alarms"),
+  };
+}
+
+it("the backup of the README ends under continuous writes, and has all that was confirmed before", async ({
+  signal,
+}) => {
+  await storeCarts(CARTS);
+  const writer = await startWriter();
+  // The second backup replaces the first.
+  await follow("Backup", signal);
+  const before = confirmedBy(writer);
+  await follow("Backup", signal);
+  await expect.poll(() => confirmedBy(writer)).toBeGreaterThan(before);
+
+  const { alarms, integrity, states } = contentOf(join(folder, "backup.db"));
+  const count = Number(states.at(-1)?.state);
+  expect([integrity, states.length]).toEqual([[{ integrity_check: "ok" }], CARTS + 1]);
+  expect(count).toBeGreaterThanOrEqual(before);
+  expect(alarms).toEqual([{ key: "visits", at: count }]);
+});
+
+it("the restore of the README gives exactly the states of the backup after a process was killed", async ({
+  signal,
+}) => {
+  await storeCarts(200);
+  const writer = await startWriter();
+  await follow("Backup", signal);
+  const backup = contentOf(join(folder, "backup.db"));
+  const count = Number(backup.states.at(-1)?.state);
+  await expect.poll(() => confirmedBy(writer)).toBeGreaterThan(count + 20);
+  writer.kill("SIGKILL");
+  await writer.exited;
+  expect(existsSync(`${path}-wal`)).toBe(true);
+
+  await follow("Restore", signal);
+  expect(contentOf(path)).toEqual(backup);
+  expect(Number((await startWriter()).stdout.split("\n")[0])).toBe(count + 1);
+});
+
+it("the restore of the README keeps the database and its log if the backup is missing", async ({ signal }) => {
+  const writer = await startWriter();
+  writer.kill("SIGKILL");
+  await writer.exited;
+  await expect(follow("Restore", signal)).rejects.toThrow("backup.db");
+  expect(Number(contentOf(path).states[0]?.state)).toBeGreaterThanOrEqual(confirmedBy(writer));
+});

@@ -1,4 +1,0 @@
-import { faultMatrix } from "../registries/fault-matrix.ts";
-import { ecs } from "./registry.ts";
-
-faultMatrix(ecs);

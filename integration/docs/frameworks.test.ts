@@ -1,0 +1,68 @@
+import { execFile } from "node:child_process";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { expect, it, onTestFinished } from "vitest";
+import { REPOSITORY } from "../../scripts/lib/workspace.ts";
+import { freePort } from "../harness/ports.ts";
+import { eventually } from "../system/cluster/support/eventually.ts";
+import { Program } from "../system/cluster/support/program.ts";
+import { exampleModule } from "./support/example-module.ts";
+
+const AUCTIONS = Array.from({ length: 24 }, (_, at) => encodeURIComponent(`花瓶 ${at}`));
+const NEXT = join(REPOSITORY, "node_modules/next/dist/bin/next");
+
+/** Runs a program in two processes, and stops the first one. */
+async function servesAuctions(path: string, args: readonly string[] = [], more: readonly string[] = []) {
+  const ports = [await freePort(), await freePort()];
+  const nodes = ports.map((port) => `127.0.0.1:${port}`).join(",");
+  const start = async (port: number) => {
+    const http = await freePort();
+    const through = ["env", "HOST=127.0.0.1", `PORT=${http}`, `CLUSTER_PORT=${port}`, `NODES=${nodes}`, ...more];
+    const url = `http://127.0.0.1:${http}`;
+    const ready = () => fetch(`${url}/cluster/ready`).then(({ status }) => status, String);
+    const bid = async (amount: number) => {
+      const request = { method: "POST", headers: { "content-type": "application/json" }, body: `{"amount":${amount}}` };
+      const responses = await Promise.all(AUCTIONS.map((id) => fetch(`${url}/auctions/${id}/bids`, request)));
+      const lines = await Promise.all(responses.map(async (response) => `${response.status} ${await response.text()}`));
+      return [...new Set(lines)];
+    };
+    return { program: Program.start(path, { args, through }), ready, bid };
+  };
+  const [first, second] = [await start(ports[0] as number), await start(ports[1] as number)];
+  for (const { ready } of [first, second]) await eventually(ready).toBe(200);
+
+  expect(await first.bid(10)).toEqual(['200 {"highest":10}']);
+  for (const { bid } of [first, second]) expect(await bid(5)).toEqual([expect.stringMatching(/^409 .*more than 10/)]);
+  first.program.kill("SIGTERM");
+  await eventually(first.ready).toBe(503);
+  expect(await first.program.exited, first.program.stderr).toEqual({ code: 0, signal: null });
+  expect(await second.bid(5)).toEqual([expect.stringMatching(/^409 .*more than 10/)]);
+  expect(first.program.stderr.replace(/.*is not up yet.*\n/, "")).toBe("");
+}
+
+it.each(["fastify", "hono"])("the program of the page %s gives one status on all nodes, and hands over", (page) => {
+  return servesAuctions(exampleModule(page, "gracefulShutdown"));
+});
+
+it("the application of the page on Next.js has one node in each process, and hands over", {
+  timeout: 300_000,
+}, async () => {
+  const folder = join(REPOSITORY, ".cache/guide/nextjs");
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const page = readFileSync(join(REPOSITORY, "docs/guide/nextjs.md"), "utf8");
+  const files = [...page.matchAll(/`([\w/[\]]+\.ts)`[^`]*(?:`next build`:)?\n\n```ts.*\n([\s\S]*?)```/g)];
+  expect(files).toHaveLength(4);
+  // The TypeScript of this repository has no compiler API, which Next.js needs to check types.
+  // Without `agentUpgrade`, the build does not ask for newer versions.
+  const settings = { typescript: { ignoreBuildErrors: true }, experimental: { agentUpgrade: false } };
+  const config = ["", "next.config.mjs", `export default ${JSON.stringify(settings)};`];
+  for (const [, name = "", code = ""] of [...files, config]) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), code);
+  }
+  const env = { ...process.env, NODE_ENV: "production", NEXT_TELEMETRY_DISABLED: "1" } as const;
+  await promisify(execFile)(process.execPath, [NEXT, "build", folder], { env });
+  const variables = ["NODE_ENV=production", "NEXT_TELEMETRY_DISABLED=1", "NEXT_MANUAL_SIG_HANDLE=true"];
+  await servesAuctions(NEXT, ["start", folder, "--hostname", "127.0.0.1"], variables);
+});

@@ -1,0 +1,26 @@
+import { join } from "node:path";
+import { REPOSITORY } from "../../../../scripts/lib/workspace.ts";
+import { Program } from "../../../system/cluster/support/program.ts";
+
+/** An event of `rollcall discover --json`. */
+export interface DiscoverEvent {
+  readonly event: string;
+  readonly at: string;
+  readonly instances?: readonly { readonly id?: string; readonly host: string; readonly port: number }[];
+  readonly [field: string]: unknown;
+}
+
+const PROGRAM = join(REPOSITORY, "packages/cli/dist/bin.js");
+
+/** Starts the built command in its own process. */
+export function discover(...args: readonly string[]): Program {
+  return Program.start(PROGRAM, { args: ["discover", ...args] });
+}
+
+/** The next event that it prints with `--json`. Other events before it are passed over. */
+export async function next(program: Program, wanted: string): Promise<DiscoverEvent> {
+  for (;;) {
+    const event = JSON.parse(await program.line()) as DiscoverEvent;
+    if (event.event === wanted) return event;
+  }
+}

@@ -1,0 +1,61 @@
+import { join } from "node:path";
+import { managementServer } from "@rollcall/management";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { findServer } from "../../../scripts/lib/server-report.ts";
+import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { freePort } from "../../harness/ports.ts";
+import { Child } from "../../harness/servers/child.ts";
+import { findNginx, type Nginx, startNginx } from "../../harness/servers/nginx.ts";
+import { startCluster } from "../../system/cluster/support/node.ts";
+import { Browser, type Chromium, findChromium } from "./page/support/browser.ts";
+import { TOKEN } from "./page/support/node.ts";
+
+const nginx = await findServer("nginx", findNginx);
+const chromium = await findServer("chromium", findChromium);
+
+const COMMAND = join(REPOSITORY, "packages/cli/dist/bin.js");
+
+/** Two nodes, and the page and `rollcall events` of the first one behind nginx. @param directives besides `proxy_pass` */
+async function behindNginx(directives: string) {
+  const [first, second] = await startCluster(2);
+  if (first === undefined || second === undefined) throw new Error("The cluster has fewer than two nodes.");
+  const management = await managementServer(first, { port: 0, token: TOKEN });
+  onTestFinished(() => management.close());
+  const port = await freePort();
+  const config = `server { listen 127.0.0.1:${port}; location / { proxy_pass ${management.url}; ${directives} } }`;
+  const proxy = await startNginx(nginx as Nginx, port, config);
+  onTestFinished(() => proxy[Symbol.asyncDispose]());
+  const url = `http://127.0.0.1:${port}/`;
+  const events = new Child([process.execPath, COMMAND, "events", "--url", url], { env: { ROLLCALL_TOKEN: TOKEN } });
+  onTestFinished(() => events.kill());
+  const browser = await Browser.start(chromium as Chromium, [], (end) => onTestFinished(async () => await end()));
+  const { page } = await browser.open(url, { viewport: { width: 1280, height: 900 } });
+  await page.getByLabel("Token").fill(TOKEN);
+  await page.keyboard.press("Enter");
+  await expect.poll(() => page.locator("#verdict").textContent()).toContain("2 members");
+  return { events, page, second, left: `${second.cluster.self.address} has left` };
+}
+
+describe.skipIf(nginx === undefined || chromium === undefined)("the page and rollcall events", () => {
+  it("receive events through a plain nginx", async () => {
+    const { events, left, page, second } = await behindNginx("");
+    await events.line((line) => line.includes("has 2 members"));
+    await second.shutdown();
+    await events.line((line) => line.endsWith(left));
+    await expect.poll(() => page.locator("#events").textContent()).toContain(left);
+    await expect.poll(() => page.locator("#freshness").textContent()).toMatch(/^Live/);
+    expect(await page.locator("#silence").isVisible()).toBe(false);
+  });
+
+  it("say that a proxy holds the events back, and the page still shows each change", async () => {
+    const { events, left, page, second } = await behindNginx("proxy_ignore_headers X-Accel-Buffering;");
+    await second.shutdown();
+    await expect.poll(() => page.locator("#freshness").textContent()).toMatch(/^No events/);
+    await expect.poll(() => page.locator("#silence").isVisible()).toBe(true);
+    await expect.poll(() => page.locator("#events").textContent()).toContain(left);
+    await events.exited;
+    expect([events.exitCode, events.lines.join(" ")]).toEqual([3, expect.stringContaining("turn off its buffering")]);
+    const { ROLLCALL_SCREENS: screens } = process.env;
+    if (screens !== undefined) await page.screenshot({ path: join(screens, "silent-stream.png"), fullPage: true });
+  });
+});

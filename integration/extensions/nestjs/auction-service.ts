@@ -1,0 +1,83 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished } from "vitest";
+import { findServer } from "../../../scripts/lib/server-report.ts";
+import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { freePort } from "../../harness/ports.ts";
+import { findNginx, startNginx } from "../../harness/servers/nginx.ts";
+import { WaitTimeoutError } from "../../harness/timeouts.ts";
+import { eventually } from "../../system/cluster/support/eventually.ts";
+import { type Exit, Program } from "../../system/cluster/support/program.ts";
+import { Bidders } from "./bidders.ts";
+
+const EXAMPLE = join(REPOSITORY, "examples/nestjs");
+const GRACE_MS = 5_000;
+
+export const nginx = await findServer("nginx", findNginx);
+
+/** Resolves when the process answers a call to an entity. */
+export async function start(port: number, ...variables: string[]): Promise<Program> {
+  const program = Program.start(join(EXAMPLE, "dist/main.js"), { through: ["env", `PORT=${port}`, ...variables] });
+  const status = () => fetch(`http://127.0.0.1:${port}/auctions/none`).then(({ status }) => status, String);
+  await eventually(status).toBe(404);
+  return program;
+}
+
+/** As a platform stops a process. @throws WaitTimeoutError if it had to be killed */
+export async function stop(program: Program): Promise<Exit> {
+  program.kill("SIGTERM");
+  const timer = setTimeout(() => program.kill("SIGKILL"), GRACE_MS);
+  const exit = await program.exited.finally(() => clearTimeout(timer));
+  if (exit.signal !== "SIGKILL") return exit;
+  throw new WaitTimeoutError(`The process had not ended ${GRACE_MS} ms after SIGTERM. ${program.stderr}`);
+}
+
+export const complaints = ({ stderr, stdout }: Program) =>
+  `${stdout}${stderr}`.split("\n").filter((line) => /WARN|ERROR/.test(line));
+
+export const CONFIG = readFileSync(join(EXAMPLE, "nginx.conf"), "utf8");
+
+/** @param isPaced whether a process stops only when nginx uses another one */
+export async function restartBehind(written: string, isPaced: boolean): Promise<void> {
+  const plan = async () => ({ http: await freePort(), node: await freePort() });
+  const processes = [await plan(), await plan(), await plan()];
+  const peers = `PEERS=${processes.map(({ node }) => `127.0.0.1:${node}`).join(",")}`;
+  const launch = ({ http, node }: (typeof processes)[number]) => start(http, `NODE_PORT=${node}`, peers);
+  const programs = await Promise.all(processes.map(launch));
+
+  const front = await freePort();
+  const ports = new Map([front, ...processes.map(({ http }) => http)].map((port, at) => [String(3000 + at), port]));
+  const config = written.replaceAll(/300\d/g, (port) => `${ports.get(port)}`);
+  await using balancer = await startNginx(nginx!, front, `add_header X-Upstream $upstream_addr always; ${config}`);
+
+  const bidders = new Bidders(front);
+  onTestFinished(async () => void (await bidders.stop()));
+  const underLoad = (requests: number) =>
+    eventually(() => bidders.requests).toBeGreaterThan(bidders.requests + requests);
+  const expectNoFailures = () => {
+    const said = `${bidders.failures.length} failures. nginx: ${balancer.lines.slice(-3).join("\n")}`;
+    expect(bidders.failures.slice(0, 10), said).toEqual([]);
+  };
+  await underLoad(300);
+  for (const [at, planned] of processes.entries()) {
+    const program = programs[at] as Program;
+    bidders.upstreams.clear();
+    const others = () => [...bidders.upstreams].filter((port) => port !== planned.http);
+    if (isPaced) await eventually(others).not.toEqual([]);
+    // A timeout of the stop must not hide requests that have failed before it.
+    expectNoFailures();
+    expect(await stop(program), program.stderr).toEqual({ code: 0, signal: null });
+    programs.push(await launch(planned));
+  }
+  await underLoad(300);
+  const perSecond = await bidders.stop();
+
+  console.log(`${bidders.requests} requests, ${perSecond} a second`);
+  expectNoFailures();
+  expect(perSecond).toBeGreaterThanOrEqual(295);
+  for (const [auction, bids] of bidders.accepted) {
+    expect(await (await fetch(`http://127.0.0.1:${front}/auctions/${auction}`)).json()).toMatchObject({ bids });
+  }
+  // On a busy machine, the first process can wait for the others long enough to say so.
+  expect(programs.flatMap(complaints).filter((line) => !line.includes("this node is not up yet"))).toEqual([]);
+}

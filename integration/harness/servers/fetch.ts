@@ -1,0 +1,89 @@
+/**
+ * `node integration/harness/servers/fetch.ts [name…]`: finds or fetches the servers for tests one after the other, and prints
+ * the results. A missing server is not an error here; `ROLLCALL_REQUIRE` lists those that tests require.
+ */
+
+import type { Found } from "../../../scripts/lib/server-report.ts";
+import { findAvahi } from "./avahi.ts";
+import { findBind } from "./bind.ts";
+import { findConsul } from "./consul.ts";
+import { findCoreDns } from "./coredns.ts";
+import { findDnsmasq } from "./dnsmasq.ts";
+import { findEtcd } from "./etcd.ts";
+import { findKnot } from "./knot.ts";
+import { findKubeApiServer, findKubectl } from "./kube-apiserver.ts";
+import { findMoto } from "./moto.ts";
+import { findNats } from "./nats.ts";
+import { findNginx } from "./nginx.ts";
+import { findNomad } from "./nomad.ts";
+import { findPorcupine } from "./porcupine.ts";
+import { findPgBouncer, findPostgres } from "./postgres.ts";
+import { findPrometheus } from "./prometheus.ts";
+import { findRedis, findValkey } from "./redis.ts";
+import { which } from "./run.ts";
+
+const HAS_CONDA = which("micromamba") !== undefined;
+const CONDA = { from: "conda-forge" };
+
+/** The source of each server that is not installed, and the usual build time in minutes on two processors. */
+const SERVERS = {
+  avahi: { find: findAvahi, from: "Debian packages" },
+  bind: { find: findBind, from: "Debian packages" },
+  knot: { find: findKnot, from: "Debian packages" },
+  dnsmasq: { find: findDnsmasq, from: "Debian packages" },
+  "etcd-old": { find: () => findEtcd("old"), from: "Debian packages" },
+  "nats-old": { find: () => findNats("old"), from: "Debian packages" },
+  redis: { find: findRedis, from: "Debian packages" },
+  valkey: { find: findValkey, from: "Debian packages" },
+  postgres: { find: findPostgres, from: "Debian packages" },
+  pgbouncer: { find: findPgBouncer, from: "Debian packages" },
+  prometheus: { find: findPrometheus, from: "Debian packages" },
+  nginx: { find: findNginx, from: "Debian packages" },
+  nomad: { find: findNomad, ...CONDA },
+  moto: { find: findMoto, from: "PyPI" },
+  "nats-new": { find: () => findNats("new"), from: "Go modules", minutes: 1 },
+  "etcd-new": { find: () => findEtcd("new"), from: "Go modules", minutes: 2 },
+  coredns: { find: findCoreDns, from: "Go modules", minutes: 1 },
+  porcupine: { find: findPorcupine, from: "Go modules", minutes: 1 },
+  consul: { find: findConsul, from: "Go modules", minutes: 4 },
+  kubernetes: { find: findKubeApiServer, ...(HAS_CONDA ? CONDA : { from: "Go modules", minutes: 15 }) },
+  kubectl: { find: findKubectl, ...(HAS_CONDA ? CONDA : { from: "Go modules", minutes: 2 }) },
+} satisfies Readonly<Record<string, { find: () => Promise<Found>; from: string; minutes?: number }>>;
+
+export type ServerName = keyof typeof SERVERS;
+
+/** Servers that are already available are found in less time, in milliseconds. */
+const SILENCE_MS = 2_000;
+/** The interval between progress messages, in milliseconds. */
+const REPEAT_MS = 60_000;
+
+async function fetchServer(name: ServerName): Promise<void> {
+  const startedAt = performance.now();
+  const { find, from, minutes = 1 }: { find: () => Promise<Found>; from: string; minutes?: number } = SERVERS[name];
+  const usual = minutes === 1 ? "a minute" : `${minutes} minutes`;
+  const first = setTimeout(
+    () => console.log(`  ${name}: fetching from ${from}, which usually takes ${usual}`),
+    SILENCE_MS,
+  );
+  const repeated = setInterval(() => console.log(`  ${name}: still running after ${elapsed(startedAt)}`), REPEAT_MS);
+  const outcome = await find()
+    .then(
+      ({ description }) => description,
+      (error: Error) => `not available: ${error.message}`,
+    )
+    .finally(() => {
+      clearTimeout(first);
+      clearInterval(repeated);
+    });
+  console.log(`  ${name}: ${outcome} (${elapsed(startedAt)})`);
+}
+
+function elapsed(since: number): string {
+  const seconds = (performance.now() - since) / 1000;
+  return seconds < 60 ? `${seconds.toFixed(1)} s` : `${Math.floor(seconds / 60)} min ${Math.round(seconds % 60)} s`;
+}
+
+const names = process.argv.slice(2);
+for (const name of Object.keys(SERVERS) as ServerName[]) {
+  if (names.length === 0 || names.includes(name)) await fetchServer(name);
+}

@@ -1,6 +1,0 @@
-import { it } from "vitest";
-import { faultMatrix } from "../registries/fault-matrix.ts";
-import { listRegistries, nginx } from "./registry.ts";
-
-if (nginx) for (const registry of listRegistries(nginx)) faultMatrix(registry);
-else it.skip("a list on nginx, when something fails");

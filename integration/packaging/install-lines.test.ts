@@ -1,0 +1,128 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, describe, expect, it } from "vitest";
+import { examplesIn } from "../../scripts/lib/examples.ts";
+import { filesOf, REPOSITORY } from "../../scripts/lib/workspace.ts";
+import { consul } from "../adapters/consul/program.ts";
+import { freePort } from "../harness/ports.ts";
+import { ConsulServer } from "../harness/servers/consul.ts";
+import { installManagers, MANAGERS, Terminal } from "./managers.ts";
+import { NEST_APPLICATION, PACKED, specifiersOf } from "./packed-packages.ts";
+
+const read = (page: string) => readFileSync(join(REPOSITORY, page), "utf8");
+const README = read("README.md");
+/** The template's README names the package that the user is about to write. */
+const DOCS = filesOf(REPOSITORY, "**/*.md")
+  .filter((page) => !page.includes("/template/"))
+  .map(read)
+  .join("\n");
+
+/** The arguments of each command in a text that matches and names one of our packages. */
+function argumentsOf(command: string, text = DOCS): string[][] {
+  return [...text.matchAll(new RegExp(`\\b(?:${command}) ([^\`#&|\\n]*)`, "g"))]
+    .map(([, rest = ""]) => rest.trim().split(/\s+/))
+    .filter((words) => words.some((word) => /^@rollcall\/\w/.test(word)));
+}
+const distinct = (words: readonly string[]) => [...new Set(words)].filter((word) => !word.startsWith("-"));
+const ADD = "npm install|npm i|pnpm add|yarn add|yarn global add";
+const ADDED = distinct(argumentsOf(ADD).flat());
+const GLOBAL = distinct(argumentsOf(ADD).flatMap((words) => (words.includes("--global") ? words : [])));
+const EXECUTED = distinct(argumentsOf("npx|pnpm dlx|yarn dlx").map(([name = ""]) => name));
+const CREATED = distinct(argumentsOf("(?:npm|pnpm|yarn) create").map(([name = ""]) => name));
+
+/** A program that imports packages, and prints how many copies of core it has loaded. */
+const countingCore = (specifiers: readonly string[]) => `
+  import { Session } from "node:inspector";
+  for (const name of ${JSON.stringify(specifiers)}) await import(name);
+  const [session, copies] = [new Session(), new Set()];
+  session.connect();
+  session.on("Debugger.scriptParsed", ({ params: { url } }) => url.endsWith("/core/dist/index.js") && copies.add(url));
+  session.post("Debugger.enable");
+  console.log(copies.size);`;
+
+beforeAll(installManagers);
+
+it("the docs have lines of every kind", () => {
+  for (const found of [ADDED, GLOBAL, EXECUTED, CREATED]) expect(found).not.toEqual([]);
+});
+
+describe.concurrent.each(MANAGERS)("after npm run registry, $name", (manager) => {
+  const { add, addGlobal, create, execute, node } = manager;
+
+  it("installs all packages that the docs name, and they load one copy of core", async () => {
+    const terminal = new Terminal(manager);
+    await terminal.type(`${add} ${[...ADDED, ...Object.keys(NEST_APPLICATION)].join(" ")}`);
+    terminal.write(
+      "load.mjs",
+      countingCore(specifiersOf(PACKED.filter(({ manifest }) => ADDED.includes(manifest.name)))),
+    );
+    expect(await terminal.type(`${node} load.mjs`)).toBe("1\n");
+  });
+
+  it("installs an adapter and the conformance suite without the cluster", async () => {
+    const terminal = new Terminal(manager);
+    const names = ["@rollcall/static", "@rollcall/conformance"];
+    await terminal.type(`${add} ${names.join(" ")}`);
+    terminal.write("load.mjs", countingCore(names));
+    expect(await terminal.type(`${node} load.mjs`)).toBe("1\n");
+  });
+
+  it("runs the commands of the docs", async () => {
+    const terminal = new Terminal(manager);
+    if (addGlobal) await terminal.type(`${addGlobal} ${GLOBAL.join(" ")}`);
+    for (const name of execute ? EXECUTED : [])
+      expect(await terminal.type(`${execute} ${name} --help`)).toMatch(/Usage/);
+    for (const name of CREATED) await terminal.type(`${create} ${name} my-registry`);
+    expect(existsSync(join(terminal.folder, "my-registry/src/index.ts"))).toBe(true);
+  });
+
+  it.skipIf(!consul)("runs the README's first example in two processes that meet through Consul", async (test) => {
+    const terminal = new Terminal(manager);
+    // As docs/guide/installing.md says: with Plug'n'Play, the `.mts` file does not start.
+    if (manager.name === "yarn-4") await terminal.type("yarn config set nodeLinker node-modules");
+    const [names = []] = argumentsOf("npm install", README);
+    expect(names).toEqual(["@rollcall/cluster", "@rollcall/consul"]);
+    await terminal.type(`${add} ${names.join(" ")}`);
+    const lockFile = readdirSync(terminal.folder).find((file) => file.includes("lock")) ?? "";
+    const locked = readFileSync(join(terminal.folder, lockFile), "utf8");
+    const adapters = PACKED.filter(({ isAdapter, manifest }) => isAdapter && locked.includes(manifest.name));
+    expect(adapters.map(({ shortName }) => shortName)).toEqual(["consul"]);
+
+    await using server = await ConsulServer.start(consul!);
+    const { commands, printed } = firstTranscript();
+    terminal.write(commands[0]?.[0] ?? "", examplesIn(README)[0]?.code ?? "");
+    const env = { ...terminal.env, CONSUL_HTTP_ADDR: `127.0.0.1:${server.port}` };
+    let output = "";
+    for (const typed of commands) {
+      // The tests of two package managers run at the same time, so they cannot share the README's ports.
+      const port = String(await freePort());
+      const args = typed.map((arg) => (/^\d+$/.test(arg) ? port : arg));
+      const child = spawn("sh", ["-c", `${node} ${args.join(" ")}`], { cwd: terminal.folder, env, detached: true });
+      const closed = once(child, "close");
+      test.onTestFinished(async () => {
+        if (child.exitCode === null) process.kill(-child.pid!, "SIGKILL");
+        await closed;
+      });
+      for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => (output += data));
+    }
+    const lines = () => withoutNumbers(output).split("\n");
+    await test.expect.poll(lines, { timeout: 60_000 }).toEqual(expect.arrayContaining(printed));
+  });
+});
+
+/** The README's first `text` block: the arguments of two `$ node` commands, and the lines that it shows. */
+function firstTranscript(): { commands: string[][]; printed: string[] } {
+  const lines = (/^```text\n([\s\S]*?)^```/m.exec(README)?.[1] ?? "").split("\n").filter((line) => line !== "");
+  const typed = lines
+    .flatMap((line) => /^\$ node ([^#&]+)/.exec(line)?.[1]?.trim() ?? [])
+    .map((line) => line.split(" "));
+  const [first = ["hello.mts"], second = first] = typed;
+  return { commands: [first, second], printed: lines.filter((line) => !line.startsWith("$")).map(withoutNumbers) };
+}
+
+/** Addresses, ports and process ids differ between runs. */
+function withoutNumbers(text: string): string {
+  return text.replaceAll(/\d+(\.\d+){3}|\d{3,}/g, "#");
+}

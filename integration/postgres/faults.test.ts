@@ -1,7 +1,0 @@
-import { it } from "vitest";
-import { faultMatrix } from "../registries/fault-matrix.ts";
-import { postgres } from "./programs.ts";
-import { postgresRegistry } from "./registry.ts";
-
-if (postgres) faultMatrix(postgresRegistry(postgres));
-else it.skip("PostgreSQL, when something fails");

@@ -1,0 +1,28 @@
+import { describe, expect, it } from "vitest";
+import { freePort } from "../../harness/ports.ts";
+import { Program } from "./support/program.ts";
+
+async function run(port: number): Promise<string[]> {
+  const program = Program.start("workers", { args: [String(port), String(await freePort())] });
+  const { code } = await program.exited;
+  expect([code, program.stderr]).toEqual([0, ""]);
+  return program.stdout.trim().split("\n").sort();
+}
+
+describe("workers of node:cluster", () => {
+  it("are separate nodes if each takes any free port", async () => {
+    const lines = await run(0);
+    expect(lines).toEqual(Array(3).fill(expect.stringMatching(/^sees 3 at http/)));
+    expect(new Set(lines).size).toBe(3);
+  });
+
+  it("cannot share a port: all but one fail with the reason and the remedy", async () => {
+    const lines = await run(await freePort());
+    const refused = /^ClusterError: Cannot listen on .* worker of node:cluster.* settings\.node\.port to 0/;
+    expect(lines).toEqual([
+      expect.stringMatching(refused),
+      expect.stringMatching(refused),
+      expect.stringMatching(/^sees 1 /),
+    ]);
+  });
+});

@@ -1,0 +1,147 @@
+import { chmod, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { findServer } from "../../../../scripts/lib/server-report.ts";
+import type { Program } from "../../../harness/servers/find-program.ts";
+import { findPorcupine } from "../../../harness/servers/porcupine.ts";
+import { ADMIN, findPostgres, type Postgres, PostgresServer } from "../../../harness/servers/postgres.ts";
+import { IN_TIME_MS, WaitTimeoutError } from "../../../harness/timeouts.ts";
+import { findFaultyNetworks, Site } from "../../failure/support/site.ts";
+import { audit, type Findings, hasSetAlarm, unfired } from "./audit.ts";
+import { check, type History, type Verdict } from "./checker.ts";
+import { createTables, readStored } from "./database.ts";
+import type { Fault, World } from "./faults.ts";
+import { historiesOf } from "./histories.ts";
+import { MACHINES, Nodes, type SharedSetup } from "./nodes.ts";
+import { type Call, now, type Strategy } from "./protocol.ts";
+import { playRound, type RoundResult } from "./round.ts";
+
+export interface Tools {
+  readonly postgres: Postgres;
+  readonly porcupine: Program;
+}
+
+export interface TrialOptions extends Omit<SharedSetup, "url"> {
+  /** One for each round. */
+  readonly faults: readonly Fault[];
+  readonly signal: AbortSignal;
+}
+
+/** All are empty if the trial has passed. */
+export interface Violations extends Findings {
+  /** The keys whose histories Porcupine has refused, and those for which it has run out of time. */
+  readonly refused: readonly string[];
+  readonly undecided: readonly string[];
+  /** Why a round proved nothing. The trial ends with that round. */
+  readonly stalled: readonly string[];
+}
+
+export interface TrialResult {
+  readonly strategy: Strategy;
+  readonly violations: Violations;
+  readonly rounds: readonly RoundResult[];
+  readonly calls: readonly Call[];
+  readonly histories: readonly (History & Verdict)[];
+  readonly processes: number;
+  readonly firedAlarms: number;
+  readonly jobRuns: number;
+  /** The progress and the log lines of all nodes. Each line begins with the time, in the unit of the calls. */
+  readonly log: readonly string[];
+}
+
+/** Undefined if something that a trial needs is not available. */
+export async function findTools(): Promise<Tools | undefined> {
+  const namespaces = await findServer("network-namespaces", findFaultyNetworks);
+  const postgres = await findServer("postgres", findPostgres);
+  const porcupine = await findServer("porcupine", findPorcupine);
+  return namespaces && postgres && porcupine && { postgres, porcupine };
+}
+
+/**
+ * Runs three nodes in network namespaces under faults. Then Porcupine checks the history of each key, and an audit
+ * compares the calls with the database. Trials share nothing, so several can run at the same time.
+ */
+export async function runTrial({ porcupine, postgres }: Tools, options: TrialOptions): Promise<TrialResult> {
+  const { faults, signal, ...setup } = options;
+  const { strategy } = setup;
+  const log: string[] = [];
+  const onLog = (line: string) => void log.push(`${now()} ${line}`);
+  const ends: (() => Promise<unknown>)[] = [];
+  try {
+    const world = await createWorld(postgres, setup, onLog, (end) => void ends.push(end));
+    const { nodes, server } = world;
+    for (const machine of MACHINES) nodes.switchOn(machine);
+    const [rounds, stalled]: [RoundResult[], string[]] = [[], []];
+    try {
+      for (const fault of faults) {
+        rounds.push(await playRound(world, { round: rounds.length + 1, fault, strategy, signal, onLog }));
+      }
+    } catch (error) {
+      // The histories until here are still checked.
+      if (!(error instanceof WaitTimeoutError) || nodes.calls.length === 0) throw error;
+      stalled.push(error.message);
+    }
+
+    // The nodes go on calling, so that they are killed under load.
+    const dueAt = now();
+    await waitForAlarms(world, dueAt, signal);
+    await nodes[Symbol.asyncDispose]();
+    const { calls, runs } = nodes;
+    const stored = await readStored(server);
+    const histories = historiesOf(calls, stored, now());
+    const verdicts = await check(porcupine, histories);
+    const keysWith = (wanted: Verdict["result"]) =>
+      verdicts.flatMap(({ key, result }) => (result === wanted ? key : []));
+    const findings = audit(calls, runs, stored, dueAt);
+    return {
+      strategy,
+      violations: { refused: keysWith("refused"), undecided: keysWith("timeout"), stalled, ...findings },
+      rounds,
+      calls,
+      histories: histories.map((history, at) => ({ ...(verdicts[at] as Verdict), ...history })),
+      processes: nodes.started,
+      firedAlarms: calls.filter(hasSetAlarm).length - unfired(calls, stored).length,
+      jobRuns: runs.length,
+      log,
+    };
+  } catch (error) {
+    console.log(log.join("\n"));
+    throw error;
+  } finally {
+    for (const end of ends.toReversed()) await end();
+  }
+}
+
+async function createWorld(
+  postgres: Postgres,
+  setup: Omit<SharedSetup, "url">,
+  onLog: (line: string) => void,
+  atEnd: (end: () => Promise<unknown>) => void,
+): Promise<World> {
+  // A Unix socket can be reached from every network namespace.
+  const sockets = await mkdtemp(join(tmpdir(), "rollcall-sockets-"));
+  atEnd(() => rm(sockets, { recursive: true }));
+  await chmod(sockets, 0o777);
+  // With this default, a restart would lose the last commits of a store that does not override it.
+  const settings = { unix_socket_directories: sockets, fsync: "on", synchronous_commit: "off" };
+  const server = await PostgresServer.start(postgres, settings);
+  atEnd(() => server[Symbol.asyncDispose]());
+  await createTables(server);
+  const site = await Site.create(MACHINES.length, atEnd);
+  const url = `postgres://${ADMIN.name}:${ADMIN.secret}@${encodeURIComponent(sockets)}:${server.port}/postgres`;
+  const nodes = new Nodes(site, { ...setup, url }, onLog);
+  atEnd(() => nodes[Symbol.asyncDispose]());
+  return { site, server, nodes };
+}
+
+/** Gives the alarms of the calls that were confirmed until then the time to fire. The audit reports those that do not. */
+async function waitForAlarms({ nodes, server }: World, dueAt: number, signal: AbortSignal): Promise<void> {
+  for (const end = performance.now() + IN_TIME_MS; performance.now() < end; ) {
+    await sleep(500, undefined, { signal });
+    const stored = await readStored(server);
+    const isDue = ({ id, key, response }: Call) =>
+      (response?.at ?? 0) <= dueAt && stored.get(key)?.pending?.includes(id);
+    if (!unfired(nodes.calls, stored).some(isDue)) return;
+  }
+}

@@ -1,0 +1,128 @@
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import type { ClusterExplanation } from "@rollcall/cluster";
+import { describe, it } from "vitest";
+import { examplesIn } from "../../../scripts/lib/examples.ts";
+import { findServer } from "../../../scripts/lib/server-report.ts";
+import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import type { Child } from "../../harness/servers/child.ts";
+import { findRedis } from "../../harness/servers/redis.ts";
+import { findFaultyNetworks } from "../failure/support/site.ts";
+import { type Instance, LAYOUTS, type Layout } from "./support/layouts.ts";
+import { Place } from "./support/place.ts";
+
+const namespaces = await findServer("network-namespaces", findFaultyNetworks);
+const redis = await findServer("redis", findRedis);
+
+const PROBE = fileURLToPath(new URL("support/probe.ts", import.meta.url));
+const NAME_SERVER = "127.0.0.11";
+const PATIENTLY = { timeout: 90_000, interval: 100 };
+const read = (page: string) => readFileSync(join(REPOSITORY, `docs/guide/${page}.md`), "utf8");
+
+interface Seen {
+  readonly healthy?: readonly string[];
+  readonly explanation?: ClusterExplanation;
+}
+
+function lastSeen({ lines }: Child): Seen {
+  return JSON.parse(lines.findLast((line) => line.startsWith('{"healthy"')) ?? "{}");
+}
+
+/** The members as a node sees them, and its open connections. */
+function viewOf(node: Child): string {
+  const { members = [], associations } = lastSeen(node).explanation ?? {};
+  const states = members.map(
+    ({ node, status, reachability }) => `${/@(.*)#/.exec(node)?.[1]} ${status} ${reachability}`,
+  );
+  return [...states.sort(), `${associations?.open} connections`].join(", ");
+}
+
+function healthyView(instances: readonly Instance[]): string {
+  const states = instances.map(({ address }) => `${address} up reachable`);
+  return [...states.sort(), `${instances.length - 1} connections`].join(", ");
+}
+
+/** What the configuration files of a page say. Without a signal, these platforms send SIGTERM. */
+function configurationOf({ page, grace }: Layout) {
+  const files = [...read(page).matchAll(/^```(?:yaml|json|toml|hcl|ini)\n([\s\S]*?)^```/gm)].join("\n");
+  return {
+    check: /\/(live|ready)\b/.exec(files)?.[0] ?? "/ready",
+    signal: (/SIG[A-Z]+/.exec(files)?.[0] ?? "SIGTERM") as NodeJS.Signals,
+    graceMs: 1_000 * Number(grace.exec(files)?.[1]),
+  };
+}
+
+function start(place: Place, { search }: Layout, { host, env, hosts = [] }: Instance): Child {
+  const [hostsFile, resolvConf] = [join(place.folder, `${host.name}.hosts`), join(place.folder, "resolv.conf")];
+  writeFileSync(hostsFile, ["127.0.0.1 localhost", ...hosts, ""].join("\n"));
+  writeFileSync(resolvConf, `nameserver ${NAME_SERVER}\n${search ? `search ${search}\noptions ndots:5\n` : ""}`);
+  // `ip netns exec` gives the process its own mounts.
+  const mounted = 'mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/resolv.conf && shift 2 && exec "$@"';
+  const program = [process.execPath, "--import", PROBE, join(place.folder, "main.mts")];
+  return place.run(host, ["sh", "-c", mounted, "sh", hostsFile, resolvConf, ...program], {
+    PROBE_RECORDS: join(place.folder, "records.json"),
+    PROBE_NAME_SERVER: NAME_SERVER,
+    ROLLCALL_SECRET: "bm90IGEgcmVhbCBzZWNyZXQsIG9ubHkgZm9yIHRlc3Rz",
+    ...env,
+  });
+}
+
+describe.skipIf(!namespaces || !redis)("the program of the page on platforms", () => {
+  it.concurrent.for(LAYOUTS)(
+    "forms a cluster on $name, survives a reset of all connections, and leaves within the grace period",
+    { timeout: 300_000 },
+    async (layout, { expect, onTestFinished }) => {
+      const place = new Place(onTestFinished, redis);
+      const { check, signal, graceMs } = configurationOf(layout);
+      const discovery = examplesIn(read(layout.page)).find(({ code }) => code.includes(layout.marker ?? ""));
+      writeFileSync(join(place.folder, "main.mts"), `${discovery?.code}\n${examplesIn(read("platforms"))[0]?.code}`);
+      const instances: Instance[] = [];
+      for (const n of [1, 2, 3]) instances.push(await layout.instance(place, n));
+
+      const nodes: Child[] = [];
+      const publish = () => {
+        const healthy = (at: number) => (nodes[at] && lastSeen(nodes[at]).healthy) ?? [];
+        for (const [at, instance] of instances.entries()) if (healthy(at).length > 0) instance.started?.();
+        const listed = instances.filter((_, at) => !layout.listsHealthy || healthy(at).includes(check));
+        writeFileSync(join(place.folder, "records"), JSON.stringify(listed.flatMap(({ records = [] }) => records)));
+        renameSync(join(place.folder, "records"), join(place.folder, "records.json"));
+      };
+      publish();
+      const publishing = setInterval(publish, 200);
+      onTestFinished(() => clearInterval(publishing));
+      nodes.push(...instances.map((instance) => start(place, layout, instance)));
+      const logged = () => nodes.flatMap(({ lines }) => lines.filter((line) => !line.startsWith("{")));
+      onTestFinished(({ task }) => void (task.result?.state === "fail" && console.log(logged().join("\n"))));
+
+      const whole = instances.map(() => healthyView(instances));
+      await expect.poll(() => nodes.map(viewOf), PATIENTLY).toEqual(whole);
+      await expect.poll(() => nodes.every((node) => lastSeen(node).healthy?.includes(check)), PATIENTLY).toBe(true);
+      for (const node of nodes) expect(layout.rules).toContain(lastSeen(node).explanation?.address?.rule);
+
+      let resets = 0;
+      for (const node of nodes) node.signal("SIGUSR2");
+      for (const node of nodes) resets += JSON.parse(await node.line((line) => line.startsWith('{"reset"'))).reset;
+      expect(resets).toBeGreaterThanOrEqual(3);
+      for (const node of [...nodes, ...nodes]) await node.line((line) => line.startsWith('{"healthy"'));
+      await expect.poll(() => nodes.map(viewOf), PATIENTLY).toEqual(whole);
+
+      const [first, ...others] = nodes as [Child, ...Child[]];
+      const inTime = new AbortController();
+      void pause(graceMs, undefined, inTime).then(() => first.signal("SIGKILL"), String);
+      await first.kill(signal);
+      inTime.abort();
+      expect(first.exitCode).toBe(0);
+      const rest = instances.slice(1);
+      await expect.poll(() => others.map(viewOf), PATIENTLY).toEqual(rest.map(() => healthyView(rest)));
+      for (const node of others) {
+        const { address, changes } = lastSeen(node).explanation as ClusterExplanation;
+        expect(address?.unanswered).toEqual([]);
+        expect(JSON.stringify(changes)).toContain("leaving");
+      }
+      // A slow start is logged, and depends on the machine.
+      expect(logged().filter((line) => !/is not up yet|own address yet/.test(line))).toEqual([]);
+    },
+  );
+});

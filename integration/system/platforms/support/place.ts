@@ -1,0 +1,55 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { vi } from "vitest";
+import { REPOSITORY } from "../../../../scripts/lib/workspace.ts";
+import { Ethernet, Host } from "../../../adapters/mdns/support/namespaces.ts";
+import type { Cleanup } from "../../../harness/cleanup.ts";
+import { Child } from "../../../harness/servers/child.ts";
+import type { Redis } from "../../../harness/servers/redis.ts";
+import { IN_TIME_MS } from "../../../harness/timeouts.ts";
+
+/** The networks, machines and files of one test. All are removed after it. */
+export class Place {
+  /** In the repository, where a program finds the packages. */
+  readonly folder = mkdtempSync(join(REPOSITORY, ".cache/platform-"));
+  readonly #networks = new Map<string, Ethernet>();
+  readonly #onEnd: Cleanup;
+  readonly #redis: Redis | undefined;
+
+  constructor(onEnd: Cleanup, redis?: Redis) {
+    this.#onEnd = onEnd;
+    this.#redis = redis;
+    onEnd(async () => rmSync(this.folder, { recursive: true, force: true }));
+  }
+
+  /** @param addresses the address on each network, by the network's name. The interfaces are `net0`, `net1`, … */
+  async host(addresses: Readonly<Record<string, string>>, gateway?: string): Promise<Host> {
+    const host = await Host.create();
+    this.#onEnd(() => host[Symbol.asyncDispose]());
+    for (const [name, address] of Object.entries(addresses)) await this.#attach(host, name, address);
+    // The kernel can take a second to mark a link as running, and Node.js does not list it before.
+    const running = async () => (await host.ip("-brief", "link")).match(/ UP /g)?.length;
+    await vi.waitUntil(async () => (await running()) === Object.keys(addresses).length, IN_TIME_MS);
+    if (gateway !== undefined) await host.ip("route", "add", "default", "via", gateway);
+    return host;
+  }
+
+  async #attach(host: Host, name: string, address: string): Promise<void> {
+    const network = this.#networks.get(name) ?? (await Ethernet.create());
+    if (!this.#networks.has(name)) this.#onEnd(() => network[Symbol.asyncDispose]());
+    this.#networks.set(name, network);
+    await host.attach(network, address);
+  }
+
+  run(host: Host, command: readonly string[], env: NodeJS.ProcessEnv = {}): Child {
+    const child = new Child([...host.prefix, ...command], { env });
+    this.#onEnd(() => child.kill());
+    return child;
+  }
+
+  async redis(host: Host): Promise<void> {
+    const { programs, env } = this.#redis as Redis;
+    const options = ["--protected-mode", "no", "--save", "", "--dir", this.folder];
+    await this.run(host, [programs.server, ...options], env).line((line) => line.includes("Ready to accept"));
+  }
+}
