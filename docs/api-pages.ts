@@ -5,10 +5,11 @@
 import { join, relative } from "node:path";
 import { Application, ReferenceType, ReflectionKind, type SignatureReflection, type TypeDocOptions } from "typedoc";
 import { MarkdownPageEvent, MarkdownTheme, type PluginOptions } from "typedoc-plugin-markdown";
-import { publicModules, writeSourceProject } from "../scripts/lib/source-project.ts";
+import { isInternal, publicModules, writeSourceProject } from "../scripts/lib/source-project.ts";
 import { REPOSITORY, workspacePackages } from "../scripts/lib/workspace.ts";
 
-const modules = publicModules(workspacePackages());
+const all = publicModules(workspacePackages());
+const modules = all.filter((module) => !isInternal(module));
 
 /** Signatures are shown with their types. Below them, only what the docstring adds is worth a line. */
 class SignaturesTheme extends MarkdownTheme {
@@ -28,7 +29,7 @@ class SignaturesTheme extends MarkdownTheme {
 
 const content: TypeDocOptions = {
   entryPoints: modules.map(({ file }) => file),
-  tsconfig: writeSourceProject(join(REPOSITORY, ".cache/api"), modules),
+  tsconfig: writeSourceProject(join(REPOSITORY, ".cache/api"), all),
   out: join(REPOSITORY, "docs/api"),
   name: "API",
   readme: "none",

@@ -1,13 +1,13 @@
 /**
  * Bundles each package that every node loads into few files, because loading a module costs more than running it; see
  * docs/decisions/0007-one-file-per-package.md. `tsc -b` writes the types. Also writes the page and the version of
- * `@rollcall/management` into its code.
+ * `@rollcall/management`, and the thread of `@rollcall/sqlite`, into their code.
  */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { BUNDLED } from "./lib/dependency-rules.ts";
-import { buildPage } from "./lib/page.ts";
+import { buildPage, buildSqliteThread } from "./lib/embedded.ts";
 import { entryPoints, type Manifest, REPOSITORY, readJson, workspacePackages } from "./lib/workspace.ts";
 
 const PACKAGES: ReadonlySet<string> = new Set(
@@ -40,6 +40,7 @@ for (const pkg of workspacePackages()) {
 }
 
 await buildPage();
+await buildSqliteThread();
 
 // In a user's bundle, the manifest beside this module would be the user's own.
 const management = join(REPOSITORY, "packages/management");

@@ -3,17 +3,10 @@
  * of files and of folders.
  */
 import { globSync } from "node:fs";
-import { join } from "node:path";
-import { checkDependencies, checkRootManifest, unusedRules } from "./lib/dependency-check.ts";
+import { checkDependencies, unusedRules } from "./lib/dependency-check.ts";
+import { outdatedFiles } from "./lib/derived-files.ts";
 import { folderCircles, importCircles } from "./lib/import-circles.ts";
-import {
-  entryPoints,
-  type Manifest,
-  REPOSITORY,
-  readJson,
-  type WorkspacePackage,
-  workspacePackages,
-} from "./lib/workspace.ts";
+import { entryPoints, REPOSITORY, type WorkspacePackage, workspacePackages } from "./lib/workspace.ts";
 
 const files = globSync(
   ["packages/*/{src,test}/**/*.ts", "adapters/*/{src,test}/**/*.ts", "{integration,scripts}/**/*.ts"],
@@ -24,7 +17,7 @@ const files = globSync(
 ).map((path) => path.replaceAll("\\", "/"));
 const problems = [
   ...checkDependencies(REPOSITORY),
-  ...checkRootManifest(readJson<Manifest>(join(REPOSITORY, "package.json")), workspacePackages()),
+  ...[...outdatedFiles(REPOSITORY).keys()].map((file) => `${file} differs from the manifests. Run npm run format.`),
   ...unusedRules(workspacePackages()),
   ...importCircles(REPOSITORY, files).map((circle) => `These files import each other: ${circle.join(", ")}.`),
   ...workspacePackages().flatMap(folderProblems),

@@ -12,7 +12,7 @@ const FILES = {
     "node_modules/.package-lock.json",
   ],
   // With what `tsc -b` writes: the twins are made of it, and some of it is replaced.
-  outputs: ["{packages,adapters}/*/dist/**", ".cache/page.html"],
+  outputs: ["{packages,adapters}/*/dist/**", ".cache/{page.html,sqlite-thread.js}"],
   record: ".cache/build.sha256",
 };
 

@@ -3,11 +3,13 @@
  * docs/decisions/0021-one-package-from-git.md.
  */
 import { spawnSync } from "node:child_process";
+import { install } from "./lib/installs.ts";
 import { composePackage } from "./lib/one-package.ts";
 import { REPOSITORY, workspacePackages } from "./lib/workspace.ts";
 
 const packages = workspacePackages().filter(({ manifest }) => manifest.private !== true);
-run("node_modules/typescript/bin/tsc", "-b", ...packages.map(({ folder }) => folder));
+install(["peers"]);
+run("node_modules/typescript/bin/tsc", "-b", "tsconfig.packages.json");
 run("scripts/bundle.ts");
 run("scripts/commonjs.ts");
 composePackage(REPOSITORY, packages);

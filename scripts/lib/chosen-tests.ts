@@ -42,7 +42,8 @@ export function stepsBefore({ quick, filters }: ChosenTests): Step[] {
     command: ["biome", "check", "--error-on-warnings", ...paths],
   });
   if (filters.length === 0) {
-    return [build, lint(["."]), { name: "dependencies", command: ["node", "scripts/check-dependencies.ts"] }];
+    const types: Step = { name: "types of tests", command: ["tsc", "-p", "."] };
+    return [build, types, lint(["."]), { name: "dependencies", command: ["node", "scripts/check-dependencies.ts"] }];
   }
   const arePaths = filters.every((filter) => existsSync(join(REPOSITORY, filter)));
   return [...(needBuild(quick) ? [build] : []), lint(arePaths ? filters : quick)];

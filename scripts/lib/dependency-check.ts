@@ -1,8 +1,7 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { dirname, join, posix } from "node:path";
+import { join, posix } from "node:path";
 import {
-  ADAPTER_CLIENTS,
   ADAPTER_RULE,
   BUNDLED,
   DEPENDENCY_RULES,
@@ -12,53 +11,23 @@ import {
   NONDETERMINISTIC_MODULES,
 } from "./dependency-rules.ts";
 import { type Found, SourceFile } from "./source-file.ts";
-import { type Manifest, readJson, SCOPE, type WorkspacePackage, workspacePackages } from "./workspace.ts";
-
-/** TypeScript projects that are no packages: code for browsers, examples, and tests. */
-const OTHER_PROJECTS = [
-  "packages/management/src/page/client",
-  "packages/cli/src/demo/rooms/page",
-  "examples/auction",
-  "examples/nestjs",
-  "tsconfig.tests.json",
-];
+import { SCOPE, type WorkspacePackage, workspacePackages } from "./workspace.ts";
 
 /** One violation and its remedy: `packages/join/src/a.ts:3: …`. */
 export type Problem = string;
 
 /**
  * Checks every published package of a workspace against {@link DEPENDENCY_RULES}: the imports and globals of its
- * sources, the dependencies in its package.json, and the references in its tsconfig.json.
+ * sources, and the dependencies in its package.json.
  */
 export function checkDependencies(root: string): Problem[] {
-  const packages = workspacePackages(root);
-  const folders = packages.map(({ folder }) => folder);
-  const others = OTHER_PROJECTS.filter((path) => existsSync(join(root, path)));
-  return [
-    ...packages.flatMap((pkg) => checkPackage(root, pkg)),
-    ...checkReferences(root, ".", "tsconfig.json", [...folders, ...others]),
-    ...checkReferences(root, ".", "tsconfig.tests.json", folders),
-  ];
-}
-
-/** The root is also a package, which has the code of all others, and so needs their dependencies. */
-export function checkRootManifest(root: Manifest, packages: readonly WorkspacePackage[]): Problem[] {
-  const needed = new Map(packages.flatMap(({ manifest }) => Object.entries(manifest.dependencies ?? {})));
-  const { dependencies = {} } = root;
-  return [
-    ...[...needed]
-      .filter(([name, range]) => !name.startsWith(SCOPE) && dependencies[name] !== range)
-      .map(([name, range]) => `package.json: a package needs ${name} ${range}; add it to the dependencies.`),
-    ...keys(dependencies)
-      .filter((name) => !needed.has(name))
-      .map((name) => `package.json: no package needs ${name}; remove it from the dependencies.`),
-  ];
+  return workspacePackages(root).flatMap((pkg) => checkPackage(root, pkg));
 }
 
 /** Rules for packages that do not exist. */
 export function unusedRules(packages: readonly WorkspacePackage[]): Problem[] {
   const names = new Set(packages.map(({ shortName }) => shortName));
-  return [...keys(DEPENDENCY_RULES), ...keys(ADAPTER_CLIENTS)]
+  return keys(DEPENDENCY_RULES)
     .filter((name) => !names.has(name))
     .map((name) => `scripts/lib/dependency-rules.ts: there is no package ${name}; drop its rule.`);
 }
@@ -84,13 +53,14 @@ function checkPackage(root: string, pkg: WorkspacePackage): Problem[] {
       say(found, `${found.what} is not allowed here: inject a Clock or a Random of @rollcall/core.`);
     }
   }
-  return [...problems, ...manifestProblems(pkg, imported), ...checkPackageReferences(root, pkg, imported)];
+  return [...problems, ...manifestProblems(pkg, imported)];
 }
 
 function ruleFor(pkg: WorkspacePackage): DependencyRule | undefined {
   if (!pkg.isAdapter) return DEPENDENCY_RULES[pkg.shortName];
-  const clients = ADAPTER_CLIENTS[pkg.shortName];
-  if (clients === undefined) return undefined;
+  const clients = keys({ ...pkg.manifest.dependencies, ...pkg.manifest.peerDependencies }).filter(
+    (name) => !name.startsWith(SCOPE),
+  );
   return { ...ADAPTER_RULE, external: Object.fromEntries(clients.map((client) => [client, ["*"]])) };
 }
 
@@ -106,6 +76,8 @@ function importProblem(pkg: WorkspacePackage, rule: DependencyRule, path: string
   }
   const name = packageOf(what);
   if (name.startsWith(SCOPE)) {
+    if (pkg.isAdapter && what.endsWith("/internal"))
+      return `${what} is not for adapters: they accept later versions of core.`;
     const allowed = rule.packages.includes(name.slice(SCOPE.length));
     return allowed ? undefined : `${pkg.manifest.name} may not import ${name} (${orNothing(rule.packages)}).`;
   }
@@ -133,26 +105,6 @@ function manifestProblems(pkg: WorkspacePackage, imported: ReadonlySet<string>):
   if (pkg.isAdapter && ordinary.has(core) && !keys(peerDependencies).includes(core))
     problems.push(`${file}: ${core} has to be a peer dependency of adapters.`);
   return problems;
-}
-
-function checkPackageReferences(root: string, pkg: WorkspacePackage, imported: ReadonlySet<string>): Problem[] {
-  const expected = workspacePackages(root)
-    .filter(({ manifest }) => imported.has(manifest.name))
-    .map(({ folder }) => folder);
-  return checkReferences(root, pkg.folder, "tsconfig.json", expected);
-}
-
-function checkReferences(root: string, folder: string, name: string, expected: readonly string[]): Problem[] {
-  const file = posix.join(folder, name);
-  const { references = [] } = readJson<{ references?: { path: string }[] }>(join(root, file));
-  const actual = references.map(({ path }) => posix.join(dirname(file), path));
-  return [
-    ...expected.filter((path) => !actual.includes(path)).map((path) => `${file}: add a reference to ${path}.`),
-    ...actual
-      // A package may have projects of its own.
-      .filter((path) => !expected.includes(path) && !path.startsWith(`${folder}/`))
-      .map((path) => `${file}: remove the reference to ${path}.`),
-  ];
 }
 
 function sourcesBelow(folder: string): string[] {

@@ -1,3 +1,5 @@
+import { workspacePackages } from "./workspace.ts";
+
 /** What the sources of one package may use. Tests may import any package and any development tool. */
 export interface DependencyRule {
   /** The packages of this workspace it may import, by short name. */
@@ -14,6 +16,7 @@ export interface DependencyRule {
 }
 
 const EVERYWHERE = ["*"] as const;
+const ADAPTERS = workspacePackages().flatMap(({ isAdapter, shortName }) => (isAdapter ? shortName : []));
 
 /** Only composition roots use the container. */
 const CONTAINER = (...files: string[]) => ({ tsyringe: files, "reflect-metadata": files });
@@ -67,7 +70,7 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
     builtins: ["gated-adapter.ts"],
     nondeterminism: [],
   },
-  schedule: { packages: ["core", "join", "cluster"], external: { croner: ["cron-times.ts"] }, nondeterminism: [] },
+  schedule: { packages: ["core", "cluster"], external: { croner: ["cron-times.ts"] }, nondeterminism: [] },
   nestjs: {
     packages: ["core", "cluster", "entities", "topics", "socket.io"],
     external: {
@@ -78,32 +81,14 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
     nondeterminism: [],
   },
   management: {
-    packages: ["core", "join", "cluster"],
+    packages: ["core", "cluster"],
     external: { "prom-client": ["metrics/"] },
     builtins: EVERYWHERE,
     nondeterminism: EVERYWHERE,
   },
+  demo: { packages: ["core", "cluster", "entities", ...ADAPTERS], builtins: EVERYWHERE, nondeterminism: EVERYWHERE },
   cli: {
-    packages: [
-      "core",
-      "join",
-      "cluster",
-      "entities",
-      "management",
-      "static",
-      "http",
-      "exec",
-      "mdns",
-      "dns",
-      "aws",
-      "consul",
-      "etcd",
-      "kubernetes",
-      "nats",
-      "postgres",
-      "redis",
-      "sqlite",
-    ],
+    packages: ["core", "cluster", "management", "demo", ...ADAPTERS],
     // Only `rollcall certs` loads these.
     external: { "@peculiar/x509": ["certs/authority.ts"], "reflect-metadata": ["certs/authority.ts"] },
     builtins: EVERYWHERE,
@@ -112,28 +97,11 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
   "create-discovery": { packages: [], builtins: EVERYWHERE, nondeterminism: [] },
 };
 
-/** An adapter may use core and the client of its backend, and no other package of Rollcall. */
+/** An adapter may use core and the clients in its manifest, and no other package of Rollcall. */
 export const ADAPTER_RULE: DependencyRule = {
   packages: ["core"],
   builtins: EVERYWHERE,
   nondeterminism: EVERYWHERE,
-};
-
-/** The backend clients, by adapter. */
-export const ADAPTER_CLIENTS: Readonly<Record<string, readonly string[]>> = {
-  static: [],
-  http: [],
-  exec: [],
-  mdns: ["multicast-dns"],
-  dns: ["dns2"],
-  aws: ["@aws-sdk/client-ec2", "@aws-sdk/client-ecs", "@aws-sdk/client-servicediscovery"],
-  consul: ["consul"],
-  etcd: [],
-  kubernetes: ["yaml"],
-  nats: ["@nats-io/transport-node"],
-  postgres: ["pg"],
-  redis: ["@redis/client"],
-  sqlite: [],
 };
 
 /**

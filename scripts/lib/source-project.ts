@@ -16,6 +16,9 @@ export function publicModules(packages: readonly WorkspacePackage[]): PublicModu
   );
 }
 
+/** Whether a module is only for other packages of Rollcall. It has no page, and no promise. */
+export const isInternal = ({ specifier }: PublicModule) => specifier.endsWith("/internal");
+
 /**
  * Writes a tsconfig.json for programs that read the sources of several packages. In it, the packages import each other's
  * sources, so that no build is needed.

@@ -1,11 +1,9 @@
-import type { ServerName } from "../../integration/harness/servers/fetch.ts";
-
 /**
  * The tests of `npm run test:servers`, as files or as folders with a final slash, with the servers that each needs.
  * Those without a server need a network namespace, or much processor time. All others belong to `npm test`, which has
  * to end within four minutes on two cores.
  */
-export const SERVER_TESTS: Readonly<Record<string, readonly ServerName[]>> = {
+export const SERVER_TESTS: Readonly<Record<string, readonly string[]>> = {
   "adapters/consul/test/conformance.test.ts": [],
   "adapters/mdns/test/swarm.test.ts": [],
   "integration/adapters/aws/cluster.test.ts": [],
@@ -149,12 +147,14 @@ export const isNightly = (file: string) => NIGHTLY_TESTS.some((place) => file.st
 /** The tests of `npm run check:packages`, which packs and installs the published packages. */
 export const PACKED_TESTS = "integration/packaging/";
 
-/** Tests below these folders start processes that load built packages, or read the built management page. */
+/** Tests below these folders start processes that load built packages, or read a program that the build embeds. */
 const ON_THE_BUILD = [
+  "adapters/sqlite/",
   "integration/",
   "packages/cli/",
   "packages/conformance/",
   "packages/create-discovery/",
+  "packages/demo/",
   "packages/management/",
 ];
 
@@ -166,7 +166,7 @@ export const needBuild = (files: readonly string[]) =>
 export const patternOf = (place: string) => (place.endsWith("/") ? `${place}**/*.test.ts` : place);
 
 /** The servers that these test files need. */
-export function serversOf(files: readonly string[]): ServerName[] {
+export function serversOf(files: readonly string[]): string[] {
   const taken = Object.entries(SERVER_TESTS).filter(([place]) => files.some((file) => file.startsWith(place)));
   return [...new Set(taken.flatMap(([, servers]) => servers))];
 }

@@ -6,10 +6,10 @@ import {
   type Response,
   SECOND_COPY,
   type Step,
-  THREAD,
   type ThreadData,
   type Values,
-} from "./thread.js";
+} from "./thread/messages.js";
+import { threadText } from "./thread/text.js";
 
 /** The thread gives up before the request times out, so that its error can name the lock. */
 const SHARE_OF_TIMEOUT = 0.9;
@@ -58,7 +58,7 @@ export class Database {
   #start(): Worker {
     // The thread needs none of the modules that the process preloads. Only Node.js 22.12 needs the flag for SQLite.
     const execArgv = ["--no-warnings", ...(process.version.startsWith("v22.12.") ? ["--experimental-sqlite"] : [])];
-    const worker = new Worker(THREAD, { eval: true, workerData: this.#data, execArgv, env: {} });
+    const worker = new Worker(threadText(), { eval: true, workerData: this.#data, execArgv, env: {} });
     let problem: Problem = { message: "its thread has ended" };
     worker.on("message", (response: Response | typeof SECOND_COPY) => {
       if (response === SECOND_COPY) return warnOfSecondCopy(this.#name, this.#data.path);

@@ -50,7 +50,7 @@ const SERVERS = {
   kubectl: { find: findKubectl, ...(HAS_CONDA ? CONDA : { from: "Go modules", minutes: 2 }) },
 } satisfies Readonly<Record<string, { find: () => Promise<Found>; from: string; minutes?: number }>>;
 
-export type ServerName = keyof typeof SERVERS;
+type ServerName = keyof typeof SERVERS;
 
 /** Servers that are already available are found in less time, in milliseconds. */
 const SILENCE_MS = 2_000;
@@ -84,6 +84,9 @@ function elapsed(since: number): string {
 }
 
 const names = process.argv.slice(2);
+const unknown = names.find((name) => !Object.hasOwn(SERVERS, name));
+if (unknown !== undefined)
+  throw new Error(`There is no server "${unknown}". Choose: ${Object.keys(SERVERS).join(", ")}.`);
 for (const name of Object.keys(SERVERS) as ServerName[]) {
   if (names.length === 0 || names.includes(name)) await fetchServer(name);
 }

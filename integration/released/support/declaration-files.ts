@@ -54,11 +54,13 @@ export class DeclarationFiles {
     return this.#files;
   }
 
-  /** The entry points of the packages: `@rollcall/core`, `@rollcall/cluster/actors`. */
+  /** The public entry points of the packages: `@rollcall/core`, `@rollcall/cluster/actors`. */
   get modules(): string[] {
     return this.#packages.flatMap(({ manifest }) =>
       Object.entries(manifest.exports ?? {}).flatMap(([path, target]) => {
-        return typeof target === "object" && target.types !== undefined ? [manifest.name + path.slice(1)] : [];
+        return typeof target === "object" && target.types !== undefined && path !== "./internal"
+          ? [manifest.name + path.slice(1)]
+          : [];
       }),
     );
   }

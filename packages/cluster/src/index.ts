@@ -86,6 +86,7 @@ export type { LeaseExplanation } from "./lease/node-leases.js";
 export type { ProgramLeases } from "./lease/user-leases.js";
 export type { ClusterEvent, LaggedEvent, SnapshotEvent } from "./node/cluster-events.js";
 export type { Termination } from "./node/running-node.js";
-export { type ClusterSettings, defaultSettings } from "./settings.js";
+export { defaultSettings } from "./setting-rules.js";
+export type { ClusterSettings } from "./settings.js";
 export { formatLogLine, stderrLogger } from "./stderr-logger.js";
 export { CLUSTER_TOKENS, type ClusterCollaborators } from "./tokens.js";

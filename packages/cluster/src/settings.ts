@@ -1,18 +1,9 @@
 import type { ActorSettings, ReceptionistSettings, SingletonSettings } from "@rollcall/actors";
-import { type Backoff, exponentialBackoff, type ServiceDiscovery } from "@rollcall/core";
+import type { Backoff, ServiceDiscovery } from "@rollcall/core";
 import type { Lease } from "@rollcall/core/lease";
-import { JOIN_DEFAULTS } from "@rollcall/join/scheduler";
-import {
-  type Logger,
-  type MembershipSettings,
-  type Secret,
-  type TlsSettings,
-  timeoutDowning,
-} from "@rollcall/membership";
-import { SWIM_PRESETS } from "@rollcall/swim";
+import type { Logger, MembershipSettings, Secret, TlsSettings } from "@rollcall/membership";
 import type { DependencyContainer } from "tsyringe";
 import type { HostChoice } from "./host-choice.js";
-import { stderrLogger } from "./stderr-logger.js";
 
 /**
  * Settings of a node. `ClusterSystem.start` passes them with the defaults to its `configure` function, for it to
@@ -125,73 +116,4 @@ export interface ClusterSettings extends MembershipSettings {
    * Replaces components by registering their tokens in the system's own container; see `CLUSTER_TOKENS`. Default: none.
    */
   register: ((container: DependencyContainer) => void) | undefined;
-}
-
-/** Default of `node.hostTimeoutMs`, also if a program has replaced the whole group. */
-export const HOST_TIMEOUT_MS = 15_000;
-
-/** The default settings, for `configure` to change. */
-export function defaultSettings(): ClusterSettings {
-  return {
-    node: {
-      host: "127.0.0.1",
-      port: 7337,
-      bindHost: undefined,
-      bindPort: undefined,
-      metadata: {},
-      roles: [],
-      zone: undefined,
-      version: undefined,
-      hostTimeoutMs: HOST_TIMEOUT_MS,
-    },
-    discovery: undefined,
-    announce: true,
-    lease: undefined,
-    secret: undefined,
-    admission: undefined,
-    tls: undefined,
-    insecure: false,
-    logger: stderrLogger,
-    join: {
-      maxConcurrentJoins: 3,
-      backoff: exponentialBackoff(JOIN_DEFAULTS.backoff),
-    },
-    association: {
-      connectTimeoutMs: 500,
-      handshakeTimeoutMs: 2_000,
-      admissionTimeoutMs: 1_000,
-      maxHandshakes: 256,
-      maxHandshakesPerAddress: 128,
-      maxAssociations: 10_000,
-      maxFrameBytes: 16 * 1024 * 1024,
-      maxUnsentBytes: 32 * 1024 * 1024,
-      bufferedFrames: 1_000,
-      bufferedBytes: 4 * 1024 * 1024,
-    },
-    gossip: { intervalMs: 1_000, minIntervalMs: 50, jitter: 0.2, directPushMembers: 128, pushSpacingMs: 20 },
-    leadership: { minimumMembers: 2, keepBelowMinimum: true },
-    formation: { minimumMembers: 1, stableMs: 0 },
-    failureDetector: { ...SWIM_PRESETS.lan },
-    downing: timeoutDowning(),
-    onDown: { action: "shutdown", delayMs: 3_000 },
-    leave: { stepTimeoutMs: 2_000 },
-    tombstones: { ttlMs: 24 * 60 * 60 * 1_000, capacity: 10_000 },
-    events: { buffered: 1_000 },
-    singletons: { bufferSize: 1_000, claimRetryMs: 500, restartDelayMs: 1_000, maxStateBytes: 64 * 1024 * 1024 },
-    receptionist: { batchSize: 100, intervalMs: 5_000, minIntervalMs: 100 },
-    actors: {
-      callTimeoutMs: 5_000,
-      mailboxSize: 10_000,
-      maxCallsInFlight: 100_000,
-      maxMessageBytes: 64 * 1024 * 1024,
-      maxDepth: 256,
-      copyLocalCalls: false,
-      interceptors: [],
-      exposeStacks: false,
-      types: [],
-      deadLettersBuffered: 1_000,
-    },
-    logRate: { lines: 100, perMs: 10_000 },
-    register: undefined,
-  };
 }

@@ -1,5 +1,5 @@
 import { describeThrown, systemClock, wallTime } from "@rollcall/core";
-import { withoutSecrets } from "@rollcall/join/scheduler";
+import { withoutSecrets } from "@rollcall/core/internal";
 import { type Logger, quietLogger } from "@rollcall/membership";
 
 /** Maximum length of one detail, in characters. */

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { keepMajority } from "../../membership/src/downing/index.js";
-import { type ClusterSettings, defaultSettings } from "../src/settings.js";
+import { defaultSettings } from "../src/setting-rules.js";
+import type { ClusterSettings } from "../src/settings.js";
 import { validateSettings } from "../src/validate-settings.js";
 
 function errorOf(action: () => void): Error {

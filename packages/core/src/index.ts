@@ -86,7 +86,11 @@ export {
   type ListingChannel,
   listingChannel,
 } from "./runtime/conflating-channel.js";
-export { callSafely, detached, disown } from "./runtime/detached.js";
+export {
+  /** @deprecated Internal. */ callSafely,
+  detached,
+  /** @deprecated Internal. */ disown,
+} from "./runtime/detached.js";
 export { type Random, shuffled, systemRandom } from "./runtime/random.js";
 export { describeThrown, describeValue } from "./text/describe.js";
 export { nearestNames } from "./text/nearest-names.js";

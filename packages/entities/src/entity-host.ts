@@ -1,10 +1,6 @@
-import {
-  type ActorClass,
-  type ActorServices,
-  Candidacy,
-  type Ownership,
-  type SlotGroup,
-} from "@rollcall/cluster/extension";
+import type { ActorClass, ActorServices } from "@rollcall/cluster/extension";
+import type { EntityHostExplanation } from "@rollcall/cluster/internal";
+import { Candidacy, type Ownership, type SlotGroup } from "@rollcall/cluster/internal";
 import { keyOf, nameOf, SHARDS, shardOf } from "./entity-name.js";
 import type { EntitySpec } from "./entity-options.js";
 import type { HostDirectory } from "./host-directory.js";
@@ -65,7 +61,7 @@ export class EntityHost {
     this.group.review();
   }
 
-  explain() {
+  explain(): EntityHostExplanation {
     const shards = { owned: 0, changing: 0, idle: 0 };
     const waitingFor = new Set<string>();
     const problems: string[] = [];

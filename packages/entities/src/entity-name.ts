@@ -1,4 +1,5 @@
-import { ActorError, hashText } from "@rollcall/cluster/extension";
+import { ActorError } from "@rollcall/cluster/extension";
+import { hashText } from "@rollcall/cluster/internal";
 import { describeValue } from "@rollcall/core";
 
 /** Number of shards of each type. Keys are assigned to shards, and shards to nodes. */

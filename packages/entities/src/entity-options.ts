@@ -3,12 +3,11 @@ import {
   ActorError,
   type ActorRef,
   type AnyActor,
-  LIMIT_RULES,
   type OwnershipLimits,
   type SpawnOptions,
-  STORAGE_RULES,
   type StorageOptions,
 } from "@rollcall/cluster/extension";
+import { LIMIT_RULES, STORAGE_RULES } from "@rollcall/cluster/internal";
 import { checkOptionNames, checkValues, optionRule } from "@rollcall/core";
 import type { Placement } from "./placement.js";
 

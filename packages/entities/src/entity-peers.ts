@@ -1,4 +1,5 @@
-import { type ActorServices, integer, lacks, list, type OwnershipMessage, text } from "@rollcall/cluster/extension";
+import type { ActorServices } from "@rollcall/cluster/extension";
+import { integer, lacks, list, type OwnershipMessage, text } from "@rollcall/cluster/internal";
 
 /** Topic of the messages about owners. */
 const TOPIC = "$entities";

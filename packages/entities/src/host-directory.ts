@@ -1,6 +1,6 @@
 import type { Member, UniqueNode } from "@rollcall/cluster";
 import type { ActorServices } from "@rollcall/cluster/extension";
-import { disown } from "@rollcall/core";
+import { disown } from "@rollcall/core/internal";
 import { HASH_VERSION, SHARDS } from "./entity-name.js";
 import { type EntityNode, type Placement, rendezvous } from "./placement.js";
 

@@ -1,4 +1,4 @@
-import type { Resident, SlotGroup } from "@rollcall/cluster/extension";
+import type { Resident, SlotGroup } from "@rollcall/cluster/internal";
 
 /** How often entities are checked in the time after which they are passivated. */
 const CHECKS = 4;

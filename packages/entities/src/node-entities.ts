@@ -3,14 +3,17 @@ import {
   ActorError,
   type ActorServices,
   type AnyActorRef,
+  Refusal,
+} from "@rollcall/cluster/extension";
+import type { EntityTypeExplanation, ExtensionExplanations } from "@rollcall/cluster/internal";
+import {
   countStates,
   type Delivery,
   MovingTarget,
   methodTable,
   Ownership,
-  Refusal,
   type SlotGroup,
-} from "@rollcall/cluster/extension";
+} from "@rollcall/cluster/internal";
 import { checkOptionNames, detached } from "@rollcall/core";
 import { EntityHost } from "./entity-host.js";
 import { nameOf, prefixOf, SHARDS, shardOf } from "./entity-name.js";
@@ -138,9 +141,9 @@ export class NodeEntities {
     if (known.host === host && !this.#ownership.isClosed) known.host = undefined;
   }
 
-  explain() {
+  explain(): ExtensionExplanations["entities"] {
     return Object.fromEntries(
-      [...this.#types].map(([type, { host, nodes, routes }]) => {
+      [...this.#types].map(([type, { host, nodes, routes }]): [string, EntityTypeExplanation] => {
         const waiting = routes.reduce((sum, { calls }) => sum + calls.waiting, 0);
         const hostedBy = nodes.nodes.map(({ node }) => node.toString());
         return [type, { hostedBy, waitingCalls: waiting, problem: nodes.problem, host: host?.explain() }];

@@ -1,5 +1,5 @@
 import type { UniqueNode } from "@rollcall/cluster";
-import { hashText } from "@rollcall/cluster/extension";
+import { hashText } from "@rollcall/cluster/internal";
 
 /** A node that can own entities of a type. */
 export interface EntityNode {

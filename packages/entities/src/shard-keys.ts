@@ -1,4 +1,5 @@
-import { type Delivery, DistributedActor, methodTable, type Slot, type SlotGroup } from "@rollcall/cluster/extension";
+import { DistributedActor } from "@rollcall/cluster/extension";
+import { type Delivery, methodTable, type Slot, type SlotGroup } from "@rollcall/cluster/internal";
 import { keyOf, SHARDS } from "./entity-name.js";
 
 /** Maximum total length of the names in one response. Far below the size of a message. */

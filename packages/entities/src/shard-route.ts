@@ -1,5 +1,6 @@
 import type { UniqueNode } from "@rollcall/cluster";
-import { ActorId, type ActorServices, MovingCalls, type MovingPlace, type Target } from "@rollcall/cluster/extension";
+import { ActorId, type ActorServices } from "@rollcall/cluster/extension";
+import { MovingCalls, type MovingPlace, type Target } from "@rollcall/cluster/internal";
 import type { Timer } from "@rollcall/core";
 import { keyOf, prefixOf } from "./entity-name.js";
 import type { HostDirectory } from "./host-directory.js";

@@ -1,4 +1,5 @@
-import { callSafely, type DiscoveryError, describeThrown } from "@rollcall/core";
+import { type DiscoveryError, describeThrown } from "@rollcall/core";
+import { callSafely } from "@rollcall/core/internal";
 
 /**
  * The part of `@grpc/grpc-js` that the resolver uses. The module of each supported version has this shape. The program

@@ -4,9 +4,9 @@ import {
   type SupervisionStatus,
   toDiscoveryError,
 } from "@rollcall/core";
+import { withoutSecrets } from "@rollcall/core/internal";
 import type { JoinLogger } from "./collaborators.js";
 import type { DiscoveryExplanation } from "./join-explanation.js";
-import { withoutSecrets } from "./without-secrets.js";
 
 /** Number of different messages that are remembered, to log each once. */
 const MAX_REMEMBERED = 100;

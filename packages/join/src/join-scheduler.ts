@@ -2,7 +2,6 @@ import {
   Alarm,
   type Backoff,
   type Clock,
-  callSafely,
   checkValues,
   type Endpoint,
   formatEndpoint,
@@ -15,6 +14,7 @@ import {
   systemClock,
   systemRandom,
 } from "@rollcall/core";
+import { callSafely } from "@rollcall/core/internal";
 import { readFailure, readOutcome } from "./attempt-result.js";
 import { randomOrder } from "./candidate-policy.js";
 import type { CandidatePolicy, Joiner, JoinLogger, JoinOutcome, MembershipView } from "./collaborators.js";

@@ -3,9 +3,10 @@
  *
  * @packageDocumentation
  */
+
+export { /** @deprecated Internal. */ withoutSecrets } from "@rollcall/core/internal";
 export type { Joiner, JoinLogger, JoinOutcome, MembershipView } from "./collaborators.js";
 export { JOIN_DEFAULTS } from "./join-defaults.js";
 export type { JoinExplanation } from "./join-explanation.js";
 export type { JoinRequestOptions } from "./join-requests.js";
 export { JoinScheduler, type JoinSchedulerOptions } from "./join-scheduler.js";
-export { withoutSecrets } from "./without-secrets.js";

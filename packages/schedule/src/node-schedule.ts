@@ -1,50 +1,14 @@
 import type { ActorRuntime } from "@rollcall/cluster/actors";
-import { ActorError, DistributedActor, type LoneTenant } from "@rollcall/cluster/extension";
+import { ActorError, DistributedActor } from "@rollcall/cluster/extension";
+import type { LoneTenant, ScheduleExplanation } from "@rollcall/cluster/internal";
 import { wallTime } from "@rollcall/core";
 import { type Definition, JobRunner } from "./job-runner.js";
-import { fromText, MAX_AHEAD_MS, type Progress, type RunOutcome, type RunResult, toNote, toText } from "./progress.js";
+import { fromText, MAX_AHEAD_MS, type Progress, type RunResult, toNote, toText } from "./progress.js";
 import { RunHistory } from "./run-history.js";
 import { StoredJob } from "./stored-job.js";
 
 /** A job whose fence may be outdated gets a new one before a run, but at most once in this time. In milliseconds. */
 const NEW_FENCE_MS = 5_000;
-
-/** An entry of `explain().actors.extensions.schedule`. */
-export interface ScheduleExplanation {
-  readonly name: string;
-  readonly expression: string;
-  readonly timezone: string;
-  /** The time of the last run, as an ISO date. Undefined before the first one. */
-  readonly lastRun: string | undefined;
-  readonly nextRun: string | undefined;
-  /** How the last run ended, on any node. Absent before that, and while a node of an older release runs the job. */
-  readonly lastResult?: {
-    readonly outcome: RunOutcome;
-    /** As an ISO date. For a lost run, when the next node took over. */
-    readonly endedAt: string;
-    /** Number of runs that have failed or were lost since the last one that succeeded. */
-    readonly failures: number;
-    /** The message of the error. A node that has joined since may not know it. */
-    readonly error?: string;
-  };
-  /** Number of runs that have ended on this node. A lost run counts on the node that noticed it. */
-  readonly totals?: Readonly<Record<RunOutcome, number>>;
-  /** Set on the node that runs the job. */
-  readonly here?: {
-    /** Number of runs that are in progress. */
-    readonly running: number;
-    /** Number of times that passed while an earlier run was in progress. */
-    readonly skipped: number;
-    /** The first time that no node ran within `lateMs`, as an ISO date. Absent once a later run has begun. */
-    readonly missedSince?: string;
-    /** Age of the oldest run in progress. */
-    readonly runningMs?: number;
-    /** Whether that is more than `overdueMs`. */
-    readonly isOverdue?: boolean;
-    /** Why the job cannot use its `store`. It does not run until that is over. */
-    readonly storeProblem?: string;
-  };
-}
 
 /** A schedule on one node. It knows how far the schedule has come, also if another node runs it and crashes. */
 export class NodeSchedule {

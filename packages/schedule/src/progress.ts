@@ -23,7 +23,16 @@ export interface RunResult {
   readonly error?: string;
 }
 
-/** How far a schedule has come, in milliseconds since 1970. */
+/**
+ * How far a schedule has come, in milliseconds since 1970. It reaches the next node in four ways:
+ *
+ * - as the state of the singleton, in a planned move
+ * - as {@link toText}, which the running node advertises to all that have the job, for the case that it crashes
+ * - as {@link toNote}, which all other members keep too, and confirm before a run begins
+ * - as the record in the store, if there is one
+ *
+ * `NodeSchedule.activate` chooses among the first three, and `StoredJob` merges the result with the record.
+ */
 export interface Progress {
   /** All times up to this one have been run or skipped. */
   readonly after: number;

@@ -1,9 +1,10 @@
 import { type ActorRuntime, onOldest, type Singletons } from "@rollcall/cluster/actors";
-import { ActorError, type ActorSystem, actorsOf, OWNERSHIP_LIMITS } from "@rollcall/cluster/extension";
+import { ActorError, type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
+import { OWNERSHIP_LIMITS, type ScheduleExplanation } from "@rollcall/cluster/internal";
 import { describeValue, wallTime } from "@rollcall/core";
 import { CronTimes } from "./cron-times.js";
 import type { ScheduledRun } from "./job-runner.js";
-import { NodeSchedule, progressKey, ScheduleActor, type ScheduleExplanation } from "./node-schedule.js";
+import { NodeSchedule, progressKey, ScheduleActor } from "./node-schedule.js";
 import { resolveOptions, type ScheduleOptions } from "./schedule-options.js";
 
 /** A schedule as this node sees it. */

@@ -1,4 +1,4 @@
-import type { LoneTenant } from "@rollcall/cluster/extension";
+import type { LoneTenant } from "@rollcall/cluster/internal";
 import { type Clock, detached, type Random, sleep, wallTime } from "@rollcall/core";
 import { defineStore, type RecordId, type Store, type StoredRecord } from "@rollcall/core/store";
 import {

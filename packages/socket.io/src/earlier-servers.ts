@@ -1,5 +1,6 @@
 /** Serves only nodes of release 2357357, which have no defined extensions and receive large messages in parts. */
-import type { EarlierProtocol, ExtensionPeer } from "@rollcall/cluster/extension";
+import type { ExtensionPeer } from "@rollcall/cluster/extension";
+import type { EarlierProtocol } from "@rollcall/cluster/internal";
 import type { Message } from "./message.js";
 
 /** Maximum size of a message in parts, in bytes. */

@@ -1,5 +1,5 @@
 import { ActorError, type ActorServices } from "@rollcall/cluster/extension";
-import { callSafely } from "@rollcall/core";
+import { callSafely } from "@rollcall/core/internal";
 import {
   type BroadcastOptions,
   type ClusterMessage,

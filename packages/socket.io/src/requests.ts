@@ -1,4 +1,5 @@
-import { type Clock, callSafely, type Timer } from "@rollcall/core";
+import type { Clock, Timer } from "@rollcall/core";
+import { callSafely } from "@rollcall/core/internal";
 
 /** What one server has answered. */
 interface Answers {

@@ -1,4 +1,6 @@
-import { type ActorServices, Queue, Unreadable } from "@rollcall/cluster/extension";
+import type { ActorServices } from "@rollcall/cluster/extension";
+import { Unreadable } from "@rollcall/cluster/internal";
+import { Queue } from "@rollcall/core/internal";
 import type { OnDrop } from "./dropped-messages.js";
 import type { Messages } from "./messages.js";
 import type { Subscriber } from "./receiver.js";

@@ -1,4 +1,5 @@
 import type { ActorServices } from "@rollcall/cluster/extension";
+import type { TopicExplanation } from "@rollcall/cluster/internal";
 import type { Publishers } from "./publishers.js";
 import type { Receiver } from "./receiver.js";
 
@@ -12,7 +13,7 @@ export function explainTopics(
   receivers: ReadonlyMap<string, Receiver>,
 ) {
   const names = [...new Set([...receivers.keys(), ...publishers.names])];
-  const topics = names.slice(0, EXPLAINED).map((name) => {
+  const topics = names.slice(0, EXPLAINED).map((name): [string, TopicExplanation] => {
     const { received = 0, missed = 0, subscribers } = receivers.get(name) ?? {};
     const waiting = [...(subscribers ?? [])].reduce((sum, { length }) => sum + length, 0);
     const subscribedBy = [...(publishers.get(name)?.subscribers ?? [])].map((id) => nameOf(services, id));

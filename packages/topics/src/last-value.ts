@@ -1,4 +1,5 @@
-import { type ActorServices, integer, list, text } from "@rollcall/cluster/extension";
+import type { ActorServices } from "@rollcall/cluster/extension";
+import { integer, list, text } from "@rollcall/cluster/internal";
 import { wallTime } from "@rollcall/core";
 
 /** What nodes tell a node that has just subscribed to a topic, besides what they publish from then on. */

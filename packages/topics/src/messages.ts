@@ -1,4 +1,4 @@
-import { type BatchReader, sizeOf, Unreadable } from "@rollcall/cluster/extension";
+import { type BatchReader, sizeOf, Unreadable } from "@rollcall/cluster/internal";
 
 /** Messages of one node, for all subscribers of this node. */
 export interface Messages {

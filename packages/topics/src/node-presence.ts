@@ -1,4 +1,5 @@
-import { ActorError, type ActorServices, integer, list, text, Unreadable } from "@rollcall/cluster/extension";
+import { ActorError, type ActorServices } from "@rollcall/cluster/extension";
+import { integer, list, text, Unreadable } from "@rollcall/cluster/internal";
 import { Alarm, describeThrown } from "@rollcall/core";
 import type { TopicState } from "./last-value.js";
 import { type Messages, ownMessage } from "./messages.js";

@@ -6,6 +6,7 @@ import {
   type ExtensionContext,
   type ExtensionPeer,
 } from "@rollcall/cluster/extension";
+import type { TopicsExplanation } from "@rollcall/cluster/internal";
 import { Alarm } from "@rollcall/core";
 import { Dispatcher } from "./dispatcher.js";
 import { DroppedMessages, type OnDrop } from "./dropped-messages.js";
@@ -96,7 +97,7 @@ export class NodeTopics {
         this.#publishers.flush();
       },
       stop: () => this.#stop(),
-      explain: () => {
+      explain: (): TopicsExplanation => {
         const unconfirmed = this.#subscriptions.unconfirmed().map((id) => nameOf(services, id));
         return {
           ...explainTopics(services, this.#publishers, this.#receivers),

@@ -1,4 +1,5 @@
-import type { ActorServices, BatchWriter } from "@rollcall/cluster/extension";
+import type { ActorServices } from "@rollcall/cluster/extension";
+import type { BatchWriter } from "@rollcall/cluster/internal";
 import { Confirmation } from "./confirmation.js";
 import type { TopicPeers } from "./topic-peers.js";
 

@@ -1,4 +1,5 @@
-import { type ActorServices, type BatchReader, Unreadable } from "@rollcall/cluster/extension";
+import type { ActorServices } from "@rollcall/cluster/extension";
+import { type BatchReader, Unreadable } from "@rollcall/cluster/internal";
 import type { OnDrop } from "./dropped-messages.js";
 import { LastValue } from "./last-value.js";
 import { EncodedMessages, type Messages, ownMessage } from "./messages.js";

@@ -1,4 +1,5 @@
-import { type ExtensionContext, type ExtensionPeer, Queue } from "@rollcall/cluster/extension";
+import type { ExtensionContext, ExtensionPeer } from "@rollcall/cluster/extension";
+import { Queue } from "@rollcall/core/internal";
 import { type Page, SubscriptionLog } from "./subscription-log.js";
 
 /** Time after which a node of an earlier release is told again, because it can drop its response. In milliseconds. */

@@ -1,4 +1,4 @@
-import { integer, list, text } from "@rollcall/cluster/extension";
+import { integer, list, text } from "@rollcall/cluster/internal";
 import { NAMES_IN_MESSAGE, type Page } from "./subscription-log.js";
 
 /** The first element of each message between the topics of two nodes. */

@@ -1,4 +1,5 @@
-import { type ActorSystem, list, text } from "@rollcall/cluster/extension";
+import type { ActorSystem } from "@rollcall/cluster/extension";
+import { list, text } from "@rollcall/cluster/internal";
 import type { Gap, TopicEvent } from "./event-queue.js";
 import { topicsOf } from "./node-topics.js";
 import { carrierOf } from "./pattern-index.js";

@@ -1,10 +1,5 @@
-import {
-  ActorError,
-  type ActorServices,
-  type ExtensionContext,
-  type ExtensionPeer,
-  HAS_ROOM,
-} from "@rollcall/cluster/extension";
+import { ActorError, type ActorServices, type ExtensionContext, type ExtensionPeer } from "@rollcall/cluster/extension";
+import { HAS_ROOM } from "@rollcall/cluster/internal";
 import { Alarm } from "@rollcall/core";
 import { type Batch, type TopicMessage, toWire } from "./topic-message.js";
 

@@ -1,5 +1,5 @@
 import { Alarm, type Clock } from "@rollcall/core";
-import { Queue, type TurnScheduler, type Work } from "@rollcall/membership";
+import { Queue, type TurnScheduler, type Work } from "@rollcall/core/internal";
 
 /** If the other node acknowledges nothing for so long, its calls start although there is no room. In milliseconds. */
 const STALL_MS = 1_000;

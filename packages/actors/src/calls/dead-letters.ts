@@ -1,4 +1,4 @@
-import type { TurnScheduler } from "@rollcall/membership";
+import type { TurnScheduler } from "@rollcall/core/internal";
 import type { ActorId } from "../definition/reference.js";
 
 /** A call to an actor that does not exist, or an answer that came after its call had ended. */

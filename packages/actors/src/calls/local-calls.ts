@@ -1,5 +1,5 @@
 import { detached } from "@rollcall/core";
-import { Queue, type Work } from "@rollcall/membership";
+import { Queue, type Work } from "@rollcall/core/internal";
 import { begun, notBegun, Refusal } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { Behaviour, MethodTable } from "../definition/distributed-methods.js";

@@ -1,5 +1,5 @@
 import type { Timer } from "@rollcall/core";
-import { limitWait } from "@rollcall/membership";
+import { limitWait } from "@rollcall/membership/internal";
 import { ActorError, begun, notBegun } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ActorSettings } from "../definition/actor-settings.js";

@@ -1,4 +1,5 @@
-import { lacks, type UniqueNode } from "@rollcall/membership";
+import type { UniqueNode } from "@rollcall/membership";
+import { lacks } from "@rollcall/membership/internal";
 import { ActorError, isActorError, isStoreRefusal, Refusal } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import { type Behaviour, checkArguments, type MethodTable } from "../definition/distributed-methods.js";

@@ -1,4 +1,4 @@
-import type { TurnScheduler } from "@rollcall/membership";
+import type { TurnScheduler } from "@rollcall/core/internal";
 import type { TerminationReason } from "../definition/distributed-actor.js";
 import type { Outgoing } from "../wire/outgoing.js";
 import type { CalledActors, TerminationListener } from "./delivery.js";

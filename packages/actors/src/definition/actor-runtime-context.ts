@@ -1,5 +1,7 @@
 import type { Clock, Random } from "@rollcall/core";
-import type { Logger, Member, NodeStanding, OwnerGuard, TurnScheduler, UniqueNode } from "@rollcall/membership";
+import type { TurnScheduler } from "@rollcall/core/internal";
+import type { Logger, Member, NodeStanding, UniqueNode } from "@rollcall/membership";
+import type { OwnerGuard } from "@rollcall/membership/internal";
 import type { ActorSettings, ReceptionistSettings, SingletonSettings } from "./actor-settings.js";
 import type { ToNode } from "./reference.js";
 

@@ -1,5 +1,5 @@
 import type { Clock } from "@rollcall/core";
-import type { TurnScheduler } from "@rollcall/membership";
+import type { TurnScheduler } from "@rollcall/core/internal";
 import { ActorError, begun, isActorError, isUnwritten } from "../actor-error.js";
 import { CallerContext } from "../interception/call-context.js";
 import { type LastPart, READ_MS, type StreamPart } from "./stream-part.js";

@@ -1,4 +1,4 @@
-import { callSafely, disown } from "@rollcall/core";
+import { callSafely, disown } from "@rollcall/core/internal";
 import type { AnyActorRef } from "./reference.js";
 
 /** Defines how objects of a class are sent to other nodes. */

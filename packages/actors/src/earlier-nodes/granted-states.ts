@@ -1,4 +1,4 @@
-import { isLiving, supports } from "@rollcall/membership";
+import { isLiving, supports } from "@rollcall/membership/internal";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { HandoverStates } from "../ownership/handover-states.js";
 import { packSingle } from "../ownership/slot-states.js";

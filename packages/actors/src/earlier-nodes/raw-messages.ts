@@ -1,4 +1,5 @@
-import { lacks, type UniqueNode } from "@rollcall/membership";
+import type { UniqueNode } from "@rollcall/membership";
+import { lacks } from "@rollcall/membership/internal";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { HAS_ROOM } from "../wire/backlog.js";
 

@@ -1,5 +1,6 @@
 import { Alarm } from "@rollcall/core";
-import { isLiving, supports, type UniqueNode, Waits } from "@rollcall/membership";
+import type { UniqueNode } from "@rollcall/membership";
+import { isLiving, supports, Waits } from "@rollcall/membership/internal";
 import { integer, list } from "../definition/wire-types.js";
 import type { EarlierProtocol } from "../earlier-nodes/raw-messages.js";
 import { EarlierNodes } from "../earlier-nodes/raw-messages.js";

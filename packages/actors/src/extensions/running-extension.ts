@@ -1,5 +1,7 @@
-import { type Clock, callSafely, describeThrown, detached, disown, type Random } from "@rollcall/core";
-import { type Logger, limitWait, type UniqueNode } from "@rollcall/membership";
+import { type Clock, describeThrown, detached, type Random } from "@rollcall/core";
+import { callSafely, disown } from "@rollcall/core/internal";
+import type { Logger, UniqueNode } from "@rollcall/membership";
+import { limitWait } from "@rollcall/membership/internal";
 import { ActorError, Refusal } from "../actor-error.js";
 import { integer } from "../definition/wire-types.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";

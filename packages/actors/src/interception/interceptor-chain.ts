@@ -1,5 +1,7 @@
-import { type Clock, disown } from "@rollcall/core";
-import { type Logger, limitWait } from "@rollcall/membership";
+import type { Clock } from "@rollcall/core";
+import { disown } from "@rollcall/core/internal";
+import type { Logger } from "@rollcall/membership";
+import { limitWait } from "@rollcall/membership/internal";
 import { ActorError, type ActorErrorCode } from "../actor-error.js";
 import type { ActorCall } from "./call-channels.js";
 

@@ -1,5 +1,5 @@
-import { callSafely } from "@rollcall/core";
-import type { TurnScheduler, Work } from "@rollcall/membership";
+import type { TurnScheduler, Work } from "@rollcall/core/internal";
+import { callSafely } from "@rollcall/core/internal";
 import { Refusal } from "../actor-error.js";
 import type { CallEnd, CellStorage, Delivery, TerminationListener } from "../calls/delivery.js";
 import type { AnyActor } from "../definition/distributed-actor.js";

@@ -1,5 +1,7 @@
-import { callSafely, describeThrown, disown } from "@rollcall/core";
-import { type ClusterChange, isLiving, type UniqueNode } from "@rollcall/membership";
+import { describeThrown } from "@rollcall/core";
+import { callSafely, disown } from "@rollcall/core/internal";
+import type { ClusterChange, UniqueNode } from "@rollcall/membership";
+import { isLiving } from "@rollcall/membership/internal";
 import type { DeadLetters } from "../calls/dead-letters.js";
 import type { Delivery } from "../calls/delivery.js";
 import type { Peers } from "../calls/peers.js";

@@ -1,5 +1,6 @@
 import { type Clock, detached, wallTime } from "@rollcall/core";
-import type { TurnScheduler, UniqueNode } from "@rollcall/membership";
+import type { TurnScheduler } from "@rollcall/core/internal";
+import type { UniqueNode } from "@rollcall/membership";
 import { ActorError, isStoreRefusal, Refusal } from "../actor-error.js";
 import { shutDown, unknownActor } from "../calls/call-errors.js";
 import type { CalledActors, Delivery, TerminationListener } from "../calls/delivery.js";

@@ -1,4 +1,4 @@
-import { Queue } from "@rollcall/membership";
+import { Queue } from "@rollcall/core/internal";
 import type { Delivery } from "../calls/delivery.js";
 
 /** The calls that wait for one actor, in order. */

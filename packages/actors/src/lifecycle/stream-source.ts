@@ -1,5 +1,6 @@
 import { Alarm, sleep } from "@rollcall/core";
-import { isLiving, type UniqueNode } from "@rollcall/membership";
+import type { UniqueNode } from "@rollcall/membership";
+import { isLiving } from "@rollcall/membership/internal";
 import { Refusal } from "../actor-error.js";
 import { unknownActor } from "../calls/call-errors.js";
 import { DistributedActor } from "../definition/distributed-actor.js";

@@ -1,4 +1,4 @@
-import { combine, digestKey, EMPTY_DIGEST, hashText } from "@rollcall/membership";
+import { combine, digestKey, EMPTY_DIGEST, hashText } from "@rollcall/membership/internal";
 
 /** Messages between nodes about one slot. `generation` is the highest generation that the sender knows. */
 export type OwnershipMessage = ClaimMessage | GrantMessage;

@@ -1,4 +1,4 @@
-import type { OwnerGuard } from "@rollcall/membership";
+import type { OwnerGuard } from "@rollcall/membership/internal";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 
 /** For a system of an earlier release. */

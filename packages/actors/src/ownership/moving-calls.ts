@@ -1,4 +1,4 @@
-import { limitWait, type OwnerGuard } from "@rollcall/membership";
+import { limitWait, type OwnerGuard } from "@rollcall/membership/internal";
 import { ActorError, type ActorErrorCode, isActorError, isUnwritten, notBegun } from "../actor-error.js";
 import { type ActorId, type CallOptions, intercept, type Target } from "../definition/reference.js";
 import type { ActorCall } from "../interception/call-channels.js";

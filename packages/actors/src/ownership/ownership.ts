@@ -1,4 +1,4 @@
-import { isLiving, type OwnerGuard } from "@rollcall/membership";
+import { isLiving, type OwnerGuard } from "@rollcall/membership/internal";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { type ClaimMessage, type OwnershipMessage, viewOf } from "./claim.js";
 import { guardOf } from "./guard.js";

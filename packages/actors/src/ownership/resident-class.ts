@@ -1,4 +1,4 @@
-import type { TurnScheduler } from "@rollcall/membership";
+import type { TurnScheduler } from "@rollcall/core/internal";
 import type { ActorClass } from "../definition/actor-class.js";
 import type { Resident, ResidentHooks } from "./resident.js";
 

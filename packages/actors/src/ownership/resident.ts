@@ -1,4 +1,4 @@
-import type { OwnerGuard } from "@rollcall/membership";
+import type { OwnerGuard } from "@rollcall/membership/internal";
 import { isStoreRefusal, Refusal } from "../actor-error.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";

@@ -1,5 +1,5 @@
 import { Alarm } from "@rollcall/core";
-import { isLiving, type OwnerGuard } from "@rollcall/membership";
+import { isLiving, type OwnerGuard } from "@rollcall/membership/internal";
 import type { ActorClass } from "../definition/actor-class.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";

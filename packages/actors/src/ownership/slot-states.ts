@@ -1,5 +1,5 @@
 import { describeThrown } from "@rollcall/core";
-import { lacks } from "@rollcall/membership";
+import { lacks } from "@rollcall/membership/internal";
 import { Refusal } from "../actor-error.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { type PackedAlarms, SlotAlarms } from "./slot-alarms.js";

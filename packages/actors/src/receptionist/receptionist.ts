@@ -1,5 +1,6 @@
 import { Alarm, detached } from "@rollcall/core";
-import { isLiving, type Member, Waits } from "@rollcall/membership";
+import type { Member } from "@rollcall/membership";
+import { isLiving, Waits } from "@rollcall/membership/internal";
 import { ActorError } from "../actor-error.js";
 import type { ActorRef, AnyActor } from "../definition/distributed-actor.js";
 import { ActorId, refShape, shapeOf, targetOf } from "../definition/reference.js";

@@ -1,4 +1,4 @@
-import { combine, type Digest, EMPTY_DIGEST, hashText } from "@rollcall/membership";
+import { combine, type Digest, EMPTY_DIGEST, hashText } from "@rollcall/membership/internal";
 
 /** A registered actor, as an entry in the log of its node. */
 export interface Registration {

@@ -1,4 +1,4 @@
-import type { Digest } from "@rollcall/membership";
+import type { Digest } from "@rollcall/membership/internal";
 import { isActorName, isShapeKey } from "../definition/reference.js";
 import { integer, list, text } from "../definition/wire-types.js";
 import type { LogPart, Progress, Registration, Removal } from "./registration-log.js";

@@ -1,5 +1,5 @@
 import type { Random } from "@rollcall/core";
-import { PeerCycle, sameDigest, Trickle } from "@rollcall/membership";
+import { PeerCycle, sameDigest, Trickle } from "@rollcall/membership/internal";
 import type { ReceptionistSettings } from "../definition/actor-settings.js";
 import { Directory, isBehind, type LogChange, NOTHING, type PartLimits, type Progress } from "./registration-log.js";
 import type { KnownLog, KnownPart, ReplicationMessage } from "./replication-message.js";

@@ -1,4 +1,5 @@
-import { callSafely, detached } from "@rollcall/core";
+import { detached } from "@rollcall/core";
+import { callSafely } from "@rollcall/core/internal";
 import type { UniqueNode } from "@rollcall/membership";
 import { ActorError } from "../actor-error.js";
 import { shutDown } from "../calls/call-errors.js";

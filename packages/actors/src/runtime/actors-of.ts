@@ -1,5 +1,5 @@
 import { describeValue } from "@rollcall/core";
-import { TurnScheduler } from "@rollcall/membership";
+import { TurnScheduler } from "@rollcall/core/internal";
 import { ActorError } from "../actor-error.js";
 import type { DeadLetter } from "../calls/dead-letters.js";
 import { type ActorRuntimeContext, RUNTIME, RUNTIME_VERSION } from "../definition/actor-runtime-context.js";

@@ -1,4 +1,5 @@
-import { describeThrown, disown } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core";
+import { disown } from "@rollcall/core/internal";
 import { compareNodes, type UniqueNode } from "@rollcall/membership";
 import type { ActorClass } from "../definition/actor-class.js";
 import { methodTable } from "../definition/distributed-methods.js";

@@ -1,6 +1,7 @@
 import { checkOptionNames, checkValues } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
-import { compareNodes, supports } from "@rollcall/membership";
+import { compareNodes } from "@rollcall/membership";
+import { supports } from "@rollcall/membership/internal";
 import { ActorError } from "../actor-error.js";
 import type { ActorClass } from "../definition/actor-class.js";
 import { methodTable } from "../definition/distributed-methods.js";

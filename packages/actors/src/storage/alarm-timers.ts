@@ -1,5 +1,6 @@
 import { type Clock, type Timer, wallTime } from "@rollcall/core";
-import { Queue } from "@rollcall/membership";
+import { Queue } from "@rollcall/core/internal";
+import { afterFailedWaking } from "./alarm-backoff.js";
 
 /** Alarms that are due within this time have timers. Later ones stay in the store. In milliseconds. */
 export const HORIZON_MS = 10_000;
@@ -8,9 +9,6 @@ const OVERDUE_MS = 5_000;
 /** Maximum number of actors that are woken at the same time, and how long a slow one counts, in milliseconds. */
 const AT_ONCE = 2_000;
 const COUNTS_FOR_MS = 1_000;
-/** The first pause after an actor could not be woken, in milliseconds. */
-const FIRST_RETRY_MS = 250;
-
 /** When an actor has to be woken, in milliseconds since 1970. */
 export interface Waking {
   /** The time of its alarm. */
@@ -145,7 +143,7 @@ export class AlarmTimers {
       this.#remove(entry);
       if ("next" in woken) this.set(name, woken.next);
       else {
-        const nextAt = wallTime(this.#context.clock) + Math.min(FIRST_RETRY_MS * 2 ** failures, woken.retryWithinMs);
+        const nextAt = wallTime(this.#context.clock) + afterFailedWaking(failures, woken.retryWithinMs);
         this.#add(name, { at, nextAt }, failures + 1, false);
       }
       this.#proceed();

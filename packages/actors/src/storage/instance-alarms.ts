@@ -2,6 +2,7 @@ import { types } from "node:util";
 import { type Clock, describeValue, wallTime } from "@rollcall/core";
 import { ActorError } from "../actor-error.js";
 import { type OutputScope, outputScope } from "../interception/output-scope.js";
+import { afterFailedHandler } from "./alarm-backoff.js";
 import { type SetAlarm, setAlarm } from "./contents.js";
 import type { OutputGate } from "./output-gate.js";
 
@@ -10,9 +11,6 @@ const MAX_NAME = 256;
 const EARLY_TIME = 1e11;
 /** The latest time that a `Date` can have. */
 const LAST_TIME = 8.64e15;
-/** Pauses before an `onAlarm` that has thrown is called again, in milliseconds. */
-const FIRST_RETRY_MS = 1_000;
-export const LAST_RETRY_MS = 60_000;
 
 export interface AlarmHook {
   onAlarm?(name: string): unknown;
@@ -108,7 +106,7 @@ export class InstanceAlarms {
       if (this.#gate.failure !== undefined) throw error;
       // Before a stream or another call can see the writes, which would commit them.
       this.#gate.undo?.();
-      alarm.nextAt = wallTime(this.#clock) + Math.min(FIRST_RETRY_MS * 2 ** alarm.failures++, LAST_RETRY_MS);
+      alarm.nextAt = wallTime(this.#clock) + afterFailedHandler(alarm.failures++);
       onFailure(name, error);
       throw error;
     } finally {

@@ -1,4 +1,4 @@
-import { disown } from "@rollcall/core";
+import { disown } from "@rollcall/core/internal";
 import type { RecordId, RecordWrite, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
 import type { CallEnd } from "../calls/delivery.js";

@@ -1,6 +1,6 @@
 import { Alarm, detached } from "@rollcall/core";
 import type { StoredRecord } from "@rollcall/core/store";
-import { isLiving } from "@rollcall/membership";
+import { isLiving } from "@rollcall/membership/internal";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { Records, TenureRecord } from "./tenure-records.js";
 import { Term } from "./term.js";

@@ -1,5 +1,6 @@
 import { Alarm } from "@rollcall/core";
-import { type ClusterChange, isLiving } from "@rollcall/membership";
+import type { ClusterChange } from "@rollcall/membership";
+import { isLiving } from "@rollcall/membership/internal";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { Tenant } from "./slot-hold.js";
 import { RIVAL_MS, type Tenancy } from "./tenancy.js";

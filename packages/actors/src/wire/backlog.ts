@@ -1,4 +1,4 @@
-import { Queue } from "@rollcall/membership";
+import { Queue } from "@rollcall/core/internal";
 import { ActorError } from "../actor-error.js";
 import type { Packed } from "../values/value-codec.js";
 

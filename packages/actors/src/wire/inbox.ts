@@ -1,4 +1,5 @@
-import { Queue, receivedFrames, type TurnScheduler, type Work } from "@rollcall/membership";
+import { Queue, type TurnScheduler, type Work } from "@rollcall/core/internal";
+import { receivedFrames } from "@rollcall/membership/internal";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import { Incoming, type IncomingContext, type RecordHandler } from "./incoming.js";
 import type { Outbox } from "./outbox.js";

@@ -1,4 +1,6 @@
-import { lacks, Queue, supports, type UniqueNode } from "@rollcall/membership";
+import { Queue } from "@rollcall/core/internal";
+import type { UniqueNode } from "@rollcall/membership";
+import { lacks, supports } from "@rollcall/membership/internal";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import { writtenFrames } from "../values/bytes.js";
 import { blankCalls } from "./blank-calls.js";

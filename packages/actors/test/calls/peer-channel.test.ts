@@ -1,8 +1,8 @@
+import { TurnScheduler } from "@rollcall/core/internal";
 import { VirtualClock } from "@rollcall/testkit";
 import { expect, it } from "vitest";
-import { defaultSettings } from "../../../cluster/src/settings.js";
+import { defaultSettings } from "../../../cluster/src/setting-rules.js";
 import type { UniqueNode } from "../../../membership/src/members/node.js";
-import { TurnScheduler } from "../../../membership/src/turn-scheduler.js";
 import { node } from "../../../membership/test/support/nodes.js";
 import type { TerminationListener } from "../../src/calls/delivery.js";
 import { PeerChannel, type PeerChannelContext } from "../../src/calls/peer-channel.js";

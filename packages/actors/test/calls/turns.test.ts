@@ -2,7 +2,7 @@ import { CLUSTER_TOKENS, type ClusterSystem } from "@rollcall/cluster";
 import { entities } from "@rollcall/entities";
 import { topic } from "@rollcall/topics";
 import { describe, expect, it } from "vitest";
-import { BusyClock } from "../../../membership/test/support/busy-clock.js";
+import { BusyClock } from "../../../core/test/support/busy-clock.js";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
 import { type ActorRef, DistributedActor, deadLetters, withOptions } from "../../src/index.js";
 

@@ -1,4 +1,5 @@
-import { columns, indent } from "../terminal/text.js";
+import { indent } from "@rollcall/core/internal";
+import { columns } from "../terminal/text.js";
 import { withHelp } from "./arguments.js";
 import type { Command, OptionSpec } from "./command.js";
 

@@ -1,8 +1,11 @@
+import type { DemoHost } from "@rollcall/demo/internal";
+import { runDemo, runRooms } from "@rollcall/demo/internal";
 import { quoted } from "../command-line/arguments.js";
 import { type Command, UsageError } from "../command-line/command.js";
+import { formatExplanation } from "../explain/format-explanation.js";
+import { Interruption } from "../terminal/interruption.js";
+import { paletteFor } from "../terminal/terminal.js";
 import { DEMO_OPTIONS, readDemoOptions, readRoomsOptions } from "./demo-options.js";
-import { runDemo } from "./run-demo.js";
-import { runRooms } from "./run-rooms.js";
 
 export const demoCommand: Command = {
   name: "demo",
@@ -19,10 +22,14 @@ processes are restarted and killed in turn until Ctrl-C, and their rooms move. S
   argument: "rooms",
   isArgumentOptional: true,
   options: DEMO_OPTIONS,
-  run: (values, terminal) => {
-    if (values.rooms === undefined) return runDemo(readDemoOptions(values), terminal);
+  async run(values, { env, stderr, stdout }) {
+    using interruption = new Interruption();
+    const palette = paletteFor(stdout, env);
+    const explain: DemoHost["explain"] = (explanation, nameOf) => formatExplanation(explanation, { palette, nameOf });
+    const host = { stdout, stderr, palette, explain, interruption };
+    if (values.rooms === undefined) return await runDemo(readDemoOptions(values), host);
     if (values.rooms !== "rooms")
       throw new UsageError(`the only further demo is "rooms", not ${quoted(String(values.rooms))}`);
-    return runRooms(readRoomsOptions(values), terminal);
+    return await runRooms(readRoomsOptions(values), host);
   },
 };

@@ -1,32 +1,16 @@
+import type { DemoOptions, DiscoveryName, RoomsOptions } from "@rollcall/demo/internal";
+import {
+  isAddress,
+  isRegistryName,
+  LATECOMERS,
+  MAX_NODES,
+  REGISTRY_NAMES,
+  registryKind,
+} from "@rollcall/demo/internal";
 import { quoted } from "../command-line/arguments.js";
 import { type OptionSpecs, type OptionValues, UsageError } from "../command-line/command.js";
-import { isAddress } from "./registry/address-form.js";
-import { isRegistryName, REGISTRY_NAMES, type RegistryName, registryKind } from "./registry/registries.js";
-import { MAX_NODES } from "./scenario/demo-processes.js";
-import { LATECOMERS } from "./scenario/scenario.js";
-
-export type DiscoveryName = "mdns" | "file" | RegistryName;
 
 const DISCOVERY_NAMES: readonly DiscoveryName[] = ["mdns", "file", ...REGISTRY_NAMES];
-
-export interface DemoOptions {
-  readonly nodes: number;
-  /** Default: mDNS, or a file if multicast does not work. */
-  readonly discovery: DiscoveryName | undefined;
-  /** The address of a running registry. Default: the demo starts one. */
-  readonly url: string | undefined;
-  readonly keep: boolean;
-  readonly json: boolean;
-  readonly stepTimeoutMs: number;
-}
-
-/** Options of `rollcall demo rooms`. */
-export interface RoomsOptions {
-  readonly json: boolean;
-  /** The time between a restart and a kill. */
-  readonly pauseMs: number;
-  readonly stepTimeoutMs: number;
-}
 
 const DEFAULT_NODES = 3;
 const DEFAULT_STEP_SECONDS = 10;

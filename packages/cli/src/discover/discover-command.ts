@@ -1,6 +1,7 @@
 import { isDiscoveryError, isPort, parseEndpoint } from "@rollcall/core";
+import { indent } from "@rollcall/core/internal";
 import { type Command, type OptionSpecs, UsageError } from "../command-line/command.js";
-import { columns, indent } from "../terminal/text.js";
+import { columns } from "../terminal/text.js";
 import type { FileSd } from "./file-sd.js";
 import { MECHANISMS } from "./mechanisms.js";
 

@@ -1,6 +1,7 @@
 import { type DiscoveryError, formatEndpoint, type Listing, looksSecret, type ServiceInstance } from "@rollcall/core";
+import { count, indent } from "@rollcall/core/internal";
 import type { Palette } from "../terminal/terminal.js";
-import { columns, count, indent, printable } from "../terminal/text.js";
+import { columns, printable } from "../terminal/text.js";
 
 /** Where a discovery looks, such as `{ server, database, key }`. It has no secrets. */
 export type Source = Readonly<Record<string, string>>;

@@ -1,6 +1,7 @@
 import type { ClusterExplanation } from "@rollcall/cluster";
+import { addressOf, count, enumerate, indent, seconds } from "@rollcall/core/internal";
 import { type Palette, plainPalette } from "../terminal/terminal.js";
-import { addressOf, columns, count, enumerate, indent, seconds } from "../terminal/text.js";
+import { columns } from "../terminal/text.js";
 import { optionalFacts } from "./optional-facts.js";
 import { workFacts } from "./work-facts.js";
 

@@ -1,5 +1,6 @@
 import type { ClusterExplanation } from "@rollcall/cluster";
-import { columns, count, seconds } from "../terminal/text.js";
+import { count, seconds } from "@rollcall/core/internal";
+import { columns } from "../terminal/text.js";
 
 type Fact = [label: string, value: string, list?: string[]];
 type Tls = NonNullable<ClusterExplanation["tls"]>;

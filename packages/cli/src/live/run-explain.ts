@@ -1,10 +1,11 @@
 import type { ClusterExplanation } from "@rollcall/cluster";
+import { addressOf, count, indent } from "@rollcall/core/internal";
 import type { MembersReport, NodesReport } from "@rollcall/management";
 import { type Finding, findAll } from "@rollcall/management/findings";
 import type { OptionValues } from "../command-line/command.js";
 import { formatExplanation } from "../explain/format-explanation.js";
 import type { Palette } from "../terminal/terminal.js";
-import { addressOf, count, indent, wrap } from "../terminal/text.js";
+import { wrap } from "../terminal/text.js";
 import { EXIT_CODES } from "./connection/live-failure.js";
 import type { ManagementClient } from "./connection/management-client.js";
 import type { LiveSession } from "./live-session.js";

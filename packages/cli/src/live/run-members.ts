@@ -1,7 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { count, indent } from "@rollcall/core/internal";
 import type { MembersReport } from "@rollcall/management";
 import { type OptionValues, UsageError } from "../command-line/command.js";
-import { columns, count, indent, systemOf, wrap } from "../terminal/text.js";
+import { columns, systemOf, wrap } from "../terminal/text.js";
 import { EXIT_CODES, LiveFailure } from "./connection/live-failure.js";
 import type { ManagementClient } from "./connection/management-client.js";
 import { readNumber } from "./live-options.js";

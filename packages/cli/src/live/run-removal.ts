@@ -1,9 +1,10 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
+import { count } from "@rollcall/core/internal";
 import type { DownReport, LeaveReport, MemberReport, MembersReport } from "@rollcall/management";
 import { type OptionValues, UsageError } from "../command-line/command.js";
-import { count, printable, systemOf, wrap } from "../terminal/text.js";
+import { printable, systemOf, wrap } from "../terminal/text.js";
 import { EXIT_CODES, LiveFailure } from "./connection/live-failure.js";
 import type { ManagementClient } from "./connection/management-client.js";
 import type { LiveSession } from "./live-session.js";

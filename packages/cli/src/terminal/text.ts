@@ -1,26 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
 
-/** `A`, `A and B`, `A, B and C`. */
-export function enumerate(parts: readonly string[]): string {
-  if (parts.length < 2) return parts.join("");
-  return `${parts.slice(0, -1).join(", ")} and ${parts.at(-1)}`;
-}
-
-/** `1 node`, `3 nodes`, `1,024 processes`. */
-export function count(number: number, noun: string, plural = `${noun}s`): string {
-  return `${number.toLocaleString("en")} ${number === 1 ? noun : plural}`;
-}
-
-/** `0.07 s`, `12.30 s`. */
-export function seconds(ms: number): string {
-  return `${(ms / 1000).toFixed(2)} s`;
-}
-
-/** `4 ms`, `1,005 ms`. */
-export function milliseconds(ms: number): string {
-  return `${Math.round(ms).toLocaleString("en")} ms`;
-}
-
 /** Aligns the cells of all rows. Control characters do not count towards the width. */
 export function columns(rows: readonly (readonly string[])[], gap = "  "): string[] {
   const widths: number[] = [];
@@ -42,11 +21,6 @@ export function wrap(text: string, columns: number): string[] {
     else lines[lines.length - 1] = `${last} ${word}`;
   }
   return lines;
-}
-
-/** Indents each line that is not empty. */
-export function indent(text: string, by: string): string {
-  return text.replaceAll(/^(?=.)/gm, by);
 }
 
 /**
@@ -75,11 +49,6 @@ export function allPrintable<Value>(value: Value): Value {
 
 function width(text: string): number {
   return stripVTControlCharacters(text).length;
-}
-
-/** `host:port` of `orders@host:port#id`. */
-export function addressOf(node: string): string {
-  return node.slice(node.lastIndexOf("@") + 1).replace(/#.*$/, "");
 }
 
 /** `orders` of `orders@host:port#id`. */

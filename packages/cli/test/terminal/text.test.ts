@@ -1,10 +1,16 @@
 import { styleText } from "node:util";
+import { count, enumerate, indent, milliseconds, seconds } from "@rollcall/core/internal";
 import { describe, expect, it } from "vitest";
-import { columns, count, enumerate, indent, milliseconds, seconds } from "../../src/terminal/text.js";
+import { columns } from "../../src/terminal/text.js";
 
 describe("the text functions", () => {
   it("enumerate puts commas and an `and` between the parts", () => {
-    expect([[], ["A"], ["A", "B"], ["A", "B", "C"]].map(enumerate)).toEqual(["", "A", "A and B", "A, B and C"]);
+    expect([[], ["A"], ["A", "B"], ["A", "B", "C"]].map((parts) => enumerate(parts))).toEqual([
+      "",
+      "A",
+      "A and B",
+      "A, B and C",
+    ]);
   });
 
   it("count uses the singular or the plural", () => {

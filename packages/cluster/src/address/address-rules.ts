@@ -1,5 +1,6 @@
 import { BlockList } from "node:net";
-import { isLoopback, type UnansweredAddress } from "@rollcall/membership";
+import type { UnansweredAddress } from "@rollcall/membership";
+import { isLoopback } from "@rollcall/membership/internal";
 import { type HostChoice, readSubnet } from "../host-choice.js";
 import type { LocalAddress } from "./machine.js";
 

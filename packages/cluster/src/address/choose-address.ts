@@ -6,8 +6,9 @@ import {
   type ServiceDiscovery,
   sleep,
 } from "@rollcall/core";
-import { withoutSecrets } from "@rollcall/join/scheduler";
-import { ClusterError, NameResolver } from "@rollcall/membership";
+import { withoutSecrets } from "@rollcall/core/internal";
+import { ClusterError } from "@rollcall/membership";
+import { NameResolver } from "@rollcall/membership/internal";
 import type { HostChoice } from "../host-choice.js";
 import type { ClusterSettings } from "../settings.js";
 import type { ClusterCollaborators } from "../tokens.js";

@@ -1,5 +1,5 @@
 import { type AddressHints, canonicalHost, describeValue, isHost, isPort, type ServiceDiscovery } from "@rollcall/core";
-import type { NameResolver } from "@rollcall/membership";
+import type { NameResolver } from "@rollcall/membership/internal";
 import { type Clue, type Clues, isPrivate, stableFor } from "./address-rules.js";
 import type { LocalAddress, Machine } from "./machine.js";
 

@@ -1,7 +1,8 @@
 import { canonicalHost, formatEndpoint } from "@rollcall/core";
-import { isLoopback } from "@rollcall/membership";
+import { isLoopback } from "@rollcall/membership/internal";
 import { choiceOf } from "../host-choice.js";
-import { type ClusterSettings, HOST_TIMEOUT_MS } from "../settings.js";
+import { HOST_TIMEOUT_MS } from "../setting-rules.js";
+import type { ClusterSettings } from "../settings.js";
 import type { ClusterCollaborators } from "../tokens.js";
 import type { AddressExplanation } from "./address-rules.js";
 import type { AddressWatch } from "./address-watch.js";

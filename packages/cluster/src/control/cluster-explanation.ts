@@ -5,11 +5,10 @@ import type {
   MemberAttributes,
   MemberStatus,
   NodeSituation,
-  OwnerGuardExplanation,
   RefusalExplanation,
-  SettingDifference,
   TlsExplanation,
 } from "@rollcall/membership";
+import type { OwnerGuardExplanation, SettingDifference } from "@rollcall/membership/internal";
 import type { SwimExplanation } from "@rollcall/swim";
 import type { AddressExplanation } from "../address/address-rules.js";
 import type { LeaseExplanation } from "../lease/node-leases.js";

@@ -20,7 +20,8 @@ import type { HeldLease } from "@rollcall/core/lease";
 import type { UniqueNode } from "@rollcall/membership";
 import { readPorts } from "../address/own-address.js";
 import { RunningNode, type Stopping, type Termination } from "../node/running-node.js";
-import { type ClusterSettings, defaultSettings } from "../settings.js";
+import { defaultSettings } from "../setting-rules.js";
+import type { ClusterSettings } from "../settings.js";
 import { validateSettings } from "../validate-settings.js";
 import { ClusterControl } from "./cluster-control.js";
 

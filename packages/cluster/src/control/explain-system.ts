@@ -1,5 +1,5 @@
 import { describeThrown, formatEndpoint } from "@rollcall/core";
-import { withoutSecrets } from "@rollcall/join/scheduler";
+import { withoutSecrets } from "@rollcall/core/internal";
 import type { RunningNode } from "../node/running-node.js";
 import type { ClusterExplanation } from "./cluster-explanation.js";
 

@@ -1,8 +1,9 @@
 import type { FenceFloor, FenceSource } from "@rollcall/actors";
 import { Alarm, type Clock, describeThrown, exponentialBackoff, type Random, sleep } from "@rollcall/core";
+import { withoutSecrets } from "@rollcall/core/internal";
 import type { Lease } from "@rollcall/core/lease";
-import { withoutSecrets } from "@rollcall/join/scheduler";
-import { type ClusterChange, guardedAcquire, guardedRelease, type Logger } from "@rollcall/membership";
+import type { ClusterChange, Logger } from "@rollcall/membership";
+import { guardedAcquire, guardedRelease } from "@rollcall/membership/internal";
 
 /** How many owners can follow each other between two tokens. */
 const RANGE = 2 ** 20;

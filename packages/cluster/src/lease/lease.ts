@@ -1,5 +1,6 @@
 import type { HeldLease } from "@rollcall/core/lease";
-import { ClusterError, requireArgument } from "@rollcall/membership";
+import { ClusterError } from "@rollcall/membership";
+import { requireArgument } from "@rollcall/membership/internal";
 
 export interface LeaseOptions {
   /** Gives up waiting. Does not release a lease that is held. */

@@ -1,6 +1,7 @@
 import { type Clock, exponentialBackoff, type Random } from "@rollcall/core";
 import type { HeldLease, Lease } from "@rollcall/core/lease";
-import { KeptLease, type LeaseState, type Logger, type UniqueNode } from "@rollcall/membership";
+import type { LeaseState, Logger, UniqueNode } from "@rollcall/membership";
+import { KeptLease } from "@rollcall/membership/internal";
 import type { ClusterSettings } from "../settings.js";
 import { Fences } from "./fences.js";
 import { noLease } from "./lease.js";

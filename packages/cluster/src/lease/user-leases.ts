@@ -1,7 +1,8 @@
 import { describeThrown, exponentialBackoff, isDiscoveryError, sleep } from "@rollcall/core";
+import { withoutSecrets } from "@rollcall/core/internal";
 import type { HeldLease } from "@rollcall/core/lease";
-import { withoutSecrets } from "@rollcall/join/scheduler";
-import { ClusterError, guardedAcquire, guardedRelease, requireArgument } from "@rollcall/membership";
+import { ClusterError } from "@rollcall/membership";
+import { guardedAcquire, guardedRelease, requireArgument } from "@rollcall/membership/internal";
 import type { FencesContext } from "./fences.js";
 
 /** Pause after a failed request. */

@@ -1,11 +1,5 @@
-import type {
-  LeadershipChange,
-  Member,
-  Membership,
-  MembershipChange,
-  ReachabilityChange,
-  TurnScheduler,
-} from "@rollcall/membership";
+import type { TurnScheduler } from "@rollcall/core/internal";
+import type { LeadershipChange, Member, Membership, MembershipChange, ReachabilityChange } from "@rollcall/membership";
 
 /** The complete state. The first event of a subscription, and the one after `lagged`. */
 export interface SnapshotEvent {

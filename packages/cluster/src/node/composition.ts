@@ -1,6 +1,7 @@
 import { type ServiceDiscovery, systemClock, systemRandom } from "@rollcall/core";
 import type { JoinCollaborators } from "@rollcall/join";
 import { JoinScheduler } from "@rollcall/join/scheduler";
+import { TcpTransport } from "@rollcall/membership";
 import {
   encodeHandshake,
   guardedLogger,
@@ -8,8 +9,7 @@ import {
   Reminders,
   refuseExposure,
   reject,
-  TcpTransport,
-} from "@rollcall/membership";
+} from "@rollcall/membership/internal";
 import { type AddressOrigin, settleAddress } from "../address/own-address.js";
 import type { ClusterSettings } from "../settings.js";
 import { CLUSTER_TOKENS, type ClusterCollaborators, type Replacements } from "../tokens.js";

@@ -1,14 +1,6 @@
 import { ActorHost } from "@rollcall/actors/host";
-import {
-  Alarm,
-  type Announcer,
-  type Clock,
-  callSafely,
-  canAnnounce,
-  detached,
-  formatEndpoint,
-  type Timer,
-} from "@rollcall/core";
+import { Alarm, type Announcer, type Clock, canAnnounce, detached, formatEndpoint, type Timer } from "@rollcall/core";
+import { callSafely, TurnScheduler } from "@rollcall/core/internal";
 import type { HeldLease } from "@rollcall/core/lease";
 import type { JoinScheduler } from "@rollcall/join/scheduler";
 import {
@@ -16,19 +8,15 @@ import {
   type ClusterChange,
   ClusterShell,
   type Connection,
-  isLoopback,
   type Listener,
   type Logger,
-  loadSecretAuthentication,
   noAuthentication,
-  nodeSituation,
   PORT_FRAME,
-  readSecrets,
   type Secret,
   type Transport,
-  TurnScheduler,
   UniqueNode,
 } from "@rollcall/membership";
+import { isLoopback, loadSecretAuthentication, nodeSituation, readSecrets } from "@rollcall/membership/internal";
 import type { AddressWatch } from "../address/address-watch.js";
 import { type AddressOrigin, watchAddress } from "../address/own-address.js";
 import { SelfAnnouncement } from "../address/self-announcement.js";

@@ -1,10 +1,10 @@
 import type { Clock } from "@rollcall/core";
+import { TurnScheduler } from "@rollcall/core/internal";
 import { VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
+import { BusyClock } from "../../../core/test/support/busy-clock.js";
 import type { MembershipChange } from "../../../membership/src/members/member.js";
 import { Membership } from "../../../membership/src/members/membership.js";
-import { TurnScheduler } from "../../../membership/src/turn-scheduler.js";
-import { BusyClock } from "../../../membership/test/support/busy-clock.js";
 import { inShort, member } from "../../../membership/test/support/nodes.js";
 import { type ClusterEvent, ClusterEvents } from "../../src/node/cluster-events.js";
 

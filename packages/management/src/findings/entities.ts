@@ -1,20 +1,10 @@
+import type { EntityTypeExplanation } from "@rollcall/cluster/internal";
+import { addressOf, count } from "@rollcall/core/internal";
 import type { NodeReport } from "../reports.js";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { isUnsettled } from "./history.js";
-import { addressOf, count, enumerate } from "./text.js";
-
-/** What a node reports on one type of entities, as far as it is used here. The package may not be in use. */
-interface ReportedType {
-  readonly waitingCalls?: number;
-  readonly problem?: string;
-  /** Absent if the node only calls them. */
-  readonly host?: {
-    readonly live?: number;
-    readonly waitingCalls?: number;
-    readonly waitingFor?: readonly string[];
-    readonly problems?: readonly string[];
-  };
-}
+import { extensionsOf } from "./reported.js";
+import { enumerate } from "./text.js";
 
 /** The entities of one type, as all members report them. */
 export interface EntitySummary {
@@ -45,9 +35,8 @@ export function findEntities({ reports }: ClusterReport): EntitySummary[] {
 }
 
 /** What one node reports, by type. */
-export function entitiesOf({ explanation }: NodeReport): (ReportedType & { readonly type: string })[] {
-  const types = (explanation?.actors?.extensions?.entities ?? {}) as Readonly<Record<string, ReportedType>>;
-  return Object.entries(types).map(([type, reported]) => ({ ...reported, type }));
+export function entitiesOf({ explanation }: NodeReport): (EntityTypeExplanation & { readonly type: string })[] {
+  return Object.entries(extensionsOf(explanation).entities ?? {}).map(([type, reported]) => ({ ...reported, type }));
 }
 
 export function entityFindings(clusterReport: ClusterReport): Finding[] {

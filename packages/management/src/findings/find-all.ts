@@ -1,3 +1,4 @@
+import { addressOf } from "@rollcall/core/internal";
 import { type ClusterReport, type Finding, SEVERITIES } from "./cluster-report.js";
 import { entityFindings } from "./entities.js";
 import { jobFindings } from "./jobs.js";
@@ -9,7 +10,7 @@ import { reachabilityFindings } from "./reachability-findings.js";
 import { sideFindings } from "./sides.js";
 import { singletonFindings } from "./singletons.js";
 import { storageFindings } from "./storage.js";
-import { addressOf, enumerate } from "./text.js";
+import { enumerate } from "./text.js";
 import { topicFindings } from "./topics.js";
 
 /** Everything that needs attention. The first one is the answer to "what is wrong". */

@@ -5,5 +5,11 @@
  * @packageDocumentation
  */
 
-export type { ClusterReport, ClusterReport as Picture, Finding, Severity } from "./cluster-report.js";
+export type {
+  ClusterReport,
+  /** @deprecated Use `ClusterReport`. */
+  ClusterReport as Picture,
+  Finding,
+  Severity,
+} from "./cluster-report.js";
 export { findAll } from "./find-all.js";

@@ -1,40 +1,14 @@
-import type { ClusterExplanation } from "@rollcall/cluster";
+import type { ScheduleExplanation } from "@rollcall/cluster/internal";
+import { addressOf, count, excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
-import { excerpt, firstFindings, MAX_MESSAGE } from "./excerpts.js";
-import { addressOf, clockTime, count, duration } from "./text.js";
-
-/** What a node reports on a scheduled job, as far as it is used here. Nodes of older releases report no results. */
-export interface ReportedJob {
-  readonly name: string;
-  readonly expression: string;
-  readonly lastRun?: string | undefined;
-  readonly nextRun?: string | undefined;
-  readonly lastResult?: {
-    readonly outcome: string;
-    readonly endedAt: string;
-    readonly failures: number;
-    readonly error?: string;
-  };
-  readonly totals?: Readonly<Record<string, number>>;
-  readonly here?: {
-    readonly skipped: number;
-    readonly runningMs?: number;
-    readonly isOverdue?: boolean;
-    readonly missedSince?: string;
-    readonly storeProblem?: string;
-  };
-}
+import { firstFindings } from "./excerpts.js";
+import { jobsOf } from "./reported.js";
+import { clockTime, duration } from "./text.js";
 
 /** A job as all members report it. */
-export interface JobSummary extends ReportedJob {
+export interface JobSummary extends ScheduleExplanation {
   /** Address of the node that has the job. */
   readonly runsOn: string | undefined;
-}
-
-/** What one node reports. Jobs with trouble come first. */
-export function jobsOf(explanation: ClusterExplanation | undefined): readonly ReportedJob[] {
-  const jobs = explanation?.actors?.extensions?.schedule;
-  return Array.isArray(jobs) ? jobs : [];
 }
 
 /** Jobs with trouble first, then by name. */

@@ -1,9 +1,10 @@
+import { addressOf } from "@rollcall/core/internal";
 import type { MemberReport, NodeReport } from "../reports.js";
 import { JOIN_ADVICE } from "./advice.js";
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
 import { causeOf, changesOf } from "./history.js";
 import { findRefused } from "./outsiders.js";
-import { addressOf, enumerate } from "./text.js";
+import { enumerate } from "./text.js";
 
 /** A node that starts needs no attention before this time has passed. */
 const START_MS = 30_000;

@@ -1,7 +1,8 @@
 import type { LeaseExplanation } from "@rollcall/cluster";
+import { addressOf, excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
-import { excerpt, firstFindings, MAX_MESSAGE } from "./excerpts.js";
-import { addressOf, duration, enumerate } from "./text.js";
+import { firstFindings } from "./excerpts.js";
+import { duration, enumerate } from "./text.js";
 
 /** How long a lost lease is a finding, in milliseconds. */
 const RECENT_MS = 10 * 60_000;

@@ -1,6 +1,7 @@
+import { addressOf, grouped } from "@rollcall/core/internal";
 import { summariseCalls } from "./calls.js";
 import type { ClusterReport, Finding } from "./cluster-report.js";
-import { addressOf, enumerate, grouped, latency, percent } from "./text.js";
+import { enumerate, latency, percent } from "./text.js";
 
 /** A node whose timers are later than this may be taken for dead. */
 const SLOW_MS = 250;

@@ -1,7 +1,8 @@
+import { addressOf } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { type Cause, causeOf, historyOf, type PastChange } from "./history.js";
 import { findRefused } from "./outsiders.js";
-import { addressOf, clockTime, enumerate } from "./text.js";
+import { clockTime, enumerate } from "./text.js";
 
 /** How long a lost member is a warning, and then a notice, in milliseconds. */
 const RECENT_MS = 3_600_000;

@@ -1,7 +1,7 @@
+import { addressOf } from "@rollcall/core/internal";
 import { NO_ANSWER_ADVICE, REFUSAL_ADVICE } from "./advice.js";
 import type { ClusterReport } from "./cluster-report.js";
 import { causeOf, changesOf, historyOf } from "./history.js";
-import { addressOf } from "./text.js";
 
 /** How long a refused node counts as one that still tries, in milliseconds. Nodes try again at least every 30 s. */
 const RECENT_MS = 45_000;

@@ -1,7 +1,8 @@
+import { addressOf } from "@rollcall/core/internal";
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
 import { causeOf } from "./history.js";
 import { type ReachabilityMatrix, reachabilityMatrix } from "./reachability.js";
-import { addressOf, enumerate, idOf, withShortTimes } from "./text.js";
+import { enumerate, idOf, withShortTimes } from "./text.js";
 
 /** Members that others cannot reach, from the most to the least serious. */
 export function reachabilityFindings(clusterReport: ClusterReport): Finding[] {

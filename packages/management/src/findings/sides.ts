@@ -1,6 +1,6 @@
+import { addressOf, excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
-import { excerpt, MAX_MESSAGE } from "./excerpts.js";
-import { addressOf, enumerate } from "./text.js";
+import { enumerate } from "./text.js";
 
 /** Nodes that have suspended what they own, and settings that make the sides of a partition decide differently. */
 export function sideFindings(clusterReport: ClusterReport): Finding[] {

@@ -1,6 +1,7 @@
+import { addressOf, count } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { isUnsettled } from "./history.js";
-import { addressOf, count, enumerate } from "./text.js";
+import { enumerate } from "./text.js";
 
 /** A singleton as all members report it. */
 export interface SingletonSummary {

@@ -1,7 +1,8 @@
 import type { AlarmsExplanation, StoreExplanation } from "@rollcall/cluster/actors";
+import { addressOf, count, excerpt, grouped, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
-import { excerpt, firstFindings, MAX_MESSAGE } from "./excerpts.js";
-import { addressOf, count, duration, enumerate } from "./text.js";
+import { firstFindings } from "./excerpts.js";
+import { duration, enumerate } from "./text.js";
 
 /** The sums of all members for one store. */
 export interface StoreSummary extends StoreExplanation {
@@ -17,31 +18,36 @@ export interface AlarmsSummary extends AlarmsExplanation {
 
 /** Adds up the entries of one store: those of several nodes, or of several objects with the same name. */
 export function sumStores(name: string, entries: readonly StoreExplanation[]): StoreExplanation {
-  const sum = (of: (entry: StoreExplanation) => number) => entries.reduce((total, entry) => total + of(entry), 0);
-  return {
-    name,
-    loads: sum(({ loads }) => loads),
-    commits: sum(({ commits }) => commits),
-    writes: sum(({ writes }) => writes),
-    bytes: sum(({ bytes }) => bytes),
-    commitMs: sum(({ commitMs }) => commitMs),
-    failures: sum(({ failures }) => failures),
-    refusals: {
-      fenced: sum(({ refusals }) => refusals.fenced),
-      tooLarge: sum(({ refusals }) => refusals.tooLarge),
-      congested: sum(({ refusals }) => refusals.congested),
-      unreadable: sum(({ refusals }) => refusals.unreadable),
-    },
-    waiting: sum(({ waiting }) => waiting),
-    problem: entries.find(({ problem }) => problem !== undefined)?.problem,
-  };
+  const refusals = sums(entries.map(({ refusals }) => refusals));
+  return { ...sums(entries), name, refusals, problem: entries.find(({ problem }) => problem !== undefined)?.problem };
 }
 
 /** Adds up the entries of one type. An entity and a singleton can have the same name. */
 export function sumAlarms(type: string, entries: readonly AlarmsExplanation[]): AlarmsExplanation {
-  const sum = (field: "fired" | "failed" | "overdue") => entries.reduce((total, entry) => total + entry[field], 0);
-  const overdueMs = Math.max(...entries.map((entry) => entry.overdueMs));
-  return { type, fired: sum("fired"), failed: sum("failed"), overdue: sum("overdue"), overdueMs };
+  return { ...sums(entries), type, overdueMs: Math.max(...entries.map((entry) => entry.overdueMs)) };
+}
+
+type Numbers<Entry> = { [Name in keyof Entry as Entry[Name] extends number ? Name : never]: number };
+
+/** The sum of each field that is a number. There has to be an entry. */
+function sums<Entry extends object>(entries: readonly Entry[]): Numbers<Entry> {
+  const totals: Record<string, number> = {};
+  for (const [name, value] of entries.flatMap((entry) => Object.entries(entry))) {
+    if (typeof value === "number") totals[name] = (totals[name] ?? 0) + value;
+  }
+  return totals as Numbers<Entry>;
+}
+
+/** The number of refusals by reason, whose words are joined by the separator. */
+export function refusalsOf({ refusals }: StoreExplanation, separator: string): [reason: string, number][] {
+  const words = (name: string) => name.replace(/[A-Z]/g, (letter) => separator + letter.toLowerCase());
+  return Object.entries(refusals).map(([name, number]) => [words(name), number]);
+}
+
+/** `2 fenced, 1 too large`. Empty without refusals. */
+export function refusalsText(store: StoreExplanation): string {
+  const some = refusalsOf(store, " ").filter(([, number]) => number > 0);
+  return some.map(([reason, number]) => `${grouped(number)} ${reason}`).join(", ");
 }
 
 /** Stores that fail first, then by name. */

@@ -1,29 +1,13 @@
-/** `host:port` of `system@host:port#id`. Other texts stay as they are. */
-export function addressOf(node: string): string {
-  return node.slice(node.lastIndexOf("@") + 1).replace(/#.*$/, "");
+import { enumerate as enumerateAll, grouped } from "@rollcall/core/internal";
+
+/** `a, b and 3 more`. */
+export function enumerate(items: readonly string[], atMost = 3): string {
+  return enumerateAll(items, atMost);
 }
 
 /** The incarnation in `system@host:port#id`. */
 export function idOf(node: string): string {
   return node.slice(node.lastIndexOf("#") + 1);
-}
-
-/** `1 member`, `2 members`, `1,200 calls`. */
-export function count(number: number, one: string, many = `${one}s`): string {
-  return `${grouped(number)} ${number === 1 ? one : many}`;
-}
-
-/** With separators for thousands. */
-export function grouped(number: number): string {
-  return number.toLocaleString("en");
-}
-
-/** `a`, `a and b`, `a, b and 3 more`. */
-export function enumerate(items: readonly string[], atMost = 3): string {
-  const isLong = items.length > atMost;
-  const shown = isLong ? items.slice(0, atMost - 1) : items.slice(0, -1);
-  const last = isLong ? `${items.length - shown.length} more` : items.at(-1);
-  return shown.length === 0 ? (last ?? "") : `${shown.join(", ")} and ${last}`;
 }
 
 const UNITS = [

@@ -1,27 +1,10 @@
-import type { ClusterExplanation } from "@rollcall/cluster";
+import { addressOf, count, excerpt } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
-import { excerpt } from "./excerpts.js";
-import { addressOf, count, duration, enumerate } from "./text.js";
+import { topicsOf } from "./reported.js";
+import { duration, enumerate } from "./text.js";
 
 /** How long dropped messages are a finding, in milliseconds. */
 const RECENT_MS = 5 * 60_000;
-
-interface Drops {
-  readonly topic: string;
-  readonly reason: string;
-  readonly messages: number;
-  readonly agoMs: number;
-}
-
-/** What a node reports on topics, as far as it is used here. Nodes of older releases report no totals. */
-interface ReportedTopics {
-  readonly topics?: Readonly<Record<string, { subscribersHere?: number; received?: number; waiting?: number }>>;
-  readonly subscribers?: number;
-  readonly waiting?: number;
-  /** By reason. */
-  readonly dropped?: Readonly<Record<string, number>>;
-  readonly recentDrops?: readonly Drops[];
-}
 
 /** A topic as all members report it. */
 export interface TopicSummary {
@@ -47,11 +30,6 @@ const REASONS: Readonly<Record<string, readonly [why: string, todo: string]>> = 
     "Check that publishers and subscribers have the same schema and the same registered classes.",
   ],
 };
-
-/** What one node reports. Empty if it does not use the package. */
-export function topicsOf(explanation: ClusterExplanation | undefined): ReportedTopics {
-  return explanation?.actors?.extensions?.topics ?? {};
-}
 
 function dropsOf({ reports }: ClusterReport) {
   return reports.flatMap(({ node, explanation }) =>

@@ -1,6 +1,6 @@
 import { type ClusterSystem, NODE_SITUATIONS } from "@rollcall/cluster";
-import { callSafely, describeThrown } from "@rollcall/core";
-import { withoutSecrets } from "@rollcall/join/scheduler";
+import { describeThrown } from "@rollcall/core";
+import { callSafely, withoutSecrets } from "@rollcall/core/internal";
 import type { CheckReport, LiveReport, ReadyReport } from "../reports.js";
 
 /** A condition of the application. It fails if the result is `false`, or the function throws. */

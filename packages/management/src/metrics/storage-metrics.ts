@@ -1,6 +1,6 @@
 import type { AlarmsExplanation, StoreExplanation } from "@rollcall/cluster/actors";
-import { excerpt } from "../findings/excerpts.js";
-import { sumAlarms, sumStores } from "../findings/storage.js";
+import { excerpt } from "@rollcall/core/internal";
+import { refusalsOf, sumAlarms, sumStores } from "../findings/storage.js";
 import { byLabel, type MetricDefinition, type Reading, type Sample, single } from "./definition.js";
 
 /** Beyond this number of stores or types, the others are summed up. */
@@ -58,9 +58,7 @@ export const STORAGE_METRICS: readonly MetricDefinition[] = [
     type: "counter",
     help: "Writes and calls that were refused, by reason: fenced, too_large, congested or unreadable.",
     labels: ["store", "reason"],
-    read: byStore(({ refusals: { congested, fenced, tooLarge, unreadable } }) =>
-      byLabel("reason", Object.entries({ fenced, too_large: tooLarge, congested, unreadable })),
-    ),
+    read: byStore((store) => byLabel("reason", refusalsOf(store, "_"))),
   },
   {
     name: "rollcall_store_waiting_responses",

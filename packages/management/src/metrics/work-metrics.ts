@@ -1,8 +1,8 @@
 import type { ClusterExplanation } from "@rollcall/cluster";
-import { excerpt } from "../findings/excerpts.js";
-import { jobsOf, type ReportedJob } from "../findings/jobs.js";
+import type { ScheduleExplanation } from "@rollcall/cluster/internal";
+import { excerpt } from "@rollcall/core/internal";
 import { problemOf } from "../findings/leases.js";
-import { topicsOf } from "../findings/topics.js";
+import { jobsOf, topicsOf } from "../findings/reported.js";
 import { byLabel, counts, type MetricDefinition, type Reading, type Sample, single } from "./definition.js";
 
 /** Further jobs are left out. Those with trouble come first. */
@@ -118,11 +118,11 @@ export const WORK_METRICS: readonly MetricDefinition[] = [
   },
 ];
 
-function listedJobs(explanation: ClusterExplanation): readonly ReportedJob[] {
+function listedJobs(explanation: ClusterExplanation): readonly ScheduleExplanation[] {
   return jobsOf(explanation).slice(0, MAX_JOBS);
 }
 
-function byJob(read: (job: ReportedJob) => number | undefined): (reading: Reading) => readonly Sample[] {
+function byJob(read: (job: ScheduleExplanation) => number | undefined): (reading: Reading) => readonly Sample[] {
   return ({ explanation }) =>
     listedJobs(explanation).flatMap((job) =>
       single(read(job)).map((sample) => ({ ...sample, labels: { schedule: job.name } })),

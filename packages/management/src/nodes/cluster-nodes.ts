@@ -1,8 +1,9 @@
 import type { ClusterExplanation, ClusterSystem, Member } from "@rollcall/cluster";
 import { isActorError } from "@rollcall/cluster/actors";
-import { ActorError, actorsOf, defineExtension, type ExtensionContext, supports } from "@rollcall/cluster/extension";
+import { ActorError, actorsOf, defineExtension, type ExtensionContext } from "@rollcall/cluster/extension";
+import { supports } from "@rollcall/cluster/internal";
 import { describeThrown } from "@rollcall/core";
-import { withoutSecrets } from "@rollcall/join/scheduler";
+import { withoutSecrets } from "@rollcall/core/internal";
 import { type CallRecorder, recordCalls } from "../calls/index.js";
 import { ManagementError } from "../management-error.js";
 import { EventLoopDelay } from "../metrics/event-loop-delay.js";

@@ -7,7 +7,7 @@ let text: string | undefined;
  * style by their hashes, so neither element has attributes, and no other element has a style.
  *
  * Reads the page that the last build has made, for tests that run on the sources. In the built package, this module
- * contains the text: `scripts/lib/page.ts` replaces it. So the page needs no file, and survives bundlers.
+ * contains the text: `scripts/lib/embedded.ts` replaces it. So the page needs no file, and survives bundlers.
  */
 export function pageText(): string {
   text ??= readFileSync(new URL("../../../../.cache/page.html", import.meta.url), "utf8");

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { ClusterSystem } from "@rollcall/cluster";
-import { disown } from "@rollcall/core";
+import { disown } from "@rollcall/core/internal";
 import type { ManagementRequest } from "../http/exchange.js";
 import { readFetchRequest, toResponse } from "../http/fetch-exchange.js";
 import { readNodeRequest, sendNodeAnswer } from "../http/node-exchange.js";

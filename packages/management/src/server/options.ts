@@ -1,6 +1,7 @@
 import { ClusterError, type ClusterSystem, type Logger } from "@rollcall/cluster";
 import { actorsOf } from "@rollcall/cluster/actors";
-import { callSafely, checkOptionNames, checkValues, type OptionRules, optionRule } from "@rollcall/core";
+import { checkOptionNames, checkValues, type OptionRules, optionRule } from "@rollcall/core";
+import { callSafely } from "@rollcall/core/internal";
 import { isToken, TOKEN_VARIABLE, type Token } from "../access/token.js";
 import type { ReadyCheck } from "../health/readiness.js";
 import type { MetricsOptions } from "../metrics/index.js";

@@ -1,4 +1,5 @@
-import { describeThrown, disown } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core";
+import { disown } from "@rollcall/core/internal";
 import type { DecidingLease } from "../lease/kept-lease.js";
 import { LateClaim } from "../lease/late-claim.js";
 import type { Logger } from "../logging/logger.js";

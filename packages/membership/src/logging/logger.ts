@@ -1,4 +1,5 @@
-import { type Clock, callSafely } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { callSafely } from "@rollcall/core/internal";
 
 /**
  * The log of a system. A pino logger or `console` satisfies it. Single connections and rounds are logged with

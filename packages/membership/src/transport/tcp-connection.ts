@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Clock } from "@rollcall/core";
+import { Queue } from "@rollcall/core/internal";
 import { ClusterError } from "../cluster-error.js";
-import { Queue } from "../queue.js";
 import { FRAME_HEADER_BYTES, FrameDecoder, frameHeader } from "./frame-decoder.js";
 import type { Connection, ConnectionHandler } from "./transport.js";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { defaultSettings } from "../../../cluster/src/settings.js";
+import { defaultSettings } from "../../../cluster/src/setting-rules.js";
 import { seededRandom } from "../../../testkit/src/seeded-random.js";
 import { Gossip } from "../../src/gossip/gossip.js";
 import type { GossipMessage } from "../../src/gossip/gossip-codec.js";

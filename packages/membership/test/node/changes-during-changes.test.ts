@@ -1,7 +1,7 @@
 import { SWIM_PRESETS } from "@rollcall/swim";
 import { seededRandom, VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
-import { defaultSettings } from "../../../cluster/src/settings.js";
+import { defaultSettings } from "../../../cluster/src/setting-rules.js";
 import { noDowning } from "../../src/downing/index.js";
 import { ClusterCore } from "../../src/node/cluster-core.js";
 import { entry, inShort, node } from "../support/nodes.js";

@@ -1,6 +1,6 @@
 import { SWIM_PRESETS } from "@rollcall/swim";
 import { seededRandom, VirtualClock } from "@rollcall/testkit";
-import { defaultSettings } from "../../../cluster/src/settings.js";
+import { defaultSettings } from "../../../cluster/src/setting-rules.js";
 import { noDowning } from "../../src/downing/index.js";
 import type { GossipOptions } from "../../src/gossip/gossip.js";
 import { type ClusterMessage, decodeGossip, encodeGossip } from "../../src/gossip/gossip-codec.js";

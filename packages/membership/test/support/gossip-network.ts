@@ -1,5 +1,5 @@
 import { seededRandom } from "@rollcall/testkit";
-import { defaultSettings } from "../../../cluster/src/settings.js";
+import { defaultSettings } from "../../../cluster/src/setting-rules.js";
 import { Gossip, type GossipOptions } from "../../src/gossip/gossip.js";
 import type { GossipMessage } from "../../src/gossip/gossip-codec.js";
 import { Convergence } from "../../src/members/convergence.js";

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type ClusterSettings, defaultSettings } from "../../../cluster/src/settings.js";
+import { defaultSettings } from "../../../cluster/src/setting-rules.js";
+import type { ClusterSettings } from "../../../cluster/src/settings.js";
 import { refuseExposure } from "../../src/transport/addresses.js";
 
 const TLS = { ca: "ca.pem", certificate: "node.pem", key: "node.key" };

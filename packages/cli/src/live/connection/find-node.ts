@@ -1,8 +1,8 @@
 import { type DiscoveryError, formatEndpoint, isDiscoveryError } from "@rollcall/core";
+import { count } from "@rollcall/core/internal";
 import type { LiveReport } from "@rollcall/management";
 import { sourceAsText } from "../../discover/listing-output.js";
 import { openDiscovery } from "../../discover/open-discovery.js";
-import { count } from "../../terminal/text.js";
 import { LiveFailure } from "./live-failure.js";
 import { ManagementClient } from "./management-client.js";
 import { parseManagementUrl } from "./management-url.js";

@@ -1,6 +1,7 @@
+import { addressOf, count, enumerate } from "@rollcall/core/internal";
 import type { EventReport } from "@rollcall/management";
 import type { Palette } from "../../terminal/terminal.js";
-import { addressOf, count, enumerate, systemOf } from "../../terminal/text.js";
+import { systemOf } from "../../terminal/text.js";
 
 /** An event of `rollcall events`. The node sends all but `disconnected`. */
 export type LiveEvent =

@@ -1,6 +1,7 @@
+import { addressOf, count } from "@rollcall/core/internal";
 import type { MethodFigures, NodeReport, NodesReport } from "@rollcall/management";
 import type { Palette } from "../../terminal/terminal.js";
-import { addressOf, columns, count, systemOf, wrap } from "../../terminal/text.js";
+import { columns, systemOf, wrap } from "../../terminal/text.js";
 
 const MAX_METHODS = 10;
 const MINUTE_MS = 60_000;

@@ -1,6 +1,6 @@
+import { addressOf } from "@rollcall/core/internal";
 import type { ClusterReport } from "../../findings/cluster-report.js";
 import { historyOf } from "../../findings/history.js";
-import { addressOf } from "../../findings/text.js";
 import type { MembersReport, NodesReport } from "../../reports.js";
 import { Access, RequestError } from "./net/access.js";
 import { EventFeed } from "./net/event-feed.js";

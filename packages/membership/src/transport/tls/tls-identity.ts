@@ -1,5 +1,6 @@
 import type { X509Certificate } from "node:crypto";
-import { canonicalHost, describeThrown, disown, type Endpoint, isIPv6 } from "@rollcall/core";
+import { canonicalHost, describeThrown, type Endpoint, isIPv6 } from "@rollcall/core";
+import { disown } from "@rollcall/core/internal";
 import { ClusterError } from "../../cluster-error.js";
 import type { UniqueNode } from "../../members/node.js";
 import type { TlsSettings } from "../tls-settings.js";

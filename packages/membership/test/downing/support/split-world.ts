@@ -1,4 +1,4 @@
-import { defaultSettings } from "../../../../cluster/src/settings.js";
+import { defaultSettings } from "../../../../cluster/src/setting-rules.js";
 import type { DowningDecision, DowningStrategy, DowningView } from "../../../src/downing/index.js";
 import { leaderActions } from "../../../src/leadership/leadership.js";
 import type { LeaseState } from "../../../src/lease/kept-lease.js";

@@ -1,6 +1,7 @@
+import { count, grouped } from "@rollcall/core/internal";
 import { type CallSummary, summariseCalls } from "../../../findings/calls.js";
 import type { ClusterReport } from "../../../findings/cluster-report.js";
-import { clockTime, count, grouped, latency } from "../../../findings/text.js";
+import { clockTime, latency } from "../../../findings/text.js";
 import type { MethodFigures, MinuteFigures } from "../../../reports.js";
 import { type Child, element } from "./dom.js";
 import { type Column, table } from "./table.js";

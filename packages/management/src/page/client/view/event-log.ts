@@ -1,5 +1,5 @@
+import { addressOf, count } from "@rollcall/core/internal";
 import type { PastChange } from "../../../findings/history.js";
-import { addressOf, count } from "../../../findings/text.js";
 import type { EventReport } from "../../../reports.js";
 
 /** A line of the log. */

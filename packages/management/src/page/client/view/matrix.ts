@@ -1,5 +1,5 @@
+import { addressOf, count } from "@rollcall/core/internal";
 import { type Group, groupAlike, type ReachabilityMatrix, type Sight } from "../../../findings/reachability.js";
-import { addressOf, count } from "../../../findings/text.js";
 import { type Child, element } from "./dom.js";
 
 /** Up to this many nodes have a line each. In larger clusters, nodes that see the same share one. */

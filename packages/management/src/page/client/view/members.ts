@@ -1,9 +1,10 @@
+import { count, grouped } from "@rollcall/core/internal";
 import { type ClusterReport, reportOf } from "../../../findings/cluster-report.js";
 import { entitiesOf } from "../../../findings/entities.js";
 import { causeOf } from "../../../findings/history.js";
 import { isTrouble, type ReachabilityMatrix } from "../../../findings/reachability.js";
 import { findSingletons } from "../../../findings/singletons.js";
-import { clockTime, count, duration, grouped, latency, megabytes } from "../../../findings/text.js";
+import { clockTime, duration, latency, megabytes } from "../../../findings/text.js";
 import type { MemberReport, NodeReport } from "../../../reports.js";
 import { type Child, element } from "./dom.js";
 import { type Column, type TableOptions, table } from "./table.js";

@@ -1,6 +1,7 @@
+import { count } from "@rollcall/core/internal";
 import type { ClusterReport } from "../../../findings/cluster-report.js";
 import { findOutsiders, type Outsider } from "../../../findings/outsiders.js";
-import { count, duration } from "../../../findings/text.js";
+import { duration } from "../../../findings/text.js";
 import { type Child, element } from "./dom.js";
 import { type Column, table } from "./table.js";
 

@@ -1,7 +1,7 @@
+import { grouped } from "@rollcall/core/internal";
 import type { ClusterReport } from "../../../findings/cluster-report.js";
 import { type EntitySummary, findEntities } from "../../../findings/entities.js";
 import { findSingletons, type SingletonSummary } from "../../../findings/singletons.js";
-import { grouped } from "../../../findings/text.js";
 import { type Child, element } from "./dom.js";
 import { type Column, table } from "./table.js";
 

@@ -1,7 +1,8 @@
+import { addressOf } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "../../../findings/cluster-report.js";
 import { findAll } from "../../../findings/find-all.js";
 import { reachabilityMatrix } from "../../../findings/reachability.js";
-import { addressOf, clockTime, duration } from "../../../findings/text.js";
+import { clockTime, duration } from "../../../findings/text.js";
 import { callsView } from "./calls.js";
 import { byId, type Child, element, update } from "./dom.js";
 import type { EventLog, LogEntry } from "./event-log.js";

@@ -1,5 +1,6 @@
+import { addressOf, count } from "@rollcall/core/internal";
 import type { ClusterReport, Finding, Severity } from "../../../findings/cluster-report.js";
-import { addressOf, clockTime, count } from "../../../findings/text.js";
+import { clockTime } from "../../../findings/text.js";
 import { type Child, element } from "./dom.js";
 
 /** Colours are not the only sign. */

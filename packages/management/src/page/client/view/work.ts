@@ -1,9 +1,15 @@
+import { count, excerpt, grouped, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport } from "../../../findings/cluster-report.js";
-import { excerpt, MAX_MESSAGE } from "../../../findings/excerpts.js";
 import { findJobs, type JobSummary } from "../../../findings/jobs.js";
 import { findLeases, isRecent, type LeaseSummary } from "../../../findings/leases.js";
-import { type AlarmsSummary, findAlarms, findStores, type StoreSummary } from "../../../findings/storage.js";
-import { clockTime, count, duration, enumerate, grouped, latency, size } from "../../../findings/text.js";
+import {
+  type AlarmsSummary,
+  findAlarms,
+  findStores,
+  refusalsText,
+  type StoreSummary,
+} from "../../../findings/storage.js";
+import { clockTime, duration, enumerate, latency, size } from "../../../findings/text.js";
 import { findTopics, type TopicSummary } from "../../../findings/topics.js";
 import { type Child, element } from "./dom.js";
 import { type Column, type TableOptions, table } from "./table.js";
@@ -53,18 +59,13 @@ const STORES: readonly Column<StoreSummary>[] = [
     cell: ({ failsOn, problem }) =>
       problem === undefined ? "works" : [bad("fails"), " for ", addresses(failsOn), detail(problem)],
   },
-  { title: "Refused", cell: refused },
+  { title: "Refused", cell: refusalsText },
   { title: "Commits", isNumber: true, cell: ({ commits }) => grouped(commits) },
   { title: "Mean time", isNumber: true, cell: ({ commitMs, commits }) => commits > 0 && latency(commitMs / commits) },
   { title: "Mean size", isNumber: true, cell: ({ bytes, commits }) => commits > 0 && size(bytes / commits) },
   { title: "Failures", isNumber: true, cell: ({ failures }) => grouped(failures) },
   { title: "Waiting", isNumber: true, cell: ({ waiting }) => grouped(waiting) },
 ];
-
-function refused({ refusals: { congested, fenced, tooLarge, unreadable } }: StoreSummary): string {
-  const reasons = Object.entries({ fenced, "too large": tooLarge, congested, unreadable });
-  return reasons.flatMap(([reason, number]) => (number > 0 ? `${grouped(number)} ${reason}` : [])).join(", ");
-}
 
 const ALARMS: readonly Column<AlarmsSummary>[] = [
   { title: "Type", cell: ({ type }) => given(type) },

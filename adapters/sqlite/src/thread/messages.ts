@@ -1,0 +1,33 @@
+export type Values = Readonly<Record<string, string | number | null>>;
+
+/** A statement, and the parameters of each of its runs. */
+export type Step = readonly [sql: string, runs: readonly Values[]];
+
+export interface ThreadData {
+  readonly path: string;
+  /** Its only element is not 0 once the store is disposed. */
+  readonly closing: Int32Array;
+}
+
+/** One transaction. Instead of a request, null ends the thread. */
+export interface Request {
+  readonly mode: "read" | "write";
+  readonly steps: readonly Step[];
+  /** A time of `process.hrtime.bigint()`, after which the thread no longer waits for a lock. */
+  readonly until: bigint;
+}
+
+/** What the thread reports of an error. */
+export interface Problem {
+  readonly message: string;
+  /** The code of Node.js, or one of the thread's own. */
+  readonly code?: string | undefined;
+  /** The extended result code of SQLite. */
+  readonly errcode?: number | undefined;
+}
+
+/** The rows of each run of each step. Responses have the order of the requests. */
+export type Response = { readonly rows: Values[][][] } | { readonly problem: Problem };
+
+/** The thread sends this once, between responses, if another copy of SQLite in the process has the file open. */
+export const SECOND_COPY = "second copy";

@@ -1,0 +1,43 @@
+import type { KnipConfig } from "knip";
+import { INSTALLS } from "./scripts/lib/installs.ts";
+import { type Manifest, readJson } from "./scripts/lib/workspace.ts";
+
+const namesIn = (folder: string, field: "dependencies" | "devDependencies") =>
+  Object.keys(readJson<Manifest>(`${folder}/package.json`)[field] ?? {});
+
+export default {
+  ignoreExportsUsedInFile: { interface: true, type: true },
+  // `check:dependencies` checks those of the sources. Tests may use all that is installed.
+  ignoreDependencies: [
+    "@rollcall/.+",
+    "msgpackr",
+    ...namesIn(".", "dependencies"),
+    ...Object.values(INSTALLS).flatMap((folder) => namesIn(folder, "devDependencies")),
+  ],
+  ignoreBinaries: ["biome", "changeset", "knip", "ss", "vitest"],
+  workspaces: {
+    ".": {
+      entry: [
+        "*.ts",
+        "examples/*/src/main.ts",
+        "docs/{*.ts,.vitepress/config.ts}",
+        "integration/**/*.test.ts",
+        "integration/harness/servers/{fetch,for-demo,reporter}.ts",
+        "integration/packaging/{vitest.config,global-setup}.ts",
+        "integration/bench/*.ts",
+        "integration/tools/*/main.ts",
+        "integration/tools/fuzz/{targets,toys}/*.ts",
+        "integration/tools/fuzz/lib/work.ts",
+        "integration/bench/*/{child,*-node}.ts",
+        "integration/bench/*/candidates/*.ts",
+        "integration/**/programs/*.{ts,mts}",
+      ],
+      project: ["*.ts", "{examples/*/src,integration,docs/.vitepress}/**/*.ts", "!integration/packaging/nestjs/**"],
+    },
+    scripts: { entry: ["*.{ts,cjs}", "lib/*.ts"] },
+    "{packages,adapters}/*": {
+      entry: ["src/bin.ts", "src/**/main.ts", "test/**/*.test.ts"],
+      project: ["src/**", "test/**"],
+    },
+  },
+} satisfies KnipConfig;

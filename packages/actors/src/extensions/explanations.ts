@@ -1,0 +1,96 @@
+/**
+ * What the extensions of Rollcall put into `explain().actors.extensions`. They are declared here, because the management
+ * and the command line show them without depending on those packages.
+ */
+export interface ExtensionExplanations {
+  /** By type. */
+  readonly entities: Readonly<Record<string, EntityTypeExplanation>>;
+  /** Jobs with trouble come first. */
+  readonly schedule: readonly ScheduleExplanation[];
+  readonly topics: TopicsExplanation;
+}
+
+export interface EntityTypeExplanation {
+  readonly hostedBy: readonly string[];
+  /** Number of calls of this node that wait for an owner. */
+  readonly waitingCalls: number;
+  readonly problem: string | undefined;
+  /** Undefined if the node only calls them. */
+  readonly host: EntityHostExplanation | undefined;
+}
+
+export interface EntityHostExplanation {
+  readonly live: number;
+  readonly passivated: number;
+  readonly shards: Readonly<Record<"owned" | "changing" | "idle", number>>;
+  readonly waitingCalls: number;
+  /** The members that have not granted a shard. */
+  readonly waitingFor: readonly string[];
+  readonly problems: readonly string[];
+}
+
+type JobOutcome = "succeeded" | "failed" | "lost";
+
+/** An entry of `explain().actors.extensions.schedule`. */
+export interface ScheduleExplanation {
+  readonly name: string;
+  readonly expression: string;
+  readonly timezone: string;
+  /** The time of the last run, as an ISO date. Undefined before the first one. */
+  readonly lastRun: string | undefined;
+  readonly nextRun: string | undefined;
+  /** How the last run ended, on any node. Absent before that, and while a node of an older release runs the job. */
+  readonly lastResult?: {
+    readonly outcome: JobOutcome;
+    /** As an ISO date. For a lost run, when the next node took over. */
+    readonly endedAt: string;
+    /** Number of runs that have failed or were lost since the last one that succeeded. */
+    readonly failures: number;
+    /** The message of the error. A node that has joined since may not know it. */
+    readonly error?: string;
+  };
+  /** Number of runs that have ended on this node. A lost run counts on the node that noticed it. */
+  readonly totals?: Readonly<Record<JobOutcome, number>>;
+  /** Set on the node that runs the job. */
+  readonly here?: {
+    /** Number of runs that are in progress. */
+    readonly running: number;
+    /** Number of times that passed while an earlier run was in progress. */
+    readonly skipped: number;
+    /** The first time that no node ran within `lateMs`, as an ISO date. Absent once a later run has begun. */
+    readonly missedSince?: string;
+    /** Age of the oldest run in progress. */
+    readonly runningMs?: number;
+    /** Whether that is more than `overdueMs`. */
+    readonly isOverdue?: boolean;
+    /** Why the job cannot use its `store`. It does not run until that is over. */
+    readonly storeProblem?: string;
+  };
+}
+
+export interface TopicsExplanation {
+  /** By name. `more` is the number of those left out. */
+  readonly topics: Readonly<Record<string, TopicExplanation>>;
+  readonly more: number;
+  /** Number of subscribers on this node, and of the messages in their queues. */
+  readonly subscribers: number;
+  readonly waiting: number;
+  /** The nodes that do not know all subscriptions of this one yet. */
+  readonly unconfirmed: readonly string[];
+  /** Number of messages that subscribers did not get, by reason. */
+  readonly dropped: Readonly<Record<string, number>>;
+  readonly recentDrops: readonly {
+    readonly topic: string;
+    readonly reason: string;
+    readonly messages: number;
+    readonly agoMs: number;
+  }[];
+}
+
+export interface TopicExplanation {
+  readonly subscribedBy: readonly string[];
+  readonly subscribersHere: number;
+  readonly received: number;
+  readonly missed: number;
+  readonly waiting: number;
+}

@@ -1,0 +1,43 @@
+/**
+ * What the packages of Rollcall share. Not for programs or plugins: any release may change it.
+ *
+ * @packageDocumentation
+ */
+
+export { Queue } from "@rollcall/core/internal";
+export { hashText, lacks, type ProtocolFeature, supports } from "@rollcall/membership/internal";
+export type { Delivery } from "./calls/delivery.js";
+export { type MethodTable, methodTable } from "./definition/distributed-methods.js";
+export type { RefShape, Target } from "./definition/reference.js";
+export { integer, list, text } from "./definition/wire-types.js";
+export type { EarlierProtocol } from "./earlier-nodes/raw-messages.js";
+export type * from "./extensions/explanations.js";
+export type { ExtensionPort, VirtualActors } from "./lifecycle/actor-services.js";
+export { Candidacy } from "./ownership/candidacy.js";
+export { type ClaimMessage, type GrantMessage, type OwnershipMessage, viewOf } from "./ownership/claim.js";
+export {
+  type HandoverState,
+  HandoverStates,
+  type HandoverStatesContext,
+  type Recipients,
+} from "./ownership/handover-states.js";
+export type { OwnershipMachineContext, OwnershipPhase } from "./ownership/machine-context.js";
+export { MovingCalls, type MovingPlace, MovingTarget } from "./ownership/moving-calls.js";
+export { Ownership } from "./ownership/ownership.js";
+export { OwnershipMachine } from "./ownership/ownership-machine.js";
+export type { Resident } from "./ownership/resident.js";
+export type { Slot } from "./ownership/slot.js";
+export type { SlotGroup } from "./ownership/slot-group.js";
+export { countStates } from "./ownership/slot-states.js";
+export {
+  LIMIT_RULES,
+  OWNERSHIP_LIMITS,
+  type OwnershipProtocol,
+  type SlotType,
+  STORAGE_RULES,
+} from "./ownership/slot-type.js";
+export type { LoneTenant } from "./tenure/lone-tenant.js";
+export { sizeOf } from "./values/check-size.js";
+export type { BatchReader, BatchWriter } from "./values/value-batch.js";
+export { Unreadable } from "./values/value-codec.js";
+export { HAS_ROOM } from "./wire/backlog.js";

@@ -1,0 +1,10 @@
+/**
+ * What the packages of Rollcall share. Not for programs or plugins: any release may change it.
+ *
+ * @packageDocumentation
+ */
+export { callSafely, disown } from "./runtime/detached.js";
+export { Queue } from "./runtime/queue.js";
+export { TurnScheduler, type Work } from "./runtime/turn-scheduler.js";
+export { withoutSecrets } from "./text/without-secrets.js";
+export * from "./text/words.js";

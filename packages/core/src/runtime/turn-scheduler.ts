@@ -1,0 +1,219 @@
+import type { Clock, Timer } from "./clock.js";
+import { detached } from "./detached.js";
+import { Queue } from "./queue.js";
+
+/** How long one system may work before timers and sockets have their turn, in milliseconds. */
+const TURN_MS = 10;
+/** Shorter work continues in the same turn, because a new one costs several microseconds. */
+const SHORT_MS = 4;
+/** The next reading of the clock follows sooner if the last steps took longer than this, in milliseconds. */
+const SLOW_MS = 0.5;
+/** The maximum number of steps after a break, when the cost of a step is unknown. */
+const FIRST_STEPS = 4;
+/** The maximum number of steps between two readings of the clock. */
+const MAX_STEPS = 32;
+
+const RESOLVED = Promise.resolve();
+
+/** Work that can be divided into steps. */
+export interface Work {
+  /** Performs up to `steps` steps. @returns how many are left, at least 1, if there is no more work for now; else 0 */
+  work(steps: number): number;
+}
+
+/** Work that waits for its turn, in order. */
+class Line extends Queue<Work> {
+  /** How many steps are taken between two readings of the clock. */
+  pace = 1;
+}
+
+/**
+ * Limits the work that one system does in one turn of the event loop, where user code or other nodes determine its
+ * amount. Work is divided into steps; what is left when time is up waits for the next turn.
+ *
+ * Input and actors alternate, so that a busy actor delays neither answers nor the calls of other actors. Steps settle
+ * promises. Their reactions run before the clock is read and are included in the time.
+ */
+export class TurnScheduler {
+  readonly #clock: Clock;
+  readonly #input = new Line();
+  readonly #actors = new Line();
+  #line = this.#input;
+  /** The steps left until the clock is read. */
+  #steps = 0;
+  #readAt = -Infinity;
+  /** When this turn began, or the first of several short ones. */
+  #since = -Infinity;
+  #isOver = false;
+  #isWorking = false;
+  #nextTurn: Timer | undefined;
+  #waiting: (() => void)[] = [];
+  #turn = 0;
+  /** Callers of {@link step}. They share one place in the line, so that thousands do not delay an actor. */
+  readonly #stepping = new Queue<() => void>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** A number for the current turn. Short turns may share one. */
+  get turn(): number {
+    return this.#turn;
+  }
+
+  /**
+   * Whether an actor should handle a call at once instead of waiting for its turn. That is so if no other actor waits
+   * and recent input took almost no time. Otherwise the call would delay the input behind it.
+   */
+  get isFree(): boolean {
+    return !this.#isOver && this.#actors.length === 0 && this.#input.pace === MAX_STEPS;
+  }
+
+  /** Schedules the processing of input. It starts now if no other work is running. */
+  take(work: Work): void {
+    this.#add(this.#input, work);
+  }
+
+  /** Schedules an actor's pending calls, like {@link take}. */
+  act(work: Work): void {
+    this.#add(this.#actors, work);
+  }
+
+  /** Calls `act` with each item, scheduled like {@link take}. */
+  each<T>(items: readonly T[], act: (item: T) => void): void {
+    let next = 0;
+    const work = (steps: number) => {
+      for (let left = steps; left > 0; left--) {
+        if (next === items.length) return left;
+        act(items[next++] as T);
+      }
+      return 0;
+    };
+    // Other work that waits must not run in the async context of the current request.
+    if (items.length > 0) detached(() => this.take({ work }));
+  }
+
+  /** Calls `act` when the next turn begins. */
+  later(act: () => void): void {
+    this.#waiting.push(act);
+    if (this.#nextTurn === undefined) this.#awaitTurn(this.#clock.now());
+  }
+
+  /** Resolves when the next turn begins. */
+  next(): Promise<void> {
+    return new Promise((resolve) => this.later(resolve));
+  }
+
+  /** Whether there is time for one more piece of undivided work. Call it before each. */
+  hasTime(): boolean {
+    if (this.#isOver || --this.#steps > 0) return !this.#isOver;
+    this.#readClock(FIRST_STEPS);
+    return !this.#isOver;
+  }
+
+  /**
+   * Takes a step for work that runs later, in the reaction to a promise. {@link hasTime} does not limit such work: any
+   * number of loops can ask before the first has used its time.
+   *
+   * @returns false if the caller has to wait for {@link step}
+   */
+  tryStep(): boolean {
+    if (this.#isOver || this.#steps <= 0 || this.#stepping.length > 0) return false;
+    this.#steps--;
+    return true;
+  }
+
+  /** Resolves when there is time for one step, in the order of the calls. */
+  step(): Promise<void> {
+    // The steps that were taken must run before the clock is read.
+    if (this.#stepping.length === 0) void RESOLVED.then(() => detached(() => this.act(this.#grantSteps)));
+    return new Promise((resolve) => this.#stepping.push(resolve));
+  }
+
+  readonly #grantSteps: Work = {
+    work: (steps) => {
+      let left = steps;
+      for (; left > 0 && this.#stepping.length > 0; left--) this.#stepping.shift()?.();
+      return this.#stepping.length > 0 ? 0 : Math.max(1, left);
+    },
+  };
+
+  #add(line: Line, work: Work): void {
+    line.push(work);
+    if (this.#isWorking) return;
+    this.#isWorking = true;
+    if (this.#steps <= 0) this.#readClock(FIRST_STEPS);
+    if (!this.#isOver) this.#work();
+  }
+
+  #work(): void {
+    try {
+      while (this.#line.length > 0 || this.#other().length > 0) {
+        if (this.#steps <= 0) {
+          void RESOLVED.then(this.#goOn);
+          return;
+        }
+        if (this.#line.length === 0) {
+          this.#line = this.#other();
+          this.#steps = Math.min(this.#steps, this.#line.pace);
+        }
+        const line = this.#line;
+        const work = line.shift() as Work;
+        const steps = line.length === 0 ? this.#steps : 1;
+        let left = 0;
+        try {
+          left = work.work(steps);
+        } finally {
+          this.#steps -= steps - left;
+          if (left === 0) line.push(work);
+        }
+      }
+      this.#isWorking = false;
+    } catch (error) {
+      // The rest of this work and all other work continue after an error.
+      void RESOLVED.then(this.#goOn);
+      throw error;
+    }
+  }
+
+  readonly #goOn = (): void => {
+    this.#readClock(1);
+    if (!this.#isOver) this.#work();
+  };
+
+  #other(): Line {
+    return this.#line === this.#input ? this.#actors : this.#input;
+  }
+
+  /** @param slow the maximum number of next steps if the last reading of the clock is long ago */
+  #readClock(slow: number): void {
+    const now = this.#clock.now();
+    const { pace } = this.#line;
+    this.#line.pace = now - this.#readAt > SLOW_MS ? Math.min(pace, slow) : Math.min(pace * 2, MAX_STEPS);
+    this.#readAt = now;
+    if (this.#other().length > 0) this.#line = this.#other();
+    this.#steps = this.#line.pace;
+    if (this.#nextTurn !== undefined) this.#isOver = now - this.#since >= TURN_MS;
+    else if (now - this.#since > SHORT_MS) this.#awaitTurn(now);
+  }
+
+  #awaitTurn(now: number): void {
+    this.#since = now;
+    this.#nextTurn = this.#clock.schedule(0, this.#begin);
+  }
+
+  readonly #begin = (): void => {
+    const now = this.#clock.now();
+    this.#nextTurn = undefined;
+    this.#turn++;
+    this.#since = now;
+    this.#readAt = now;
+    this.#steps = 1;
+    this.#isOver = false;
+    const wasInterrupted = this.#isWorking;
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const act of waiting) act();
+    if (wasInterrupted) this.#work();
+  };
+}

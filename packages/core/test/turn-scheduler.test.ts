@@ -1,0 +1,128 @@
+import { VirtualClock } from "@rollcall/testkit";
+import { describe, expect, it } from "vitest";
+import { TurnScheduler, type Work } from "../src/runtime/turn-scheduler.js";
+import { BusyClock } from "./support/busy-clock.js";
+
+/** Work that calls `step` `count` times, each time with the number of previous calls. */
+function times(count: number, step: (done: number) => void): Work {
+  let done = 0;
+  return {
+    work: (steps) => {
+      for (let left = steps; left > 0; left--) {
+        if (done === count) return left;
+        step(++done);
+      }
+      return 0;
+    },
+  };
+}
+
+function setUp() {
+  const time = new VirtualClock();
+  const clock = new BusyClock(time);
+  return { clock, turns: new TurnScheduler(clock), until: (condition: () => boolean) => time.until(condition) };
+}
+
+/** The longest expected turn of the event loop with steps of a millisecond, in milliseconds. */
+const TURN_MS = 20;
+
+describe("a turn scheduler", () => {
+  it("long work continues in later turns, whether it is one item or many", async () => {
+    for (const works of [1, 200]) {
+      const { clock, turns, until } = setUp();
+      let done = 0;
+      const step = () => {
+        clock.work(1);
+        done++;
+      };
+      for (let work = 0; work < works; work++) turns.act(times(1_000 / works, step));
+      expect(done).toBeLessThan(TURN_MS);
+      await until(() => done === 1_000);
+      expect(clock.longestTurnMs).toBeLessThanOrEqual(TURN_MS);
+    }
+  });
+
+  it("the reactions of promises that steps settle count towards the time of a turn", async () => {
+    const { clock, turns, until } = setUp();
+    let done = 0;
+    const answer = async () => {
+      await undefined;
+      clock.work(1);
+      done++;
+    };
+    turns.take(times(1_000, () => void answer()));
+    await until(() => done === 1_000);
+    expect(clock.longestTurnMs).toBeLessThanOrEqual(TURN_MS);
+  });
+
+  it("short work needs no further turn", async () => {
+    const { clock, turns } = setUp();
+    let done = 0;
+    turns.take(times(1_000, () => done++));
+    // Only promises run here, no timers.
+    for (let reaction = 0; reaction < 1_000; reaction++) await undefined;
+    expect([done, clock.now()]).toEqual([1_000, 0]);
+  });
+
+  it("input is processed while an actor has much to do", async () => {
+    const { clock, turns, until } = setUp();
+    let handled = 0;
+    let read = 0;
+    turns.act(
+      times(2_000, () => {
+        clock.work(1);
+        handled++;
+      }),
+    );
+    turns.take(
+      times(2_000, () => {
+        clock.work(0.003);
+        read++;
+      }),
+    );
+    await until(() => read === 2_000);
+    expect(handled).toBeLessThan(200);
+    await until(() => handled === 2_000);
+  });
+
+  it("actors alternate, so that one with little to do does not wait for the others", async () => {
+    const { clock, turns, until } = setUp();
+    const order: string[] = [];
+    for (const [name, calls] of Object.entries({ busy: 500, other: 1 })) {
+      turns.act(
+        times(calls, () => {
+          clock.work(1);
+          order.push(name);
+        }),
+      );
+    }
+    await until(() => order.length === 501);
+    expect(order.indexOf("other")).toBeLessThan(20);
+  });
+
+  it("hasTime returns false when the time for undivided work is over", async () => {
+    const { clock, turns, until } = setUp();
+    let read = 0;
+    const loop = async () => {
+      for (; read < 500; read++) {
+        if (!turns.hasTime()) await turns.next();
+        clock.work(1);
+      }
+    };
+    await Promise.all([loop(), until(() => read === 500)]);
+    expect(clock.longestTurnMs).toBeLessThanOrEqual(TURN_MS);
+  });
+
+  it("the remaining steps run after one has thrown", async () => {
+    const { turns, until } = setUp();
+    const done: number[] = [];
+    const throws = () =>
+      turns.each([1, 2, 3], (item) => {
+        done.push(item);
+        if (item === 1) throw new Error("the first");
+      });
+    expect(throws).toThrow("the first");
+    await until(() => done.length === 3);
+    expect(done).toEqual([1, 2, 3]);
+  });
+});

@@ -1,0 +1,29 @@
+/**
+ * What the packages of Rollcall share. Not for programs or plugins: any release may change it.
+ *
+ * @packageDocumentation
+ */
+export { requireArgument } from "./cluster-error.js";
+export { encodeHandshake, isMetadata, MAX_METADATA_BYTES } from "./connections/handshake/handshake-message.js";
+export { reject } from "./connections/handshake/offer-checks.js";
+export { lacks, type ProtocolFeature, supports } from "./connections/handshake/protocol-features.js";
+export { PeerCycle, Trickle } from "./gossip/trickle.js";
+export { guardedAcquire, guardedRelease } from "./lease/guarded-calls.js";
+export { type DecidingLease, KeptLease } from "./lease/kept-lease.js";
+export { guardedLogger, Reminders } from "./logging/logger.js";
+export { combine, type Digest, digestKey, EMPTY_DIGEST, hashText, sameDigest } from "./members/digest.js";
+export { isLiving, statusRank } from "./members/member.js";
+export { isAttribute, isProgramVersion, MAX_ROLES } from "./members/member-attributes.js";
+export { isSystemName, isUniqueNode } from "./members/node.js";
+export { nodeSituation } from "./node/node-situation.js";
+export type { OwnerGuard, OwnerGuardExplanation } from "./node/owner-guard.js";
+export { checkSecret, readSecrets } from "./secrets.js";
+export type { SettingDifference } from "./settings/shared-settings.js";
+export { isLoopback, refuseExposure } from "./transport/addresses.js";
+export { FramePool, receivedFrames } from "./transport/frame-pool.js";
+export { NameResolver } from "./transport/name-resolver.js";
+export { limitWait, Waits } from "./waits.js";
+
+// Only some nodes need these modules. They are loaded on demand because each costs start-up time and memory.
+export const loadTls = () => import("./transport/tls/tls-transport.js");
+export const loadSecretAuthentication = () => import("./connections/handshake/secret-session.js");

@@ -1,0 +1,10 @@
+/** The first half of `npm run format`: writes the lists of packages and dependencies, from the manifests. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { outdatedFiles } from "./lib/derived-files.ts";
+import { REPOSITORY } from "./lib/workspace.ts";
+
+for (const [file, text] of outdatedFiles(REPOSITORY)) {
+  writeFileSync(join(REPOSITORY, file), text);
+  console.log(`Wrote ${file}.`);
+}

@@ -1,0 +1,55 @@
+import { existsSync, globSync, readFileSync } from "node:fs";
+import { join, posix } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { readJson, SCOPE, workspacePackages } from "./workspace.ts";
+
+const FIRST_RELEASE = ".changeset/first-release.md";
+
+interface References {
+  readonly references?: readonly { readonly path: string }[];
+}
+
+/**
+ * The files that list packages, and differ from what the manifests of the packages say.
+ *
+ * @returns their new contents, by path
+ */
+export function outdatedFiles(root: string): Map<string, string> {
+  const packages = workspacePackages(root);
+  const outdated = new Map<string, string>();
+  const derive = (file: string, fields: object) => {
+    const before = readJson<object>(join(root, file));
+    const after = { ...before, ...fields };
+    if (!isDeepStrictEqual(before, after)) outdated.set(file, `${JSON.stringify(after, undefined, 2)}\n`);
+  };
+  const references = (from: string, folders: readonly string[]) =>
+    folders.map((folder) => ({ path: posix.relative(from, folder) }));
+
+  const examples = globSync("examples/*/tsconfig.json", { cwd: root })
+    .map((file) => posix.dirname(file.replaceAll("\\", "/")))
+    .sort();
+  derive("tsconfig.packages.json", {
+    references: references(".", [...packages.map(({ folder }) => folder), ...examples]),
+  });
+  for (const { folder, manifest } of packages) {
+    const needed = { ...manifest.dependencies, ...manifest.peerDependencies };
+    const siblings = packages.filter((other) => other.manifest.name in needed).map((other) => other.folder);
+    const file = `${folder}/tsconfig.json`;
+    const own = (readJson<References>(join(root, file)).references ?? []).filter(({ path }) => path.startsWith("src/"));
+    derive(file, { references: [...references(folder, siblings), ...own] });
+  }
+
+  // The root is also a package, which has the code of all others.
+  const external = packages
+    .flatMap(({ manifest }) => Object.entries(manifest.dependencies ?? {}))
+    .filter(([name]) => !name.startsWith(SCOPE));
+  derive("package.json", { dependencies: Object.fromEntries(external.sort()) });
+
+  if (existsSync(join(root, FIRST_RELEASE))) {
+    const before = readFileSync(join(root, FIRST_RELEASE), "utf8");
+    const list = packages.map(({ manifest }) => `"${manifest.name}": minor\n`).join("");
+    const after = before.replace(/^---\n[\s\S]*?---\n/, `---\n${list}---\n`);
+    if (after !== before) outdated.set(FIRST_RELEASE, after);
+  }
+  return outdated;
+}
