@@ -1,4 +1,4 @@
-import { FramePool } from "@rollcall/membership";
+import { FramePool } from "@rollcall/membership/internal";
 
 /** Minimum and maximum size of a new buffer, in bytes. It has room for several frames like the last one. */
 const SMALL_SLAB_BYTES = 4_096;

@@ -1,5 +1,6 @@
 import { isActorError } from "../actor-error.js";
 import type { WireContext } from "../definition/wire-types.js";
+import { builtInTypeOf } from "./built-in-types.js";
 import { packValue, tooLarge } from "./value-codec.js";
 
 /** Number of values that an estimate looks at. */
@@ -46,22 +47,25 @@ function estimate(value: unknown, levels: number): number {
   if (typeof value !== "object" || value === null || levels === 0) return NUMBER_BYTES;
   if (Array.isArray(value)) return ofList(value, levels);
   if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) return value.byteLength + NUMBER_BYTES;
-  if (value instanceof Map || value instanceof Set) {
-    let bytes = 0;
-    let seen = 0;
-    for (const element of value) {
-      if (seen > 0 && steps <= 0) break;
-      bytes += estimate(element, levels - 1);
-      seen++;
-    }
-    return NUMBER_BYTES + (seen === 0 ? 0 : (bytes * value.size) / seen);
-  }
+  if (value.constructor !== Object && builtInTypeOf(value)?.isCollection)
+    return ofCollection(value as Set<unknown>, levels);
   let bytes = NUMBER_BYTES;
   // The fields of the objects that are being examined still count, so that a large one after a long list is found.
   if (steps <= -STEPS) return bytes;
   // V8 reads the fields of such a loop by their place, without a list of the keys.
   for (const key in value) bytes += key.length + estimate((value as Record<string, unknown>)[key], levels - 1);
   return bytes;
+}
+
+function ofCollection(collection: Iterable<unknown> & { readonly size: number }, levels: number): number {
+  let bytes = 0;
+  let seen = 0;
+  for (const element of collection) {
+    if (seen > 0 && steps <= 0) break;
+    bytes += estimate(element, levels - 1);
+    seen++;
+  }
+  return NUMBER_BYTES + (seen === 0 ? 0 : (bytes * collection.size) / seen);
 }
 
 function ofList(list: readonly unknown[], levels: number): number {

@@ -1,6 +1,7 @@
 import { describeThrown } from "@rollcall/core";
 import { isActorRef } from "../definition/reference.js";
 import type { WireTypes } from "../definition/wire-types.js";
+import { builtInTypeOf } from "./built-in-types.js";
 import { isBinary, sendable } from "./special-values.js";
 
 /** Maximum depth at which any node decodes a value, whatever its settings. */
@@ -76,18 +77,16 @@ function isPlain(value: object): boolean {
 }
 
 function* partsOf(value: object): Generator<readonly [at: string, part: unknown]> {
+  const type = builtInTypeOf(value);
   if (Array.isArray(value)) {
     for (const [index, part] of value.entries()) yield [`[${index}]`, part];
-  } else if (value instanceof Map) {
-    for (const [key, part] of value) {
-      yield [".keys()", key];
-      yield [`.get(${typeof key === "string" ? JSON.stringify(key) : "…"})`, part];
-    }
-  } else if (value instanceof Set) {
-    for (const part of value) yield [".values()", part];
-  } else if (value instanceof Error) {
-    yield [".cause", value.cause];
-    yield [".errors", (value as Partial<AggregateError>).errors];
+  } else if (type !== undefined) {
+    const parts: [string, unknown][] = [];
+    type.visit?.(value, (part, step, ...keys) => {
+      const given = keys.map((key) => `(${typeof key === "string" ? JSON.stringify(key) : "…"})`);
+      parts.push([step + given.join(""), part]);
+    });
+    yield* parts;
   } else if (!isPlain(value) && typeof Reflect.get(value, "toJSON") === "function") {
     yield ["", (value as { toJSON(): unknown }).toJSON()];
   } else {

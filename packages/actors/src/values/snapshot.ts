@@ -1,4 +1,5 @@
 import { types } from "node:util";
+import { builtInTypeOf } from "./built-in-types.js";
 
 /** Deeper parts stay shared. */
 const LEVELS = 100;
@@ -31,21 +32,10 @@ function copy(value: unknown, copies: Map<object, unknown>, levels: number): unk
       for (const key of Object.keys(made)) made[key] = part(made[key]);
       return made;
     }
-    case Map.prototype: {
-      const made = keep(new Map());
-      for (const [key, each] of value as Map<unknown, unknown>) made.set(key, part(each));
-      return made;
-    }
-    case Set.prototype: {
-      const made = keep(new Set());
-      for (const each of value as Set<unknown>) made.add(part(each));
-      return made;
-    }
-    case Date.prototype:
-      return keep(new Date(Number(value)));
     case Buffer.prototype:
       return keep(Buffer.from(value as Buffer));
-    default:
-      return types.isTypedArray(value) ? keep(value.slice()) : value;
   }
+  if (types.isTypedArray(value)) return keep(value.slice());
+  const type = builtInTypeOf(value);
+  return Object.getPrototypeOf(value) === type?.Class.prototype ? (type?.copy?.(value, part, keep) ?? value) : value;
 }

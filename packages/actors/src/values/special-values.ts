@@ -3,6 +3,7 @@ import { addExtension } from "msgpackr";
 import { CONTEXT } from "../definition/distributed-actor.js";
 import { type AnyActorRef, isActorRef, isShapeKey, shapeOf } from "../definition/reference.js";
 import type { WireContext, WireType } from "../definition/wire-types.js";
+import { BUILT_IN_TYPES } from "./built-in-types.js";
 
 /** Extension types that msgpackr does not use itself: references and registered types. */
 const REFERENCE_TYPE = 0x52;
@@ -87,10 +88,10 @@ function pair(data: unknown): [string, unknown] {
  * @throws Error if nothing of the object would arrive
  */
 export function sendable(value: object): unknown {
-  if (value instanceof Error || types.isNativeError(value)) return value instanceof Error ? value : copyOfError(value);
-  if (types.isDate(value)) return value instanceof Date ? value : new Date(Number(value));
-  if (types.isRegExp(value)) return value instanceof RegExp ? value : new RegExp(value);
-  if (types.isSet(value)) return value instanceof Set ? value : new Set(value);
+  for (const type of BUILT_IN_TYPES) {
+    const sent = !type.yieldsToJson && value instanceof type.Class ? value : type.ofRealm?.(value);
+    if (sent !== undefined) return sent;
+  }
   if (isBinary(value) || Array.isArray(value)) return value;
   if (types.isBoxedPrimitive(value)) return value.valueOf();
   if (CONTEXT in value) throw new Error("an actor cannot be sent; send a reference to it, this.context.ref()");
@@ -129,12 +130,6 @@ function isRoot(prototype: object | null): boolean {
 function nameOf(value: object): string {
   const name = String(Reflect.get(value, Symbol.toStringTag) ?? value.constructor?.name ?? "object");
   return `${/^[AEIO]/.test(name) ? "an" : "a"} ${name}`;
-}
-
-function copyOfError(error: Error & { readonly errors?: unknown }): Error {
-  const { cause, errors, message, name } = error;
-  const copy = Array.isArray(errors) ? new AggregateError(errors, message, { cause }) : new Error(message, { cause });
-  return Object.defineProperty(copy, "name", { value: name });
 }
 
 /** Typed arrays by their number on the wire, as msgpackr assigns them. */

@@ -3,6 +3,7 @@ import { describeThrown, describeValue } from "@rollcall/core";
 import { ActorError } from "../actor-error.js";
 import { isActorRef, shapeOf } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
+import { BUILT_IN_TYPES, builtInTypeOf } from "./built-in-types.js";
 import { findObstacle } from "./find-obstacle.js";
 import { isBinary, sendable, TYPED_ARRAYS } from "./special-values.js";
 
@@ -14,23 +15,16 @@ export type Stored = null | boolean | number | string | readonly Stored[] | { re
 
 type Fields = Record<string, unknown>;
 
-const ERRORS = new Map<string, ErrorConstructor>(
-  [Error, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError].map((type) => [type.name, type]),
-);
-
 const isString = (value: unknown): value is string => typeof value === "string";
 
 /** Checks for the types whose constructors would accept a damaged value. */
 const IS_VALUE_OF = new Map<string, (value: unknown) => boolean>([
   ["Number", (value) => isString(value) && /^(NaN|-?Infinity|-0)$/.test(value)],
   ["BigInt", (value) => isString(value) && value !== ""],
-  ["Date", (value) => value === null || (isString(value) && !Number.isNaN(Date.parse(value)))],
-  ["RegExp", isString],
-  ["Set", Array.isArray],
-  ["Map", Array.isArray],
   ["Object", (value) => typeof value === "object" && value !== null],
-  ["Error", (value) => isString(Object(value).message)],
+  ...BUILT_IN_TYPES.map(({ Class, isStored }) => [Class.name, isStored] as const),
 ]);
+const BY_NAME = new Map(BUILT_IN_TYPES.map((type) => [type.Class.name, type]));
 
 /** Shares nothing with the value but strings. @throws ActorError `NOT_SENDABLE` */
 export function toStored(context: WireContext, value: unknown, maxDepth: number): Stored {
@@ -60,18 +54,11 @@ function encode(context: WireContext, value: unknown, levels: number): Stored {
   if (Array.isArray(value)) return Array.from(value, part);
   const sent = sendable(value);
   if (typeof sent !== "object" || sent === null) return part(sent);
-  if (sent instanceof Date) return tagged("Date", sent.toJSON());
-  if (sent instanceof RegExp) return { $: "RegExp", value: sent.source, flags: sent.flags };
-  if (sent instanceof Set) return tagged("Set", Array.from(sent, part));
-  if (sent instanceof Error) {
-    const { cause, errors, message, name } = sent as Partial<AggregateError>;
-    const fields = { name, message, ...(cause !== undefined && { cause }), ...(Array.isArray(errors) && { errors }) };
-    return tagged("Error", part(fields));
-  }
-  if (hasToJson(sent) && sent.constructor !== Map) return part(sent.toJSON());
-  if (!(sent instanceof Map)) return encodeFields(sent as Fields, part);
-  const entries = Array.from(sent, (entry) => entry.map(part));
-  return tagged("Map", entries);
+  const builtIn = builtInTypeOf(sent);
+  const mayUseJson = builtIn === undefined || (builtIn.yieldsToJson && sent.constructor !== builtIn.Class);
+  if (mayUseJson && hasToJson(sent)) return part(sent.toJSON());
+  if (builtIn === undefined) return encodeFields(sent as Fields, part);
+  return { $: builtIn.Class.name, ...builtIn.toStored(sent, part) } as Stored;
 }
 
 function hasToJson(value: object): value is { toJSON(): unknown } {
@@ -135,18 +122,8 @@ function fromTagged(context: WireContext, stored: object): unknown {
       return Number(value);
     case "BigInt":
       return BigInt(value);
-    case "Date":
-      return new Date(value ?? Number.NaN);
-    case "RegExp":
-      return new RegExp(value, flags);
-    case "Set":
-      return new Set(part(value) as unknown[]);
-    case "Map":
-      return new Map(part(value) as [unknown, unknown][]);
     case "Object":
       return fromFields(context, value);
-    case "Error":
-      return toError(part(value) as AggregateError);
     case "Actor":
       return context.toRef(value, methods);
     case "Type": {
@@ -155,16 +132,10 @@ function fromTagged(context: WireContext, stored: object): unknown {
       throw new Error(`the type ${JSON.stringify(name)} is missing in settings.actors.types of this node`);
     }
     default:
-      return toBinary(type, value);
+      return (
+        BY_NAME.get(type)?.fromStored({ value, flags }, part as (each: unknown) => unknown) ?? toBinary(type, value)
+      );
   }
-}
-
-function toError({ errors, message, name, ...options }: AggregateError): Error {
-  const error =
-    errors === undefined
-      ? new (ERRORS.get(name) ?? Error)(message, options)
-      : new AggregateError(errors, message, options);
-  return error.name === name ? error : Object.assign(error, { name });
 }
 
 function toBinary(type: string, base64: string): unknown {

@@ -2,6 +2,7 @@ import { describeThrown } from "@rollcall/core";
 import { Packr, Unpackr } from "msgpackr";
 import { ActorError, isActorError } from "../actor-error.js";
 import type { WireContext } from "../definition/wire-types.js";
+import { builtInTypeOf } from "./built-in-types.js";
 import { findObstacle } from "./find-obstacle.js";
 import { current } from "./special-values.js";
 
@@ -276,16 +277,9 @@ function refuseProto(): never {
 function checkDepth(value: unknown, levels: number): void {
   if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return;
   if (levels === 0) throw new Error("it is nested too deeply");
-  if (value instanceof Map) {
-    for (const [key, entry] of value) {
-      checkDepth(key, levels - 1);
-      checkDepth(entry, levels - 1);
-    }
-  } else if (Array.isArray(value) || value instanceof Set) {
+  if (Array.isArray(value)) {
     for (const entry of value) checkDepth(entry, levels - 1);
-  } else if (value instanceof Error) {
-    checkDepth(value.cause, levels - 1);
   } else if (Object.getPrototypeOf(value) === Object.prototype) {
     for (const entry of Object.values(value)) checkDepth(entry, levels - 1);
-  }
+  } else builtInTypeOf(value)?.visit?.(value, (part) => checkDepth(part, levels - 1));
 }

@@ -1,0 +1,124 @@
+import { types } from "node:util";
+
+type Convert = (part: unknown) => unknown;
+
+/** The fields of a value in the stored form, besides its type. See docs/reference/stored-form.md. */
+export interface StoredFields {
+  readonly value: unknown;
+  readonly flags?: string;
+}
+
+/**
+ * A class of JavaScript whose objects calls carry and stores keep. A further one needs an entry in {@link BUILT_IN_TYPES},
+ * an extension in `special-values.ts` unless msgpackr knows it, and a place in the type `Whole` of `actor-class.ts`.
+ */
+export interface BuiltInType<Value extends object = object> {
+  /** Its name is the type in the stored form. */
+  readonly Class: (new (...args: never[]) => Value) & { readonly prototype: object };
+  /** Converts an object of another realm. Undefined if it is not of this type. */
+  ofRealm?(value: object): Value | undefined;
+  /** Whether a subclass with `toJSON` is sent as the result of that. */
+  readonly yieldsToJson?: true;
+  /** Whether it is iterable and has a `size`. */
+  readonly isCollection?: true;
+  /** Visits the values in it. `step` leads to a part, and is called with `key` if there is one. */
+  visit?(value: Value, visit: (part: unknown, step: string, ...key: unknown[]) => void): void;
+  /** Copies an object that can change. `keep` has to get the copy before any part is copied, because of cycles. */
+  copy?(value: Value, part: Convert, keep: (copy: Value) => Value): Value;
+  toStored(value: Value, part: Convert): StoredFields;
+  /** Whether a stored value is undamaged. The constructors would accept almost anything. */
+  isStored(value: unknown): boolean;
+  fromStored(stored: { readonly value: never; readonly flags: string }, part: Convert): Value;
+}
+
+const define = <Value extends object>(type: BuiltInType<Value>) => type as unknown as BuiltInType;
+
+const ERRORS = new Map<string, ErrorConstructor>(
+  [Error, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError].map((type) => [type.name, type]),
+);
+
+export const BUILT_IN_TYPES: readonly BuiltInType[] = [
+  define<Map<unknown, unknown>>({
+    Class: Map,
+    yieldsToJson: true,
+    isCollection: true,
+    visit(map, visit) {
+      for (const [key, part] of map) {
+        visit(key, ".keys()");
+        visit(part, ".get", key);
+      }
+    },
+    copy(map, part, keep) {
+      const copy = keep(new Map());
+      for (const [key, each] of map) copy.set(key, part(each));
+      return copy;
+    },
+    toStored: (map, part) => ({ value: Array.from(map, (entry) => entry.map(part)) }),
+    isStored: Array.isArray,
+    fromStored: ({ value }, part) => new Map(part(value) as [unknown, unknown][]),
+  }),
+  define<Set<unknown>>({
+    Class: Set,
+    ofRealm: (value) => (types.isSet(value) ? new Set(value) : undefined),
+    isCollection: true,
+    visit(set, visit) {
+      for (const part of set) visit(part, ".values()");
+    },
+    copy(set, part, keep) {
+      const copy = keep(new Set());
+      for (const each of set) copy.add(part(each));
+      return copy;
+    },
+    toStored: (set, part) => ({ value: Array.from(set, part) }),
+    isStored: Array.isArray,
+    fromStored: ({ value }, part) => new Set(part(value) as unknown[]),
+  }),
+  define<Date>({
+    Class: Date,
+    ofRealm: (value) => (types.isDate(value) ? new Date(Number(value)) : undefined),
+    copy: (date, _part, keep) => keep(new Date(Number(date))),
+    toStored: (date) => ({ value: date.toJSON() }),
+    isStored: (value) => value === null || (typeof value === "string" && !Number.isNaN(Date.parse(value))),
+    fromStored: ({ value }) => new Date(value ?? Number.NaN),
+  }),
+  define<RegExp>({
+    Class: RegExp,
+    ofRealm: (value) => (types.isRegExp(value) ? new RegExp(value) : undefined),
+    toStored: ({ flags, source }) => ({ value: source, flags }),
+    isStored: (value) => typeof value === "string",
+    fromStored: ({ flags, value }) => new RegExp(value, flags),
+  }),
+  define<Error & { readonly errors?: unknown }>({
+    Class: Error,
+    ofRealm: (value) => (types.isNativeError(value) ? copyOfError(value) : undefined),
+    visit({ cause, errors }, visit) {
+      visit(cause, ".cause");
+      visit(errors, ".errors");
+    },
+    toStored: ({ cause, errors, message, name }, part) => ({
+      value: part({ name, message, ...(cause !== undefined && { cause }), ...(Array.isArray(errors) && { errors }) }),
+    }),
+    isStored: (value) => typeof Object(value).message === "string",
+    fromStored: ({ value }, part) => toError(part(value) as AggregateError),
+  }),
+];
+
+/** The type of an object of this realm, or of a subclass. */
+export function builtInTypeOf(value: object): BuiltInType | undefined {
+  if (Object.getPrototypeOf(value) === Object.prototype) return undefined;
+  return BUILT_IN_TYPES.find(({ Class }) => value instanceof Class);
+}
+
+function copyOfError(error: Error & { readonly errors?: unknown }): Error {
+  const { cause, errors, message, name } = error;
+  const copy = Array.isArray(errors) ? new AggregateError(errors, message, { cause }) : new Error(message, { cause });
+  return Object.defineProperty(copy, "name", { value: name });
+}
+
+function toError({ errors, message, name, ...options }: AggregateError): Error {
+  const error =
+    errors === undefined
+      ? new (ERRORS.get(name) ?? Error)(message, options)
+      : new AggregateError(errors, message, options);
+  return error.name === name ? error : Object.assign(error, { name });
+}
