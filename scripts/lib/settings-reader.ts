@@ -20,7 +20,7 @@ export interface Setting {
   readonly text: string;
   /** What that sentence says; undefined without one. */
   readonly default: string | undefined;
-  /** The current name, if the docstring is ``Older name of `name`.`` */
+  /** The current name, if the docstring is ``Older name of `name`.`` or ``Another name of `name`.`` */
   readonly aliasOf?: string;
 }
 
@@ -135,7 +135,7 @@ export class SettingsReader implements Disposable {
     const [text, fallback] = splitDefault(inOneLine(property.getDocumentationComment(this.#checker)));
     const where = `${owner}.${property.name}`;
     if (text === "") this.problems.push(`${where} has no docstring.`);
-    const [, aliasOf] = /^Older name of `(\w+)`\.$/.exec(text) ?? [];
+    const [, aliasOf] = /^(?:Older|Another) name of `(\w+)`\.$/.exec(text) ?? [];
     if (!isRequired && fallback === undefined && aliasOf === undefined) {
       this.problems.push(`${where}: end its docstring with "Default …." or "Default: none."`);
     }

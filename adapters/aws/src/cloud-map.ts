@@ -47,7 +47,7 @@ export function cloudMapDiscovery(given: CloudMapDiscoveryOptions): DefinedDisco
           const { AWS_INSTANCE_IPV4, AWS_INSTANCE_IPV6, AWS_INSTANCE_CNAME, AWS_INSTANCE_PORT } = Attributes;
           const custom = Object.entries(Attributes).filter(([key]) => !key.startsWith("AWS_"));
           const host = AWS_INSTANCE_IPV4 ?? AWS_INSTANCE_IPV6 ?? AWS_INSTANCE_CNAME;
-          const port = options.port ?? Number(AWS_INSTANCE_PORT ?? NODE_PORT);
+          const port = options.port ?? Number(AWS_INSTANCE_PORT ?? options.defaultPort ?? NODE_PORT);
           if (host === undefined || !isPort(port)) {
             const what =
               host === undefined ? "an address, such as AWS_INSTANCE_IPV4" : "a valid port in AWS_INSTANCE_PORT";

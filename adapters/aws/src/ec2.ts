@@ -13,7 +13,7 @@ import { EC2 } from "./sdk.js";
  */
 export function ec2Discovery(given: Ec2DiscoveryOptions): DefinedDiscovery {
   const options = readAwsOptions("ec2Discovery", given, EC2_RULES);
-  const { port = NODE_PORT } = options;
+  const port = options.port ?? options.defaultPort ?? NODE_PORT;
   const tags = Object.entries(options.tags);
   const filters = tags.map(([key, values]) => ({ Name: `tag:${key}`, Values: listOf(values) }));
   const name = `ec2(${tags.map(([key, values]) => `${key}=${values}`).join(" ")})`;

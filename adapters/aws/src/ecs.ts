@@ -43,7 +43,7 @@ class EcsTasks implements Source {
   }
 
   async find(call: Call): Promise<Found> {
-    const { port = NODE_PORT } = this.#options;
+    const port = this.#options.port ?? this.#options.defaultPort ?? NODE_PORT;
     const cluster = this.#options.cluster ?? (await this.#ownTask("cluster", call)).Cluster;
     const { arns, requests, unknown } = await this.#list(cluster, call);
     const known = [...arns].flatMap((arn) => this.#running.get(arn) ?? []);

@@ -63,6 +63,8 @@ export interface EcsDiscoveryOptions extends AwsOptions {
   readonly family?: string | readonly string[] | undefined;
   /** The container port on which the nodes listen. Default 7337. */
   readonly port?: number | undefined;
+  /** Used if there is no `port`, as in the adapters for lists. Default 7337. */
+  readonly defaultPort?: number | undefined;
   /** With `client`, an `EC2Client` for the addresses of tasks in the network modes bridge and host. Default: none. */
   readonly ec2Client?: AwsClient | undefined;
 }
@@ -73,6 +75,8 @@ export interface Ec2DiscoveryOptions extends AwsOptions {
   readonly tags: Readonly<Record<string, string | readonly string[]>>;
   /** The port on which the nodes listen. Default 7337. */
   readonly port?: number | undefined;
+  /** Used if there is no `port`, as in the adapters for lists. Default 7337. */
+  readonly defaultPort?: number | undefined;
 }
 
 /** Options of `cloudMapDiscovery`. */
@@ -81,8 +85,10 @@ export interface CloudMapDiscoveryOptions extends AwsOptions {
   readonly namespace: string;
   /** Lists the instances of these Cloud Map services. */
   readonly service: string | readonly string[];
-  /** The port of all nodes. Default: each instance's `AWS_INSTANCE_PORT`, or else 7337. */
+  /** The port of all nodes. Default: each instance's `AWS_INSTANCE_PORT`, or else `defaultPort`. */
   readonly port?: number | undefined;
+  /** The port of instances without `AWS_INSTANCE_PORT`. Default 7337. */
+  readonly defaultPort?: number | undefined;
 }
 
 /** The defaults of all discoveries for AWS. */
@@ -112,6 +118,7 @@ const SHARED = {
   credentials: tlsRule("an object with accessKeyId and secretAccessKey, or a function that returns one"),
   client: CLIENT,
   port: optionRule.port,
+  defaultPort: optionRule.port,
   pollMs: millisecondsRule(10),
   timeoutMs: millisecondsRule(1),
 };

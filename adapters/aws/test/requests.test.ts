@@ -69,6 +69,15 @@ it("cloudMapDiscovery lists more than 100 instances, also unhealthy ones, and po
   expect(listing).toContainEqual({ id: "1", host: "10.0.0.1", port: 9, metadata: { zone: "b", ready: "false" } });
 });
 
+it("cloudMapDiscovery uses defaultPort only for instances without a port", async () => {
+  for (const [n, own] of [{ AWS_INSTANCE_PORT: "8080" }, {}].entries()) {
+    const Attributes = { AWS_INSTANCE_IPV4: `10.0.0.${n}`, ...own };
+    server.account.instances.set(`${n}`, { service: "a", InstanceId: `${n}`, HealthStatus: "HEALTHY", Attributes });
+  }
+  const discovery = cloudMapDiscovery({ ...server.access, namespace: "shop.local", service: "a", defaultPort: 9 });
+  expect(await discovery.lookup()).toMatchObject([{ port: 8080 }, { port: 9 }]);
+});
+
 it("credentials that the server calls expired are fetched again within the lookup", async () => {
   let sessionToken = "first";
   server.authorize = (token) => {

@@ -17,6 +17,8 @@ export interface DnsDiscoveryOptions extends AdapterOptions {
    * Default: none, and SRV records are read.
    */
   readonly port?: number;
+  /** Another name of `port`. */
+  readonly defaultPort?: number;
   /**
    * Addresses to list: `A` (IPv4), `AAAA` (IPv6), or `both`, also for the targets of SRV records. With `both`, a node
    * that has one of each is listed twice, which does no harm. Default `both`.
@@ -81,18 +83,18 @@ type Defaulted = Exclude<keyof typeof DNS_DEFAULTS, "type" | "resolvConf">;
 
 /** Options with the defaults filled in. */
 export interface CheckedOptions
-  extends Omit<DnsDiscoveryOptions, Defaulted | "url" | "servers" | "type">,
+  extends Omit<DnsDiscoveryOptions, Defaulted | keyof typeof ALIASES | "url" | "type">,
     Readonly<Record<Defaulted, number>> {
   readonly servers?: readonly Endpoint[];
   readonly families: readonly Family[];
   readonly resolvConf: string;
 }
 
-const ALIASES = { servers: "url" } as const;
+const ALIASES = { servers: "url", defaultPort: "port" } as const;
 const FAMILIES = Object.freeze({ A: ["A"], AAAA: ["AAAA"], both: ["A", "AAAA"] } as const);
 const DURATION = millisecondsRule(Number.MIN_VALUE);
 
-const RULES: OptionRules<Omit<DnsDiscoveryOptions, "servers">> = {
+const RULES: OptionRules<Omit<DnsDiscoveryOptions, keyof typeof ALIASES>> = {
   name: {
     what: "a name in the DNS (addresses are for @rollcall/static)",
     holds: (name) => isDomainName(name) && isIP(name) === 0,

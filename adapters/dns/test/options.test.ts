@@ -48,6 +48,7 @@ describe("options", () => {
   it("the options determine the name of the discovery: the queried name, and the port for addresses", () => {
     expect(dnsDiscovery({ name: "_rollcall._tcp.orders.example" }).name).toBe("dns(_rollcall._tcp.orders.example)");
     expect(dnsDiscovery({ name: "orders.example", port: 7337 }).name).toBe("dns(orders.example:7337)");
+    expect(dnsDiscovery({ name: "orders.example", defaultPort: 7337 }).name).toBe("dns(orders.example:7337)");
   });
 
   it("frozen options are accepted, and the discovery cannot announce", () => {

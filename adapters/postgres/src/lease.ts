@@ -1,16 +1,27 @@
 import { randomUUID } from "node:crypto";
-import { type OptionRules, readOptions, requireOption, systemClock, wallTime } from "@rollcall/core";
+import { type OptionRules, requireOption, systemClock, wallTime } from "@rollcall/core";
+import { readAliasedOptions } from "@rollcall/core/adapter";
 import { type DefinedLease, defineLease, LastChanges, nextToken } from "@rollcall/core/lease";
 import { sessionsOf } from "./connections/borrowed.js";
 import { sessionsTo } from "./connections/pool.js";
 import { endSessions } from "./connections/sessions.js";
-import { type PostgresDiscoveryOptions, RULES } from "./options.js";
+import { ALIASES, type PostgresDiscoveryOptions, RULES } from "./options.js";
 import { groupedRenewals } from "./renewals.js";
 import { serverOf } from "./server/server.js";
 import { leaseTable } from "./server/table.js";
 import { statementsOn } from "./statements.js";
 
-type Shared = "client" | "clock" | "createTable" | "password" | "random" | "schema" | "service" | "tls" | "url";
+type Shared =
+  | "client"
+  | "clock"
+  | "createTable"
+  | "password"
+  | "pool"
+  | "random"
+  | "schema"
+  | "service"
+  | "tls"
+  | "url";
 
 /** Options of {@link postgresLease}. Durations are milliseconds. */
 export interface PostgresLeaseOptions extends Pick<PostgresDiscoveryOptions, Shared> {
@@ -32,7 +43,7 @@ export const POSTGRES_LEASE_DEFAULTS = Object.freeze({
 });
 
 const OWNER = "postgresLease";
-const LEASE_RULES: OptionRules<PostgresLeaseOptions> = RULES;
+const LEASE_RULES: OptionRules<Omit<PostgresLeaseOptions, "pool">> = RULES;
 
 /**
  * Gives keys to one owner at a time, with a row for each key. It needs no connection between two requests, so it works
@@ -41,11 +52,16 @@ const LEASE_RULES: OptionRules<PostgresLeaseOptions> = RULES;
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
 export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
-  const checked = readOptions(OWNER, options, LEASE_RULES, POSTGRES_LEASE_DEFAULTS);
+  const checked = readAliasedOptions(OWNER, options, LEASE_RULES, POSTGRES_LEASE_DEFAULTS, ALIASES);
   const { ttlMs, clock = systemClock, random } = checked;
   const timeoutMs = options.timeoutMs ?? Math.min(checked.timeoutMs, ttlMs / 6);
   requireOption(OWNER, "timeoutMs", timeoutMs <= ttlMs / 6, `at most a sixth of ttlMs (${ttlMs})`);
-  const server = serverOf(OWNER, { ...options, timeoutMs }, { ...checked, timeoutMs }, leaseTable(checked));
+  const server = serverOf(
+    OWNER,
+    { ...options, client: checked.client, timeoutMs },
+    { ...checked, timeoutMs },
+    leaseTable(checked),
+  );
   const { name, client, table } = server;
   const sessions = client ? sessionsOf(client, server) : sessionsTo(server, 2);
   const run = statementsOn(sessions, server);

@@ -1,5 +1,5 @@
-import { type OptionRules, optionRule, readOptions, requireOption } from "@rollcall/core";
-import { ADAPTER_RULES, type AdapterOptions, DAY_MS, tlsRule } from "@rollcall/core/adapter";
+import { type OptionRules, optionRule, requireOption } from "@rollcall/core";
+import { ADAPTER_RULES, type AdapterOptions, DAY_MS, readAliasedOptions, tlsRule } from "@rollcall/core/adapter";
 import { type PostgresClient, type Server, serverOf } from "./server/server.js";
 import { instanceTable, type PostgresTable } from "./server/table.js";
 import type { PostgresTls } from "./url/encryption.js";
@@ -26,6 +26,8 @@ export interface PostgresDiscoveryOptions extends PostgresTable, AdapterOptions 
    * subscription occupies one connection of a pool. Excludes `url`, `password` and `tls`. Default: none.
    */
   readonly client?: PostgresClient;
+  /** Another name of `client`. */
+  readonly pool?: PostgresClient;
   /** Whether to create the table if it is missing. Default `true`. */
   readonly createTable?: boolean;
   /**
@@ -48,6 +50,7 @@ export const POSTGRES_DEFAULTS = Object.freeze({
 });
 
 const OWNER = "postgresDiscovery";
+export const ALIASES = { pool: "client" } as const;
 
 /** PostgreSQL shortens longer names. */
 const identifier = {
@@ -55,7 +58,7 @@ const identifier = {
   holds: (value: unknown) => typeof value === "string" && /^[^\0]+$/.test(value) && Buffer.byteLength(value) < 64,
 };
 
-export const RULES: OptionRules<PostgresDiscoveryOptions> = {
+export const RULES: OptionRules<Omit<PostgresDiscoveryOptions, "pool">> = {
   service: {
     what: "a string of 1 to 255 characters without a NUL character",
     holds: (value) => typeof value === "string" && /^[^\0]{1,255}$/.test(value),
@@ -89,12 +92,12 @@ export interface CheckedOptions extends Server {
 
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option, and never with what may be a secret */
 export function checkOptions(options: PostgresDiscoveryOptions): CheckedOptions {
-  const checked = readOptions(OWNER, options, RULES, POSTGRES_DEFAULTS);
-  const server = serverOf(OWNER, options, checked, instanceTable(checked));
+  const checked = readAliasedOptions(OWNER, options, RULES, POSTGRES_DEFAULTS, ALIASES);
+  const server = serverOf(OWNER, { ...options, client: checked.client }, checked, instanceTable(checked));
   const max: unknown = Object(Reflect.get(checked.client ?? {}, "options")).max;
   requireOption(
     OWNER,
-    "client",
+    options.pool ? "pool" : "client",
     max !== 1,
     "a Pool whose max is at least 2, because a subscription occupies a connection",
   );

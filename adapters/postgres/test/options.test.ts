@@ -161,3 +161,19 @@ describe("the options of postgresStore", () => {
     expect(await readFile(new URL("../README.md", import.meta.url), "utf8")).toContain(createStoreTablesSql());
   });
 });
+
+describe.each([
+  ["postgresDiscovery", (options: object) => postgresDiscovery({ ...SERVICE, ...options })],
+  ["postgresLease", (options: object) => postgresLease({ ...SERVICE, ...options })],
+  ["postgresStore", (options: object) => postgresStore(options)],
+])("%s", (_, create) => {
+  it.each(["pool", "client"])("takes the application's pool as %s, and then refuses a url", (name) => {
+    const given = { [name]: new pg.Pool() };
+    expect(() => create(given)).not.toThrow();
+    expect(() => create({ ...given, url: "postgres://127.0.0.1" })).toThrow(/url.*left out with/);
+  });
+
+  it("refuses pool and client together", () => {
+    expect(() => create({ pool: new pg.Pool(), client: new pg.Pool() })).toThrow(/which means the same/);
+  });
+});

@@ -17,7 +17,7 @@ interface Access extends AdapterOptions {
   readonly url: string;
   readonly password?: string | (() => string | PromiseLike<string>);
   readonly tls?: PostgresTls;
-  readonly client?: PostgresClient;
+  readonly client?: PostgresClient | undefined;
   readonly createTable: boolean;
   readonly timeoutMs: number;
 }

@@ -1,5 +1,5 @@
-import { DiscoveryError, type OptionRules, readOptions, requireOption } from "@rollcall/core";
-import { ADAPTER_RULES } from "@rollcall/core/adapter";
+import { DiscoveryError, type OptionRules, requireOption } from "@rollcall/core";
+import { ADAPTER_RULES, readAliasedOptions } from "@rollcall/core/adapter";
 import {
   type DefinedStore,
   defineStore,
@@ -26,6 +26,8 @@ export interface PostgresStoreOptions extends PostgresStoreTables, Pick<Postgres
    * flight, and leaves the pool open. Excludes `url`, `password` and `tls`. Default: none.
    */
   readonly pool?: PostgresClient;
+  /** Another name of `pool`. */
+  readonly client?: PostgresClient;
   /** Whether to create the tables if they are missing. Default `true`. */
   readonly createTable?: boolean;
   /** Timeout for connecting to each host and for each response. A request may take a third longer. Default 3,000. */
@@ -47,7 +49,7 @@ const OWNER = "postgresStore";
  */
 const CONNECTIONS = 6;
 
-const STORE_RULES: OptionRules<PostgresStoreOptions> = {
+const STORE_RULES: OptionRules<Omit<PostgresStoreOptions, "client">> = {
   url: RULES.url,
   password: RULES.password,
   tls: RULES.tls,
@@ -74,7 +76,7 @@ const STORE_RULES: OptionRules<PostgresStoreOptions> = {
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
 export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore {
-  const checked = readOptions(OWNER, options, STORE_RULES, POSTGRES_STORE_DEFAULTS);
+  const checked = readAliasedOptions(OWNER, options, STORE_RULES, POSTGRES_STORE_DEFAULTS, { client: "pool" });
   const { pool, schema, tablePrefix, timeoutMs } = checked;
   for (const name of ["url", "password", "tls"] as const) {
     requireOption(OWNER, name, !pool || options[name] === undefined, "left out with pool: give it to that pool");

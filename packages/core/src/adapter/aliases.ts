@@ -2,9 +2,9 @@ import { requireOption } from "../contract/discovery-error.js";
 import { type OptionRules, readOptions } from "../options/options.js";
 
 /**
- * Like `readOptions`, with older names for some options. The result has the current names.
+ * Like `readOptions`, with second names for some options. The result has the first names.
  *
- * @param aliases the current name for each older one
+ * @param aliases the first name for each second one
  */
 export function readAliasedOptions<Options extends object, Defaults extends Partial<Options>, Alias extends string>(
   owner: string,
@@ -18,7 +18,7 @@ export function readAliasedOptions<Options extends object, Defaults extends Part
   // An alias has a rule only if it is used, so errors name it to its users and suggest it to no others.
   const allRules: Record<string, unknown> = { ...rules };
   for (const [alias, name] of used) {
-    requireOption(owner, alias, values[name] === undefined, `left out with ${name}, which is its newer name`);
+    requireOption(owner, alias, values[name] === undefined, `left out with ${name}, which means the same`);
     allRules[alias] = allRules[name];
   }
   const read: Record<string, unknown> = readOptions(owner, given, allRules as OptionRules<Options>, defaults);
