@@ -36,7 +36,8 @@ describe.each([
   ["actor-lifecycle", []],
   ["receptionist", [["Hello, you"]]],
   ["singleton", [], []],
-  ["entities", [["lobby opens here"], ["Hello"]], []],
+  ["entities", [["lobby opens here"], ["Hello"]]],
+  ["moves", []],
 ])("the programs on the page %s", (page, ...expected) => {
   const programs = programsOf(page);
 

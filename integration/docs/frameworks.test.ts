@@ -41,8 +41,8 @@ async function servesAuctions(path: string, args: readonly string[] = [], more: 
   expect(first.program.stderr.replace(/.*is not up yet.*\n/, "")).toBe("");
 }
 
-it.each(["fastify", "hono"])("the program of the page %s gives one status on all nodes, and hands over", (page) => {
-  return servesAuctions(exampleModule(page, "gracefulShutdown"));
+it.each(["fastify", "hono"])("the program for %s gives one status on all nodes, and hands over", (framework) => {
+  return servesAuctions(exampleModule("fastify-and-hono", `from "${framework}"`));
 });
 
 it("the application of the page on Next.js has one node in each process, and hands over", {

@@ -1,24 +1,12 @@
 /** What pages repeat from the code. Node.js cannot load the sources directly, so `generated-tables.ts` bundles this file. */
 import { CLUSTER_ERROR_CODES, NODE_SITUATIONS, REJECTION_CODES } from "@rollcall/cluster";
 import { ACTOR_ERROR_CODES } from "@rollcall/cluster/actors";
-import {
-  CAPABILITIES,
-  CONFORMANCE_GROUPS,
-  LEASE_CAPABILITIES,
-  LEASE_CONFORMANCE_GROUPS,
-  STORE_CAPABILITIES,
-  STORE_CONFORMANCE_GROUPS,
-} from "@rollcall/conformance";
+import { CAPABILITIES, LEASE_CAPABILITIES, STORE_CAPABILITIES } from "@rollcall/conformance";
 import { DISCOVERY_ERROR_CODES } from "@rollcall/core";
 import { JOIN_ERROR_CODES, JOIN_SITUATIONS } from "@rollcall/join";
 import { MANAGEMENT_ERROR_CODES } from "@rollcall/management";
 import { SWIM_ERROR_CODES } from "@rollcall/swim";
 import { METRICS } from "../../packages/management/src/metrics/registered-metrics.js";
-
-type Groups = readonly {
-  readonly name: string;
-  readonly cases: readonly { readonly name: string; readonly needs: readonly string[] }[];
-}[];
 
 /** The second column of each table of error codes, by heading. */
 export const errorCodes: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -43,24 +31,12 @@ export const metrics = new Map(
   ]),
 );
 
-/** The lists in the README of the conformance suites, by their marks. */
+/** The tables in the README of the conformance suites, by their marks. */
 export const conformance = {
-  cases: cases(CONFORMANCE_GROUPS),
   capabilities: capabilities(CAPABILITIES),
-  "lease cases": cases(LEASE_CONFORMANCE_GROUPS),
   "lease capabilities": capabilities(LEASE_CAPABILITIES),
-  "store cases": cases(STORE_CONFORMANCE_GROUPS),
   "store capabilities": capabilities(STORE_CAPABILITIES),
 };
-
-function cases(groups: Groups): string {
-  return groups
-    .map((group) => {
-      const lines = group.cases.map(({ name, needs }) => `- ${name}${needs.map((need) => ` \`${need}\``).join("")}`);
-      return `**${group.name}**\n\n${lines.join("\n")}\n`;
-    })
-    .join("\n");
-}
 
 function capabilities(meanings: Readonly<Record<string, string>>): string {
   const rows = Object.entries(meanings).map(([name, meaning]) => `| \`${name}\` | ${meaning} |`);

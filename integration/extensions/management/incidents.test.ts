@@ -98,7 +98,7 @@ describe.skipIf(!namespaces || !chromium || !redis)("the page, rollcall members 
   it("report an outage of the registry once, until it is back", async () => {
     const heard = await operator.hearsDuring(async () => {
       await shop.registry.kill();
-      await operator.sees(documented("registry away"), 3, "registry-away");
+      await operator.sees(documented("registry down"), 3, "registry-away");
       await shop.startRegistry();
       await operator.sees([], 3);
     });

@@ -19,7 +19,15 @@ const redis = await findServer("redis", findRedis);
 const PROBE = fileURLToPath(new URL("support/probe.ts", import.meta.url));
 const NAME_SERVER = "127.0.0.11";
 const PATIENTLY = { timeout: 90_000, interval: 100 };
-const read = (page: string) => readFileSync(join(REPOSITORY, `docs/guide/${page}.md`), "utf8");
+
+function read(page: string): string {
+  const [name, heading] = page.split("#");
+  const text = readFileSync(join(REPOSITORY, `docs/guide/${name}.md`), "utf8");
+  if (heading === undefined) return text;
+  const section = text.split(/^## /m).find((each) => each.startsWith(`${heading}\n`));
+  if (section === undefined) throw new Error(`${name}.md has no section ${heading}.`);
+  return section;
+}
 
 interface Seen {
   readonly healthy?: readonly string[];

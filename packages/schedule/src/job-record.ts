@@ -8,7 +8,7 @@ export interface StoredRun {
   readonly since: number;
 }
 
-/** The state of a job in a store. docs/guide/scheduled-jobs.md describes it. Times are milliseconds since 1970. */
+/** The state of a job in a store. docs/reference/stored-form.md describes it. Times are milliseconds since 1970. */
 export interface JobRecord {
   readonly format: 1;
   /** No time up to this one can be claimed, unless it is in `again`. */

@@ -23,6 +23,7 @@ export interface Instance {
 
 export interface Layout {
   readonly name: string;
+  /** The name of a guide, and after a `#` the heading of its section, if the guide has several platforms. */
   readonly page: string;
   /** A text that only this layout's example on the page has. */
   readonly marker?: string;
@@ -61,7 +62,7 @@ async function behindMapping(place: Place, machineAddress: string, hostPort: num
 export const LAYOUTS: readonly Layout[] = [
   {
     name: "Docker Compose",
-    page: "docker-compose",
+    page: "docker#Compose",
     rules: ["listed"],
     grace: /stop_grace_period: (\d+)s/,
     async instance(place, n) {
@@ -72,7 +73,7 @@ export const LAYOUTS: readonly Layout[] = [
   },
   {
     name: "Docker Swarm",
-    page: "docker-swarm",
+    page: "docker#Swarm",
     rules: ["listed", "route"],
     listsHealthy: true,
     grace: /stop_grace_period: (\d+)s/,
@@ -121,7 +122,7 @@ export const LAYOUTS: readonly Layout[] = [
   },
   {
     name: "Fly.io",
-    page: "fly-io",
+    page: "hosting#Fly.io",
     rules: ["environment"],
     grace: /kill_timeout = (\d+)/,
     async instance(place, n) {
@@ -136,7 +137,7 @@ export const LAYOUTS: readonly Layout[] = [
   },
   {
     name: "Railway",
-    page: "railway",
+    page: "hosting#Railway",
     rules: ["route"],
     grace: /"drainingSeconds": (\d+)/,
     async instance(place, n) {
@@ -152,7 +153,7 @@ export const LAYOUTS: readonly Layout[] = [
   },
   {
     name: "Render",
-    page: "render",
+    page: "hosting#Render",
     rules: ["listed", "route", "only"],
     listsHealthy: true,
     grace: /maxShutdownDelaySeconds: (\d+)/,
