@@ -3,7 +3,7 @@
  * in: `npm run docs:build` and `npm run docs:dev` write them first.
  */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { adapterNames } from "./.vitepress/adapters.ts";
+import { adapterNames } from "../scripts/lib/workspace.ts";
 
 const folder = new URL("adapters/", import.meta.url);
 rmSync(folder, { recursive: true, force: true });

@@ -1,7 +1,6 @@
 /**
- * `npm run ci`: all checks that a change has to pass, the cheap ones first. A failure does not end the run, so that
- * one run shows all of them. The last lines list the failures and count the tests of all steps. `--nightly` adds the
- * checks that take long and rarely fail.
+ * `npm run ci`: all checks that a change has to pass. A failure does not end the run, so that one run shows all of them.
+ * The last lines have the time of each step, the failures, and the count of the tests.
  */
 import { spawn } from "node:child_process";
 import { constants, setPriority } from "node:os";
@@ -22,7 +21,20 @@ import { isNightly, WITHOUT_NIGHTLY_VARIABLE } from "./lib/test-groups.ts";
 import { runAgain } from "./lib/unsteady.ts";
 import { REPOSITORY } from "./lib/workspace.ts";
 
-const { nightly } = parseArgs({ options: { nightly: { type: "boolean", default: false } } }).values;
+const PARTS = ["checks", "simulations", "tests", "servers", "packages"] as const;
+const HELP = `npm run ci -- [options]
+
+  --only PART   runs one of these: ${PARTS.join(", ")}
+  --nightly     adds the checks that take long and rarely fail`;
+
+const { help, nightly, only } = parseArgs({
+  options: { help: { type: "boolean" }, nightly: { type: "boolean" }, only: { type: "string" } },
+}).values;
+if (help || (only !== undefined && !PARTS.some((part) => part === only))) {
+  console.log(HELP);
+  process.exit(help ? 0 : 2);
+}
+const part = (name: (typeof PARTS)[number], ...steps: Step[]) => (only === undefined || only === name ? steps : []);
 const folder = join(REPOSITORY, ".cache/results");
 const again = join(folder, "again");
 const env = {
@@ -44,49 +56,78 @@ const discoveryBenchmarks: Step[] = [
     command: run("bench", "--", "discovery", "--registry", registry, "--quick"),
   }));
 
-const nightlySteps: Step[] = [
-  { name: "fuzzing", command: run("fuzz", "--", "--seconds", "5") },
-  { name: "all shards", command: run("simulate", "--", "--seeds", "60", "--shards", "1024") },
-  { name: "more stored actors", command: run("simulate", "--", "--stored", "--seeds", "17-200") },
-  { name: "more sides", command: run("simulate", "--", "--sides", "--seeds", "1000-1060", "--nodes", "12-200") },
-  { name: "1,000 nodes", command: run("simulate", "--", "--sides", "--seeds", "6-6", "--nodes", "1000") },
-  { name: "large simulation", command: run("simulate", "--", "--seeds", "2", "--nodes", "100") },
-  { name: "benchmark", command: run("bench", "--", "formation", "--quick") },
-  ...discoveryBenchmarks,
+const simulation = (name: string, options: string): Step => ({
+  name,
+  command: ["node", "integration/tools/simulate/main.ts", ...options.split(" ")],
+});
+
+/** No result of these depends on time, so they run while the tests wait for servers. */
+const background = [
+  ...part(
+    "checks",
+    { name: "types of integration tests", command: ["tsc", "-p", "integration"] },
+    { name: "unused code", command: run("check:unused") },
+    { name: "supply chain", command: run("check:supply-chain") },
+    { name: "bills of materials", command: run("sbom") },
+    { name: "examples", command: ["node", "scripts/check-examples.ts"] },
+    { name: "page on configuration", command: run("docs:reference", "--", "--check") },
+    { name: "documentation", command: run("docs:build") },
+  ),
+  ...part(
+    "simulations",
+    simulation("simulation", "--seeds 300"),
+    simulation("small clusters", "--seeds 1000 --nodes 2-5 --steps 8"),
+    simulation("sides", "--sides --seeds 200 --nodes 2-14"),
+    simulation("large sides", "--sides --seeds 12 --nodes 15-200"),
+    simulation("planned moves", "--planned --seeds 200"),
+    simulation("rude programs", "--rude --seeds 24 --twice 24"),
+    simulation("stored actors", "--stored --seeds 16 --twice 16"),
+  ),
+];
+
+const nightlySteps = [
+  ...part(
+    "simulations",
+    { name: "fuzzing", command: run("fuzz", "--", "--seconds", "5") },
+    simulation("all shards", "--seeds 60 --shards 1024"),
+    simulation("more stored actors", "--stored --seeds 17-200"),
+    simulation("more sides", "--sides --seeds 1000-1060 --nodes 12-200"),
+    simulation("1,000 nodes", "--sides --seeds 6-6 --nodes 1000"),
+    simulation("large simulation", "--seeds 2 --nodes 100"),
+  ),
+  ...part(
+    "servers",
+    { name: "benchmark", command: run("bench", "--", "formation", "--quick") },
+    ...discoveryBenchmarks,
+  ),
 ];
 
 clearResults(folder);
 clearResults(again);
 // Builds servers at low priority while the first steps run. The step "servers" waits for them.
-const fetching = spawn(process.execPath, [join(REPOSITORY, "integration/harness/servers/fetch.ts")], {
-  stdio: "ignore",
-});
-if (fetching.pid !== undefined) setPriority(fetching.pid, constants.priority.PRIORITY_LOW);
+const fetch = join(REPOSITORY, "integration/harness/servers/fetch.ts");
+const fetching = only === undefined ? spawn(process.execPath, [fetch], { stdio: "ignore" }) : undefined;
+if (fetching?.pid !== undefined) setPriority(fetching.pid, constants.priority.PRIORITY_LOW);
 
-const results = await runSteps([
-  { name: "build", command: run("build"), essential: true },
-  { name: "unused code", command: run("check:unused") },
-  { name: "supply chain", command: run("check:supply-chain") },
-  { name: "bills of materials", command: run("sbom") },
-  { name: "examples", command: run("check:examples") },
-  { name: "page on configuration", command: run("docs:reference", "--", "--check") },
-  { name: "npm test", command: ["npm", "test", "--silent"], env },
-  { name: "documentation", command: run("docs:build") },
-  { name: "simulation", command: run("simulate", "--", "--seeds", "300") },
-  { name: "small clusters", command: run("simulate", "--", "--seeds", "1000", "--nodes", "2-5", "--steps", "8") },
-  { name: "sides", command: run("simulate", "--", "--sides", "--seeds", "200", "--nodes", "2-14") },
-  { name: "large sides", command: run("simulate", "--", "--sides", "--seeds", "12", "--nodes", "15-200") },
-  { name: "planned moves", command: run("simulate", "--", "--planned", "--seeds", "200") },
-  { name: "rude programs", command: run("simulate", "--", "--rude", "--seeds", "24", "--twice", "24") },
-  { name: "stored actors", command: run("simulate", "--", "--stored", "--seeds", "16", "--twice", "16") },
-  { name: "servers", command: run("test:servers"), env },
-  // After the servers, because it needs Consul.
-  { name: "packages", command: run("check:packages"), env },
-  // Fails when calls or actors cost several times their limits.
-  { name: "benchmark of calls", command: run("bench", "--", "calls", "--quick", "--check") },
-  ...(nightly ? nightlySteps : []),
-]);
-fetching.kill();
+const startedAt = performance.now();
+const results = await runSteps([{ name: "build", command: run("build") }]);
+if (allPassed(results)) {
+  results.push(...(await runSteps(part("tests", { name: "npm test", command: ["npm", "test", "--silent"], env }))));
+  const beside = runSteps(background, only === undefined);
+  const steps = await runSteps([
+    ...part("servers", { name: "servers", command: run("test:servers"), env }),
+    // After the servers, because it needs Consul.
+    ...part("packages", { name: "packages", command: run("check:packages"), env }),
+  ]);
+  results.push(...steps, ...(await beside));
+  // Alone. Fails when calls or actors cost several times their limits.
+  const calls = part("packages", {
+    name: "benchmark of calls",
+    command: run("bench", "--", "calls", "--quick", "--check"),
+  });
+  results.push(...(await runSteps([...calls, ...(nightly ? nightlySteps : [])])));
+}
+fetching?.kill();
 
 // Tests that a busy machine has failed may run once more, alone. They are reported even if they pass then.
 const judged = await runAgain(results, readRuns(folder), async (step, files) => {
@@ -101,12 +142,13 @@ if (judged.unsteady.length > 0) {
 }
 if (judged.failed.length > 0) console.log(`\nFailed tests\n${failureLines(judged.failed)}`);
 const astray = notRunOnce(folder).filter(([file, times]) => nightly || times > 0 || !isNightly(file));
-if (astray.length > 0) {
+if (only === undefined && astray.length > 0) {
   results.push({ name: "every test file runs once", outcome: "failed", seconds: 0 });
   const lines = astray.map(([file, times]) => `  ${file}: ${times === 0 ? "not run" : `run ${times} times`}`);
   console.log(`\nTest files that did not run exactly once\n${lines.join("\n")}`);
 }
 const failedSteps = results.filter(({ outcome }) => outcome === "failed").length;
 console.log(summary(results));
+console.log(`All steps: ${((performance.now() - startedAt) / 60_000).toFixed(1)} min.`);
 console.log(closingLine(readResults(folder), failedSteps, judged.unsteady.length));
 process.exitCode = allPassed(results) ? 0 : 1;

@@ -19,7 +19,34 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  everything:
+  linux:
+    name: ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [checks, simulations, tests]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with:
+          persist-credentials: false
+          # Released packages are built out of the history.
+          fetch-depth: 0
+      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+        with:
+          node-version: 20
+          cache: npm
+          cache-dependency-path: "**/package-lock.json"
+      - run: npm ci
+      - run: npm run ci -- --only ${{ matrix.part }} ${{ inputs.nightly && '--nightly' || '' }}
+
+  with-servers:
+    name: ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [servers, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
@@ -31,10 +58,38 @@ jobs:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
           node-version: 20
+          cache: npm
+          cache-dependency-path: "**/package-lock.json"
       # Consul, CoreDNS and a Kubernetes API server are built from source.
       - uses: actions/setup-go@d35c59abb061a4a6fb18e82ac0862c26744d6ab5 # v5.5.0
         with:
           go-version: "1.24"
           cache: false
+      - uses: actions/cache@5a3ec84eff668545956fd18022155c47e93e2684 # v4.2.3
+        with:
+          path: .cache/servers
+          key: servers-${{ matrix.part }}-${{ hashFiles('integration/harness/servers/**', 'integration/system/linearizability/checker/**') }}
+          restore-keys: servers-${{ matrix.part }}-
       # Network namespaces and Debian packages take root.
-      - run: sudo --preserve-env=PATH,HOME,CI .ci/run ${{ inputs.nightly && '--nightly' || '' }}
+      - run: sudo --preserve-env=PATH,HOME,CI .ci/run --only ${{ matrix.part }} ${{ inputs.nightly && '--nightly' || '' }}
+      - name: Let the caches read what root has written
+        if: always()
+        run: sudo chown -R "$(id -u)" .cache ~/.npm
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with:
+          persist-credentials: false
+          # Released packages are built out of the history.
+          fetch-depth: 0
+      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+        with:
+          node-version: 24
+          cache: npm
+          cache-dependency-path: "**/package-lock.json"
+      - run: npm ci
+      - run: npm start
+      - run: npm run ci -- --only tests

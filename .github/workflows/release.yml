@@ -45,7 +45,7 @@ jobs:
       - run: npm run sbom
       - name: Say in each package where it comes from, which npm compares with where it is published from
         run: node scripts/stamp-repository.ts "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
-      - run: npx changeset publish
+      - run: npm run changeset -- publish
         env:
           NPM_CONFIG_PROVENANCE: "true"
       - name: Push the tags, and attach the bills of materials to a release

@@ -1,13 +1,4 @@
-import { globSync } from "node:fs";
-import { dirname, posix } from "node:path";
-import { fileURLToPath } from "node:url";
-
-/** The folders of `adapters/` that have a README, in alphabetical order. */
-export function adapterNames(): string[] {
-  return globSync("*/README.md", { cwd: fileURLToPath(new URL("../../adapters/", import.meta.url)) })
-    .map((file) => dirname(file))
-    .sort();
-}
+import { posix } from "node:path";
 
 /**
  * Translates a link that works in the repository, where an adapter's README is outside `docs/`, into one that works on

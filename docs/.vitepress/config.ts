@@ -1,5 +1,5 @@
 import { defineConfig } from "vitepress";
-import { adapterNames } from "./adapters";
+import { adapterNames } from "../../scripts/lib/workspace.ts";
 import { breakLongNames, linkAdapters, markTextTables, showBraces, showIndentedCode } from "./markdown";
 
 const adapters = adapterNames().map((name) => ({ text: `@rollcall/${name}`, link: `/adapters/${name}` }));

@@ -1,7 +1,7 @@
 import { basename } from "node:path";
 import { describe, expect, it } from "vitest";
-import { adapterNames, linkOnSite } from "../../docs/.vitepress/adapters.ts";
-import { workspacePackages } from "../../scripts/lib/workspace.ts";
+import { linkOnSite } from "../../docs/.vitepress/adapters.ts";
+import { adapterNames, workspacePackages } from "../../scripts/lib/workspace.ts";
 
 it("every adapter has a page on the site", () => {
   const adapters = workspacePackages().filter(({ isAdapter }) => isAdapter);

@@ -7,7 +7,12 @@ const UNIT = "packages/core/test/a.test.ts";
 
 describe("before its tests, npm test", () => {
   it.each([
-    ["checks everything if it gets no path", [], UNIT, [BUILD, `${LINT} .`, "node scripts/check-dependencies.ts"]],
+    [
+      "checks everything if it gets no path",
+      [],
+      UNIT,
+      [BUILD, "tsc -p .", `${LINT} .`, "node scripts/check-dependencies.ts"],
+    ],
     ["only lints a folder whose tests run on the sources", ["packages/core"], UNIT, [`${LINT} packages/core`]],
     ["lints the chosen files if it gets a part of a path", ["core/te"], UNIT, [`${LINT} ${UNIT}`]],
     ["builds for tests that start processes", ["integration"], "integration/a.test.ts", [BUILD, `${LINT} integration`]],

@@ -1,8 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { adapterNames } from "../../docs/.vitepress/adapters.ts";
-import { REPOSITORY } from "../../scripts/lib/workspace.ts";
+import { adapterNames, REPOSITORY } from "../../scripts/lib/workspace.ts";
 
 it.each([
   ["README", "README.md", (page: string) => `(docs/${page})`],

@@ -1,4 +1,4 @@
-import { workspacePackages } from "./workspace.ts";
+import { adapterNames } from "./workspace.ts";
 
 /** What the sources of one package may use. Tests may import any package and any development tool. */
 export interface DependencyRule {
@@ -16,7 +16,7 @@ export interface DependencyRule {
 }
 
 const EVERYWHERE = ["*"] as const;
-const ADAPTERS = workspacePackages().flatMap(({ isAdapter, shortName }) => (isAdapter ? shortName : []));
+const ADAPTERS = adapterNames();
 
 /** Only composition roots use the container. */
 const CONTAINER = (...files: string[]) => ({ tsyringe: files, "reflect-metadata": files });

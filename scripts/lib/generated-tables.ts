@@ -3,7 +3,7 @@ import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import { fromSources, WITH_REQUIRE } from "./from-sources.ts";
 import { type Cells, withCells, withPart } from "./markdown-tables.ts";
-import { REPOSITORY, SCOPE, workspacePackages } from "./workspace.ts";
+import { adapterNames, REPOSITORY, SCOPE, workspacePackages } from "./workspace.ts";
 
 /** The pages with tables whose source is the code or a manifest, as they have to be. */
 export async function generatedTables(read: (file: string) => string): Promise<{ file: string; text: string }[]> {
@@ -17,6 +17,12 @@ export async function generatedTables(read: (file: string) => string): Promise<{
     "docs/guide/metrics.md": (text, file) =>
       withPart(text, "\n### Nodes\n", "\n## ", (part) => withCells(file, part, metrics)),
     "docs/reference/packages.md": (text, file) => withCells(file, text, dependencies()),
+    "docs/index.md": (text) =>
+      withPart(text, "#adapters-->\n\n", "\n\n", () =>
+        adapterNames()
+          .map((name) => `[${name}]: ../adapters/${name}/README.md`)
+          .join("\n"),
+      ).replace(/\n?$/, "\n"),
     "packages/conformance/README.md": (text) =>
       Object.entries(conformance).reduce(
         (page, [mark, list]) => withPart(page, `<!-- ${mark} -->\n`, `<!-- /${mark} -->`, () => list),
@@ -29,12 +35,14 @@ export async function generatedTables(read: (file: string) => string): Promise<{
 /** The last column of the table of packages. Our own packages come first, in the order of the manifest. */
 function dependencies(): Map<string, Cells> {
   return new Map(
-    workspacePackages().map(({ manifest }) => {
-      const names = Object.keys({ ...manifest.peerDependencies, ...manifest.dependencies });
-      const ours = names.filter((name) => name.startsWith(SCOPE)).map((name) => name.slice(SCOPE.length));
-      const needs = [...ours, ...names.filter((name) => !name.startsWith(SCOPE))];
-      return [manifest.name, [undefined, undefined, needs.join(", ") || "nothing"]];
-    }),
+    workspacePackages()
+      .filter(({ isAdapter }) => !isAdapter)
+      .map(({ manifest }) => {
+        const names = Object.keys({ ...manifest.peerDependencies, ...manifest.dependencies });
+        const ours = names.filter((name) => name.startsWith(SCOPE)).map((name) => name.slice(SCOPE.length));
+        const needs = [...ours, ...names.filter((name) => !name.startsWith(SCOPE))];
+        return [manifest.name, [undefined, undefined, needs.join(", ") || "nothing"]];
+      }),
   );
 }
 

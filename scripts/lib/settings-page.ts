@@ -88,7 +88,7 @@ function adaptersSection(adapters: readonly Adapter[]): string {
       .flatMap(({ name, aliasOf }) => (aliasOf === undefined ? [] : `${code(name)} for ${code(aliasOf)}`));
     return `| ${code(name)} | ${links.join(", ")} | ${[...new Set(aliases)].join(", ")} |`;
   });
-  return ["## Adapters", "", NAMES, "", "| package | options of | older names |", "|---|---|---|", ...rows].join("\n");
+  return ["## Adapters", "", NAMES, "", "| package | options of | other names |", "|---|---|---|", ...rows].join("\n");
 }
 
 /** @param earlier a factory of the same page. Options that it has too are named, and get no second row */

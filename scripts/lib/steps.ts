@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { constants, setPriority } from "node:os";
 import { REPOSITORY } from "./workspace.ts";
 
 /** The variable with the name of the running step. Steps within a step keep the name of the outer one. */
@@ -21,8 +22,12 @@ export interface StepResult {
   readonly code?: number;
 }
 
-/** Runs the steps one after the other, and passes their output through. */
-export async function runSteps(steps: readonly Step[]): Promise<StepResult[]> {
+/**
+ * Runs the steps one after the other, and passes their output through.
+ *
+ * @param isBackground whether they only get the processor time that others leave. Each prints when it has ended
+ */
+export async function runSteps(steps: readonly Step[], isBackground = false): Promise<StepResult[]> {
   const results: StepResult[] = [];
   let stopped = false;
   for (const [index, step] of steps.entries()) {
@@ -30,9 +35,12 @@ export async function runSteps(steps: readonly Step[]): Promise<StepResult[]> {
       results.push({ name: step.name, outcome: "not run", seconds: 0 });
       continue;
     }
-    console.log(`\n▶ ${index + 1}/${steps.length} ${step.name}: ${step.command.join(" ")}`);
+    const title = `\n▶ ${index + 1}/${steps.length} ${step.name}: ${step.command.join(" ")}`;
+    const output: Buffer[] | undefined = isBackground ? [] : undefined;
+    if (output === undefined) console.log(title);
     const started = performance.now();
-    const code = await run(step);
+    const code = await run(step, output);
+    if (output !== undefined) console.log(`${title} (in the background)\n${Buffer.concat(output)}`);
     results.push({
       name: step.name,
       outcome: code === 0 ? "passed" : "failed",
@@ -59,19 +67,21 @@ export function allPassed(results: readonly StepResult[]): boolean {
 }
 
 /** Finds programs on PATH, where npm puts node_modules/.bin first. */
-function run({ command: [program, ...args], env, name }: Step): Promise<number | undefined> {
+function run({ command: [program, ...args], env, name }: Step, output?: Buffer[]): Promise<number | undefined> {
   return new Promise((resolve) => {
     const child = spawn(program, args, {
       cwd: REPOSITORY,
       env: { [STEP_VARIABLE]: name, ...process.env, ...env },
-      stdio: ["ignore", "inherit", "inherit"],
+      stdio: output ? ["ignore", "pipe", "pipe"] : ["ignore", "inherit", "inherit"],
       // On Windows npm's commands are .cmd files, which need a shell.
       shell: process.platform === "win32",
     });
+    if (output && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
+    for (const stream of [child.stdout, child.stderr]) stream?.on("data", (chunk: Buffer) => output?.push(chunk));
     child.once("error", (error) => {
       console.error(`${program}: ${error.message}`);
       resolve(undefined);
     });
-    child.once("exit", (code) => resolve(code ?? undefined));
+    child.once("close", (code) => resolve(code ?? undefined));
   });
 }

@@ -115,7 +115,6 @@ export const NIGHTLY_TESTS: readonly string[] = [
   "integration/adapters/aws/faults-of-ec2.test.ts",
   // These test the checks, not the product.
   "integration/system/linearizability/refusals.test.ts",
-  "integration/tools/simulate/mutants.test.ts",
   "packages/conformance/test/broken-adapters.test.ts",
   // Many nodes, or a long time under load.
   "integration/system/cluster/fifty-systems.test.ts",
@@ -130,13 +129,6 @@ export const NIGHTLY_TESTS: readonly string[] = [
   "packages/core/test/lease/random-faults.test.ts",
   "packages/join/test/spread.test.ts",
   "packages/membership/test/downing/clean-splits.test.ts",
-  "packages/swim/test/scenarios/detection.test.ts",
-  "packages/swim/test/scenarios/dissemination.test.ts",
-  "packages/swim/test/scenarios/false-alarms.test.ts",
-  "packages/swim/test/scenarios/invariants.test.ts",
-  "packages/swim/test/scenarios/lifeguard.test.ts",
-  "packages/swim/test/scenarios/message-loss.test.ts",
-  "packages/swim/test/scenarios/partitions.test.ts",
 ];
 
 /** If this variable is set, vitest leaves out {@link NIGHTLY_TESTS}. */

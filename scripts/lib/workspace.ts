@@ -44,6 +44,11 @@ export function workspacePackages(root: string = REPOSITORY): WorkspacePackage[]
   );
 }
 
+/** The short names of all adapters. */
+export function adapterNames(): string[] {
+  return workspacePackages().flatMap(({ isAdapter, shortName }) => (isAdapter ? shortName : []));
+}
+
 /** The entry points of a package, each with its source file: `["@rollcall/core", "src/index.ts"]`. */
 export function entryPoints({ manifest }: WorkspacePackage): [specifier: string, source: string][] {
   return Object.entries(manifest.exports ?? {}).flatMap(([subpath, target]) => {

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 import { MUTANTS } from "./mutants/mutants.ts";
 
-// The mutants themselves run only at night. A change that outdates one has to fail at once.
+// The mutants themselves take minutes. A change that outdates one has to fail at once.
 it.each(MUTANTS)("the code that a mutant replaces exists exactly once: $fault", ({ file, edits }) => {
   const source = readFileSync(join(REPOSITORY, file), "utf8");
   expect(edits.map(([find]) => find).filter((find) => source.split(find).length !== 2)).toEqual([]);

@@ -9,10 +9,10 @@ export const TIMEOUT_MS = 480_000;
 /** The invariant that needs two runs of each seed. */
 const TWICE = "the same seed gives the same trace";
 
-/** Searches for a seed that detects a fault, from 1 to `lastSeed`. */
-export async function runMutant(mutant: Mutant, lastSeed: number): Promise<Finding> {
+/** Searches for a seed that detects a fault: `knownSeed`, then from 1 to `lastSeed`. */
+export async function runMutant(mutant: Mutant, lastSeed: number, knownSeed?: number): Promise<Finding> {
   const { invariant: check, plannedMoves = false, sides = false, stored = false } = mutant;
-  return await run({ lastSeed, twice: check === TWICE, plannedMoves, sides, stored, check }, mutant);
+  return await run({ lastSeed, knownSeed, twice: check === TWICE, plannedMoves, sides, stored, check }, mutant);
 }
 
 /** Searches for a seed that fails with the unchanged code. */

@@ -8,6 +8,8 @@ import { runStored } from "../stored/run-stored.ts";
 
 export interface MutantTask {
   readonly lastSeed: number;
+  /** Runs before the others. */
+  readonly knownSeed?: number | undefined;
   /** Whether each seed runs twice, to compare the traces. */
   readonly twice: boolean;
   /** Whether the scenarios contain only planned moves. */
@@ -29,11 +31,20 @@ export interface Finding {
 // The pipe closes when the parent process ends, even if it is killed.
 process.stdin.on("end", () => process.exit(1)).resume();
 
-async function firstFailure({ lastSeed, plannedMoves, sides, stored, ...task }: MutantTask): Promise<Finding> {
+async function firstFailure({
+  knownSeed = 1,
+  lastSeed,
+  plannedMoves,
+  sides,
+  stored,
+  ...task
+}: MutantTask): Promise<Finding> {
   const scenario = plannedMoves
     ? ({ nodes: [3, 6], steps: 8, plannedMoves } as const)
     : ({ nodes: sides ? ([2, 30] as const) : ([5, 9] as const), steps: 25 } as const);
-  for (let seed = 1; seed <= lastSeed; seed++) {
+  for (let turn = 0; turn <= lastSeed; turn++) {
+    if (turn === knownSeed) continue;
+    const seed = turn === 0 ? knownSeed : turn;
     const report = await (stored ? runStored : sides ? runSides : runScenario)({
       ...scenario,
       ...task,
