@@ -11,11 +11,19 @@ export function order(id: number): Order {
   return { id, customer: "customer-0123456789", note: "leave it at the door, please", amount: 12.5, express: true };
 }
 
+/** What the called side does, unless it is an actor. */
+export async function handle(order: Order): Promise<number> {
+  return order.id;
+}
+
+/** How many keys or actors share the calls, for the candidates that have several. */
+export const KEYS = 10_000;
+
 /** Makes a call; the answer is the id of the order. */
 export type Call = (order: Order) => Promise<number>;
 
 /** One way to make calls between two processes. */
-export interface Candidate {
+export interface Candidate<Made = Call> {
   /**
    * Answers calls until the process ends.
    *
@@ -23,5 +31,5 @@ export interface Candidate {
    * @returns the address for `connect`
    */
   serve(given: string): Promise<string>;
-  connect(address: string): Promise<Call>;
+  connect(address: string): Promise<Made>;
 }

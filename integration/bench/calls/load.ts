@@ -1,16 +1,20 @@
+import { percentile } from "../lib/statistics.ts";
 import { type Call, order } from "./candidate.ts";
 
 export interface Load {
   /** How many calls are pending at any time. */
   readonly inFlight: number;
   readonly ms: number;
+  /** Ends the load earlier, if calls are made one at a time. */
+  readonly calls?: number;
 }
 
 export interface LoadResult {
   readonly calls: number;
   readonly ms: number;
-  /** The median latency of a call in microseconds; 0 unless calls are made one at a time. */
+  /** The latency of a call in microseconds; 0 unless calls are made one at a time. */
   readonly medianUs: number;
+  readonly p99Us: number;
 }
 
 /** Reading the clock after every call would distort the measurement. */
@@ -18,8 +22,8 @@ const CALLS_PER_LOOK = 16;
 const MAX_TIMES = 1_000_000;
 
 /** Makes calls for a while, keeps `inFlight` of them pending, and checks the answers. */
-export async function makeCalls(call: Call, { inFlight, ms }: Load): Promise<LoadResult> {
-  if (inFlight === 1) return makeOneAtATime(call, ms);
+export async function makeCalls(call: Call, { inFlight, ms, calls: most = MAX_TIMES }: Load): Promise<LoadResult> {
+  if (inFlight === 1) return makeOneAtATime(call, ms, most);
   let calls = 0;
   let next = 0;
   const begun = performance.now();
@@ -32,22 +36,22 @@ export async function makeCalls(call: Call, { inFlight, ms }: Load): Promise<Loa
     }
   };
   await Promise.all(Array.from({ length: inFlight }, caller));
-  return { calls, ms: performance.now() - begun, medianUs: 0 };
+  return { calls, ms: performance.now() - begun, medianUs: 0, p99Us: 0 };
 }
 
-async function makeOneAtATime(call: Call, ms: number): Promise<LoadResult> {
-  const times = new Float64Array(MAX_TIMES);
+async function makeOneAtATime(call: Call, ms: number, most: number): Promise<LoadResult> {
+  const times = new Float64Array(most);
   const begun = performance.now();
   let now = begun;
   let calls = 0;
-  for (; now < begun + ms && calls < MAX_TIMES; calls++) {
+  for (; now < begun + ms && calls < most; calls++) {
     check(await call(order(calls)), calls);
     const answered = performance.now();
     times[calls] = (answered - now) * 1_000;
     now = answered;
   }
-  const sorted = times.subarray(0, calls).sort();
-  return { calls, ms: now - begun, medianUs: sorted[calls >> 1] as number };
+  const taken = times.subarray(0, calls);
+  return { calls, ms: now - begun, medianUs: percentile(taken, 0.5), p99Us: percentile(taken, 0.99) };
 }
 
 function check(answer: number, id: number): void {

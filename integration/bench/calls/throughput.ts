@@ -1,75 +1,27 @@
-import { median } from "../lib/statistics.ts";
-import { Table } from "../lib/table.ts";
-import type { Verdicts } from "../lib/verdicts.ts";
-import type { Load } from "./load.ts";
-import type { Subject } from "./subject.ts";
-import { ASKED, type Asked, FLOOR } from "./subjects.ts";
+import { inTurns } from "../lib/rounds.ts";
+import { verdicts } from "../lib/verdicts.ts";
+import { FLOOR, OURS, OURS_WITH_TLS } from "./candidates.ts";
+import type { Pairs } from "./pair.ts";
 
-/** How many calls are pending, and the share of the floor's rate that is the limit. */
+/** How many calls are pending, and the smallest accepted share of the floor's rate by candidate. */
 const LOADS = [
-  [64, "at64"],
-  [1_024, "at1024"],
-] as const satisfies readonly [number, keyof Asked][];
+  [64, { [OURS]: 0.8, [OURS_WITH_TLS]: 0.7 }],
+  [1_024, { [OURS]: 0.7, [OURS_WITH_TLS]: 0.6 }],
+] as const;
+const PROCESSOR_LIMIT_US = 6;
 
-interface Measured {
-  /** Calls per second. */
-  readonly rate: number;
-  /** Processor time per call on both sides, in microseconds. */
-  readonly processorUs: number;
-}
-
-/** Measures calls per second and the cost of one. All candidates take turns in each round. */
-export async function measureThroughput(
-  subjects: readonly Subject[],
-  rounds: number,
-  ms: number,
-  slack: number,
-  verdicts: Verdicts,
-): Promise<void> {
-  for (const [inFlight, what] of LOADS) {
-    const measured = new Map<Subject, Measured[]>(subjects.map((subject) => [subject, []]));
-    for (const subject of subjects) await measure(subject, { inFlight, ms: ms / 2 });
-    for (let round = 0; round < rounds; round++) {
-      // The first measurement of a round finds the machine in another state, so the order alternates.
-      for (const subject of round % 2 === 0 ? subjects : subjects.toReversed()) {
-        measured.get(subject)?.push(await measure(subject, { inFlight, ms }));
-      }
+/** Measures calls per second and the cost of one. */
+export async function measureThroughput(pairs: Pairs, rounds: number, ms: number, slack: number): Promise<void> {
+  for (const [inFlight, leastShares] of LOADS) {
+    for (const pair of Object.values(pairs)) await pair.measure({ inFlight, ms: ms / 2 });
+    const measured = await inTurns(pairs, rounds, (pair) => pair.measure({ inFlight, ms }));
+    const title = `${inFlight} in flight`;
+    const share = (name: string) => measured.ratio(name, FLOOR, "rate");
+    measured.print(title, { "calls/s": "rate", "of the floor": share, "processor µs per call": "processorUs" });
+    for (const [name, least] of Object.entries(leastShares)) {
+      if (name in pairs) verdicts.atLeast(`${name}, ${title}`, share(name), least * slack, " × the floor");
     }
-    const floor = measured.get(subjects.find(({ name }) => name === FLOOR) as Subject) as Measured[];
-    const table = new Table(`${inFlight} in flight`, ["calls/s", "of the floor", "processor µs per call"]);
-    const parts = new Map<string, number>();
-    for (const [{ name }, rows] of measured) {
-      // Compare within a round, because the speed of the machine changes between rounds.
-      const part = median(rows.map(({ rate }, round) => rate / (floor[round] as Measured).rate));
-      parts.set(name, part);
-      const processorUs = median(rows.map((row) => row.processorUs));
-      table.row(name, [median(rows.map(({ rate }) => rate)), part, processorUs]);
-    }
-    table.print();
-    for (const [{ name }, rows] of measured) {
-      const asked = ASKED[name];
-      if (asked === undefined) continue;
-      verdicts.atLeast(
-        `${name}, ${inFlight} in flight`,
-        parts.get(name) as number,
-        asked[what] * slack,
-        " × the floor",
-      );
-      if (asked.processorUs === undefined) continue;
-      const processorUs = median(rows.map((row) => row.processorUs));
-      verdicts.atMost(
-        `${name}, processor time per call, ${inFlight} in flight`,
-        processorUs,
-        asked.processorUs / slack,
-        " µs",
-      );
-    }
+    const usedUs = measured.median(OURS, "processorUs");
+    verdicts.atMost(`${OURS}, processor time per call, ${title}`, usedUs, PROCESSOR_LIMIT_US / slack, " µs");
   }
-}
-
-async function measure(subject: Subject, load: Load): Promise<Measured> {
-  const before = await subject.processorUs();
-  const { calls, ms } = await subject.load(load);
-  const after = await subject.processorUs();
-  return { rate: calls / (ms / 1_000), processorUs: (after - before) / calls };
 }

@@ -1,40 +1,24 @@
 import { context, SpanKind, type TracerProvider, trace } from "@opentelemetry/api";
-import {
-  BatchSpanProcessor,
-  NodeTracerProvider,
-  ParentBasedSampler,
-  type SpanExporter,
-  TraceIdRatioBasedSampler,
-} from "@opentelemetry/sdk-trace-node";
-import { openTelemetry } from "@rollcall/opentelemetry";
 import { Table } from "../lib/table.ts";
 import type { Call } from "./candidate.ts";
+import { rollcall } from "./candidates/rollcall.ts";
+import { traced } from "./candidates/traced.ts";
 import { compare, connect } from "./processor-time.ts";
-import { rollcallCandidate } from "./rollcall-candidate.ts";
 
-const LOAD = { inFlight: 1_024, ms: 50 };
 const ROUNDS = 41;
-
-/** Sending spans to a collector is not part of the measurement. */
-const discarding: SpanExporter = {
-  export: (_, done) => done({ code: 0 }),
-  shutdown: async () => {},
-};
+const ROUND_MS = 50;
 
 /** Compares traced calls with others, next to what the SDK's spans cost without Rollcall. All in this process. */
 export async function measureTracing(): Promise<void> {
-  const plain = await connect(rollcallCandidate(async () => undefined));
+  const plain = await connect(rollcall());
   const table = new Table("processor time of a call", ["µs", "× without tracing", "only the spans, µs"]);
   for (const share of [1, 0.01]) {
-    const sampler = new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(share) });
-    const tracerProvider = new NodeTracerProvider({ sampler, spanProcessors: [new BatchSpanProcessor(discarding)] });
-    // The first one also sets the propagator and the context manager of the process.
-    tracerProvider.register();
-    const traced = await connect(rollcallCandidate(async () => undefined, [openTelemetry({ tracerProvider })]));
-    const { firstUs, secondUs, ratio } = await compare(plain, traced, LOAD, ROUNDS);
-    const spans = await compare(plain, onlySpans(tracerProvider), LOAD, ROUNDS);
-    if (share === 1) table.row("without tracing", [firstUs, 1, 0]);
-    table.row(`${share * 100} % recorded`, [secondUs, ratio, spans.secondUs]);
+    const { candidate, tracerProvider } = traced(share);
+    const calls = await compare({ plain, traced: await connect(candidate) }, ROUNDS, ROUND_MS);
+    const spans = await compare({ plain, spans: onlySpans(tracerProvider) }, ROUNDS, ROUND_MS);
+    if (share === 1) table.row("without tracing", [calls.median("plain", "us"), 1, 0]);
+    const ratio = calls.ratio("traced", "plain", "us");
+    table.row(`${share * 100} % recorded`, [calls.median("traced", "us"), ratio, spans.median("spans", "us")]);
   }
   table.print();
 }

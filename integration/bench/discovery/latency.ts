@@ -1,7 +1,8 @@
 import type { Listing } from "@rollcall/core";
 import type { RegistryServer } from "../../harness/registries/registry.ts";
-import { median } from "../lib/statistics.ts";
-import type { Verdicts } from "../lib/verdicts.ts";
+import { inTurns } from "../lib/rounds.ts";
+import { percentile } from "../lib/statistics.ts";
+import { verdicts } from "../lib/verdicts.ts";
 import type { Subject } from "./subject.ts";
 
 /** The limit is the floor plus this, or a multiple of the floor, whichever is more. */
@@ -42,35 +43,30 @@ class Watcher {
  * Measures the time from a change, made by another client, until a watcher sees it. Rollcall's subscriber and the
  * bare client take turns, each with a service of its own, so that neither delays the other.
  */
-export async function measureLatency(subject: Subject, changes: number, verdicts: Verdicts): Promise<void> {
+export async function measureLatency(subject: Subject, changes: number): Promise<void> {
   await using server = await subject.registry.start({});
   const ours = await startOurs(subject, server);
   const bare = new Watcher();
   const stop = await subject.watch(server, "bare", (id) => bare.see(id));
-  const times = { ours: [] as number[], bare: [] as number[] };
-  const change = async (service: "ours" | "bare", number: number) => {
+  const change = async (service: "ours" | "bare", round: number) => {
+    const number = WARM_UP + round;
     const id = `node-${number}`;
     const seen = { ours: ours.watcher, bare }[service].awaits(id);
     const startedAt = performance.now();
     const put = server.put(service, [{ host: "10.77.0.1", port: 7000 + (number % 1000), id }]);
-    const tookMs = (await seen) - startedAt;
+    const ms = (await seen) - startedAt;
     await put;
     await server.remove(service, [{ host: "10.77.0.1", port: 7000 + (number % 1000), id }]);
-    return tookMs;
+    return { ms };
   };
-  for (let number = 0; number < WARM_UP + changes; number++) {
-    const order = number % 2 === 0 ? (["ours", "bare"] as const) : (["bare", "ours"] as const);
-    for (const service of order) {
-      const tookMs = await change(service, number);
-      if (number >= WARM_UP) times[service].push(tookMs);
-    }
-  }
+  const measured = await inTurns({ ours: "ours", bare: "bare" } as const, changes, change, WARM_UP);
   await stop();
   await ours.stop();
 
-  const [mine, floor] = [median(times.ours), median(times.bare)];
-  console.log(`\nTime from a change until it is seen, ${changes} changes each, milliseconds`);
-  for (const [name, values] of Object.entries(times)) console.log(`  ${name.padEnd(5)} ${quantiles(values)}`);
+  const [mine, floor] = [measured.median("ours", "ms"), measured.median("bare", "ms")];
+  const at = (share: number) => (name: string) => percentile(measured.values(name, "ms"), share);
+  const columns = { median: "ms", "10 %": at(0.1), "90 %": at(0.9), "99 %": at(0.99) } as const;
+  measured.print(`ms from a change until it is seen, ${changes} changes each`, columns);
   verdicts.atMost("change to subscriber, median", mine, Math.max(floor * WITHIN_TIMES, floor + WITHIN_MS), " ms");
 }
 
@@ -83,10 +79,4 @@ async function startOurs({ registry, options }: Subject, server: RegistryServer)
     for (let next = await listings.next(); !next.done; next = await listings.next()) watcher.isAwaiting(next.value);
   })();
   return { watcher, stop: () => discovery[Symbol.asyncDispose]() };
-}
-
-function quantiles(values: readonly number[]): string {
-  const sorted = values.toSorted((a, b) => a - b);
-  const at = (share: number) => (sorted[Math.floor(share * (sorted.length - 1))] as number).toFixed(2);
-  return `median ${median(values).toFixed(2)}  10 % ${at(0.1)}  90 % ${at(0.9)}  99 % ${at(0.99)}`;
 }

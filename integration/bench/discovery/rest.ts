@@ -1,13 +1,13 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { FaultyProxy } from "../../harness/faulty-proxy.ts";
-import type { Verdicts } from "../lib/verdicts.ts";
+import { verdicts } from "../lib/verdicts.ts";
 import type { Subject } from "./subject.ts";
 
 /** The limit, without heartbeats. */
 const MOST_PER_MINUTE = 2;
 
 /** Measures the requests that a node makes to its registry while nothing changes. */
-export async function measureRest(subject: Subject, seconds: number, verdicts: Verdicts): Promise<void> {
+export async function measureRest(subject: Subject, seconds: number): Promise<void> {
   await using server = await subject.registry.start({});
   const cleanups: (() => void | PromiseLike<void>)[] = [];
   const proxy = await FaultyProxy.start(server.port, (act) => cleanups.push(act), {

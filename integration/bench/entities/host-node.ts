@@ -1,11 +1,8 @@
-/**
- * One process of a cluster, which ends like after a deployment: it leaves. It owns entities, or has the role `direct`
- * and one plain actor.
- */
-import { ClusterSystem } from "@rollcall/cluster";
+/** One process of a cluster. It owns entities, or has the role `direct` and one plain actor. */
+import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
-import { staticDiscovery } from "@rollcall/static";
+import { startNode } from "../lib/start-node.ts";
 
 /** The name of the plain actor. */
 export const DIRECT = "direct";
@@ -27,20 +24,20 @@ export class Counter extends DistributedActor.with("add") {
   }
 }
 
-if (process.send !== undefined) {
-  const [role, ...ports] = process.argv.slice(2);
-  const [port, ...contacts] = ports.map(Number);
-  const system = await ClusterSystem.start("bench", (settings) => {
-    settings.node.port = port as number;
-    settings.discovery = staticDiscovery(contacts.map((contact) => `127.0.0.1:${contact}`));
+let system: ClusterSystem;
+
+/** @returns the node, after it has joined */
+export async function join(role: "host" | typeof DIRECT, port: number, contacts: readonly string[]): Promise<string> {
+  system = await startNode(contacts, (settings) => {
+    settings.node.port = port;
   });
   if (role === DIRECT) system.spawn({ actor: Counter, name: DIRECT });
   else entities(system).host("counter", Counter);
-  process.on("disconnect", () => process.exit(0));
-  process.once("message", async () => {
-    await system.shutdown();
-    process.exit(0);
-  });
   await system.cluster.joined();
-  process.send(String(system.cluster.self));
+  return String(system.cluster.self);
+}
+
+/** Leaves the cluster, as in a deployment. */
+export async function leave(): Promise<void> {
+  await system.shutdown();
 }

@@ -1,20 +1,14 @@
 /** One node: how fast entities start, and the memory that each takes. Needs `--expose-gc`. */
-import { ClusterSystem } from "@rollcall/cluster";
 import { entities } from "@rollcall/entities";
 import { order } from "../calls/candidate.ts";
-import { Desk } from "../calls/rollcall-candidate.ts";
+import { Desk } from "../calls/candidates/rollcall.ts";
 import { heapBytes } from "../lib/heap.ts";
-
-export interface ManyKeysFigures {
-  readonly keysPerSecond: number;
-  readonly bytesPerEntity: number;
-}
+import { startNode } from "../lib/start-node.ts";
 
 const KEYS = 100_000;
 const IN_FLIGHT = 1_000;
 
-await using system = await ClusterSystem.start("bench", (settings) => {
-  settings.node.port = 0;
+const system = await startNode([], (settings) => {
   settings.leadership.minimumMembers = 1;
 });
 const desks = entities(system).host("desk", Desk);
@@ -29,10 +23,12 @@ async function callAll(name: string, count: number): Promise<void> {
   }
 }
 
-await callAll("warm", IN_FLIGHT);
-const before = await heapBytes();
-const begun = performance.now();
-await callAll("desk", KEYS);
-const seconds = (performance.now() - begun) / 1_000;
-const bytesPerEntity = ((await heapBytes()) - before) / KEYS;
-process.send?.({ keysPerSecond: KEYS / seconds, bytesPerEntity } satisfies ManyKeysFigures);
+export async function measure(): Promise<{ keysPerSecond: number; bytesPerEntity: number }> {
+  await callAll("warm", IN_FLIGHT);
+  const before = await heapBytes();
+  const begun = performance.now();
+  await callAll("desk", KEYS);
+  const seconds = (performance.now() - begun) / 1_000;
+  const bytesPerEntity = ((await heapBytes()) - before) / KEYS;
+  return { keysPerSecond: KEYS / seconds, bytesPerEntity };
+}

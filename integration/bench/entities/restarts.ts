@@ -1,16 +1,15 @@
-import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
-import { fileURLToPath } from "node:url";
-import { ClusterSystem } from "@rollcall/cluster";
+import { setTimeout as pause } from "node:timers/promises";
+import type { ClusterSystem } from "@rollcall/cluster";
 import { entities } from "@rollcall/entities";
-import { staticDiscovery } from "@rollcall/static";
 import { freePort } from "../../harness/ports.ts";
-import { endAll } from "../lib/children.ts";
-import type { Verdicts } from "../lib/verdicts.ts";
+import { Processes } from "../lib/processes.ts";
+import { joinNode } from "../lib/start-node.ts";
+import { verdicts } from "../lib/verdicts.ts";
 import { CallLog } from "./call-log.ts";
+import type * as Host from "./host-node.ts";
 import { Counter, DIRECT } from "./host-node.ts";
 
-const PROGRAM = fileURLToPath(new URL("host-node.ts", import.meta.url));
+const HOST = new URL("host-node.ts", import.meta.url);
 const KEYS = 500;
 const NODES = 5;
 /** Pause between two steps of the restart, in milliseconds. */
@@ -27,54 +26,48 @@ const PAUSE_MS = 100;
  *
  * @param rate calls a second
  */
-export async function measureRestarts(rate: number, verdicts: Verdicts): Promise<void> {
+export async function measureRestarts(rate: number): Promise<void> {
   const ports = await Promise.all(Array.from({ length: NODES }, () => freePort()));
-  const start = (role: string, port: number): ChildProcess =>
-    fork(PROGRAM, [role, port, ...ports].map(String), { stdio: ["ignore", "ignore", "inherit", "ipc"] });
-  const children = ports.map((port) => start("host", port));
-  const staying = start(DIRECT, await freePort());
-  try {
-    const [direct] = await Promise.all([staying, ...children].map(async (child) => (await once(child, "message"))[0]));
-    await using system = await ClusterSystem.start("bench", (settings) => {
-      settings.node.port = 0;
-      settings.discovery = staticDiscovery(ports.map((port) => `127.0.0.1:${port}`));
-    });
-    await system.cluster.joined();
-    const load = new Load(system, `${direct}/${DIRECT}`, rate);
-    await load.during(() => pause(1_000));
+  const contacts = ports.map((port) => `127.0.0.1:${port}`);
+  await using processes = new Processes();
+  const start = async (role: "host" | typeof DIRECT, port: number) => {
+    const child = processes.fork<typeof Host>(HOST);
+    return { child, port, node: await child.call.join(role, port, contacts) };
+  };
+  const [direct, ...hosts] = await Promise.all([
+    start(DIRECT, await freePort()),
+    ...ports.map((port) => start("host", port)),
+  ]);
+  await using system = await joinNode(contacts);
+  const load = new Load(system, `${direct.node}/${DIRECT}`, rate);
+  await load.during(() => pause(1_000));
 
-    const restart = await load.during(async () => {
-      for (const [at, port] of ports.entries()) {
-        const child = children[at] as ChildProcess;
-        child.send("leave");
-        await once(child, "exit");
-        children[at] = start("host", port);
-        await once(children[at] as ChildProcess, "message");
-        await pause(STEP_MS);
-      }
-    });
-    console.log(`\na rolling restart of ${NODES} processes, ${restart.keys.made} calls at ${rate} a second`);
-    verdicts.atMost("failed calls", restart.keys.failures.length, 0, "");
-    for (const failure of new Set(restart.keys.failures)) console.log(`    ${failure}`);
-    verdicts.atMost("counts that were lost or given twice", restart.keys.wrong, 0, "");
-    verdicts.atMost("longest pause of a key", restart.keys.longestMs(), PAUSE_MS, " ms");
-    console.log(`         longest pause of an actor that does not move: ${restart.direct.longestMs().toFixed(0)} ms`);
+  const restart = await load.during(async () => {
+    for (const [at, { child, port }] of hosts.entries()) {
+      await child.call.leave();
+      await child.end();
+      hosts[at] = await start("host", port);
+      await pause(STEP_MS);
+    }
+  });
+  console.log(`\na rolling restart of ${NODES} processes, ${restart.keys.made} calls at ${rate} a second`);
+  verdicts.atMost("failed calls", restart.keys.failures.length, 0, "");
+  for (const failure of new Set(restart.keys.failures)) console.log(`    ${failure}`);
+  verdicts.atMost("counts that were lost or given twice", restart.keys.wrong, 0, "");
+  verdicts.atMost("longest pause of a key", restart.keys.longestMs(), PAUSE_MS, " ms");
+  verdicts.report("longest pause of an actor that does not move", restart.direct.longestMs(), " ms");
 
-    const victim = children[2] as ChildProcess;
-    let downAt = 0;
-    const crash = await load.during(async () => {
-      const down = system.cluster.waitFor([`127.0.0.1:${ports[2]}`], "down");
-      victim.kill("SIGKILL");
-      await down;
-      downAt = performance.now();
-      await pause(1_000);
-    });
-    console.log(`\none of the processes is killed, ${crash.keys.made} calls`);
-    const afterMs = crash.keys.longestMs(downAt);
-    verdicts.atMost("until all keys answer, after the node is down", afterMs, PAUSE_MS, " ms");
-  } finally {
-    await endAll([staying, ...children]);
-  }
+  let downAt = 0;
+  const crash = await load.during(async () => {
+    const down = system.cluster.waitFor([`127.0.0.1:${ports[2]}`], "down");
+    hosts[2]?.child.signal("SIGKILL");
+    await down;
+    downAt = performance.now();
+    await pause(1_000);
+  });
+  console.log(`\none of the processes is killed, ${crash.keys.made} calls`);
+  const afterMs = crash.keys.longestMs(downAt);
+  verdicts.atMost("until all keys answer, after the node is down", afterMs, PAUSE_MS, " ms");
 }
 
 type CounterCall = readonly [key: string, add: () => Promise<number>];
@@ -120,8 +113,4 @@ class Load {
     await Promise.all(pending);
     return logs;
   }
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

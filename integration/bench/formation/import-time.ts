@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { median } from "../lib/statistics.ts";
-import type { Verdicts } from "../lib/verdicts.ts";
+import { verdicts } from "../lib/verdicts.ts";
 
 const run = promisify(execFile);
 
@@ -16,7 +16,7 @@ const PROGRAM = `
   await system.shutdown();`;
 
 /** Measures how long `import "@rollcall/cluster"` takes in a new process, and the processor time of each step. */
-export async function measureImport(rounds: number, flags: readonly string[], verdicts: Verdicts): Promise<void> {
+export async function measureImport(rounds: number, flags: readonly string[]): Promise<void> {
   const times: number[][] = [];
   for (let round = 0; round < rounds; round++) {
     const { stdout } = await run(process.execPath, [...flags, "--input-type=module", "-e", PROGRAM], {

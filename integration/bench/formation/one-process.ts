@@ -1,5 +1,5 @@
-import { ClusterSystem } from "@rollcall/cluster";
 import { staticDiscovery } from "@rollcall/static";
+import { startNode } from "../lib/start-node.ts";
 
 const SYSTEMS = 50;
 
@@ -9,13 +9,10 @@ const SYSTEMS = 50;
  */
 export async function measureOneProcess(): Promise<void> {
   const begun = performance.now();
-  const contact = await ClusterSystem.start("bench", (settings) => {
-    settings.node.port = 0;
-  });
+  const contact = await startNode();
   const discovery = staticDiscovery([contact.cluster.self.address]);
   const others = Array.from({ length: SYSTEMS - 1 }, () =>
-    ClusterSystem.start("bench", (settings) => {
-      settings.node.port = 0;
+    startNode([], (settings) => {
       settings.discovery = discovery;
     }),
   );

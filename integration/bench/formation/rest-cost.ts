@@ -1,7 +1,9 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { Processes } from "../lib/processes.ts";
 import { mean } from "../lib/statistics.ts";
-import type { Verdicts } from "../lib/verdicts.ts";
-import { Nodes } from "./nodes.ts";
-import type { Usage } from "./protocol.ts";
+import { verdicts } from "../lib/verdicts.ts";
+import type { Usage } from "./node.ts";
+import { prepareNodes } from "./nodes.ts";
 import { sentOnWire, type Wire } from "./wire.ts";
 
 const NODES = 10;
@@ -9,19 +11,20 @@ const NODES = 10;
 const PING_MS = 1_800;
 
 /** Measures a cluster of ten at rest: bytes, processor time and memory of each node. */
-export async function measureRest(seconds: number, flags: readonly string[], verdicts: Verdicts): Promise<void> {
-  await using floor = await Nodes.prepare("floor", NODES, flags);
-  await floor.start(0, NODES, NODES);
-  await using talking = await Nodes.prepare("floor", NODES, flags, PING_MS);
-  await talking.start(0, NODES, NODES);
-  await using nodes = await Nodes.prepare("rollcall", NODES, flags);
-  await nodes.start(0, NODES, NODES);
-  await nodes.rest(10);
+export async function measureRest(seconds: number, flags: readonly string[]): Promise<void> {
+  await using processes = new Processes();
+  const floor = await prepareNodes(processes, "floor", NODES, flags);
+  await floor.start(0, NODES);
+  const talking = await prepareNodes(processes, "floor", NODES, flags, PING_MS);
+  await talking.start(0, NODES);
+  const nodes = await prepareNodes(processes, "rollcall", NODES, flags);
+  await nodes.start(0, NODES);
+  await sleep(10_000);
   const wireBefore = sentOnWire(nodes.ports);
   const before = await nodes.usage();
   const floorBefore = await floor.usage();
   const talkingBefore = await talking.usage();
-  await nodes.rest(seconds);
+  await sleep(seconds * 1_000);
   const wireAfter = sentOnWire(nodes.ports);
   const after = await nodes.usage();
   const floorAfter = await floor.usage();

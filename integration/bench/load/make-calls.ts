@@ -1,8 +1,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { order } from "../calls/candidate.ts";
-import { Latencies } from "./latencies.ts";
-import type { Call, LoadResult } from "./protocol.ts";
+import { type Order, order } from "../calls/candidate.ts";
+import { Latencies, type LatencyCounts } from "./latencies.ts";
 import type { Scenario } from "./scenarios.ts";
+
+/** Makes a call to one of the actors, by its index. The answer is the id of the order. */
+export type Call = (actor: number, order: Order, document: Uint8Array | undefined) => Promise<number>;
+
+export interface LoadResult {
+  readonly ms: number;
+  readonly latencies: LatencyCounts;
+  /** Number of failed calls, by error code. Calls without any outcome count as `LOST`. */
+  readonly failures: Readonly<Record<string, number>>;
+}
 
 /** Calls that have no outcome after this time are lost. It is longer than any time limit of a call. */
 const LOST_AFTER_MS = 75_000;

@@ -2,9 +2,10 @@ import { DistributedActor } from "@rollcall/cluster/actors";
 import { clusterMetrics } from "@rollcall/management";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { Registry } from "prom-client";
-import { median } from "../lib/statistics.ts";
+import { ownProcessorUs } from "../lib/clock.ts";
+import { median, percentile } from "../lib/statistics.ts";
 import { Table } from "../lib/table.ts";
-import type { Verdicts } from "../lib/verdicts.ts";
+import { verdicts } from "../lib/verdicts.ts";
 
 const SCRAPES = 500;
 const LIMIT_MS = 5;
@@ -15,7 +16,7 @@ const LIMIT_MS = 5;
  *
  * @param methods each of another class, called before
  */
-export async function measureScrape(members: number, methods: number, verdicts: Verdicts): Promise<void> {
+export async function measureScrape(members: number, methods: number): Promise<void> {
   await using cluster = new SimulatedCluster({ discovery: true });
   const [system] = await Promise.all(Array.from({ length: members }, () => cluster.start()));
   if (system === undefined) return;
@@ -31,11 +32,10 @@ export async function measureScrape(members: number, methods: number, verdicts: 
   const [times, processor]: [number[], number[]] = [[], []];
   let text = "";
   for (let scrape = 0; scrape < SCRAPES; scrape++) {
-    const [startedAt, used] = [performance.now(), process.cpuUsage()];
+    const [startedAt, used] = [performance.now(), ownProcessorUs()];
     text = await metrics.text();
     times.push(performance.now() - startedAt);
-    const { system: inSystem, user } = process.cpuUsage(used);
-    processor.push((user + inSystem) / 1_000);
+    processor.push((ownProcessorUs() - used) / 1_000);
   }
   const series = text.split("\n").filter((line) => line !== "" && !line.startsWith("#")).length;
   const title = `a scrape: ${members} members, ${series} series`;
@@ -44,8 +44,7 @@ export async function measureScrape(members: number, methods: number, verdicts: 
     ["time", times],
     ["processor time", processor],
   ] as const) {
-    const p99 = values.toSorted((a, b) => a - b)[Math.floor(SCRAPES * 0.99)] as number;
-    table.row(name, [values[0] as number, median(values), p99]);
+    table.row(name, [values[0] as number, median(values), percentile(values, 0.99)]);
   }
   table.print();
   verdicts.atMost("processor time of a scrape, median", median(processor), LIMIT_MS, " ms");

@@ -1,4 +1,4 @@
-import type { Verdicts } from "../lib/verdicts.ts";
+import { verdicts } from "../lib/verdicts.ts";
 import { World } from "./world.ts";
 
 const HOUR_MS = 3_600_000;
@@ -8,7 +8,7 @@ const LOSS = 0.05;
  * Runs a healthy cluster for some virtual hours while every link loses one segment in twenty. Counts how often a
  * member is falsely marked unreachable, and how often it is downed.
  */
-export async function measureDay(nodes: number, hours: number, seed: number, verdicts: Verdicts): Promise<void> {
+export async function measureDay(nodes: number, hours: number, seed: number): Promise<void> {
   console.log(`\n${nodes} nodes for ${hours} virtual hours, ${100 * LOSS} % loss on every link (seed ${seed})`);
   const world = await World.start(nodes, seed);
   await world.agree(60_000);

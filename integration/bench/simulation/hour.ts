@@ -1,4 +1,4 @@
-import type { Verdicts } from "../lib/verdicts.ts";
+import { verdicts } from "../lib/verdicts.ts";
 import { World } from "./world.ts";
 
 const HOUR_MS = 3_600_000;
@@ -7,7 +7,7 @@ const REPORT_EVERY_MS = 600_000;
 const LIMIT_SECONDS = 300;
 
 /** Measures how long the simulation of one virtual hour at rest takes. */
-export async function measureHour(nodes: number, seed: number, verdicts: Verdicts): Promise<void> {
+export async function measureHour(nodes: number, seed: number): Promise<void> {
   console.log(`\n${nodes} nodes for a virtual hour (seed ${seed})`);
   const world = await World.start(nodes, seed);
   await world.agree(60_000);

@@ -1,5 +1,5 @@
 import { SWIM_PRESETS } from "@rollcall/swim";
-import type { Verdicts } from "../lib/verdicts.ts";
+import { verdicts } from "../lib/verdicts.ts";
 import { type Cost, perNodeAndSecond, World } from "./world.ts";
 
 /** What a cluster costs at rest. */
@@ -16,12 +16,7 @@ const WARM_UP_MS = 20_000;
 const DOWNING_MS = 1_000;
 
 /** Forms a cluster, lets it rest, and kills a tenth of it. Prints the cost of each step. */
-export async function measureLifecycle(
-  nodes: number,
-  restSeconds: number,
-  seed: number,
-  verdicts: Verdicts,
-): Promise<RestCost> {
+export async function measureLifecycle(nodes: number, restSeconds: number, seed: number): Promise<RestCost> {
   console.log(`\n${nodes} nodes (seed ${seed})`);
   const world = await World.start(nodes, seed, { isTraced: true });
   const { clock, network } = world.cluster;

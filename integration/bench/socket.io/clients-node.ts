@@ -5,8 +5,16 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { connect as connectSocket, type Socket } from "node:net";
-import { processorUs, type Request, type Said, TEXT } from "./protocol.ts";
 
+interface Said {
+  /** From the first message until all clients have got all, in milliseconds. */
+  readonly ms: number;
+  /** The time of each message until the last client has got it, if only one is in flight. */
+  readonly times: readonly number[];
+}
+
+/** The content of a message, of 100 bytes. */
+const TEXT = "m".repeat(100);
 /** An Engine.IO message with a Socket.IO event; as a frame of a server, it has a header of four bytes. */
 const eventBytes = Buffer.byteLength(`42${JSON.stringify(["said", TEXT])}`);
 const FRAME_BYTES = eventBytes + (eventBytes < 126 ? 2 : 4);
@@ -16,21 +24,13 @@ const sockets: Socket[] = [];
 let received = 0;
 let onBytes = () => {};
 
-process.on("message", async (request: Request) => {
-  if (request.kind === "connect") {
-    // A server accepts only so many at once.
-    for (let at = 0; at < request.clients; at += 50) {
-      const group = Array.from({ length: Math.min(50, request.clients - at) }, (_, index) => at + index);
-      sockets.push(
-        ...(await Promise.all(group.map((index) => open(request.ports[index % request.ports.length] ?? 0)))),
-      );
-    }
-    process.send?.({ us: processorUs() });
-  } else if (request.kind === "say") process.send?.(await say(request.messages, request.inFlight));
-  else process.send?.({ us: processorUs() });
-});
-process.on("disconnect", () => process.exit());
-process.send?.("ready");
+export async function connect(ports: readonly number[], clients: number): Promise<void> {
+  // A server accepts only so many at once.
+  for (let at = 0; at < clients; at += 50) {
+    const group = Array.from({ length: Math.min(50, clients - at) }, (_, index) => at + index);
+    sockets.push(...(await Promise.all(group.map((index) => open(ports[index % ports.length] ?? 0)))));
+  }
+}
 
 async function open(port: number): Promise<Socket> {
   let isConnected = () => {};
@@ -68,7 +68,7 @@ async function open(port: number): Promise<Socket> {
   return socket;
 }
 
-function say(messages: number, inFlight: number): Promise<Said> {
+export function say(messages: number, inFlight: number): Promise<Said> {
   const event = frame(`42${JSON.stringify(["say", TEXT])}`);
   const bytesEach = sockets.length * FRAME_BYTES;
   const begun = performance.now();

@@ -1,16 +1,10 @@
-/** One node with alarms: `alarms-node.ts URL TABLE_PREFIX`. Responds to each {@link AlarmsRequest}. */
+/** One node with alarms, in a child process. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import { postgresStore } from "@rollcall/postgres";
 import { startNode } from "./documents.ts";
 
-export type AlarmsRequest =
-  /** The response is the time until the first confirmed write, in milliseconds. */
-  | { readonly kind: "start" }
-  /** The response is how late each alarm was, in milliseconds, when so many have fired or the time is over. */
-  | { readonly kind: "await"; readonly count: number; readonly withinMs: number };
-
-const [url = "", tablePrefix = ""] = process.argv.slice(2);
 const lateness = new Map<string, number>();
 
 /** Its key ends with the time of its alarm. */
@@ -32,7 +26,8 @@ class Reminder extends DistributedActor.with("touch") {
   }
 }
 
-async function start(): Promise<number> {
+/** @returns the time until the first confirmed write, in milliseconds */
+export async function start(url: string, tablePrefix: string): Promise<number> {
   const begun = performance.now();
   const system = await startNode();
   const reminders = entities(system).host("reminder", { actor: Reminder, store: postgresStore({ url, tablePrefix }) });
@@ -41,10 +36,9 @@ async function start(): Promise<number> {
   return performance.now() - begun;
 }
 
-process.on("disconnect", () => process.exit());
-process.on("message", async (request: AlarmsRequest) => {
-  if (request.kind === "start") return void process.send?.(await start());
-  const end = performance.now() + request.withinMs;
-  while (lateness.size < request.count && performance.now() < end) await new Promise((go) => setTimeout(go, 100));
-  process.send?.([...lateness.values()]);
-});
+/** @returns how late each alarm was, in milliseconds, when so many have fired or the time is over */
+export async function awaitAlarms(count: number, withinMs: number): Promise<number[]> {
+  const end = performance.now() + withinMs;
+  while (lateness.size < count && performance.now() < end) await sleep(100);
+  return [...lateness.values()];
+}

@@ -1,14 +1,13 @@
-import { fork } from "node:child_process";
-import { fileURLToPath } from "node:url";
 import { createStoreTablesSql } from "@rollcall/postgres";
 import pg from "pg";
-import { ask, endAll } from "../lib/children.ts";
-import { median } from "../lib/statistics.ts";
+import { Processes } from "../lib/processes.ts";
+import { inTurns } from "../lib/rounds.ts";
+import { percentile } from "../lib/statistics.ts";
 import { Table } from "../lib/table.ts";
-import type { Verdicts } from "../lib/verdicts.ts";
-import type { AlarmsRequest } from "./alarms-node.ts";
+import { verdicts } from "../lib/verdicts.ts";
+import type * as Node from "./alarms-node.ts";
 
-const PROGRAM = fileURLToPath(new URL("alarms-node.ts", import.meta.url));
+const NODE = new URL("alarms-node.ts", import.meta.url);
 const HOUR_MS = 3_600_000;
 /** From storing the alarms that fire until the first one is due. A node starts meanwhile. */
 const LEAD_MS = 4_000;
@@ -21,7 +20,7 @@ export interface AlarmsPlan {
 }
 
 /** Each alarm belongs to an entity of its own that does not run. One is due in each millisecond. */
-export async function measureAlarms(url: string, plan: AlarmsPlan, verdicts: Verdicts): Promise<void> {
+export async function measureAlarms(url: string, plan: AlarmsPlan): Promise<void> {
   const { firing, rounds, stored } = plan;
   await using ends = new AsyncDisposableStack();
   const database = new pg.Client(url);
@@ -36,29 +35,24 @@ export async function measureAlarms(url: string, plan: AlarmsPlan, verdicts: Ver
   await insert(Date.now() + HOUR_MS, stored);
   await database.query("CHECKPOINT");
 
-  const times = { none: [] as number[], many: [] as number[] };
-  for (let round = 0; round < rounds; round++) {
-    for (const prefix of round % 2 === 0 ? (["none", "many"] as const) : (["many", "none"] as const)) {
-      const child = fork(PROGRAM, [url, prefix]);
-      times[prefix].push(await ask<number>(child, { kind: "start" }).finally(() => endAll([child])));
-      // The next node would wait for the tenure of the killed one, which would hide the cost of the alarms.
-      await database.query(`DELETE FROM ${prefix}_states WHERE collection = 'bench/$/tenures'`);
-    }
-  }
-  const starts = new Table("start until the first confirmed write", ["ms"]);
-  starts.row("no alarms", [median(times.none)]);
-  starts.row(`${stored} alarms`, [median(times.many)]);
-  starts.print();
-  const ratio = median(times.many.map((ms, round) => ms / (times.none[round] ?? Number.NaN)));
+  await using processes = new Processes();
+  const starts = await inTurns({ "no alarms": "none", [`${stored} alarms`]: "many" }, rounds, async (prefix) => {
+    const node = processes.fork<typeof Node>(NODE);
+    const ms = await node.call.start(url, prefix);
+    await node.end();
+    // The next node would wait for the tenure of the last one, which would hide the cost of the alarms.
+    await database.query(`DELETE FROM ${prefix}_states WHERE collection = 'bench/$/tenures'`);
+    return { ms };
+  });
+  starts.print("start until the first confirmed write", { ms: "ms" });
+  const ratio = starts.ratio(`${stored} alarms`, "no alarms", "ms");
   verdicts.atMost(`a start with ${stored} alarms`, ratio, 1.1, " × the time without");
 
   await insert(Date.now() + LEAD_MS, firing);
-  const child = fork(PROGRAM, [url, "many"]);
-  ends.defer(() => endAll([child]));
-  await ask(child, { kind: "start" });
-  const request: AlarmsRequest = { kind: "await", count: firing, withinMs: LEAD_MS + firing + 30_000 };
-  const late = (await ask<number[]>(child, request)).sort((one, other) => one - other);
-  const share = (part: number) => late[Math.round(part * (late.length - 1))] ?? Number.NaN;
+  const node = processes.fork<typeof Node>(NODE);
+  await node.call.start(url, "many");
+  const late = await node.call.awaitAlarms(firing, LEAD_MS + firing + 30_000);
+  const share = (part: number) => percentile(late, part);
   const table = new Table("1,000 alarms a second", ["least", "median", "99 %", "most"]);
   table.row("late by ms", [0, 0.5, 0.99, 1].map(share));
   table.print();

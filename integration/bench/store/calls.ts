@@ -1,97 +1,93 @@
-import { fork } from "node:child_process";
-import { fileURLToPath } from "node:url";
 import { THIRD_RELEASE } from "../../released/releases.ts";
 import { findRelease } from "../../released/support/released-packages.ts";
-import { ask, endAll } from "../lib/children.ts";
-import { median, spread } from "../lib/statistics.ts";
-import { Table } from "../lib/table.ts";
-import type { Verdicts } from "../lib/verdicts.ts";
-import type { CandidateName, Load, Loaded } from "./child.ts";
+import { type Child, Processes } from "../lib/processes.ts";
+import { inTurns, type Rounds } from "../lib/rounds.ts";
+import { mean, median, spread } from "../lib/statistics.ts";
+import { verdicts } from "../lib/verdicts.ts";
+import type * as Node from "./node.ts";
 
-const PROGRAM = fileURLToPath(new URL("child.ts", import.meta.url));
-const WITHOUT_TENURE = "storage.get, without tenure";
+const NODE = new URL("node.ts", import.meta.url);
 const ROUND_MS = 500;
 const WARM_UP_MS = 1_500;
 
-/** The results of one candidate, in the order of the rounds. */
-type Rounds = readonly Loaded[];
+type Nodes = Record<string, Child<typeof Node>>;
 
-export async function measureWrites(url: string, rounds: number, verdicts: Verdicts): Promise<void> {
-  await using candidates = start(url, [
-    "a statement for each write",
-    "the same, not prepared",
-    "grouped statements",
-    "writes of entities",
-    "the same, with pool",
-  ]);
-  const [single, , grouped, entities, pooled] = await candidates.compare(64, rounds);
-  verdicts.atLeast("writes of entities", speedUp(entities, single), 3, " × a statement for each write");
-  verdicts.atLeast("writes of entities", speedUp(entities, grouped), 0.5, " × grouped statements");
-  console.log(`         with pool: ${speedUp(pooled, single).toFixed(2)} × a statement for each write`);
-  console.log(`         with pool: ${speedUp(pooled, grouped).toFixed(2)} × grouped statements`);
-  const [statement, , , alone, pooledAlone] = await candidates.compare(1, rounds);
-  verdicts.atMost("a write of one caller alone", speedUp(statement, alone), 1.5, " × the time of one statement");
-  verdicts.atMost("the same, with pool", speedUp(statement, pooledAlone), 1.4, " × the time of one statement");
+export async function measureWrites(url: string, rounds: number): Promise<void> {
+  await using processes = new Processes();
+  const [single, grouped] = ["a statement for each write", "grouped statements"] as const;
+  const [entities, pooled] = ["writes of entities", "the same, with pool"] as const;
+  const nodes = await startAll(processes, url, [single, "the same, not prepared", grouped, entities, pooled]);
+  const many = await compare(nodes, 64, rounds);
+  verdicts.atLeast(entities, speedUp(many, entities, single), 3, ` × ${single}`);
+  verdicts.atLeast(entities, speedUp(many, entities, grouped), 0.5, ` × ${grouped}`);
+  verdicts.report("with pool", speedUp(many, pooled, single), ` × ${single}`);
+  verdicts.report("with pool", speedUp(many, pooled, grouped), ` × ${grouped}`);
+  const alone = await compare(nodes, 1, rounds);
+  verdicts.atMost("a write of one caller alone", speedUp(alone, single, entities), 1.5, " × the time of one statement");
+  verdicts.atMost(pooled, speedUp(alone, single, pooled), 1.4, " × the time of one statement");
 }
 
-export async function measureReads(url: string, rounds: number, verdicts: Verdicts): Promise<void> {
-  await using candidates = start(url, ["a field, without a store", "a field, with a store", "storage.get"]);
-  const [plain, field, stored] = await candidates.compare(64, rounds);
-  verdicts.atMost("a call that reads a field", speedUp(plain, field), 1.1, " × the time without a store");
-  verdicts.atMost("a call that reads with storage.get", speedUp(plain, stored), 1.1, " × the time without a store");
+export async function measureReads(url: string, rounds: number): Promise<void> {
+  await using processes = new Processes();
+  const [plain, field, stored] = ["a field, without a store", "a field, with a store", "storage.get"] as const;
+  const measured = await compare(await startAll(processes, url, [plain, field, stored]), 64, rounds);
+  const unit = " × the time without a store";
+  verdicts.atMost("a call that reads a field", speedUp(measured, plain, field), 1.1, unit);
+  verdicts.atMost("a call that reads with storage.get", speedUp(measured, plain, stored), 1.1, unit);
 }
 
 /** Two processes of the same code differ by up to a tenth, so each release has several. */
-export async function measureReadsAgainstRelease(url: string, rounds: number, verdicts: Verdicts): Promise<void> {
+export async function measureReadsAgainstRelease(url: string, rounds: number): Promise<void> {
   const release = await findRelease(THIRD_RELEASE);
   if (release === undefined) throw new Error(`The commit ${THIRD_RELEASE} is missing in this clone.`);
-  const names = Array.from({ length: 12 }, (_, at): CandidateName => (at % 2 === 0 ? "storage.get" : WITHOUT_TENURE));
-  await using candidates = start(url, names, release.folder);
+  await using processes = new Processes();
+  const copies = [1, 2, 3, 4, 5, 6];
+  const nodes: Nodes = {};
+  for (const copy of copies) {
+    nodes[`today ${copy}`] = await start(processes, url, "storage.get");
+    nodes[`without tenure ${copy}`] = await start(processes, url, "storage.get", release.folder);
+  }
   // The speed of the machine changes within seconds, so the rounds are short.
-  const results = await candidates.compare(64, 5 * rounds, ROUND_MS / 5);
-  const together = (name: CandidateName): Rounds => {
-    const own = results.filter((_, at) => names[at] === name);
-    const rateIn = (round: number) => own.reduce((sum, each) => sum + (each[round]?.rate ?? Number.NaN), 0);
-    return Array.from({ length: 5 * rounds }, (_, round) => ({ rate: rateIn(round), processorUs: Number.NaN }));
-  };
-  const ratio = speedUp(together(WITHOUT_TENURE), together("storage.get"));
-  verdicts.atMost("a call that reads with storage.get", ratio, 1.05, ` × the time with ${THIRD_RELEASE}`);
+  const measured = await compare(nodes, 64, 5 * rounds, ROUND_MS / 5);
+  const together = (name: string, round: number) =>
+    mean(copies.map((copy) => measured.values(`${name} ${copy}`, "rate")[round] as number));
+  const ratios = Array.from({ length: 5 * rounds }, (_, at) => together("without tenure", at) / together("today", at));
+  const what = `a call that reads with storage.get (rounds: ${spread(ratios)})`;
+  verdicts.atMost(what, median(ratios), 1.05, ` × the time with ${THIRD_RELEASE}`);
 }
 
-/** Each candidate has a process and a table of its own. They take turns in each round. */
-function start(url: string, names: readonly CandidateName[], release?: string) {
-  const envOf = (name: CandidateName) => ({
-    ...process.env,
-    ROLLCALL_PACKAGES: name === WITHOUT_TENURE ? release : "",
+/** Each candidate has a process and a table of its own. @param packages the folder of a release, instead of today's */
+async function start(processes: Processes, url: string, name: Node.CandidateName, packages = "") {
+  const node = processes.fork<typeof Node>(NODE, { label: name, env: { ROLLCALL_PACKAGES: packages } });
+  await node.call.start(name, url);
+  return node;
+}
+
+async function startAll(processes: Processes, url: string, names: readonly Node.CandidateName[]): Promise<Nodes> {
+  const nodes: Nodes = {};
+  for (const name of names) nodes[name] = await start(processes, url, name);
+  return nodes;
+}
+
+async function compare(nodes: Nodes, callers: number, rounds: number, ms = ROUND_MS): Promise<Rounds<Node.Loaded>> {
+  const measured = await inTurns(
+    nodes,
+    rounds,
+    ({ call }, round) => call.load(callers, round < 0 ? WARM_UP_MS : ms),
+    1,
+  );
+  measured.print(callers === 1 ? "one caller" : `${callers} callers`, {
+    "calls/s": "rate",
+    "slowest round": (name) => Math.min(...measured.values(name, "rate")),
+    "fastest round": (name) => Math.max(...measured.values(name, "rate")),
+    "µs per call": (name) => 1e6 / measured.median(name, "rate"),
+    "of Node.js": "processorUs",
   });
-  const children = names.map((name) => ({ name, process: fork(PROGRAM, [name, url], { env: envOf(name) }) }));
-  return {
-    async compare(callers: number, rounds: number, roundMs = ROUND_MS): Promise<Rounds[]> {
-      const entries = children.map((child) => ({ ...child, results: [] as Loaded[] }));
-      const load = (ms: number): Load => ({ kind: "load", callers, ms });
-      for (const { process } of entries) await ask(process, load(WARM_UP_MS));
-      for (let round = 0; round < rounds; round++) {
-        for (const { process, results } of round % 2 === 0 ? entries : entries.toReversed()) {
-          results.push(await ask<Loaded>(process, load(roundMs)));
-        }
-      }
-      const title = callers === 1 ? "one caller" : `${callers} callers`;
-      const table = new Table(title, ["calls/s", "slowest round", "fastest round", "µs per call", "of Node.js"]);
-      for (const { name, results } of entries) {
-        const rates = results.map(({ rate }) => rate);
-        const processorUs = median(results.map((result) => result.processorUs));
-        table.row(name, [median(rates), Math.min(...rates), Math.max(...rates), 1e6 / median(rates), processorUs]);
-      }
-      table.print();
-      return entries.map(({ results }) => results);
-    },
-    [Symbol.asyncDispose]: () => endAll(children.map(({ process }) => process)),
-  };
+  return measured;
 }
 
 /** The median of the ratios in each round. Prints their range. */
-function speedUp(one: Rounds = [], other: Rounds = []): number {
-  const ratios = one.map(({ rate }, round) => rate / (other[round]?.rate ?? Number.NaN));
-  console.log(`         in single rounds ${spread(ratios)}:`);
-  return median(ratios);
+function speedUp(measured: Rounds<Node.Loaded>, name: string, other: string): number {
+  console.log(`         in single rounds ${spread(measured.ratios(name, other, "rate"))}:`);
+  return measured.ratio(name, other, "rate");
 }

@@ -3,7 +3,7 @@ import { THIRD_RELEASE } from "../../released/releases.ts";
 import { type CounterNode, CounterWorld } from "../../released/support/counter-world.ts";
 import { findRelease, type Packages, TODAY } from "../../released/support/released-packages.ts";
 import { Table } from "../lib/table.ts";
-import type { Verdicts } from "../lib/verdicts.ts";
+import { verdicts } from "../lib/verdicts.ts";
 
 const KEYS = Array.from({ length: 100 }, (_, number) => `key-${number}`);
 const TYPES = 20;
@@ -95,7 +95,7 @@ const loseStore: Scenario = (world, nodes) => {
   return allWritten(world, nodes.slice(0, 1));
 };
 
-export async function measureTenure(sizes: readonly number[], seeds: number, verdicts: Verdicts): Promise<void> {
+export async function measureTenure(sizes: readonly number[], seeds: number): Promise<void> {
   const release = await findRelease(THIRD_RELEASE);
   if (release === undefined) throw new Error(`The commit ${THIRD_RELEASE} is missing in this clone.`);
   const worst = async (scenario: Scenario, packages: Packages, size: number, strategy: Strategy) => {

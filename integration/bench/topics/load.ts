@@ -10,7 +10,7 @@ const GROUPS = 32;
 export interface Published {
   readonly messages: number;
   /** The time of the first message on the clock that all processes share, in nanoseconds. */
-  readonly begunAt: string;
+  readonly begunAt: bigint;
 }
 
 /** Publishes as fast as the candidate can take it. */
@@ -27,7 +27,7 @@ export async function publishMany(pubsub: PubSub, ms: number): Promise<Published
     if (left.length === GROUPS) await left.shift();
   }
   await Promise.all(left);
-  return { messages, begunAt: String(begunAt) };
+  return { messages, begunAt };
 }
 
 /** Publishes one message after the other. */
@@ -40,7 +40,7 @@ export async function publishSingly(pubsub: PubSub, ms: number): Promise<Publish
     await pubsub.flush();
     await turn();
   }
-  return { messages, begunAt: String(begunAt) };
+  return { messages, begunAt };
 }
 
 /** What a subscriber has received since the last report. */
@@ -71,7 +71,7 @@ export class Received {
     this.#expected = messages;
     if (this.#messages >= messages) this.#done();
     else await new Promise<void>((resolve) => (this.#resolve = resolve));
-    return { ms: Number(this.#lastAt - BigInt(begunAt)) / 1e6, delaysUs: this.#delaysUs };
+    return { ms: Number(this.#lastAt - begunAt) / 1e6, delaysUs: this.#delaysUs };
   }
 
   #done(): void {

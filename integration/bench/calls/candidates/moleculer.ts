@@ -1,7 +1,7 @@
 /** Two moleculer brokers that call each other over the TCP transporter with fixed addresses and default settings. */
 import { ServiceBroker } from "moleculer";
 import { freePort } from "../../../harness/ports.ts";
-import type { Candidate, Order } from "../candidate.ts";
+import { type Candidate, handle, type Order } from "../candidate.ts";
 
 export const candidate: Candidate = {
   async serve() {
@@ -26,8 +26,4 @@ export const candidate: Candidate = {
 function start(nodeID: string, urls: string): ServiceBroker {
   const options = { udpDiscovery: false, urls: urls.split(",") };
   return new ServiceBroker({ nodeID, logger: false, transporter: { type: "TCP", options } });
-}
-
-async function handle(order: Order): Promise<number> {
-  return order.id;
 }

@@ -1,6 +1,6 @@
 /** Request and reply with the official NATS client, through a server, in JSON. */
 import { connect } from "@nats-io/transport-node";
-import type { Candidate, Order } from "../candidate.ts";
+import { type Candidate, handle, type Order } from "../candidate.ts";
 
 const SUBJECT = "orders.place";
 
@@ -21,7 +21,3 @@ export const candidate: Candidate = {
       (await connection.request(SUBJECT, JSON.stringify(order), { timeout: 5_000 })).json<number>();
   },
 };
-
-async function handle(order: Order): Promise<number> {
-  return order.id;
-}

@@ -1,15 +1,11 @@
-import { ClusterSystem } from "@rollcall/cluster";
-import { staticDiscovery } from "@rollcall/static";
 import { topic } from "@rollcall/topics";
+import { startNode } from "../../lib/start-node.ts";
 import { type Candidate, CHANNEL, type Message } from "../candidate.ts";
 
 /** A topic, with default settings. */
 export const candidate: Candidate = {
   async connect(address) {
-    const system = await ClusterSystem.start("bench", (settings) => {
-      settings.node.port = 0;
-      if (address !== "") settings.discovery = staticDiscovery([address]);
-    });
+    const system = await startNode(address === "" ? [] : [address]);
     const messages = topic<Message>(system, CHANNEL);
     let last: Promise<unknown> = Promise.resolve();
     let waiting: Message | undefined;

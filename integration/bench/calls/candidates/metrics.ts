@@ -1,0 +1,5 @@
+import { clusterMetrics } from "@rollcall/management";
+import { rollcall } from "./rollcall.ts";
+
+/** Both nodes have metrics. */
+export const candidate = rollcall({ equip: (system) => void clusterMetrics(system) });

@@ -1,3 +1,0 @@
-import { tracedCandidate } from "../traced-candidate.ts";
-
-export const candidate = tracedCandidate(1);
