@@ -22,6 +22,10 @@ const SUBJECTS = (Object.keys(CANDIDATES) as CandidateName[]).filter((name) => n
 const OPTIONS = {
   subjects: someOf("the candidates to measure besides the floor and Rollcall (default: all)", SUBJECTS),
   rounds: number("measurements of each candidate", { usual: 7, quick: 5 }),
+  pairs: number("instead of rounds, for the part lone: new pairs of processes of each candidate", {
+    usual: 5,
+    quick: 2,
+  }),
   seconds: number("length of one measurement", { usual: 1, quick: 0.3, least: 0.1, most: 60, hasFractions: true }),
   only: oneOf("measure one part (default: all but large and tracing)", PARTS),
   "one-core": flag("as --only one-core: both processes on one processor"),
@@ -43,7 +47,7 @@ await benchmark(OPTIONS, async (options) => {
     if (has("throughput")) await measureThroughput(pairs, rounds, seconds * 1_000, slack);
     if (has("one-core")) await measureOnOneCore(pairs, rounds, seconds * 500, slack);
   }
-  if (has("lone")) await measureLoneCalls(rounds);
+  if (has("lone")) await measureLoneCalls(options.pairs);
   if (has("processor")) await measureProcessorTime();
   if (has("memory")) await measureMemory(quick ? 200_000 : 1_000_000, slack);
   if (only === "large") await measureLargeCalls(rounds, seconds * 500, slack);

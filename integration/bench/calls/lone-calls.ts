@@ -5,9 +5,8 @@ import { verdicts } from "../lib/verdicts.ts";
 import { FLOOR, OURS } from "./candidates.ts";
 import { startPair } from "./pair.ts";
 
-const TIMED = { inFlight: 1, ms: Infinity, calls: 10_000 };
-/** Between the first calls and the warm ones. */
-const WARM_UP = { ...TIMED, calls: 20_000 };
+const CALLS = 10_000;
+const LOAD = { inFlight: 1, ms: Infinity, calls: CALLS };
 /** For the 99th percentile, as a multiple of the floor's. */
 const AIM = 1.5;
 
@@ -16,13 +15,14 @@ export async function measureLoneCalls(rounds: number): Promise<void> {
   const measured = await inTurns({ [FLOOR]: FLOOR, [OURS]: OURS } as const, rounds, async (name) => {
     await using processes = new Processes();
     const pair = await startPair(processes, name);
-    const first = await pair.measure(TIMED);
-    await pair.measure(WARM_UP);
-    const warm = await pair.measure(TIMED);
+    const first = await pair.measure(LOAD);
+    // V8 still compiles during these.
+    await pair.measure(LOAD);
+    const warm = await pair.measure(LOAD);
     return { firstMedian: first.medianUs, firstP99: first.p99Us, warmMedian: warm.medianUs, warmP99: warm.p99Us };
   });
   for (const phase of ["first", "warm"] as const) {
-    const title = `one at a time, ${TIMED.calls} ${phase} calls`;
+    const title = `one at a time, ${CALLS} ${phase} calls`;
     measured.print(title, {
       "median µs": `${phase}Median`,
       "× floor's median": (name) => measured.ratio(name, FLOOR, `${phase}Median`),

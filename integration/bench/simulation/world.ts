@@ -1,5 +1,6 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { FrameTrace, SimulatedCluster } from "@rollcall/testkit";
+import { ownProcessorUs } from "../lib/clock.ts";
 
 /** The interval between checks of a condition, in virtual milliseconds. */
 const LOOK_EVERY_MS = 10;
@@ -70,14 +71,14 @@ export class World {
   /** Measures the cost of `work`. */
   async measure(work: () => Promise<void>): Promise<Cost> {
     const { clock, network } = this.cluster;
-    const before = { ...network.traffic, virtualMs: clock.now(), at: performance.now(), cpu: processorSeconds() };
+    const before = { ...network.traffic, virtualMs: clock.now(), at: performance.now(), us: ownProcessorUs() };
     await work();
     return {
       frames: network.traffic.frames - before.frames,
       bytes: network.traffic.bytes - before.bytes,
       virtualMs: clock.now() - before.virtualMs,
       seconds: (performance.now() - before.at) / 1_000,
-      processorSeconds: processorSeconds() - before.cpu,
+      processorSeconds: (ownProcessorUs() - before.us) / 1e6,
     };
   }
 }
@@ -90,11 +91,6 @@ export interface Cost {
   readonly seconds: number;
   /** Processor time of this process. */
   readonly processorSeconds: number;
-}
-
-function processorSeconds(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1e6;
 }
 
 /** Divides a cost by nodes and virtual seconds. */

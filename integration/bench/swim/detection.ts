@@ -4,6 +4,7 @@ import { Outages } from "../../../packages/swim/test/support/outages.ts";
 import { quantile } from "../../../packages/swim/test/support/quantile.ts";
 import { forEachSeed } from "../../../packages/swim/test/support/seeds.ts";
 import { SwimNetwork } from "../../../packages/swim/test/support/swim-network.ts";
+import { mean } from "../lib/statistics.ts";
 import { Table } from "../lib/table.ts";
 
 type Preset = keyof typeof SWIM_PRESETS;
@@ -63,8 +64,7 @@ function measureFirstSuspicion(runs: number): void {
       return network.until(isSuspected, 120_000) / lan.probeIntervalMs;
     });
     const expected = 0.5 + 1 / (1 - (1 - 1 / (size - 1)) ** (size - 1));
-    const mean = measured.reduce((sum, periods) => sum + periods, 0) / measured.length;
-    table.row(`${size} nodes`, [expected, mean, ...[0.5, 0.99, 1].map((q) => quantile(measured, q))]);
+    table.row(`${size} nodes`, [expected, mean(measured), ...[0.5, 0.99, 1].map((q) => quantile(measured, q))]);
   }
   table.print();
 }
