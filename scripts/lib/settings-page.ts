@@ -31,7 +31,7 @@ Names that end in \`Ms\` are durations in milliseconds. If a value is not allowe
 \`INVALID_SETTING\`, and an adapter throws \`INVALID_OPTION\`. The message names the setting.
 `;
 
-const NAMES = `In all adapters, \`url\` is the address of the servers and \`timeoutMs\` the timeout for a response. The older
+const NAMES = `In all adapters, \`url\` is the address of the servers and \`timeoutMs\` the timeout for a response. The other
 names still work. An option that is given under both names throws \`INVALID_OPTION\`.`;
 
 /** The reference of the cluster's settings, as a page of Markdown for the site and for a viewer of the repository. */
