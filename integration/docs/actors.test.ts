@@ -1,16 +1,15 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, describe, expect, it, vi } from "vitest";
 import { examplesIn } from "../../scripts/lib/examples.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
+import { temporaryFolder } from "../harness/cleanup.ts";
 
 // Runs the programs of the pages with four changes: any free port, no wait for a second node, a new database, and a
 // shutdown at the end.
 const START = 'const system = await ClusterSystem.start("shop");';
 const folder = join(REPOSITORY, ".cache/guide");
-const data = mkdtempSync(join(tmpdir(), "rollcall-guide-"));
-afterAll(() => rmSync(data, { recursive: true }));
+const data = temporaryFolder("guide", afterAll);
 
 /** The programs on a page, each as the path of a module. */
 function programsOf(page: string): string[] {

@@ -5,8 +5,7 @@ import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { freePort } from "../harness/ports.ts";
-import { eventually } from "../system/cluster/support/eventually.ts";
-import { Program } from "../system/cluster/support/program.ts";
+import { startProgram } from "../harness/processes/start-program.ts";
 import { exampleModule } from "./support/example-module.ts";
 
 const AUCTIONS = Array.from({ length: 24 }, (_, at) => encodeURIComponent(`花瓶 ${at}`));
@@ -18,7 +17,7 @@ async function servesAuctions(path: string, args: readonly string[] = [], more: 
   const nodes = ports.map((port) => `127.0.0.1:${port}`).join(",");
   const start = async (port: number) => {
     const http = await freePort();
-    const through = ["env", "HOST=127.0.0.1", `PORT=${http}`, `CLUSTER_PORT=${port}`, `NODES=${nodes}`, ...more];
+    const prefix = ["env", "HOST=127.0.0.1", `PORT=${http}`, `CLUSTER_PORT=${port}`, `NODES=${nodes}`, ...more];
     const url = `http://127.0.0.1:${http}`;
     const ready = () => fetch(`${url}/cluster/ready`).then(({ status }) => status, String);
     const bid = async (amount: number) => {
@@ -27,15 +26,15 @@ async function servesAuctions(path: string, args: readonly string[] = [], more: 
       const lines = await Promise.all(responses.map(async (response) => `${response.status} ${await response.text()}`));
       return [...new Set(lines)];
     };
-    return { program: Program.start(path, { args, through }), ready, bid };
+    return { program: startProgram(path, { args, prefix }), ready, bid };
   };
   const [first, second] = [await start(ports[0] as number), await start(ports[1] as number)];
-  for (const { ready } of [first, second]) await eventually(ready).toBe(200);
+  for (const { ready } of [first, second]) await expect.poll(ready).toBe(200);
 
   expect(await first.bid(10)).toEqual(['200 {"highest":10}']);
   for (const { bid } of [first, second]) expect(await bid(5)).toEqual([expect.stringMatching(/^409 .*more than 10/)]);
-  first.program.kill("SIGTERM");
-  await eventually(first.ready).toBe(503);
+  first.program.signal("SIGTERM");
+  await expect.poll(first.ready).toBe(503);
   expect(await first.program.exited, first.program.stderr).toEqual({ code: 0, signal: null });
   expect(await second.bid(5)).toEqual([expect.stringMatching(/^409 .*more than 10/)]);
   expect(first.program.stderr.replace(/.*is not up yet.*\n/, "")).toBe("");

@@ -4,7 +4,8 @@ import { expect, it } from "vitest";
 import { examplesIn } from "../../scripts/lib/examples.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { freePort } from "../harness/ports.ts";
-import { Program } from "../system/cluster/support/program.ts";
+import type { NodeProcess } from "../harness/processes/node-process.ts";
+import { startProgram } from "../harness/processes/start-program.ts";
 
 const page = readFileSync(join(REPOSITORY, "docs/guide/getting-started.md"), "utf8");
 
@@ -28,9 +29,9 @@ function shown(beginning: string, ports: readonly number[]): string[] {
   return withPorts(block.slice("text\n".length), ports).trim().split("\n");
 }
 
-async function read(program: Program, lines: number): Promise<string[]> {
+async function read(program: NodeProcess, lines: number): Promise<string[]> {
   const read: string[] = [];
-  while (read.length < lines) read.push(await program.line());
+  while (read.length < lines) read.push(await program.nextLine());
   return read;
 }
 
@@ -41,16 +42,15 @@ it("the first program prints the output of the page in two terminals, and a thir
   const expected = shown("127.0.0.1:7002 is joining", ports);
   expect(expected).toHaveLength(4);
 
-  const first = Program.start(file, { args: [String(ports[0])] });
-  const second = Program.start(file, { args: [String(ports[1])] });
+  const first = startProgram(file, { args: [String(ports[0])] });
+  const second = startProgram(file, { args: [String(ports[1])] });
 
   expect(await read(first, 4)).toEqual(expected);
   expect(await read(second, 4)).toEqual([`127.0.0.1:${ports[0]} is joining`, ...expected.slice(1)]);
 
-  const third = Program.start(file, { args: [String(ports[2])] });
+  const third = startProgram(file, { args: [String(ports[2])] });
   expect(await read(first, 2)).toEqual([`127.0.0.1:${ports[2]} is joining`, `127.0.0.1:${ports[2]} is up`]);
-  third.kill("SIGINT");
-  expect(await third.exited).toEqual({ code: 0, signal: null });
+  expect(await third.kill("SIGINT")).toEqual({ code: 0, signal: null });
   expect(third.stdout).toMatch(/this node has left\n$/);
   expect(await read(first, 3)).toEqual(
     ["leaving", "down", "removed"].map((status) => `127.0.0.1:${ports[2]} is ${status}`),

@@ -7,10 +7,11 @@ import { expect, it, onTestFinished } from "vitest";
 import { examplesIn } from "../../scripts/lib/examples.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { freePort } from "../harness/ports.ts";
-import { Program } from "../system/cluster/support/program.ts";
+import type { NodeProcess } from "../harness/processes/node-process.ts";
+import { startProgram } from "../harness/processes/start-program.ts";
 
 /** Runs the first example of the page. @param more code that runs after it */
-async function start(more = ""): Promise<{ program: Program; http: number }> {
+async function start(more = ""): Promise<{ program: NodeProcess; http: number }> {
   const page = readFileSync(join(REPOSITORY, "docs/guide/leaving-and-rolling-restarts.md"), "utf8");
   const [port, http] = [await freePort(), await freePort()];
   const [example] = examplesIn(page);
@@ -28,8 +29,8 @@ async function start(more = ""): Promise<{ program: Program; http: number }> {
   mkdirSync(folder, { recursive: true });
   const file = join(folder, "leaving.mts");
   writeFileSync(file, code);
-  const program = Program.start(file);
-  expect(await program.line()).toBe("listens");
+  const program = startProgram(file);
+  expect(await program.nextLine()).toBe("listens");
   return { program, http };
 }
 
@@ -55,8 +56,7 @@ it("the program of the leaving page exits after SIGTERM, even if a client keeps 
     asked.on("error", reject).end();
   });
   expect(answer).toBe("Hello\n");
-  program.kill("SIGTERM");
-  expect(await program.exited).toEqual({ code: 0, signal: null });
+  expect(await program.kill("SIGTERM")).toEqual({ code: 0, signal: null });
   agent.destroy();
 });
 
@@ -65,8 +65,7 @@ it("the program of the leaving page exits after SIGTERM, even if clients have st
   open(http, "");
   open(http, "GET / HT");
   await once(open(http, UPGRADE), "data");
-  program.kill("SIGTERM");
-  expect(await program.exited).toEqual({ code: 0, signal: null });
+  expect(await program.kill("SIGTERM")).toEqual({ code: 0, signal: null });
 });
 
 it("the program of the leaving page exits when its node is downed, even if a WebSocket is open", async () => {

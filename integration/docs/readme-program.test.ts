@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { examplesIn } from "../../scripts/lib/examples.ts";
 import { REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
 import { freePort } from "../harness/ports.ts";
-import { Program } from "../system/cluster/support/program.ts";
+import { startProgram } from "../harness/processes/start-program.ts";
 
 const page = readFileSync(join(REPOSITORY, "README.md"), "utf8");
 const exampleWith = (marker: string) => examplesIn(page).find(({ code }) => code.includes(marker))?.code ?? "";
@@ -19,11 +19,11 @@ it("the actor program of the README prints the output that the README shows for 
   const file = join(folder, "greet.mts");
   writeFileSync(file, withPorts(exampleWith("Greeter")));
 
-  const others = ports.slice(0, 2).map((port) => Program.start(file, { args: [String(port)] }));
-  await Promise.all(others.map((program) => program.line()));
-  const third = Program.start(file, { args: [String(ports[2])] });
+  const others = ports.slice(0, 2).map((port) => startProgram(file, { args: [String(port)] }));
+  await Promise.all(others.map((program) => program.nextLine()));
+  const third = startProgram(file, { args: [String(ports[2])] });
 
-  const printed = [await third.line(), await third.line(), await third.line()];
+  const printed = [await third.nextLine(), await third.nextLine(), await third.nextLine()];
   expect(printed.sort()).toEqual(withPorts(shown).split("\n").sort());
 });
 

@@ -1,11 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { parse } from "yaml";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
+import { temporaryFolder } from "../harness/cleanup.ts";
 
 const read = (path: string) => readFileSync(join(REPOSITORY, "docs", path), "utf8");
 const UNIT = read("systemd/orders.service");
@@ -14,8 +14,7 @@ const hasSystemd = spawnSync(SYSTEMD, ["--version"]).status === 0;
 
 /** What systemd says about a unit. The program and its folder do not exist here. */
 function verify(unit: string): string {
-  const folder = mkdtempSync(join(tmpdir(), "rollcall-unit-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder("unit", onTestFinished);
   const file = join(folder, "orders.service");
   writeFileSync(file, unit.replace("/usr/bin/node", process.execPath).replace("/usr/bin/curl", process.execPath));
   return spawnSync(SYSTEMD, ["verify", file], { encoding: "utf8" }).stderr;

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { examplesIn } from "../../scripts/lib/examples.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { freePort } from "../harness/ports.ts";
-import { Program } from "../system/cluster/support/program.ts";
+import { startProgram } from "../harness/processes/start-program.ts";
 
 it("in the chat of the page on topics, all processes see what one user types, even if that one has just joined", async () => {
   const page = readFileSync(join(REPOSITORY, "docs/guide/topics.md"), "utf8");
@@ -22,9 +22,9 @@ it("in the chat of the page on topics, all processes see what one user types, ev
   writeFileSync(typed, "hello\n");
 
   const start = (at: number, name: string, input: string) =>
-    Program.start(file, { args: [String(ports[at]), name], through: ["sh", "-c", 'exec "$@" < "$0"', input] });
+    startProgram(file, { args: [String(ports[at]), name], prefix: ["sh", "-c", 'exec "$@" < "$0"', input] });
   const others = [start(0, "alice", "/dev/null"), start(1, "bob", "/dev/null")];
-  for (const program of others) expect(await program.line()).toBe("Type a message.");
+  for (const program of others) expect(await program.nextLine()).toBe("Type a message.");
   start(2, "carol", typed);
-  for (const program of others) expect(await program.line()).toBe("carol: hello");
+  for (const program of others) expect(await program.nextLine()).toBe("carol: hello");
 });

@@ -1,8 +1,8 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { TestAuthority } from "../../packages/membership/test/support/certificates.ts";
 import type { Cleanup } from "./cleanup.ts";
+import { temporaryFolder } from "./cleanup.ts";
 
 /** The paths of a certificate and its key. */
 export interface CertificateFiles {
@@ -31,8 +31,7 @@ export class Authority {
 
   /** The files are deleted by `onEnd`. */
   static async create(onEnd: Cleanup): Promise<Authority> {
-    const folder = await mkdtemp(join(tmpdir(), "rollcall-authority-"));
-    onEnd(() => rm(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder("authority", onEnd);
     const authority = new Authority(await TestAuthority.create("A test's own authority", { untilMs: DAY_MS }), folder);
     await writeFile(authority.certificateFile, authority.certificate);
     return authority;

@@ -1,5 +1,3 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -7,6 +5,7 @@ import { examplesIn } from "../../scripts/lib/examples.ts";
 import { filesOf, REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { consul } from "../adapters/consul/program.ts";
 import { freePort } from "../harness/ports.ts";
+import { Child } from "../harness/processes/child.ts";
 import { ConsulServer } from "../harness/servers/consul.ts";
 import { installManagers, MANAGERS, Terminal } from "./managers.ts";
 import { NEST_APPLICATION, PACKED, specifiersOf } from "./packed-packages.ts";
@@ -94,20 +93,15 @@ describe.concurrent.each(MANAGERS)("after npm run registry, $name", (manager) =>
     const { commands, printed } = firstTranscript();
     terminal.write(commands[0]?.[0] ?? "", examplesIn(README)[0]?.code ?? "");
     const env = { ...terminal.env, CONSUL_HTTP_ADDR: `127.0.0.1:${server.port}` };
-    let output = "";
+    const options = { cwd: terminal.folder, baseEnv: env, isGroup: true, onEnd: test.onTestFinished };
+    const children: Child[] = [];
     for (const typed of commands) {
       // The tests of two package managers run at the same time, so they cannot share the README's ports.
       const port = String(await freePort());
       const args = typed.map((arg) => (/^\d+$/.test(arg) ? port : arg));
-      const child = spawn("sh", ["-c", `${node} ${args.join(" ")}`], { cwd: terminal.folder, env, detached: true });
-      const closed = once(child, "close");
-      test.onTestFinished(async () => {
-        if (child.exitCode === null) process.kill(-child.pid!, "SIGKILL");
-        await closed;
-      });
-      for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => (output += data));
+      children.push(new Child(["sh", "-c", `${node} ${args.join(" ")}`], options));
     }
-    const lines = () => withoutNumbers(output).split("\n");
+    const lines = () => children.flatMap((child) => child.lines.map(withoutNumbers));
     await test.expect.poll(lines, { timeout: 60_000 }).toEqual(expect.arrayContaining(printed));
   });
 });

@@ -1,7 +1,7 @@
 import { cpSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { Program } from "../system/cluster/support/program.ts";
+import { startProgram } from "../harness/processes/start-program.ts";
 import { Consumer } from "./consumer.ts";
 import { run } from "./npm.ts";
 import { PACKED } from "./packed-packages.ts";
@@ -47,7 +47,7 @@ describe.each(PROJECTS)("a CommonJS application of NestJS $nest", ({ flags, modu
   });
 
   async function ends(...args: string[]) {
-    const program = Program.start(join(project.folder, "dist/main.js"), { args });
+    const program = startProgram(join(project.folder, "dist/main.js"), { args });
     return { ...(await program.exited), output: program.stdout + program.stderr };
   }
 

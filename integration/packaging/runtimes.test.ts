@@ -1,10 +1,9 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { freePort } from "../harness/ports.ts";
+import { Child } from "../harness/processes/child.ts";
 import { Consumer } from "./consumer.ts";
 import { install } from "./npm.ts";
 import { PACKED } from "./packed-packages.ts";
@@ -35,19 +34,9 @@ const programs = {
 type Runtime = keyof typeof programs;
 
 /** A process that is one node. It is killed after the test if it still runs. */
-function start(runtime: Runtime, ports: readonly number[]) {
-  const [program, ...args] = programs[runtime];
-  const child = spawn(program, [...args, "node.mts", ...ports.map(String)], {
-    cwd: consumer.folder,
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  const exited = once(child, "exit");
-  onTestFinished(async () => {
-    child.kill("SIGKILL");
-    await exited;
-  });
-  const line = Promise.race([once(child.stdout, "data"), exited]).then(([data]) => String(data));
-  return { line, leave: () => child.kill("SIGTERM") && exited };
+function start(runtime: Runtime, ports: readonly number[]): Child {
+  const command = [...programs[runtime], "node.mts", ...ports.map(String)];
+  return new Child(command, { cwd: consumer.folder, onEnd: onTestFinished });
 }
 
 it.each(["bun", "deno"] as const)("%s loads one copy of a class for import and require", async (runtime) => {
@@ -65,7 +54,7 @@ it.each<[Runtime, Runtime]>([
 ])("a process of %s and one of %s form a cluster, call each other's actors, and leave", async (first, second) => {
   const ports = [await freePort(), await freePort()].sort() as [number, number];
   const nodes = [start(first, ports), start(second, ports.toReversed())];
-  const answers = `${ports.map((port) => `hello, this is ${port}`).join("; ")}\n`;
-  expect(await Promise.all(nodes.map(({ line }) => line))).toEqual([answers, answers]);
-  for (const { leave } of nodes) expect(await leave()).toEqual([0, null]);
+  const answers = ports.map((port) => `hello, this is ${port}`).join("; ");
+  expect(await Promise.all(nodes.map((node) => node.nextLine()))).toEqual([answers, answers]);
+  for (const node of nodes) expect(await node.kill("SIGTERM")).toEqual({ code: 0, signal: null });
 });

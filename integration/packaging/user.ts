@@ -1,9 +1,11 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
+import { Child } from "../harness/processes/child.ts";
 import { cleanEnvironment, run } from "./npm.ts";
+
+/** The registry packs all packages before it serves, in milliseconds. */
+const PACKING_MS = 600_000;
 
 /** The environment of a user with a temporary home folder, so that tests never change the real one's settings. */
 export function environmentOf(home: string): NodeJS.ProcessEnv {
@@ -38,25 +40,15 @@ export interface RunningRegistry {
  */
 export async function startRegistry(home: string, port: number, ...flags: string[]): Promise<RunningRegistry> {
   const args = ["run", "registry", "--", "--port", String(port), "--store", join(home, "store"), ...flags];
-  const child = spawn("npm", args, { cwd: REPOSITORY, env: environmentOf(home), detached: true });
-  const closed = once(child, "close");
-  let output = "";
-  await new Promise<void>((resolve, reject) => {
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on("data", (data) => {
-        output += data;
-        if (output.includes("Serving")) resolve();
-      });
-    }
-    closed.then(() => reject(new Error(output)), reject);
-  });
+  const child = new Child(["npm", ...args], { cwd: REPOSITORY, baseEnv: environmentOf(home), isGroup: true });
+  await child.line((line) => line.includes("Serving"), PACKING_MS);
   return {
-    output,
+    output: child.lines.join("\n"),
     async stop(signal = "SIGTERM") {
       // A service manager signals npm alone. Ctrl-C reaches the process group, and npm cannot pass SIGKILL on.
-      if (child.exitCode === null && child.signalCode === null)
-        process.kill(signal === "SIGTERM" ? child.pid! : -child.pid!, signal);
-      await closed;
+      if (signal === "SIGTERM") child.signal(signal);
+      else if (child.exit === undefined) child.signalGroup(signal);
+      await child.exited;
     },
   };
 }

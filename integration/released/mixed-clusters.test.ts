@@ -1,8 +1,8 @@
 import { describe, it } from "vitest";
 import { freePort } from "../harness/ports.ts";
 import { FIRST_RELEASE, RELEASES } from "./releases.ts";
-import { eachSeesAll, leaseFile, type NodeProcess, startCluster, startNode } from "./support/node-process.ts";
 import type { NumberGiven } from "./support/protocol.ts";
+import { eachSeesAll, leaseFile, type ReleasedNode, startCluster, startNode } from "./support/released-node.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
 /** Values that JSON cannot represent. */
@@ -42,7 +42,7 @@ for (const commit of RELEASES) {
 
         const [leader, next, ...others] = nodes;
         await leader.leave();
-        await eachSeesAll([next as NodeProcess, ...others]);
+        await eachSeesAll([next as ReleasedNode, ...others]);
         await next?.kill();
         await eachSeesAll(others);
       },
@@ -55,7 +55,7 @@ for (const commit of RELEASES) {
       "move a singleton during an upgrade and a rollback, and current nodes keep its state%s",
       async ([, hasLease], { expect, onTestFinished }) => {
         const shared = hasLease ? { lease: leaseFile(onTestFinished) } : {};
-        const nodes: NodeProcess[] = [];
+        const nodes: ReleasedNode[] = [];
         const errors: string[] = [];
         const ofToday = new Set<string>();
         const start = async (packages: Packages, hosts = true) => {

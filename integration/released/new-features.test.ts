@@ -1,14 +1,14 @@
 import { describe, type ExpectStatic, it } from "vitest";
 import { IN_TIME_MS } from "../harness/timeouts.ts";
 import { FIRST_RELEASE, RELEASES, SECOND_RELEASE } from "./releases.ts";
-import { eachSeesAll, leaseFile, type NodeProcess, startCluster } from "./support/node-process.ts";
+import { eachSeesAll, leaseFile, type ReleasedNode, startCluster } from "./support/released-node.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
 const KEYS = Array.from({ length: 20 }, (_, index) => `key-${index}`);
 const countOf = (number: number) => KEYS.map(() => number);
 
 /** Each of two nodes counts all entities up, publishes to both, and finds the Socket.IO server of the other. */
-async function useTogether(nodes: readonly NodeProcess[], expect: ExpectStatic): Promise<void> {
+async function useTogether(nodes: readonly ReleasedNode[], expect: ExpectStatic): Promise<void> {
   const addresses = nodes.map(({ address }) => address);
   for (const [index, node] of nodes.entries()) {
     // Repeated, because entities can take long to start while all processes do.
@@ -35,7 +35,7 @@ for (const commit of RELEASES) {
     it.concurrent(`${large}, and go on`, async ({ expect, onTestFinished }) => {
       // On a busy machine, the largest value takes longer than the default.
       const setup = { callTimeoutMs: IN_TIME_MS };
-      const [current, released] = (await startCluster([TODAY, release], setup, onTestFinished)) as NodeProcess[];
+      const [current, released] = (await startCluster([TODAY, release], setup, onTestFinished)) as ReleasedNode[];
       const sizes = [1_000_000, 2_000_000, 10_000_000, 10];
       const results = await Promise.all(
         sizes.map((bytes) => current?.ask("echoBytes", released?.address ?? "", bytes)),
@@ -48,7 +48,7 @@ for (const commit of RELEASES) {
       async ([, one, other], { expect, onTestFinished }) => {
         const setup = { lease: leaseFile(onTestFinished), newPackages: true };
         const nodes = await startCluster([one, other], setup, onTestFinished);
-        const [leaving, staying] = nodes as [NodeProcess, NodeProcess];
+        const [leaving, staying] = nodes as [ReleasedNode, ReleasedNode];
         await useTogether(nodes, expect);
         const lastRun = await Promise.any(nodes.map((node) => node.ask("nextRun")));
 
@@ -64,7 +64,7 @@ for (const commit of RELEASES) {
       "tell a caller of %s that a store is away",
       async (_, { onTestFinished }) => {
         const nodes = await startCluster([TODAY, release], { newPackages: true }, onTestFinished);
-        const [current, released] = nodes as [NodeProcess, NodeProcess];
+        const [current, released] = nodes as [ReleasedNode, ReleasedNode];
         await current.ask("hostStored");
         const codes =
           commit === SECOND_RELEASE ? ["REMOTE_ERROR", "STORE_UNAVAILABLE"] : ["STORE_UNAVAILABLE", undefined];
@@ -87,7 +87,7 @@ for (const commit of RELEASES) {
         );
 
         expect(await leaving.leave()).toEqual([]);
-        const staying = current.find((node) => node !== leaving) as NodeProcess;
+        const staying = current.find((node) => node !== leaving) as ReleasedNode;
         await eachSeesAll([staying, ...released]);
         expect(await staying.ask("count", KEYS)).toEqual(countOf(3));
         expect(await staying.ask("publish", "alone")).toBe(1);

@@ -1,6 +1,6 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
-import { numbersTo } from "../harness/registries/until.ts";
+import { numbersTo } from "../harness/registries/numbers.ts";
 import { THIRD_RELEASE } from "./releases.ts";
 import { MixedWorld } from "./support/mixed-world.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";

@@ -7,15 +7,15 @@ import { postgresRegistry } from "../adapters/postgres/registry.ts";
 import { redisRegistry } from "../adapters/redis/registry.ts";
 import type { Cleanup } from "../harness/cleanup.ts";
 import { freePort } from "../harness/ports.ts";
+import type { AdapterSetup } from "../harness/processes/parent.ts";
 import type { Registry } from "../harness/registries/registry.ts";
 import { findConsul } from "../harness/servers/consul.ts";
 import { findEtcd } from "../harness/servers/etcd.ts";
 import { findNats } from "../harness/servers/nats.ts";
 import { findPostgres } from "../harness/servers/postgres.ts";
 import { findRedis } from "../harness/servers/redis.ts";
-import type { AdapterSetup } from "../system/failure/support/setup.ts";
 import { FIRST_RELEASE, RELEASES, SECOND_RELEASE } from "./releases.ts";
-import { eachSeesAll, type NodeProcess, startNode } from "./support/node-process.ts";
+import { eachSeesAll, type ReleasedNode, startNode } from "./support/released-node.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
 /** A registry with a function that opens one for a test; undefined if its server is not available. */
@@ -44,7 +44,7 @@ const LEASES: Readonly<Record<string, string>> = {
  * these numbers (`storeTxnWrite.put` in etcd's `mvcc/kvstore_txn.go`, `kvsLockTxn` in Consul's `state/kvs.go`).
  */
 const COUNTED = ["Consul", "etcd"];
-type Trio = [NodeProcess, NodeProcess, NodeProcess];
+type Trio = [ReleasedNode, ReleasedNode, ReleasedNode];
 /** The options that a lease shares with the discovery of its registry. */
 const ACCESS = ["service", "url", "urls", "password"];
 
@@ -88,7 +88,7 @@ for (const commit of RELEASES) {
         async ({ expect, onTestFinished }) => {
           const nodes = await startNodes(onTestFinished, {}, isCounted ? { tokens: "time" } : {});
           const [old, first, second] = nodes;
-          const turn = async (holder: NodeProcess) => {
+          const turn = async (holder: ReleasedNode) => {
             const token = await holder.ask("acquire", "billing");
             for (const other of nodes)
               if (other !== holder) expect(await other.ask("acquire", "billing")).toBeUndefined();
@@ -129,7 +129,7 @@ async function multicast(): Promise<AdapterSetup> {
 }
 
 /** Resolves when each of these nodes discovers exactly these nodes. */
-async function eachFindsAll(nodes: readonly NodeProcess[]): Promise<void> {
+async function eachFindsAll(nodes: readonly ReleasedNode[]): Promise<void> {
   const addresses = nodes.map(({ address }) => address).sort();
   await Promise.all(nodes.map((node) => node.answers(addresses, "listed")));
 }

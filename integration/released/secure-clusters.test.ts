@@ -3,7 +3,7 @@ import { describe, it } from "vitest";
 import { run } from "../harness/servers/run.ts";
 import { Fixture } from "../workspace/fixture.ts";
 import { RELEASES } from "./releases.ts";
-import { startCluster } from "./support/node-process.ts";
+import { startCluster } from "./support/released-node.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
 const SECRET = "c2VjcmV0IG9mIGEgdGVzdCBhbmQgbm9ib2R5IGVsc2U=";

@@ -1,11 +1,10 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type * as Cluster from "@rollcall/cluster";
 import type * as Actors from "@rollcall/cluster/actors";
 import type * as Sqlite from "@rollcall/sqlite";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { numbersTo } from "../harness/registries/until.ts";
+import { temporaryFolder } from "../harness/cleanup.ts";
+import { numbersTo } from "../harness/registries/numbers.ts";
 import { THIRD_RELEASE } from "./releases.ts";
 import { type CounterNode, CounterWorld } from "./support/counter-world.ts";
 import { load } from "./support/mixed-world.ts";
@@ -75,8 +74,7 @@ describe.skipIf(release === TODAY)(`nodes of release ${THIRD_RELEASE} and of tod
   });
 
   it("take turns on a SQLite file, and today's nodes work with the adapter of that release", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "rollcall-released-"));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = temporaryFolder("released", onTestFinished);
     const path = join(folder, "orders.db");
     const counts = [
       await countUp(release, release, path),

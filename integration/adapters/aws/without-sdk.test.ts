@@ -1,17 +1,16 @@
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { expect, it, onTestFinished } from "vitest";
 import { FAKE_KEY } from "../../../adapters/aws/test/support/aws-server.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
 import { run } from "../../harness/servers/run.ts";
 
 const OPTIONS = { cluster: "shop", family: "a", url: "http://127.0.0.1:1", region: "eu-west-1", credentials: FAKE_KEY };
 
 it("a project without the SDK loads and bundles the adapter, and a lookup says what to install", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "rollcall-aws-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder("aws", onTestFinished);
   for (const [name, from] of Object.entries({ aws: "adapters/aws", core: "packages/core" })) {
     for (const part of ["dist", "package.json"]) {
       cpSync(join(REPOSITORY, from, part), join(folder, "node_modules/@rollcall", name, part), { recursive: true });

@@ -1,13 +1,13 @@
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
 import { createServer, type RequestListener } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import type { AddressInfo, ListenOptions, Server } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TLSSocket } from "node:tls";
 import { consulDiscovery } from "@rollcall/consul";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Authority } from "../../harness/certificates.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
 import { run } from "../../harness/servers/run.ts";
 import { consul } from "./program.ts";
 
@@ -102,8 +102,7 @@ async function askedBy(asked: object[], ask: () => Promise<unknown>): Promise<un
 
 /** Servers that return an empty answer, and record where and with which credentials they were asked. */
 async function listeners(): Promise<{ place: Place; asked: object[] }> {
-  const files = await mkdtemp(join(tmpdir(), "rollcall-consul-"));
-  onTestFinished(() => rm(files, { recursive: true, force: true }));
+  const files = temporaryFolder("consul", onTestFinished);
   const authority = await Authority.create(onTestFinished);
   const [server, other, client] = [
     await authority.issue("server"),

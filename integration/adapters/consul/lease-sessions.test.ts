@@ -3,10 +3,9 @@ import { type ConsulClient as Client, consulLease } from "@rollcall/consul";
 import Consul from "consul";
 import { describe, expect, it } from "vitest";
 import type { Cleanup } from "../../harness/cleanup.ts";
-import { until } from "../../harness/registries/until.ts";
 import { type ConsulOptions, ConsulServer } from "../../harness/servers/consul.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
-import { IN_TIME_MS } from "../../harness/timeouts.ts";
+import { until } from "../../harness/until.ts";
 import { ConsulClient } from "./consul-client.ts";
 import { consul } from "./program.ts";
 
@@ -41,7 +40,7 @@ describe.skipIf(!consul)("a lease in Consul", { concurrent: true }, () => {
     for (const { ID } of sessions) await client.ask("PUT", `session/destroy/${ID}`);
     const attempt = async () => (await b.acquire("billing", { owner: "b" })) !== undefined;
     expect(await attempt()).toBe(false);
-    await until(attempt, () => "the other owner has the key", IN_TIME_MS);
+    await until(attempt, "the other owner has the key");
     expect(await lost).toBeLessThan(performance.now());
     expect(held?.lost.reason).toMatchObject({ code: "LEASE_LOST" });
   });

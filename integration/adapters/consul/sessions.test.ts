@@ -4,6 +4,7 @@ import { consulDiscovery } from "@rollcall/consul";
 import Consul from "consul";
 import { describe, it } from "vitest";
 import { Authority } from "../../harness/certificates.ts";
+import type { Cleanup } from "../../harness/cleanup.ts";
 import { FaultyProxy } from "../../harness/faulty-proxy.ts";
 import { freePort } from "../../harness/ports.ts";
 import { http1Requests } from "../../harness/request-counters.ts";
@@ -11,7 +12,6 @@ import { type ConsulOptions, ConsulServer } from "../../harness/servers/consul.t
 import type { Program } from "../../harness/servers/find-program.ts";
 import { answers, ServerProcess } from "../../harness/servers/server-process.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
-import type { OnTestFinished } from "../../system/failure/support/member.ts";
 import { ConsulClient } from "./consul-client.ts";
 import { consul } from "./program.ts";
 import { RULES } from "./registry.ts";
@@ -22,7 +22,7 @@ const LONG_TIMEOUT = { timeoutMs: IN_TIME_MS } as const;
 const instance = (number: number) => ({ host: "10.77.0.1", port: 7000 + number, id: `node-${number}` });
 
 describe.skipIf(!consul)("a session with Consul", { concurrent: true }, () => {
-  async function begin(onTestFinished: OnTestFinished, options: ConsulOptions = {}) {
+  async function begin(onTestFinished: Cleanup, options: ConsulOptions = {}) {
     const server = await ConsulServer.start(consul as Program, options);
     onTestFinished(() => server[Symbol.asyncDispose]());
     const { managementToken: token } = options;

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type ConsulDiscoveryOptions, consulDiscovery } from "@rollcall/consul";
 import { describe, it } from "vitest";
+import type { Cleanup } from "../../harness/cleanup.ts";
 import { FaultyProxy } from "../../harness/faulty-proxy.ts";
 import { http1Requests } from "../../harness/request-counters.ts";
 import { type ConsulOptions, ConsulServer } from "../../harness/servers/consul.ts";
@@ -11,7 +12,6 @@ import type { Program } from "../../harness/servers/find-program.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
 import { RELEASES } from "../../released/releases.ts";
 import { findRelease } from "../../released/support/released-packages.ts";
-import type { OnTestFinished } from "../../system/failure/support/member.ts";
 import { ConsulClient } from "./consul-client.ts";
 import { consul } from "./program.ts";
 
@@ -24,7 +24,7 @@ session_prefix "orders:" { policy = "write" }`;
 const instance = (number: number) => ({ host: "10.77.0.1", port: 7000 + number, id: `node-${number}` });
 
 describe.skipIf(!consul)("an announcement in the catalog of Consul's servers", { concurrent: true }, () => {
-  async function begin(onTestFinished: OnTestFinished, options: ConsulOptions = {}) {
+  async function begin(onTestFinished: Cleanup, options: ConsulOptions = {}) {
     const server = await ConsulServer.start(consul as Program, options);
     onTestFinished(() => server[Symbol.asyncDispose]());
     const { managementToken: token } = options;

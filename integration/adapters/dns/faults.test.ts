@@ -4,8 +4,9 @@ import { type DnsDiscoveryOptions, dnsDiscovery } from "@rollcall/dns";
 import { describe, expect, it } from "vitest";
 import type { Cleanup } from "../../harness/cleanup.ts";
 import { ClientProcess } from "../../harness/registries/client-process.ts";
+import type { Numbers } from "../../harness/registries/numbers.ts";
+import { idOf, numbersTo } from "../../harness/registries/numbers.ts";
 import { RecordingSubscriber } from "../../harness/registries/recording-subscriber.ts";
-import { idOf, type Numbers, numbersTo } from "../../harness/registries/registry-fixture.ts";
 import { BUSY_MACHINE_MS, IN_TIME_MS } from "../../harness/timeouts.ts";
 import { DatagramProxy } from "./datagram-proxy.ts";
 import { bind } from "./name-servers.ts";
@@ -58,9 +59,7 @@ async function begin(onEnd: Cleanup) {
       return subscriber;
     },
     visit() {
-      const client = new ClientProcess({ module: "@rollcall/dns", factory: "dnsDiscovery", options });
-      onEnd(() => client.kill());
-      return client;
+      return new ClientProcess({ module: "@rollcall/dns", factory: "dnsDiscovery", options }, { onEnd });
     },
   };
 }
@@ -212,7 +211,7 @@ describe.skipIf(bind.start === undefined)("dns, when something fails", { concurr
       await client.lists(hostsOf([1]));
       await fault(server);
       await pause(POLL_MS * 2);
-      expect(await client.leave(END_LIMIT_MS), client.lines.join("\n")).toBe(0);
+      expect((await client.kill("SIGTERM", END_LIMIT_MS)).code, `${client}`).toBe(0);
     },
   );
 

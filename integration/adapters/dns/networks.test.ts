@@ -3,10 +3,10 @@ import type { DnsDiscoveryOptions } from "@rollcall/dns";
 import { describe, expect, it } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import type { Cleanup } from "../../harness/cleanup.ts";
+import { Ethernet, findNamespaces, Host } from "../../harness/network/namespaces.ts";
+import { NodeProcess } from "../../harness/processes/node-process.ts";
 import { ClientProcess } from "../../harness/registries/client-process.ts";
-import { Child } from "../../harness/servers/child.ts";
 import { run } from "../../harness/servers/run.ts";
-import { Ethernet, findNamespaces, Host } from "../mdns/support/namespaces.ts";
 
 const namespaces = await findServer("network-namespaces", findNamespaces);
 const NAME_SERVER = fileURLToPath(new URL("programs/name-server.ts", import.meta.url));
@@ -18,14 +18,10 @@ const LIMIT_MS = 300_000;
 
 /** A name server on a machine of a network, and a machine that is not connected to it yet. */
 async function begin(onEnd: Cleanup, preferTcp: boolean) {
-  const network = await Ethernet.create();
-  onEnd(() => network[Symbol.asyncDispose]());
-  const [there, here] = [await Host.create(), await Host.create()];
-  for (const host of [there, here]) onEnd(() => host[Symbol.asyncDispose]());
-  await there.attach(network, `${SERVER}/24`);
+  const network = await Ethernet.create(onEnd);
+  const [there, here] = [await network.addHost(`${SERVER}/24`), await Host.create(onEnd)];
   const start = async () => {
-    const server = new Child([...there.prefix, process.execPath, NAME_SERVER, INSTANCE, SERVER]);
-    onEnd(() => server.kill());
+    const server = new NodeProcess(NAME_SERVER, { ...there.processOptions, args: [INSTANCE, SERVER] });
     await server.line((line) => line === "ready");
     return server;
   };
@@ -34,14 +30,10 @@ async function begin(onEnd: Cleanup, preferTcp: boolean) {
       ...{ name: "orders.example", port: 7337, type: "A", preferTcp, servers },
       ...{ minPollMs: 100, maxPollMs: 200 },
     };
-    const client = new ClientProcess({ module: "@rollcall/dns", factory: "dnsDiscovery", options }, here.prefix);
-    onEnd(() => client.kill());
-    return client;
+    return new ClientProcess({ module: "@rollcall/dns", factory: "dnsDiscovery", options }, here.processOptions);
   };
   return { here, start, visit, connect: () => here.attach(network, "10.1.0.2/24") };
 }
-
-const hasListedNobody = ({ lines }: ClientProcess) => lines.some((line) => line.includes('"ids":[]'));
 
 /** Every case has to give the full listing or an error with the reason, never an empty listing. */
 describe.skipIf(!namespaces).each([false, true])(
@@ -55,7 +47,7 @@ describe.skipIf(!namespaces).each([false, true])(
       expect(await client.noticesTrouble()).toBe("UNAVAILABLE");
       await connect();
       await client.lists([INSTANCE]);
-      expect(hasListedNobody(client)).toBe(false);
+      expect(client.hasListedNothing).toBe(false);
     });
 
     it.skipIf(preferTcp)("lists the addresses in the hosts file if DNS has none", async ({ onTestFinished }) => {
@@ -89,7 +81,7 @@ describe.skipIf(!namespaces).each([false, true])(
       expect(["UNAVAILABLE", "TIMED_OUT"]).toContain(await client.noticesTrouble());
       await here.ip("link", "set", name, "up");
       await client.lists([INSTANCE]);
-      expect(hasListedNobody(client)).toBe(false);
+      expect(client.hasListedNothing).toBe(false);
     });
 
     it.for([
@@ -105,7 +97,7 @@ describe.skipIf(!namespaces).each([false, true])(
       await server.kill();
       await start();
       await client.lists([INSTANCE]);
-      expect(hasListedNobody(client)).toBe(false);
+      expect(client.hasListedNothing).toBe(false);
     });
   },
 );

@@ -1,8 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
+import type { Cleanup } from "../../harness/cleanup.ts";
 import { BUSY_MACHINE_MS } from "../../harness/timeouts.ts";
 import { allSeeAll, gone } from "../../system/failure/support/cluster.ts";
-import { Member, type OnTestFinished } from "../../system/failure/support/member.ts";
+import { Member } from "../../system/failure/support/member.ts";
 import { bind } from "./name-servers.ts";
 import { Place } from "./place.ts";
 import type { ZoneServer } from "./zone-server.ts";
@@ -13,7 +14,7 @@ const JOIN_LIMIT_MS = 45_000 + BUSY_MACHINE_MS;
 const AWAY_MS = 5_000;
 
 /** Starts processes that only know a name server. The test adds each to the zone after it has started. */
-async function begin(onTestFinished: OnTestFinished) {
+async function begin(onTestFinished: Cleanup) {
   const server = await (bind.start as () => Promise<ZoneServer>)();
   onTestFinished(() => server[Symbol.asyncDispose]());
   const place = new Place(server);
@@ -23,7 +24,7 @@ async function begin(onTestFinished: OnTestFinished) {
   return {
     server,
     async start() {
-      const member = await Member.start({ port: 0, contacts: [], discovery }, { onTestFinished });
+      const member = await Member.start({ port: 0, contacts: [], discovery }, { onEnd: onTestFinished });
       await place.add([where(member)]);
       return member;
     },

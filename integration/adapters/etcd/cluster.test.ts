@@ -1,12 +1,12 @@
 import { etcdDiscovery } from "@rollcall/etcd";
 import { describe, expect, it } from "vitest";
+import type { Cleanup } from "../../harness/cleanup.ts";
 import { RecordingSubscriber } from "../../harness/registries/recording-subscriber.ts";
-import { until } from "../../harness/registries/registry-fixture.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { slowClock } from "../../harness/slow-clock.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
-import type { OnTestFinished } from "../../system/failure/support/member.ts";
+import { until } from "../../harness/until.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { etcdRegistry } from "./registry.ts";
 import { etcdVersions } from "./versions.ts";
@@ -24,7 +24,7 @@ async function putWhenThereIsALeader(client: EtcdClient, number: number): Promis
         () => true,
         () => false,
       ),
-    () => "there is a leader",
+    "there is a leader",
     FAIL_OVER_MS,
   );
 }
@@ -32,7 +32,7 @@ async function putWhenThereIsALeader(client: EtcdClient, number: number): Promis
 for (const { name, program } of await etcdVersions()) {
   describe.skipIf(!program)(`three members of ${name}`, { concurrent: true, timeout: 300_000 }, () => {
     /** Starts the servers, and a client that knows all of them. */
-    async function begin(onTestFinished: OnTestFinished) {
+    async function begin(onTestFinished: Cleanup) {
       const members = await EtcdServer.startCluster(program as Program, 3);
       onTestFinished(() => Promise.all(members.map((member) => member[Symbol.asyncDispose]())).then(() => {}));
       const urls = members.map(({ port }) => `http://127.0.0.1:${port}`);

@@ -4,10 +4,10 @@ import { Etcd3 } from "etcd3";
 import { describe, expect, it } from "vitest";
 import { Etcd3Requests } from "../../../adapters/etcd/src/api/etcd3-requests.ts";
 import type { Cleanup } from "../../harness/cleanup.ts";
-import { until } from "../../harness/registries/until.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
+import { until } from "../../harness/until.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { etcdVersions } from "./versions.ts";
 
@@ -53,11 +53,7 @@ for (const { name, program } of await etcdVersions()) {
       await discovery[Symbol.asyncDispose]();
 
       await client.put("theirs").value("still here");
-      await until(
-        () => seen.length > 0,
-        () => "the watch of the program reports a change",
-        IN_TIME_MS,
-      );
+      await until(() => seen.length > 0, "the watch of the program reports a change");
       expect(problems).toEqual([expect.stringContaining("has lost the key")]);
       expect(await client.leaseClient.leaseLeases()).toMatchObject({ leases: [] });
     });
@@ -77,8 +73,7 @@ for (const { name, program } of await etcdVersions()) {
             () => true,
             () => false,
           ),
-        () => "the server accepts requests",
-        IN_TIME_MS,
+        "the server accepts requests",
       );
       const { header } = await client.getAll().prefix("rollcall/").exec();
       await client.kv.compact({ revision: header.revision, physical: true });
@@ -91,8 +86,7 @@ for (const { name, program } of await etcdVersions()) {
             (listing) => listing.length === 2,
             () => false,
           ),
-        () => "both nodes are listed",
-        IN_TIME_MS,
+        "both nodes are listed",
       );
     });
 

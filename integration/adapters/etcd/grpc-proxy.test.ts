@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { etcdDiscovery } from "@rollcall/etcd";
 import { describe, expect, it } from "vitest";
+import type { Cleanup } from "../../harness/cleanup.ts";
 import { freePort } from "../../harness/ports.ts";
 import { RecordingSubscriber } from "../../harness/registries/recording-subscriber.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { answers, ServerProcess } from "../../harness/servers/server-process.ts";
-import type { OnTestFinished } from "../../system/failure/support/member.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { etcdRegistry } from "./registry.ts";
 import { etcdVersions } from "./versions.ts";
@@ -19,7 +19,7 @@ const REQUEST_TIMEOUT_MS = 2_000;
 const instance = (number: number) => ({ host: "10.77.0.1", port: 7000 + number, id: `node-${number}` });
 
 /** Starts etcd's own gRPC proxy, which answers some requests itself. @returns its port */
-async function startProxy(program: Program, target: number, onTestFinished: OnTestFinished): Promise<number> {
+async function startProxy(program: Program, target: number, onTestFinished: Cleanup): Promise<number> {
   const port = await freePort();
   const proxy = await ServerProcess.start("etcd-grpc-proxy", (folder) => ({
     command: [

@@ -3,14 +3,14 @@ import { etcdDiscovery } from "@rollcall/etcd";
 import { describe, expect, it } from "vitest";
 import { EtcdConnection } from "../../../adapters/etcd/src/api/etcd-connection.ts";
 import { prefixEnd } from "../../../adapters/etcd/src/api/messages.ts";
+import type { Cleanup } from "../../harness/cleanup.ts";
 import { FaultyProxy } from "../../harness/faulty-proxy.ts";
-import { until } from "../../harness/registries/registry-fixture.ts";
 import { http2Requests } from "../../harness/request-counters.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { slowClock } from "../../harness/slow-clock.ts";
 import { BUSY_MACHINE_MS, IN_TIME_MS } from "../../harness/timeouts.ts";
-import type { OnTestFinished } from "../../system/failure/support/member.ts";
+import { until } from "../../harness/until.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { etcdVersions } from "./versions.ts";
 
@@ -23,7 +23,7 @@ const instance = (number: number) => ({ host: "10.77.0.1", port: 7000 + number, 
 
 for (const { name, program } of await etcdVersions()) {
   describe.skipIf(!program)(`a session with ${name}`, { concurrent: true }, () => {
-    async function begin(onTestFinished: OnTestFinished) {
+    async function begin(onTestFinished: Cleanup) {
       const server = await EtcdServer.start(program as Program);
       onTestFinished(() => server[Symbol.asyncDispose]());
       const client = new EtcdClient(server.port);
@@ -137,11 +137,7 @@ for (const { name, program } of await etcdVersions()) {
       const problems: string[] = [];
       await discovery.announce(instance(1), { report: ({ message }) => problems.push(message) });
       await client.remove(SERVICE, [instance(1)]);
-      await until(
-        async () => (await client.ids(SERVICE)).includes("node-1"),
-        () => "the key exists again",
-        IN_TIME_MS,
-      );
+      await until(async () => (await client.ids(SERVICE)).includes("node-1"), "the key exists again");
       expect(problems).toEqual([expect.stringContaining("rollcall/orders/node-1")]);
     });
   });

@@ -1,18 +1,18 @@
 import { generateKeyPairSync } from "node:crypto";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { etcdDiscovery } from "@rollcall/etcd";
 import { describe, expect, it } from "vitest";
 import { Authority } from "../../harness/certificates.ts";
+import type { Cleanup } from "../../harness/cleanup.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
 import { RecordingSubscriber } from "../../harness/registries/recording-subscriber.ts";
 import { RegistryFixture } from "../../harness/registries/registry-fixture.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { slowClock } from "../../harness/slow-clock.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
-import type { OnTestFinished } from "../../system/failure/support/member.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { etcdRegistry } from "./registry.ts";
 import { etcdVersions } from "./versions.ts";
@@ -46,7 +46,7 @@ for (const { name, program } of await etcdVersions()) {
     });
 
     /** Adds the user root, and one with access to the service. */
-    async function begin(onTestFinished: OnTestFinished, flags: readonly string[]) {
+    async function begin(onTestFinished: Cleanup, flags: readonly string[]) {
       const server = await EtcdServer.start(program as Program, { flags });
       onTestFinished(() => server[Symbol.asyncDispose]());
       const client = new EtcdClient(server.port);
@@ -72,8 +72,7 @@ for (const { name, program } of await etcdVersions()) {
     });
 
     it("silently renew expired JWTs without an interruption", async ({ onTestFinished }) => {
-      const folder = await mkdtemp(join(tmpdir(), "rollcall-jwt-"));
-      onTestFinished(() => rm(folder, { recursive: true, force: true }));
+      const folder = temporaryFolder("jwt", onTestFinished);
       const { privateKey, publicKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
       const [priv, pub] = [join(folder, "private"), join(folder, "public")];
       await writeFile(priv, privateKey.export({ type: "pkcs1", format: "pem" }));

@@ -1,10 +1,10 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { formatEndpoint, type ServiceDiscovery } from "@rollcall/core";
 import { staticDiscovery } from "@rollcall/static";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { readResolvConf } from "../../../adapters/dns/src/net/resolv-conf.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
 import { FORMS, OTHERS } from "./forms.ts";
 
 const PLACES = ["10.0.0.7:7337", "10.0.0.8:7400"];
@@ -38,8 +38,7 @@ const lists: readonly Reader[] = [
 ];
 
 async function saved(contents: string | Buffer): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "rollcall-forms-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder("forms", onTestFinished);
   await writeFile(join(folder, "file"), contents);
   return join(folder, "file");
 }

@@ -8,8 +8,8 @@ import { formatEndpoint, type ServiceDiscovery } from "@rollcall/core";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { exampleModule } from "../../docs/support/example-module.ts";
+import { findNamespaces, Host } from "../../harness/network/namespaces.ts";
 import { findNomad, startNomad } from "../../harness/servers/nomad.ts";
-import { findNamespaces, Host } from "../mdns/support/namespaces.ts";
 
 const nomad = await findServer("nomad", findNomad);
 const namespaces = await findServer("network-namespaces", findNamespaces);
@@ -54,7 +54,7 @@ it.skipIf(!nomad || !namespaces)(
     const timer = setInterval(() => report(cluster.membership.size + " of " + cluster.explain().join.discovery?.listed), 100);
     report((await system.terminated.finally(() => clearInterval(timer))).reason);`,
     );
-    await using host = await Host.create();
+    const host = await Host.create(onTestFinished);
     await using server = await startNomad(nomad!, host.prefix);
     onTestFinished(({ task }) => void (task.result?.state === "fail" && console.log(server.agent.lines.join("\n"))));
     const runJob = (count: number) =>

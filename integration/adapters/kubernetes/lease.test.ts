@@ -4,10 +4,10 @@ import { describe, expect, it } from "vitest";
 import { folder, kubeconfigFile } from "../../../adapters/kubernetes/test/support/kubeconfig-file.ts";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import type { Cleanup } from "../../harness/cleanup.ts";
-import { until } from "../../harness/registries/until.ts";
 import { findKubectl } from "../../harness/servers/kube-apiserver.ts";
 import { run } from "../../harness/servers/run.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
+import { until } from "../../harness/until.ts";
 import { atEnd, once } from "./support/at-end.ts";
 import { findKubernetes, realServer } from "./support/real-server.ts";
 
@@ -87,7 +87,7 @@ describe.skipIf(!programs)("a lease in Kubernetes", { concurrent: true, timeout:
     const seenAt = performance.now();
     expect(await waiting.acquire("billing", { owner: "a" })).toBeUndefined();
     const acquire = async () => (await waiting.acquire("billing", { owner: "a" })) !== undefined;
-    await until(acquire, () => "the lease is free", IN_TIME_MS);
+    await until(acquire, "the lease is free");
     expect(performance.now() - seenAt).toBeGreaterThan(4_000);
     expect((await writer.send("GET", `${path}/orders.billing`)).spec).toMatchObject({ leaseTransitions: 1 });
   });
@@ -122,7 +122,7 @@ describe.skipIf(!programs)("a lease in Kubernetes", { concurrent: true, timeout:
         () => true,
         () => false,
       ) ?? true;
-    await until(check, () => "the role is sufficient", IN_TIME_MS);
+    await until(check, "the role is sufficient");
     expect((await writer.send("GET", path)).items).toEqual([]);
     const held = await allowed.acquire("billing", { owner: "a" });
     expect(held).toBeDefined();

@@ -6,9 +6,9 @@ import { folder, kubeconfigFile } from "../../../adapters/kubernetes/test/suppor
 import { PODS, pod, running, SLICES, slice } from "../../../adapters/kubernetes/test/support/objects.ts";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { Authority } from "../../harness/certificates.ts";
-import { until } from "../../harness/registries/registry-fixture.ts";
 import { findKubectl } from "../../harness/servers/kube-apiserver.ts";
 import { run } from "../../harness/servers/run.ts";
+import { until } from "../../harness/until.ts";
 import { atEnd, once } from "./support/at-end.ts";
 import { endpoint } from "./support/behaviour.ts";
 import { findKubernetes, realServer } from "./support/real-server.ts";

@@ -3,9 +3,10 @@ import { describe, expect, it } from "vitest";
 import { folder, kubeconfigFile } from "../../../adapters/kubernetes/test/support/kubeconfig-file.ts";
 import { PODS, pod, running } from "../../../adapters/kubernetes/test/support/objects.ts";
 import { findServer } from "../../../scripts/lib/server-report.ts";
+import type { Cleanup } from "../../harness/cleanup.ts";
 import { BUSY_MACHINE_MS } from "../../harness/timeouts.ts";
 import { allSeeAll, gone } from "../../system/failure/support/cluster.ts";
-import { Member, type OnTestFinished } from "../../system/failure/support/member.ts";
+import { Member } from "../../system/failure/support/member.ts";
 import { findKubernetes, type KubernetesPrograms, realServer } from "./support/real-server.ts";
 
 const programs = await findServer("kubernetes", findKubernetes);
@@ -19,7 +20,7 @@ const JOIN_LIMIT_MS = 45_000 + BUSY_MACHINE_MS;
  * Starts processes that only know a real API server. The test registers them as pods, because EndpointSlices must not
  * contain loopback addresses.
  */
-async function setUp(onTestFinished: OnTestFinished) {
+async function setUp(onTestFinished: Cleanup) {
   const real = await realServer(programs as KubernetesPrograms).start(onTestFinished);
   const { server, writer, adminToken, ca, port } = real;
   const namespace = await real.namespace();
@@ -32,7 +33,7 @@ async function setUp(onTestFinished: OnTestFinished) {
   return {
     server: server.process,
     async start(ready = true) {
-      const member = await Member.start({ port: 0, contacts: [], discovery }, { onTestFinished });
+      const member = await Member.start({ port: 0, contacts: [], discovery }, { onEnd: onTestFinished });
       const containerPort = Number(member.address.slice(member.address.lastIndexOf(":") + 1));
       const object = pod(`orders-${member.id}`, {
         labels: { app: "orders" },

@@ -1,27 +1,20 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
+import { Ethernet, findNamespaces } from "../../harness/network/namespaces.ts";
 import { type Avahi, AvahiDaemon, findAvahi } from "../../harness/servers/avahi.ts";
 import { MdnsProcess } from "./support/mdns-process.ts";
-import { Ethernet, findNamespaces, Host } from "./support/namespaces.ts";
 
 const avahi = await findServer("avahi", async () => {
   await findNamespaces(); // otherwise the test would send multicast on the real network
   return findAvahi();
 });
 
-async function made<T extends AsyncDisposable>(making: Promise<T>): Promise<T> {
-  const thing = await making;
-  onTestFinished(() => thing[Symbol.asyncDispose]());
-  return thing;
-}
-
 /** A machine with Avahi, and another one without. */
 async function machines() {
-  const network = await made(Ethernet.create());
-  const [withAvahi, without] = [await made(Host.create()), await made(Host.create())];
-  await withAvahi.attach(network, "10.1.0.1/24");
-  await without.attach(network, "10.1.0.2/24");
-  const daemon = await made(AvahiDaemon.start(avahi as Avahi, withAvahi.prefix));
+  const network = await Ethernet.create(onTestFinished);
+  const [withAvahi, without] = [await network.addHost("10.1.0.1/24"), await network.addHost("10.1.0.2/24")];
+  const daemon = await AvahiDaemon.start(avahi as Avahi, withAvahi.prefix);
+  onTestFinished(() => daemon[Symbol.asyncDispose]());
   return { daemon, withAvahi, without };
 }
 

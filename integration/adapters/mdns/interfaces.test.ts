@@ -1,29 +1,17 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
+import { Ethernet, findNamespaces, Host } from "../../harness/network/namespaces.ts";
 import { MdnsProcess } from "./support/mdns-process.ts";
-import { Ethernet, findNamespaces, Host } from "./support/namespaces.ts";
 
 const namespaces = await findServer("network-namespaces", findNamespaces);
 
-async function made<T extends AsyncDisposable>(making: Promise<T>): Promise<T> {
-  const thing = await making;
-  onTestFinished(() => thing[Symbol.asyncDispose]());
-  return thing;
-}
-
-const ethernet = () => made(Ethernet.create());
-
-async function host(network: Ethernet, address?: string): Promise<Host> {
-  const machine = await made(Host.create());
-  await machine.attach(network, address);
-  return machine;
-}
+const ethernet = () => Ethernet.create(onTestFinished);
 
 describe.skipIf(namespaces === undefined)("mdns between machines", () => {
   it("two machines list each other with reachable addresses", async () => {
     const network = await ethernet();
-    const one = new MdnsProcess(await host(network, "10.1.0.1/24"), { host: "0.0.0.0", port: 7001, id: "one" });
-    const two = new MdnsProcess(await host(network, "10.1.0.2/24"), { host: "10.1.0.2", port: 7002, id: "two" });
+    const one = new MdnsProcess(await network.addHost("10.1.0.1/24"), { host: "0.0.0.0", port: 7001, id: "one" });
+    const two = new MdnsProcess(await network.addHost("10.1.0.2/24"), { host: "10.1.0.2", port: 7002, id: "two" });
     for (const process of [one, two]) {
       expect(await process.lists(2)).toEqual([
         { host: "10.1.0.1", port: 7001, id: "one" },
@@ -37,9 +25,9 @@ describe.skipIf(namespaces === undefined)("mdns between machines", () => {
   it("nodes with a loopback address find each other on their machine, with and without a network", async () => {
     const network = await ethernet();
     const machines = [
-      await made(Host.create()),
-      await host(network, "10.1.0.1/24"),
-      await host(network, "10.1.0.2/24"),
+      await Host.create(onTestFinished),
+      await network.addHost("10.1.0.1/24"),
+      await network.addHost("10.1.0.2/24"),
     ];
     const browsers = machines.flatMap((machine, index) =>
       [7001, 7002].map((port) => new MdnsProcess(machine, { host: "127.0.0.1", port, id: `${index} ${port}` })),
@@ -52,9 +40,9 @@ describe.skipIf(namespaces === undefined)("mdns between machines", () => {
 
   it("on a link without IPv4, the listing contains a reachable link-local address with its zone", async () => {
     const network = await ethernet();
-    const announcer = new MdnsProcess(await host(network), { host: "::", port: 7001, id: "six" });
+    const announcer = new MdnsProcess(await network.addHost(), { host: "::", port: 7001, id: "six" });
     await announcer.announced();
-    const browser = new MdnsProcess(await host(network));
+    const browser = new MdnsProcess(await network.addHost());
     const [listed] = await browser.lists(1);
     expect(listed).toMatchObject({ host: expect.stringMatching(/^fe80::.*%net0$/), port: 7001, id: "six" });
     expect(await browser.dialled(`[${listed?.host}]:7001`)).toBe("connected");
@@ -63,8 +51,8 @@ describe.skipIf(namespaces === undefined)("mdns between machines", () => {
   it("a killed process is listed until its records expire", async () => {
     const network = await ethernet();
     const options = { hostTtlMs: 3000 };
-    const announcer = new MdnsProcess(await host(network, "10.1.0.1/24"), { host: "0.0.0.0", port: 7001 }, options);
-    const browser = new MdnsProcess(await host(network, "10.1.0.2/24"));
+    const announcer = new MdnsProcess(await network.addHost("10.1.0.1/24"), { host: "0.0.0.0", port: 7001 }, options);
+    const browser = new MdnsProcess(await network.addHost("10.1.0.2/24"));
     await browser.lists(1);
     await announcer.kill("SIGKILL");
     await browser.lists(0, 10_000);
@@ -72,8 +60,8 @@ describe.skipIf(namespaces === undefined)("mdns between machines", () => {
 
   it("a process that ends gracefully is removed from the listing within a second", async () => {
     const network = await ethernet();
-    const announcer = new MdnsProcess(await host(network, "10.1.0.1/24"), { host: "0.0.0.0", port: 7001 });
-    const browser = new MdnsProcess(await host(network, "10.1.0.2/24"));
+    const announcer = new MdnsProcess(await network.addHost("10.1.0.1/24"), { host: "0.0.0.0", port: 7001 });
+    const browser = new MdnsProcess(await network.addHost("10.1.0.2/24"));
     await browser.lists(1);
     await announcer.announced();
     await announcer.kill("SIGTERM");
@@ -82,9 +70,9 @@ describe.skipIf(namespaces === undefined)("mdns between machines", () => {
 
   it("a subscription fails when its interface goes down, and works again when it is up", async () => {
     const network = await ethernet();
-    const announcing = await host(network, "10.1.0.1/24");
+    const announcing = await network.addHost("10.1.0.1/24");
     const announcer = new MdnsProcess(announcing, { host: "0.0.0.0", port: 7001, id: "one" });
-    const browsing = await host(network, "10.1.0.2/24");
+    const browsing = await network.addHost("10.1.0.2/24");
     const browser = new MdnsProcess(browsing);
     await browser.lists(1);
     await browsing.ip("link", "set", "net0", "down");
@@ -95,13 +83,13 @@ describe.skipIf(namespaces === undefined)("mdns between machines", () => {
     await announcing.ip("link", "set", "net0", "down");
     await announcer.reports("UNAVAILABLE");
     await announcing.ip("link", "set", "net0", "up");
-    const late = new MdnsProcess(await host(network, "10.1.0.3/24"));
+    const late = new MdnsProcess(await network.addHost("10.1.0.3/24"));
     expect(await late.lists(1)).toEqual([{ host: "10.1.0.1", port: 7001, id: "one" }]);
   });
 
   it("an interface that is replaced between two checks is used again by browsing and announcing", async () => {
     const network = await ethernet();
-    const [announcing, browsing] = [await host(network, "10.1.0.1/24"), await host(network, "10.1.0.2/24")];
+    const [announcing, browsing] = [await network.addHost("10.1.0.1/24"), await network.addHost("10.1.0.2/24")];
     // Only IPv4, because an IPv6 zone contains the interface index, which changes.
     const onIpv4 = (address: string) => ({ interfaces: [address], interfacePollMs: 2000 });
     const one = { host: "10.1.0.1", port: 7001, id: "one" };
@@ -112,13 +100,13 @@ describe.skipIf(namespaces === undefined)("mdns between machines", () => {
     const browser = new MdnsProcess(browsing, undefined, onIpv4("10.1.0.2"));
     await browser.lists(1);
     // An announcement is repeated after a second, and creating this machine takes longer.
-    const second = new MdnsProcess(await host(network, "10.1.0.3/24"), { host: "10.1.0.3", port: 7002, id: "two" });
+    const second = new MdnsProcess(await network.addHost("10.1.0.3/24"), { host: "10.1.0.3", port: 7002, id: "two" });
     await second.announced();
     await Promise.all([
       announcing.replace(network, "net0", "10.1.0.1/24"),
       browsing.replace(network, "net0", "10.1.0.2/24"),
     ]);
-    const late = new MdnsProcess(await host(network, "10.1.0.4/24"), { host: "10.1.0.4", port: 7003, id: "three" });
+    const late = new MdnsProcess(await network.addHost("10.1.0.4/24"), { host: "10.1.0.4", port: 7003, id: "three" });
     for (const process of [late, browser]) {
       expect((await process.lists(3)).map(({ id }) => id)).toEqual(["one", "three", "two"]);
     }
@@ -126,11 +114,11 @@ describe.skipIf(namespaces === undefined)("mdns between machines", () => {
 
   it("a machine on two networks is found on each with its address there, and does not connect the two", async () => {
     const [left, right] = [await ethernet(), await ethernet()];
-    const middle = await host(left, "10.1.0.1/24");
+    const middle = await left.addHost("10.1.0.1/24");
     await middle.attach(right, "10.2.0.1/24");
     const between = new MdnsProcess(middle, { host: "0.0.0.0", port: 7000, id: "middle" });
-    const onLeft = new MdnsProcess(await host(left, "10.1.0.2/24"), { host: "0.0.0.0", port: 7001, id: "left" });
-    const onRight = new MdnsProcess(await host(right, "10.2.0.2/24"), { host: "0.0.0.0", port: 7002, id: "right" });
+    const onLeft = new MdnsProcess(await left.addHost("10.1.0.2/24"), { host: "0.0.0.0", port: 7001, id: "left" });
+    const onRight = new MdnsProcess(await right.addHost("10.2.0.2/24"), { host: "0.0.0.0", port: 7002, id: "right" });
     expect((await onLeft.lists(2)).map((instance) => instance.host)).toEqual(["10.1.0.2", "10.1.0.1"]);
     expect((await onRight.lists(2)).map((instance) => instance.host)).toEqual(["10.2.0.1", "10.2.0.2"]);
     expect((await between.lists(3)).map(({ id }) => id)).toEqual(["left", "middle", "right"]);
@@ -138,22 +126,22 @@ describe.skipIf(namespaces === undefined)("mdns between machines", () => {
 
   it("packets from other interfaces are ignored, although the system delivers them", async () => {
     const [left, right] = [await ethernet(), await ethernet()];
-    const middle = await host(left, "10.1.0.1/24");
+    const middle = await left.addHost("10.1.0.1/24");
     await middle.attach(right, "10.2.0.1/24");
     // This process joins the group on both interfaces, so Linux delivers packets of both to all sockets.
     const both = new MdnsProcess(middle);
     const chosen = new MdnsProcess(middle, undefined, { interfaces: ["net0"] });
-    new MdnsProcess(await host(right, "10.2.0.2/24"), { host: "0.0.0.0", port: 7002, id: "right" });
+    new MdnsProcess(await right.addHost("10.2.0.2/24"), { host: "0.0.0.0", port: 7002, id: "right" });
     expect((await both.lists(1)).map(({ id }) => id)).toEqual(["right"]);
-    new MdnsProcess(await host(left, "10.1.0.2/24"), { host: "0.0.0.0", port: 7001, id: "left" });
+    new MdnsProcess(await left.addHost("10.1.0.2/24"), { host: "0.0.0.0", port: 7001, id: "left" });
     expect((await chosen.lists(1)).map(({ id }) => id)).toEqual(["left"]);
   });
 
   it("an interface that is configured before it exists is used as soon as it does", async () => {
     const network = await ethernet();
-    const announcer = new MdnsProcess(await host(network, "10.1.0.1/24"), { host: "0.0.0.0", port: 7001 });
+    const announcer = new MdnsProcess(await network.addHost("10.1.0.1/24"), { host: "0.0.0.0", port: 7001 });
     await announcer.announced();
-    const machine = await made(Host.create());
+    const machine = await Host.create(onTestFinished);
     const browser = new MdnsProcess(machine, undefined, { interfaces: ["net0"] });
     await browser.is("retrying");
     await machine.attach(network, "10.1.0.2/24");
@@ -162,10 +150,10 @@ describe.skipIf(namespaces === undefined)("mdns between machines", () => {
 
   it("a changed address of an interface replaces the old one in the announcement", async () => {
     const network = await ethernet();
-    const machine = await host(network, "10.1.0.1/24");
+    const machine = await network.addHost("10.1.0.1/24");
     const announcer = new MdnsProcess(machine, { host: "0.0.0.0", port: 7001 });
     await announcer.announced();
-    const browser = new MdnsProcess(await host(network, "10.1.0.2/24"));
+    const browser = new MdnsProcess(await network.addHost("10.1.0.2/24"));
     await browser.lists(1);
     await machine.ip("address", "del", "10.1.0.1/24", "dev", "net0");
     await machine.ip("address", "add", "10.1.0.9/24", "dev", "net0");

@@ -5,11 +5,11 @@ import { type DiscoveryError, isDiscoveryError } from "@rollcall/core";
 import { type NatsDiscoveryOptions, natsDiscovery } from "@rollcall/nats";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Authority } from "../../harness/certificates.ts";
-import { until } from "../../harness/registries/until.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
 import { NatsServer } from "../../harness/servers/nats.ts";
 import { slowClock } from "../../harness/slow-clock.ts";
-import { IN_TIME_MS } from "../../harness/timeouts.ts";
-import { nkeyUser, operatorMode, temporaryFolder } from "./nats-accounts.ts";
+import { until } from "../../harness/until.ts";
+import { nkeyUser, operatorMode } from "./nats-accounts.ts";
 import { newNats } from "./versions.ts";
 
 const { program } = newNats;
@@ -75,7 +75,7 @@ describe.skipIf(program === undefined)("credentials for NATS", () => {
     const creds = accounts.user("node");
     await works(discoveryAt(server, { auth: { creds } }));
 
-    const credsFile = join(await temporaryFolder(onTestFinished), "node.creds");
+    const credsFile = join(temporaryFolder("nats", onTestFinished), "node.creds");
     const discovery = discoveryAt(server, { auth: { credsFile } });
     const missing = await refusal(discovery.lookup());
     expect(missing).toMatchObject({ code: "MISCONFIGURED", message: expect.stringContaining(credsFile) });
@@ -137,7 +137,7 @@ describe.skipIf(program === undefined)("TLS with NATS", () => {
     await works(discoveryAt(server, { tls: { ca: authority.certificate } }, "localhost"));
     await works(discoveryAt(server, { tls: { caFile: authority.certificateFile, servername: "localhost" } }));
 
-    const caFile = join(await temporaryFolder(onTestFinished), "ca.pem");
+    const caFile = join(temporaryFolder("nats", onTestFinished), "ca.pem");
     const discovery = discoveryAt(server, { tls: { caFile } });
     const missing = await refusal(discovery.lookup());
     expect(missing).toMatchObject({ code: "MISCONFIGURED", message: expect.stringContaining("tls.caFile") });
@@ -173,7 +173,7 @@ describe.skipIf(program === undefined)("TLS with NATS", () => {
       error = await refusal(discoveryAt(server, { tls: { ca } }).lookup());
       return error.code !== "UNAVAILABLE";
     };
-    await until(hasAlert, () => `the alert of the server arrives: ${error}`, IN_TIME_MS);
+    await until(hasAlert, () => `the alert of the server arrives: ${error}`);
     expect(error).toMatchObject({ code: "UNAUTHENTICATED", message: expect.stringContaining("tls.cert") });
     const key = client.key.replace(/[a-z]/g, "q");
     const unusable = await refusal(discoveryAt(server, { tls: { ca, cert: client.certificate, key } }).lookup(), key);

@@ -1,9 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { nkeys } from "@nats-io/transport-node";
-import type { Cleanup } from "../../harness/cleanup.ts";
 
 /** A user that a server identifies by its public key. */
 export function nkeyUser(): { publicKey: string; seed: string } {
@@ -31,12 +27,6 @@ export function operatorMode(): { readonly configuration: string; user(name: str
       return part("NATS USER JWT", jwt) + part("USER NKEY SEED", seedOf(pair));
     },
   };
-}
-
-export async function temporaryFolder(onEnd: Cleanup): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "rollcall-nats-test-"));
-  onEnd(() => rm(folder, { recursive: true, force: true }));
-  return folder;
 }
 
 /** A JWT in the format of NATS, version 2. */

@@ -6,10 +6,9 @@ import type { Cleanup } from "../../harness/cleanup.ts";
 import { freePort } from "../../harness/ports.ts";
 import { ClientProcess } from "../../harness/registries/client-process.ts";
 import { RecordingSubscriber } from "../../harness/registries/recording-subscriber.ts";
-import { until } from "../../harness/registries/registry-fixture.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { NatsServer } from "../../harness/servers/nats.ts";
-import { IN_TIME_MS } from "../../harness/timeouts.ts";
+import { until } from "../../harness/until.ts";
 import { natsRegistry } from "./registry.ts";
 import { natsVersions } from "./versions.ts";
 
@@ -41,9 +40,8 @@ for (const { name, program } of natsVersions) {
       await expect(named.lookup()).rejects.toMatchObject({ code: "MISCONFIGURED" });
 
       // Without further options, the process trusts the authority through its environment.
-      const trusting = ["env", `NODE_EXTRA_CA_CERTS=${authority.certificateFile}`];
+      const trusting = { env: { NODE_EXTRA_CA_CERTS: authority.certificateFile }, onEnd: onTestFinished };
       const client = new ClientProcess({ module: "@rollcall/nats", factory: "natsDiscovery", options }, trusting);
-      onTestFinished(() => client.kill());
       await client.lists([]);
     });
 
@@ -69,11 +67,7 @@ for (const { name, program } of natsVersions) {
       await one?.process.kill();
 
       expect((await subscriber.noticesTrouble()).code).toBe("UNAVAILABLE");
-      await until(
-        () => subscriber.isLive,
-        () => "another server has taken over",
-        IN_TIME_MS,
-      );
+      await until(() => subscriber.isLive, "another server has taken over");
       // Later listings only contain instances that have sent a heartbeat since then.
       await pause(2 * TIMES.ttlMs);
       expect(subscriber.ids).toEqual(["node-1"]);

@@ -8,10 +8,9 @@ import { Authority } from "../../harness/certificates.ts";
 import type { Cleanup } from "../../harness/cleanup.ts";
 import { freePort } from "../../harness/ports.ts";
 import { ClientProcess } from "../../harness/registries/client-process.ts";
-import { until } from "../../harness/registries/until.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { NatsServer } from "../../harness/servers/nats.ts";
-import { IN_TIME_MS } from "../../harness/timeouts.ts";
+import { until } from "../../harness/until.ts";
 import { newNats } from "./versions.ts";
 
 const SELF = { host: "10.0.0.7", port: 7337, id: "node-1" };
@@ -69,9 +68,8 @@ describe.skipIf(newNats.program === undefined)("a WebSocket to NATS", { concurre
     });
 
     const options = { service: "orders", servers, ...TIMES };
-    const trusting = ["env", `NODE_EXTRA_CA_CERTS=${authority.certificateFile}`];
+    const trusting = { env: { NODE_EXTRA_CA_CERTS: authority.certificateFile }, onEnd: onTestFinished };
     const client = new ClientProcess({ module: "@rollcall/nats", factory: "natsDiscovery", options }, trusting);
-    onTestFinished(() => client.kill());
     await client.lists([]);
   });
 
@@ -92,9 +90,9 @@ describe.skipIf(newNats.program === undefined)("a WebSocket to NATS", { concurre
         (listing) => listing.length === 1,
         () => false,
       );
-    await until(isListed, () => "the servers know each other", IN_TIME_MS);
+    await until(isListed, "the servers know each other");
     await one?.server.process.kill();
-    await until(isListed, () => "the other server is used", IN_TIME_MS);
+    await until(isListed, "the other server is used");
   });
 
   it("reports why a server cannot be reached", async ({ onTestFinished }) => {

@@ -6,7 +6,7 @@ import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 import { exampleModule } from "../../docs/support/example-module.ts";
-import { Child } from "../../harness/servers/child.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 import { type Postgres, PostgresServer } from "../../harness/servers/postgres.ts";
 import { postgres } from "./programs.ts";
 
@@ -54,8 +54,7 @@ describe.skipIf(postgres === undefined)("the code of the page on fencing, with P
 
   it("refuses the write of a paused owner that continues after the next owner has loaded the row", async () => {
     const { auctions, cluster } = await start((sql, values) => pool.query(sql, values));
-    const owner = new Child([process.execPath, PROGRAM, page, server.url(), cluster.self.address]);
-    onTestFinished(() => owner.kill());
+    const owner = startProgram(PROGRAM, { args: [page, server.url(), cluster.self.address] });
     const address = (await owner.line((line) => line.startsWith("up "))).slice("up ".length);
     const keys = Array.from({ length: 100 }, (_, at) => `競売 ${at}`);
     const keyThere = () => keys.find((key) => auctions.ownerOf(key)?.includes(`@${address}#`));

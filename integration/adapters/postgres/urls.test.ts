@@ -1,9 +1,8 @@
 // The expectations are those of libpq: https://www.postgresql.org/docs/current/libpq-connect.html and libpq-ssl.html
 
 import { once } from "node:events";
-import { copyFile, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { type AddressInfo, connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { createServer } from "node:tls";
@@ -12,6 +11,7 @@ import { systemClock } from "@rollcall/core";
 import { type PostgresDiscoveryOptions, postgresDiscovery } from "@rollcall/postgres";
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Authority } from "../../harness/certificates.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
 import { freePort } from "../../harness/ports.ts";
 import { ADMIN, type Postgres, PostgresServer } from "../../harness/servers/postgres.ts";
 import { PostgresPeers } from "./postgres-peers.ts";
@@ -43,8 +43,7 @@ async function startStandby(program: Postgres): Promise<PostgresServer> {
 
 describe.skipIf(!postgres)("a URL of PostgreSQL", async () => {
   if (!postgres) return;
-  const folder = await mkdtemp(join(tmpdir(), "rollcall-urls-"));
-  afterAll(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder("urls", afterAll);
   afterEach(() => void vi.unstubAllEnvs());
   await writeFile(join(folder, "hba"), RULES);
   const [{ server, admin, authority }, replica] = await Promise.all([

@@ -1,11 +1,11 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { expect, it, onTestFinished } from "vitest";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
 import { freePort } from "../../harness/ports.ts";
-import { Program } from "../../system/cluster/support/program.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 
 const EXAMPLE = join(REPOSITORY, "examples/auction");
 /** So many that each node owns some, most likely. */
@@ -22,15 +22,14 @@ it("the auction of the example has at most 30 lines", () => {
 });
 
 it("auctions keep every confirmed bid through a kill of all nodes, and then close without a call", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "rollcall-auction-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder("auction", onTestFinished);
   const path = join(folder, "auctions.db");
   const ports = await Promise.all([0, 1, 2].map(async () => ({ http: await freePort(), node: await freePort() })));
   const peers = ports.map(({ node }) => `127.0.0.1:${node}`).join(",");
   const startAll = async () => {
     const main = join(EXAMPLE, "dist/main.js");
-    const nodes = ports.map(({ http, node }) => Program.start(main, { args: [`${http}`, `${node}`, peers, path] }));
-    await Promise.all(nodes.map((node) => node.line()));
+    const nodes = ports.map(({ http, node }) => startProgram(main, { args: [`${http}`, `${node}`, peers, path] }));
+    await Promise.all(nodes.map((node) => node.nextLine()));
     return nodes;
   };
   let turn = 0;
@@ -60,7 +59,7 @@ it("auctions keep every confirmed bid through a kill of all nodes, and then clos
   await expect.poll(() => Math.min(...confirmed.map(({ length }) => length))).toBeGreaterThan(20);
   // The end is late enough for the nodes to be back, on a machine of any speed.
   const ends = await Promise.all(LOTS.map((lot) => statusOf("PUT", `${lot}?seconds=${1 + 2 * startSeconds}`)));
-  for (const node of nodes) node.kill("SIGKILL");
+  for (const node of nodes) node.signal("SIGKILL");
   await Promise.all([bidding, ...nodes.map(({ exited }) => exited)]);
   const killedAt = Date.now();
 

@@ -1,12 +1,13 @@
 import { execFile } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { promisify } from "node:util";
 import { sqliteStore } from "@rollcall/sqlite";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
-import { Program } from "../../system/cluster/support/program.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
+import type { NodeProcess } from "../../harness/processes/node-process.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 
 const README = readFileSync(new URL("../../../adapters/sqlite/README.md", import.meta.url), "utf8");
 const WRITER = join(import.meta.dirname, "programs/writer.ts");
@@ -16,9 +17,8 @@ const CARTS = 20_000;
 let folder: string;
 let path: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "rollcall-sqlite-"));
+  folder = temporaryFolder("sqlite", onTestFinished);
   path = join(folder, "data/shop.db");
-  onTestFinished(() => rmSync(folder, { recursive: true }));
 });
 
 /** Runs the commands below a heading of the README. */
@@ -37,13 +37,13 @@ async function storeCarts(count: number): Promise<void> {
 }
 
 /** Starts a process that counts in one record without a pause. Resolves after its first write. */
-async function startWriter(): Promise<Program> {
-  const writer = Program.start(WRITER, { args: [path, "visits"] });
-  await writer.line();
+async function startWriter(): Promise<NodeProcess> {
+  const writer = startProgram(WRITER, { args: [path, "visits"] });
+  await writer.nextLine();
   return writer;
 }
 
-const confirmedBy = ({ stdout }: Program) => Number(stdout.trim().split("\n").at(-1));
+const confirmedBy = ({ stdout }: NodeProcess) => Number(stdout.trim().split("\n").at(-1));
 
 function contentOf(file: string) {
   using database = new DatabaseSync(file);
@@ -82,8 +82,7 @@ it("the restore of the README gives exactly the states of the backup after a pro
   const backup = contentOf(join(folder, "backup.db"));
   const count = Number(backup.states.at(-1)?.state);
   await expect.poll(() => confirmedBy(writer)).toBeGreaterThan(count + 20);
-  writer.kill("SIGKILL");
-  await writer.exited;
+  await writer.kill();
   expect(existsSync(`${path}-wal`)).toBe(true);
 
   await follow("Restore", signal);
@@ -93,8 +92,7 @@ it("the restore of the README gives exactly the states of the backup after a pro
 
 it("the restore of the README keeps the database and its log if the backup is missing", async ({ signal }) => {
   const writer = await startWriter();
-  writer.kill("SIGKILL");
-  await writer.exited;
+  await writer.kill();
   await expect(follow("Restore", signal)).rejects.toThrow("backup.db");
   expect(Number(contentOf(path).states[0]?.state)).toBeGreaterThanOrEqual(confirmedBy(writer));
 });

@@ -1,11 +1,11 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { sqliteStore } from "@rollcall/sqlite";
 import { build } from "esbuild";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
-import { Program } from "../../system/cluster/support/program.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
+import type { NodeProcess } from "../../harness/processes/node-process.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 
 const WRITER = join(import.meta.dirname, "programs/writer.ts");
 const KEYS = ["a", "b", "c", "d"];
@@ -13,19 +13,18 @@ const KEYS = ["a", "b", "c", "d"];
 let folder: string;
 let path: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "rollcall-sqlite-"));
+  folder = temporaryFolder("sqlite", onTestFinished);
   path = join(folder, "data/store.db");
-  onTestFinished(() => rmSync(folder, { recursive: true }));
 });
 
-const start = (key: string, last = Infinity, file = WRITER) => Program.start(file, { args: [path, key, `${last}`] });
+const start = (key: string, last = Infinity, file = WRITER) => startProgram(file, { args: [path, key, `${last}`] });
 
 async function read(keys: readonly string[]) {
   await using store = sqliteStore({ path, timeoutMs: 100_000 });
   return await store.claim(keys.map((key) => ({ collection: "test/counter", key })));
 }
 
-async function expectQuietEnd(program: Program): Promise<void> {
+async function expectQuietEnd(program: NodeProcess): Promise<void> {
   expect({ ...(await program.exited), stderr: program.stderr }).toEqual({ code: 0, signal: null, stderr: "" });
 }
 
@@ -36,8 +35,8 @@ it("processes that start at once on a missing file all write, and end without di
 
 it("every confirmed write is there, with its alarm, after all writers were killed", async () => {
   const writers = KEYS.map((key) => start(key));
-  for (const writer of writers) while (Number(await writer.line()) < 20);
-  for (const writer of writers) writer.kill("SIGKILL");
+  for (const writer of writers) while (Number(await writer.nextLine()) < 20);
+  for (const writer of writers) writer.signal("SIGKILL");
   await Promise.all(writers.map(({ exited }) => exited));
   for (const [index, { alarms, state }] of (await read(KEYS)).entries()) {
     const confirmed = Number(writers[index]?.stdout.trim().split("\n").at(-1));
@@ -48,17 +47,17 @@ it("every confirmed write is there, with its alarm, after all writers were kille
 
 it("a process that is paused with the write lock blocks no event loop, and its kill frees the lock", async () => {
   const writer = start("a");
-  await writer.line();
+  await writer.nextLine();
   using probe = new DatabaseSync(path);
   const claimBriefly = async () => {
     await using hasty = sqliteStore({ path, timeoutMs: 300 });
     await hasty.claim([]);
   };
   const isPausedWithLock = async () => {
-    writer.kill("SIGCONT");
+    writer.signal("SIGCONT");
     const { length } = writer.stdout;
     await expect.poll(() => writer.stdout.length, { interval: 1 }).toBeGreaterThan(length);
-    writer.kill("SIGSTOP");
+    writer.signal("SIGSTOP");
     // The signal takes some time.
     await Promise.allSettled([claimBriefly()]);
     try {
@@ -73,7 +72,7 @@ it("a process that is paused with the write lock blocks no event loop, and its k
   const waiting = read(["b"]);
   await expect(claimBriefly()).rejects.toMatchObject({ code: "TIMED_OUT" });
   // Only this event loop can end the writer.
-  writer.kill("SIGKILL");
+  writer.signal("SIGKILL");
   expect(await waiting).toMatchObject([{ state: null }]);
 });
 

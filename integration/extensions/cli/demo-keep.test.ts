@@ -1,7 +1,8 @@
 import { readdirSync } from "node:fs";
 import { mdnsDiscovery } from "@rollcall/mdns";
 import { describe, expect, it } from "vitest";
-import { type DemoEvent, DemoRun, eventually, groupIsEmpty } from "./support/demo-run.ts";
+import { until } from "../../harness/until.ts";
+import { type DemoEvent, DemoRun, groupIsEmpty } from "./support/demo-run.ts";
 
 /** How long mDNS may take on a busy machine. */
 const FIND_LIMIT_MS = 60_000;
@@ -22,8 +23,8 @@ describe("the demonstration with --keep", () => {
     await using demo = new DemoRun(["--json", "--keep", "--discovery", "file"]);
     await demo.until(staysUp);
     expect(demo.survivors).toHaveLength(3);
-    demo.pressCtrlC();
-    expect(await demo.ended).toEqual([0, null]);
+    demo.signalGroup("SIGINT");
+    expect(await demo.exited).toEqual({ code: 0, signal: null });
     expect(demo.events.at(-1)).toMatchObject({ event: "summary", ok: true, stepsDone: 8 });
     expect(demo.survivors).toEqual([]);
   });
@@ -37,8 +38,8 @@ describe("the demonstration with --keep", () => {
     process.kill(crashed, "SIGKILL");
     const name = nameOf(demo, crashed);
     await demo.until(({ event, node, signal }) => event === "exited" && node === name && signal === "SIGKILL");
-    demo.kill("SIGTERM");
-    expect(await demo.ended).toEqual([0, null]);
+    demo.signal("SIGTERM");
+    expect(await demo.exited).toEqual({ code: 0, signal: null });
     expect(demo.survivors).toEqual([]);
   });
 
@@ -56,14 +57,14 @@ describe("the demonstration with --keep", () => {
         .flatMap(({ reachability, to }) => reachability ?? to ?? []);
     const witnesses = () => [...new Set(demo.events.slice(before).flatMap((event) => event.node ?? []))];
     const others = () => witnesses().filter((witness) => witness !== node);
-    await eventually(
+    await until(
       () => others().filter((witness) => seenBy(witness).includes("removed")).length === 2,
       "both others have seen it removed",
     );
     // A slower node may receive the gossip before it detects the failure itself.
     expect(others().map(seenBy)).toContainEqual(["unreachable", "down", "removed"]);
-    demo.pressCtrlC();
-    expect(await demo.ended).toEqual([0, null]);
+    demo.signalGroup("SIGINT");
+    expect(await demo.exited).toEqual({ code: 0, signal: null });
     // Waiting for the killed node would take the whole time-out of a leave.
     const farewell = demo.events.find(({ event, step }) => event === "step-done" && step === 8);
     expect(farewell?.tookMs).toBeLessThan(2_000);
@@ -82,8 +83,8 @@ describe("the demonstration with --keep", () => {
     for await (const listing of outsider.subscribe({ signal: AbortSignal.timeout(FIND_LIMIT_MS) })) {
       if (listing.length === alive.length) {
         expect(listing.map(({ id }) => id).toSorted()).toEqual(alive);
-        demo.pressCtrlC();
-        expect(await demo.ended).toEqual([0, null]);
+        demo.signalGroup("SIGINT");
+        expect(await demo.exited).toEqual({ code: 0, signal: null });
         return;
       }
     }
@@ -95,18 +96,18 @@ describe("the demonstration with --keep", () => {
     await demo.until(staysUp);
     // A stopped process cannot leave, so the shutdown would never end.
     process.kill(demo.survivors[0] as number, "SIGSTOP");
-    demo.pressCtrlC();
+    demo.signalGroup("SIGINT");
     await demo.until(({ event, step }) => event === "step" && step === 8);
     let over = false;
-    void demo.ended.then(() => {
+    void demo.exited.then(() => {
       over = true;
     });
-    await eventually(() => {
-      if (!over) demo.pressCtrlC();
+    await until(() => {
+      if (!over) demo.signalGroup("SIGINT");
       return over;
     }, "the demonstration has ended");
-    expect(await demo.ended).toEqual([130, null]);
-    await eventually(() => groupIsEmpty(demo.pid), "no process is left");
+    expect(await demo.exited).toEqual({ code: 130, signal: null });
+    await until(() => groupIsEmpty(demo.pid), "no process is left");
   });
 });
 
@@ -118,8 +119,8 @@ describe("the demonstration leaves no process and no file", () => {
   ] as const)("when %s interrupts it, and exits with the code for that signal", async (signal, code) => {
     await using demo = new DemoRun(["--json", "--discovery", "file"]);
     await demo.until(({ event }) => event === "found");
-    demo.kill(signal);
-    expect(await demo.ended).toEqual([code, null]);
+    demo.signal(signal);
+    expect(await demo.exited).toEqual({ code, signal: null });
     expect(demo.survivors).toEqual([]);
     expect(readdirSync(demo.folder)).toEqual([]);
   });
@@ -127,9 +128,9 @@ describe("the demonstration leaves no process and no file", () => {
   it.each([1, 2, 3, 4, 5, 6])("when Ctrl-C interrupts it as step %i begins", async (number) => {
     await using demo = new DemoRun(["--json", "--discovery", "file"]);
     await demo.until(({ event, step }) => event === "step" && step === number);
-    demo.pressCtrlC();
-    expect(await demo.ended).toEqual([130, null]);
-    await eventually(() => groupIsEmpty(demo.pid), "no process is left");
+    demo.signalGroup("SIGINT");
+    expect(await demo.exited).toEqual({ code: 130, signal: null });
+    await until(() => groupIsEmpty(demo.pid), "no process is left");
     expect(readdirSync(demo.folder)).toEqual([]);
   });
 
@@ -142,9 +143,9 @@ describe("the demonstration leaves no process and no file", () => {
     await using demo = new DemoRun(["--json", "--keep", "--discovery", discovery]);
     await demo.until(moment);
     expect(demo.survivors).not.toEqual([]);
-    demo.kill("SIGKILL");
-    expect(await demo.ended).toEqual([null, "SIGKILL"]);
-    await eventually(() => groupIsEmpty(demo.pid), "no process is left");
-    await eventually(() => readdirSync(demo.folder).length === 0, "no file is left");
+    demo.signal("SIGKILL");
+    expect(await demo.exited).toEqual({ code: null, signal: "SIGKILL" });
+    await until(() => groupIsEmpty(demo.pid), "no process is left");
+    await until(() => readdirSync(demo.folder).length === 0, "no file is left");
   });
 });

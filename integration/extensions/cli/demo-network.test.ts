@@ -34,7 +34,7 @@ describe("the demonstration in a separate network namespace", () => {
     const sent = 'awk \'$1 == "lan:" { print "sent", $11 }\' /proc/net/dev >&2';
     const script = `${sent}; "$@"; ${sent}; "${process.execPath}" -e '${STRAY}'; ${sent}`;
     await using demo = new DemoRun(["--json", "--nodes", "2"], { through: inNetwork(WITH_LAN, script) });
-    expect(await demo.ended, demo.stderr).toEqual([0, null]);
+    expect(await demo.exited, demo.stderr).toEqual({ code: 0, signal: null });
     expect(demo.events[0]).toMatchObject({ discovery: { mechanism: "mdns" } });
     const [before, after, control] = [...demo.stderr.matchAll(/^sent (\d+)$/gm)].map(([, packets]) => Number(packets));
     expect(after).toBe(before);
@@ -46,7 +46,7 @@ describe("the demonstration in a separate network namespace", () => {
   it.skipIf(!canHave(LOOPBACK_ONLY))("starts a replacement at the address of the killed node", async () => {
     const through = inNetwork(LOOPBACK_ONLY);
     await using demo = new DemoRun(["--json", "--nodes", "2", "--discovery", "file"], { through });
-    expect(await demo.ended, demo.stdout + demo.stderr).toEqual([0, null]);
+    expect(await demo.exited, demo.stdout + demo.stderr).toEqual({ code: 0, signal: null });
     const listening = demo.events.filter(({ event }) => event === "listening");
     const killed = demo.events.find(({ event }) => event === "killed");
     const victim = listening.find(({ node }) => node === killed?.node);
@@ -57,7 +57,7 @@ describe("the demonstration in a separate network namespace", () => {
 
   it.skipIf(!canHave(NO_MULTICAST))("uses a file if multicast does not work, and says so", async () => {
     await using demo = new DemoRun(["--json", "--nodes", "2"], { through: inNetwork(NO_MULTICAST) });
-    expect(await demo.ended, demo.stderr).toEqual([0, null]);
+    expect(await demo.exited, demo.stderr).toEqual({ code: 0, signal: null });
     const [opening, note] = demo.events;
     expect(opening).toMatchObject({ event: "opening", discovery: { mechanism: "file" } });
     expect(note).toMatchObject({ event: "note", text: expect.stringMatching(/^Multicast does not work/) });
@@ -65,14 +65,14 @@ describe("the demonstration in a separate network namespace", () => {
 
   it.skipIf(!canHave(NO_MULTICAST))("fails if multicast does not work and --discovery mdns is given", async () => {
     await using demo = new DemoRun(["--discovery", "mdns"], { through: inNetwork(NO_MULTICAST) });
-    expect(await demo.ended).toEqual([1, null]);
+    expect(await demo.exited).toEqual({ code: 1, signal: null });
     expect(demo.stderr).toMatch(/^rollcall demo: Multicast does not work .*--discovery file/);
   });
 
   it.skipIf(!canHave("true"))("fails where nodes cannot reach each other, and shows why each thinks so", async () => {
     const through = inNetwork("true");
     await using demo = new DemoRun(["--nodes", "2", "--step-timeout", "2"], { through });
-    expect(await demo.ended).toEqual([1, null]);
+    expect(await demo.exited).toEqual({ code: 1, signal: null });
     expect(demo.stdout).toMatch(/✗ failed after 2\.\d\d s\. Missing:\n +- A sees itself joining, not up\n/);
     for (const node of ["A", "B"]) expect(demo.stdout).toMatch(new RegExp(`  ${node}  explains its state:\\n`));
     expect(demo.stdout).toMatch(/^ +joining +UNREACHABLE: 1 of 1 endpoint failed .*ENETUNREACH/m);

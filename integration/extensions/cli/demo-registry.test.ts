@@ -1,15 +1,17 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { EtcdClient } from "../../adapters/etcd/etcd-client.ts";
 import { findKubernetes } from "../../adapters/kubernetes/support/real-server.ts";
+import { needsLinux } from "../../harness/linux.ts";
 import { findNamed } from "../../harness/servers/bind.ts";
 import { findConsul } from "../../harness/servers/consul.ts";
 import { EtcdServer, findEtcd } from "../../harness/servers/etcd.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { findNats } from "../../harness/servers/nats.ts";
-import { DemoRun, eventually } from "./support/demo-run.ts";
+import { until } from "../../harness/until.ts";
+import { DemoRun } from "./support/demo-run.ts";
 import { expectWholeScenario } from "./support/scenario.ts";
 
 const found = {
@@ -48,7 +50,7 @@ describe.skipIf(!etcd)("the demonstration with a running registry", () => {
     await using demo = new DemoRun(["--json", "--nodes", "2", "--discovery", "etcd", "--url", url]);
     const opening = await demo.until(({ event }) => event === "opening");
     const { service } = opening.discovery as { service: string };
-    expect(await demo.ended, demo.stdout + demo.stderr).toEqual([0, null]);
+    expect(await demo.exited, demo.stdout + demo.stderr).toEqual({ code: 0, signal: null });
     const client = new EtcdClient(server.port);
     // The killed node could not withdraw its entry, which expires with its lease.
     expect((await client.ids(service)).length).toBeLessThanOrEqual(1);
@@ -60,22 +62,23 @@ const started = registries.filter(([name]) => name === "etcd" || name === "kuber
 
 describe.each(started)("the demonstration that starts %s", (discovery, programs) => {
   const env = environmentOf(programs);
+  beforeEach((context) => needsLinux(context, "/proc"));
   const serversIn = (folder: string) => processesIn(folder, programs);
 
   it("leaves no registry process after kill -9", async () => {
     await using demo = new DemoRun(["--json", "--discovery", discovery], { env });
     await demo.until(({ event }) => event === "found");
     expect(serversIn(demo.folder)).toHaveLength(programs.length);
-    demo.kill("SIGKILL");
-    await eventually(() => serversIn(demo.folder).length === 0, "the servers of the demonstration have ended");
-    await eventually(() => readdirSync(demo.folder).length === 0, "the folder of the demonstration is deleted");
+    demo.signal("SIGKILL");
+    await until(() => serversIn(demo.folder).length === 0, "the servers of the demonstration have ended");
+    await until(() => readdirSync(demo.folder).length === 0, "the folder of the demonstration is deleted");
   });
 
   it("stops the registry after Ctrl-C only when all nodes have withdrawn", async () => {
     await using demo = new DemoRun(["--json", "--discovery", discovery], { env });
     await demo.until(({ event }) => event === "found");
-    demo.pressCtrlC();
-    expect(await demo.ended, demo.stdout + demo.stderr).toEqual([130, null]);
+    demo.signalGroup("SIGINT");
+    expect(await demo.exited, demo.stdout + demo.stderr).toEqual({ code: 130, signal: null });
     expect(demo.survivors).toEqual([]);
     expect(serversIn(demo.folder)).toEqual([]);
     expect(readdirSync(demo.folder)).toEqual([]);
@@ -88,14 +91,14 @@ describe("the demonstration without the programs of a registry", () => {
     ["kubernetes", /kube-apiserver is not on PATH.*Kubernetes release\)\.$/m],
   ])("says how to get those of %s", async (discovery, advice) => {
     await using demo = new DemoRun(["--discovery", discovery], { env: { PATH: "/nowhere" } });
-    expect(await demo.ended).toEqual([1, null]);
+    expect(await demo.exited).toEqual({ code: 1, signal: null });
     expect(demo.stderr).toMatch(advice);
   });
 
   it.skipIf(!kubernetes)("explains how to install etcd if only that is missing for Kubernetes", async () => {
     const env = { PATH: dirname(kubernetes?.apiServer.path ?? "") };
     await using demo = new DemoRun(["--discovery", "kubernetes"], { env });
-    expect(await demo.ended).toEqual([1, null]);
+    expect(await demo.exited).toEqual({ code: 1, signal: null });
     expect(demo.stderr).toMatch(/etcd is not on PATH.*etcd-server/);
     expect(readdirSync(demo.folder)).toEqual([]);
   });

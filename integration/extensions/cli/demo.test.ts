@@ -10,7 +10,7 @@ it.each(["mdns", "file"])(
 describe("the demonstration", () => {
   it("prints plain text if its output is not a terminal", async () => {
     await using demo = new DemoRun(["--nodes", "2", "--discovery", "file"]);
-    expect(await demo.ended).toEqual([0, null]);
+    expect(await demo.exited).toEqual({ code: 0, signal: null });
     expect(demo.stdout).not.toContain("\u001b");
     expect(demo.stdout).toMatch(/^2 processes on this machine form one cluster\n/);
     for (const line of [
@@ -39,7 +39,7 @@ describe("the demonstration", () => {
 
   it("prints colours with FORCE_COLOR", async () => {
     await using demo = new DemoRun(["--nodes", "2", "--discovery", "file"], { env: { FORCE_COLOR: "1" } });
-    expect(await demo.ended).toEqual([0, null]);
+    expect(await demo.exited).toEqual({ code: 0, signal: null });
     expect(demo.stdout).toContain("\u001b[36mA\u001b[39m");
   });
 });
@@ -49,7 +49,7 @@ describe("the demonstration fails, with code 1 and a reason,", () => {
     await using demo = new DemoRun(["--json", "--step-timeout", "10"]);
     const { pid, node } = await demo.until(({ event }) => event === "listening");
     process.kill(pid as number, "SIGSTOP");
-    expect(await demo.ended).toEqual([1, null]);
+    expect(await demo.exited).toEqual({ code: 1, signal: null });
     const failed = demo.events.find(({ event }) => event === "step-failed");
     expect(failed?.afterMs).toBeGreaterThanOrEqual(10_000);
     expect(failed?.missing).toEqual(expect.arrayContaining([expect.stringContaining(` ${node}`)]));
@@ -65,7 +65,7 @@ describe("the demonstration fails, with code 1 and a reason,", () => {
     await using demo = new DemoRun(["--json", "--step-timeout", "3600"]);
     const { pid, node } = await demo.until(({ event }) => event === "listening");
     process.kill(pid as number, "SIGKILL");
-    expect(await demo.ended).toEqual([1, null]);
+    expect(await demo.exited).toEqual({ code: 1, signal: null });
     const failed = demo.events.find(({ event }) => event === "step-failed");
     expect(failed?.missing).toContain(`${node} has ended: SIGKILL ended process ${pid}`);
     expect(demo.survivors).toEqual([]);
@@ -73,7 +73,7 @@ describe("the demonstration fails, with code 1 and a reason,", () => {
 
   it("if the file cannot be created", async () => {
     await using demo = new DemoRun(["--discovery", "file"], { env: { TMPDIR: "/proc/self/nowhere" } });
-    expect(await demo.ended).toEqual([1, null]);
+    expect(await demo.exited).toEqual({ code: 1, signal: null });
     expect(demo.stderr).toMatch(/^rollcall demo: .*TMPDIR.*ENOENT/);
   });
 });

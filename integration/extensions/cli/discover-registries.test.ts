@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { KubernetesDiscoveryOptions } from "@rollcall/kubernetes";
 import { redisDiscovery } from "@rollcall/redis";
@@ -20,8 +19,10 @@ import { postgresRegistry } from "../../adapters/postgres/registry.ts";
 import { startServer } from "../../adapters/redis/deployments.ts";
 import { redisRegistry } from "../../adapters/redis/registry.ts";
 import { redis } from "../../adapters/redis/versions.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
+import { idOf } from "../../harness/registries/numbers.ts";
 import type { Account, Registry } from "../../harness/registries/registry.ts";
-import { idOf, RegistryFixture } from "../../harness/registries/registry-fixture.ts";
+import { RegistryFixture } from "../../harness/registries/registry-fixture.ts";
 import { ADMIN } from "../../harness/servers/postgres.ts";
 import type { Redis } from "../../harness/servers/redis.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
@@ -60,8 +61,7 @@ if (kubernetes) {
   registries.push(["kubernetes", kubernetesRegistry(kubernetes), where]);
 }
 
-const secrets = mkdtempSync(join(tmpdir(), "rollcall-discover-"));
-afterAll(() => rmSync(secrets, { recursive: true, force: true }));
+const secrets = temporaryFolder("discover", afterAll);
 function secretFile(secret: string): string {
   const file = join(secrets, "token");
   writeFileSync(file, `${secret}\n`);
@@ -87,8 +87,7 @@ describe.each(registries)("rollcall discover with a real server: %s", { timeout:
     const announcing = discover("--json", "--announce", "127.0.0.1:7009", where(fixture));
     await next(announcing, "announced");
     expect(await fixture.server.ids(fixture.service)).toHaveLength(1);
-    announcing.kill("SIGINT");
-    expect(await announcing.exited).toEqual({ code: 0, signal: null });
+    expect(await announcing.kill("SIGINT")).toEqual({ code: 0, signal: null });
     expect(await fixture.server.ids(fixture.service)).toEqual([]);
   });
 

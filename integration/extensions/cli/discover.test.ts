@@ -1,15 +1,14 @@
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { temporaryFolder } from "../../harness/cleanup.ts";
 import { freePort } from "../../harness/ports.ts";
 import { discover, next } from "./support/discover.ts";
 
 const SUCCESS = { code: 0, signal: null };
 
 function folder(): string {
-  const path = mkdtempSync(join(tmpdir(), "rollcall-discover-"));
-  onTestFinished(() => rmSync(path, { recursive: true, force: true }));
+  const path = temporaryFolder("discover", onTestFinished);
   return path;
 }
 
@@ -17,14 +16,13 @@ it("rollcall discover --watch prints what is added and removed until Ctrl-C, and
   const file = join(folder(), "nodes.txt");
   writeFileSync(file, "10.0.0.1:7000\n10.0.0.2:7000\n");
   const program = discover("--watch", `static:?file=${file}&settleMs=10`);
-  expect(await program.line()).toMatch(/^static\(.*\) lists 2 nodes\.$/);
-  for (let line = 0; line < 4; line++) await program.line();
+  expect(await program.nextLine()).toMatch(/^static\(.*\) lists 2 nodes\.$/);
+  for (let line = 0; line < 4; line++) await program.nextLine();
   appendFileSync(file, "10.0.0.3:7000\n");
-  expect(await program.line()).toMatch(/^\d\d:\d\d:\d\d {2}\+ 10\.0\.0\.3:7000$/);
+  expect(await program.nextLine()).toMatch(/^\d\d:\d\d:\d\d {2}\+ 10\.0\.0\.3:7000$/);
   writeFileSync(file, "10.0.0.3:7000\n10.0.0.2:7000\n");
-  expect(await program.line()).toMatch(/^\d\d:\d\d:\d\d {2}- 10\.0\.0\.1:7000$/);
-  program.kill("SIGINT");
-  expect(await program.exited).toEqual(SUCCESS);
+  expect(await program.nextLine()).toMatch(/^\d\d:\d\d:\d\d {2}- 10\.0\.0\.1:7000$/);
+  expect(await program.kill("SIGINT")).toEqual(SUCCESS);
 });
 
 it("rollcall discover --watch reports an outage after the first listing, and its end", async () => {
@@ -49,8 +47,7 @@ it("rollcall discover --watch reports an outage after the first listing, and its
   expect(await next(program, "listing")).toMatchObject({ discovery: "flaky", instances: [{ port: 7000 }] });
   expect(await next(program, "failed")).toMatchObject({ code: "UNAVAILABLE", message: "flaky: gone \u001b[2J" });
   expect(await next(program, "recovered")).toMatchObject({ instances: [{ port: 7000 }] });
-  program.kill("SIGTERM");
-  expect(await program.exited).toEqual(SUCCESS);
+  expect(await program.kill("SIGTERM")).toEqual(SUCCESS);
   expect(program.stdout).not.toContain("\u001b");
 });
 
@@ -66,7 +63,7 @@ it("rollcall discover --announce registers an address by multicast DNS until Ctr
   expect(await next(announcing, "announced")).toMatchObject({ instance: { host: "127.0.0.1", port: 7009 } });
   const listed = async () => (await next(discover("--json", where), "listing")).instances?.map(({ port }) => port);
   expect(await listed()).toEqual([7009]);
-  announcing.kill("SIGINT");
+  announcing.signal("SIGINT");
   expect(await next(announcing, "withdrawn")).toMatchObject({ instance: { port: 7009 } });
   expect(await announcing.exited).toEqual(SUCCESS);
   expect(await listed()).toEqual([]);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type DemoEvent, DemoRun, eventually, groupIsEmpty } from "./support/demo-run.ts";
+import { until } from "../../harness/until.ts";
+import { type DemoEvent, DemoRun, groupIsEmpty } from "./support/demo-run.ts";
 
 const begun = ({ event }: DemoEvent) => event === "found";
 const staysUp = ({ event, text }: DemoEvent) => event === "note" && String(text).includes("Ctrl-C");
@@ -15,27 +16,27 @@ describe("npm start", () => {
     async (signal) => {
       await using demo = npmStart("--keep");
       await demo.until(staysUp);
-      demo.kill(signal);
-      expect(await demo.ended).toEqual([0, null]);
+      demo.signal(signal);
+      expect(await demo.exited).toEqual({ code: 0, signal: null });
       expect(demo.events.at(-1)).toMatchObject({ event: "summary", ok: true, stepsDone: 8 });
-      await eventually(() => groupIsEmpty(demo.pid), "no process is left");
+      await until(() => groupIsEmpty(demo.pid), "no process is left");
     },
   );
 
   it("exits with 0 and leaves no process when Ctrl-C reaches it from the terminal and from npm", async () => {
     await using demo = npmStart("--keep");
     await demo.until(staysUp);
-    demo.pressCtrlC();
-    expect(await demo.ended).toEqual([0, null]);
+    demo.signalGroup("SIGINT");
+    expect(await demo.exited).toEqual({ code: 0, signal: null });
     expect(demo.events.at(-1)).toMatchObject({ event: "summary", ok: true, stepsDone: 8 });
-    await eventually(() => groupIsEmpty(demo.pid), "no process is left");
+    await until(() => groupIsEmpty(demo.pid), "no process is left");
   });
 
   it("exits with the code of the demonstration when it is interrupted early", async () => {
     await using demo = npmStart();
     await demo.until(begun);
-    demo.kill("SIGTERM");
-    expect(await demo.ended).toEqual([143, null]);
-    await eventually(() => groupIsEmpty(demo.pid), "no process is left");
+    demo.signal("SIGTERM");
+    expect(await demo.exited).toEqual({ code: 143, signal: null });
+    await until(() => groupIsEmpty(demo.pid), "no process is left");
   });
 });

@@ -54,8 +54,8 @@ it("the processes of rollcall demo rooms are restarted and killed in turn, and t
     const next = await demo.until((each) => each.event === "opened" && each.at > at && each.source === source);
     expect(next.messages).toBeGreaterThan(0);
   }
-  demo.kill("SIGINT");
-  expect(await demo.ended).toEqual([0, null]);
+  demo.signal("SIGINT");
+  expect(await demo.exited).toEqual({ code: 0, signal: null });
   expect(demo.stderr).toBe("");
   expect(demo.survivors).toEqual([]);
 });
@@ -79,8 +79,8 @@ it("a killed process of rollcall demo rooms loses no confirmed message, and Ctrl
   const files = () => readdirSync(demo.folder, { recursive: true });
   expect(files()).toContainEqual(expect.stringMatching(/rooms\.db$/));
 
-  demo.pressCtrlC();
-  expect(await demo.ended).toEqual([0, null]);
+  demo.signalGroup("SIGINT");
+  expect(await demo.exited).toEqual({ code: 0, signal: null });
   expect(files()).toEqual([]);
 });
 
@@ -123,8 +123,8 @@ describe.skipIf(chromium === undefined)("rollcall demo rooms", () => {
     await talk("The process of this room was killed");
     expect([...ada.faults, ...bo.faults]).toEqual([]);
 
-    demo.pressCtrlC();
-    expect(await demo.ended).toEqual([0, null]);
+    demo.signalGroup("SIGINT");
+    expect(await demo.exited).toEqual({ code: 0, signal: null });
     expect(demo.survivors).toEqual([]);
   });
 

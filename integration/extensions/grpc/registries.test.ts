@@ -9,7 +9,7 @@ import { consul } from "../../adapters/consul/program.ts";
 import { etcdNew } from "../../adapters/etcd/versions.ts";
 import { exampleModule } from "../../docs/support/example-module.ts";
 import { freePort } from "../../harness/ports.ts";
-import { Child } from "../../harness/servers/child.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 import { ConsulServer } from "../../harness/servers/consul.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
@@ -24,11 +24,7 @@ const ROUNDS = 30;
 const median = (values: number[]) => values.toSorted((a, b) => a - b)[values.length >> 1] as number;
 const summary = (values: number[]) => `median ${median(values).toFixed(1)}, worst ${Math.max(...values).toFixed(1)} ms`;
 
-function run(command: string[], env = {}): Child {
-  const child = new Child([process.execPath, ...command], { env });
-  onTestFinished(() => child.kill());
-  return child;
-}
+const run = ([program = "", ...args]: string[], env = {}) => startProgram(program, { args, env });
 
 /** Keeps calls to `rollcall:///orders` in flight, without retries, until it is stopped. */
 function load(callers: number) {
@@ -115,7 +111,7 @@ for (const { name, program, Server, create } of REGISTRIES) {
       await expect.poll(() => counts.size).toBe(3);
       for (const [index, child] of old.entries()) {
         await child.kill("SIGTERM");
-        expect([child.exitCode, child.lines, failures]).toEqual([0, [], []]);
+        expect([child.exit?.code, child.lines, failures]).toEqual([0, [], []]);
         serve(`new-${index}`);
         await expect.poll(() => counts.get(`new-${index}`) ?? 0).toBeGreaterThan(20);
       }
@@ -137,6 +133,6 @@ it.skipIf(!consul)("the client of the guide calls its server, and both end by th
   const client = run([clientFile], env);
   await client.exited;
   await server.kill("SIGTERM");
-  expect([client.lines, client.exitCode]).toEqual([["{ id: '42', state: 'shipped' }"], 0]);
-  expect([server.lines, server.exitCode]).toEqual([["registered"], 0]);
+  expect([client.lines, client.exit?.code]).toEqual([["{ id: '42', state: 'shipped' }"], 0]);
+  expect([server.lines, server.exit?.code]).toEqual([["registered"], 0]);
 });

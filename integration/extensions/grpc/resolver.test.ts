@@ -4,7 +4,7 @@ import { DiscoveryError, defineDiscovery, inMemoryDiscovery, type ServiceDiscove
 import { type ResolverOptions, registerResolver } from "@rollcall/grpc";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Authority } from "../../harness/certificates.ts";
-import { Child } from "../../harness/servers/child.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 import { ask, type EchoOptions, reached, startEcho, VERSIONS } from "./support/echo.ts";
 
 async function echo(name: string, options?: EchoOptions) {
@@ -231,10 +231,9 @@ describe.each(["oldest", "newest"] as const)("with the %s grpc-js", (version) =>
   });
 
   it("a process ends by itself once its clients are closed", async () => {
-    const child = new Child([process.execPath, `${import.meta.dirname}/programs/closing-client.ts`, version]);
-    onTestFinished(() => child.kill());
-    await child.exited;
-    expect([child.lines, child.exitCode]).toEqual([["a", "UNAVAILABLE", "UNAVAILABLE"], 0]);
+    const child = startProgram(`${import.meta.dirname}/programs/closing-client.ts`, { args: [version] });
+    const { code } = await child.exited;
+    expect([child.lines, code]).toEqual([["a", "UNAVAILABLE", "UNAVAILABLE"], 0]);
   });
 });
 

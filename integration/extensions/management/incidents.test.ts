@@ -1,12 +1,11 @@
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
+import { addressOf, findFaultyNetworks, nodeAt } from "../../harness/network/site.ts";
 import { findRedis, type Redis } from "../../harness/servers/redis.ts";
-import { addressOf, findFaultyNetworks } from "../../system/failure/support/site.ts";
 import { comparable, Operator } from "./incidents/support/operator.ts";
 import { Shop } from "./incidents/support/shop.ts";
 import { Browser, type Chromium, findChromium } from "./page/support/browser.ts";
-import { nodeAt } from "./page/support/cluster.ts";
 
 const namespaces = await findServer("network-namespaces", findFaultyNetworks);
 const chromium = await findServer("chromium", findChromium);

@@ -3,9 +3,9 @@ import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
-import { addressOf, findFaultyNetworks } from "../../system/failure/support/site.ts";
+import { addressOf, findFaultyNetworks, nodeAt } from "../../harness/network/site.ts";
 import { accessibilityProblems, Browser, type Chromium, findChromium, type OpenPage } from "./page/support/browser.ts";
-import { nodeAt, PageCluster } from "./page/support/cluster.ts";
+import { PageCluster } from "./page/support/cluster.ts";
 import { PROTECTED_PORT, TOKEN } from "./page/support/node.ts";
 
 const namespaces = await findServer("network-namespaces", findFaultyNetworks);
@@ -27,7 +27,7 @@ describe.skipIf(namespaces === undefined || chromium === undefined)("the page, o
   beforeAll(async () => {
     const onEnd = (act: () => void | PromiseLike<void>) => ending.defer(act);
     cluster = await PageCluster.start(5, onEnd);
-    browser = await Browser.start(chromium as Chromium, cluster.site.prefixOf(1), onEnd);
+    browser = await Browser.start(chromium as Chromium, cluster.site.machine(1).prefix, onEnd);
     desktop = await browser.open(cluster.pageOf(1), { viewport: { width: 1280, height: 900 } });
     phone = await browser.open(cluster.pageOf(1), { viewport: { width: 360, height: 740 } });
   });

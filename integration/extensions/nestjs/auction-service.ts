@@ -4,10 +4,11 @@ import { expect, onTestFinished } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 import { freePort } from "../../harness/ports.ts";
+import type { Exit } from "../../harness/processes/child.ts";
+import type { NodeProcess } from "../../harness/processes/node-process.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 import { findNginx, startNginx } from "../../harness/servers/nginx.ts";
 import { WaitTimeoutError } from "../../harness/timeouts.ts";
-import { eventually } from "../../system/cluster/support/eventually.ts";
-import { type Exit, Program } from "../../system/cluster/support/program.ts";
 import { Bidders } from "./bidders.ts";
 
 const EXAMPLE = join(REPOSITORY, "examples/nestjs");
@@ -16,23 +17,21 @@ const GRACE_MS = 5_000;
 export const nginx = await findServer("nginx", findNginx);
 
 /** Resolves when the process answers a call to an entity. */
-export async function start(port: number, ...variables: string[]): Promise<Program> {
-  const program = Program.start(join(EXAMPLE, "dist/main.js"), { through: ["env", `PORT=${port}`, ...variables] });
+export async function start(port: number, ...variables: string[]): Promise<NodeProcess> {
+  const program = startProgram(join(EXAMPLE, "dist/main.js"), { prefix: ["env", `PORT=${port}`, ...variables] });
   const status = () => fetch(`http://127.0.0.1:${port}/auctions/none`).then(({ status }) => status, String);
-  await eventually(status).toBe(404);
+  await expect.poll(status).toBe(404);
   return program;
 }
 
 /** As a platform stops a process. @throws WaitTimeoutError if it had to be killed */
-export async function stop(program: Program): Promise<Exit> {
-  program.kill("SIGTERM");
-  const timer = setTimeout(() => program.kill("SIGKILL"), GRACE_MS);
-  const exit = await program.exited.finally(() => clearTimeout(timer));
+export async function stop(program: NodeProcess): Promise<Exit> {
+  const exit = await program.kill("SIGTERM", GRACE_MS);
   if (exit.signal !== "SIGKILL") return exit;
   throw new WaitTimeoutError(`The process had not ended ${GRACE_MS} ms after SIGTERM. ${program.stderr}`);
 }
 
-export const complaints = ({ stderr, stdout }: Program) =>
+export const complaints = ({ stderr, stdout }: NodeProcess) =>
   `${stdout}${stderr}`.split("\n").filter((line) => /WARN|ERROR/.test(line));
 
 export const CONFIG = readFileSync(join(EXAMPLE, "nginx.conf"), "utf8");
@@ -53,17 +52,17 @@ export async function restartBehind(written: string, isPaced: boolean): Promise<
   const bidders = new Bidders(front);
   onTestFinished(async () => void (await bidders.stop()));
   const underLoad = (requests: number) =>
-    eventually(() => bidders.requests).toBeGreaterThan(bidders.requests + requests);
+    expect.poll(() => bidders.requests).toBeGreaterThan(bidders.requests + requests);
   const expectNoFailures = () => {
     const said = `${bidders.failures.length} failures. nginx: ${balancer.lines.slice(-3).join("\n")}`;
     expect(bidders.failures.slice(0, 10), said).toEqual([]);
   };
   await underLoad(300);
   for (const [at, planned] of processes.entries()) {
-    const program = programs[at] as Program;
+    const program = programs[at] as NodeProcess;
     bidders.upstreams.clear();
     const others = () => [...bidders.upstreams].filter((port) => port !== planned.http);
-    if (isPaced) await eventually(others).not.toEqual([]);
+    if (isPaced) await expect.poll(others).not.toEqual([]);
     // A timeout of the stop must not hide requests that have failed before it.
     expectNoFailures();
     expect(await stop(program), program.stderr).toEqual({ code: 0, signal: null });

@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { freePort } from "../../harness/ports.ts";
-import { Child } from "../../harness/servers/child.ts";
+import type { Child } from "../../harness/processes/child.ts";
+import { NodeProcess } from "../../harness/processes/node-process.ts";
 
 const PROGRAM = fileURLToPath(new URL("programs/node.ts", import.meta.url));
 
@@ -48,7 +49,7 @@ export class MeteredCluster implements AsyncDisposable {
   }
 
   async #startNode(options: NodeOptions): Promise<MeteredNode> {
-    const child = new Child([process.execPath, PROGRAM, JSON.stringify(options)]);
+    const child = new NodeProcess(PROGRAM, { setup: options });
     this.#processes.push(child);
     const target = await child.line((line) => /^127\.0\.0\.1:\d+$/.test(line));
     return { address: `127.0.0.1:${options.port}`, target, process: child, options };

@@ -1,8 +1,7 @@
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ClusterSystem } from "@rollcall/cluster";
 import { inMemoryDiscovery } from "@rollcall/core";
@@ -11,9 +10,9 @@ import { expect, it, onTestFinished } from "vitest";
 import { parse } from "yaml";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 import { findPrometheus, PrometheusServer } from "../../harness/servers/prometheus.ts";
-import { eventually } from "../../system/cluster/support/eventually.ts";
-import { Program } from "../../system/cluster/support/program.ts";
 
 const prometheus = await findServer("prometheus", findPrometheus);
 const token = "token-of-the-test";
@@ -54,8 +53,7 @@ it("a node lists its members only while it is up, and all of them for a given po
 });
 
 it.skipIf(!prometheus)("Prometheus scrapes a cluster that grows and shrinks", { timeout: 300_000 }, async () => {
-  const folder = mkdtempSync(join(tmpdir(), "rollcall-targets-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder("targets", onTestFinished);
   const start = nodes();
   const [first, second] = [await start("server"), await start("server")];
 
@@ -69,7 +67,7 @@ it.skipIf(!prometheus)("Prometheus scrapes a cluster that grows and shrinks", { 
   };
   register(first, second);
   const args = ["discover", "--watch", "--file-sd", file, `static:?file=${list}`];
-  await Program.start(join(REPOSITORY, "packages/cli/dist/bin.js"), { args }).line();
+  await startProgram(join(REPOSITORY, "packages/cli/dist/bin.js"), { args }).nextLine();
 
   const page = readFileSync(join(REPOSITORY, "docs/guide/metrics.md"), "utf8");
   const [, written = ""] = /```yaml\n([^`]*http_sd_configs[^`]*)```/.exec(page) ?? [];
@@ -85,7 +83,7 @@ it.skipIf(!prometheus)("Prometheus scrapes a cluster that grows and shrinks", { 
   const scraped = async (name: string) =>
     (await server.query(`up{job="${name}"}`)).map(({ metric, value }) => `${metric.instance} ${value[1]}`).sort();
   const expectScraped = (name: string, ...members: { target: string }[]) =>
-    eventually(() => scraped(name)).toEqual(members.map(({ target }) => `${target} 1`).sort());
+    expect.poll(() => scraped(name)).toEqual(members.map(({ target }) => `${target} 1`).sort());
   await expectScraped("orders", first, second);
   await expectScraped("file", first, second);
 

@@ -1,7 +1,9 @@
 import { type DiscoveryError, exponentialBackoff, type ServiceDiscovery, supervise } from "@rollcall/core";
 import { BUSY_MACHINE_MS } from "../timeouts.ts";
+import { until } from "../until.ts";
+import type { Numbers } from "./numbers.ts";
+import { idOf } from "./numbers.ts";
 import type { Registry } from "./registry.ts";
-import { idOf, type Numbers, until } from "./until.ts";
 
 /** The longest interval before a lost session is opened again, including jitter, in milliseconds. */
 const LONGEST_RETRY_MS = 1_200;

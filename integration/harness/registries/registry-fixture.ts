@@ -3,11 +3,10 @@ import type { Cleanup } from "../cleanup.ts";
 import { FaultyProxy } from "../faulty-proxy.ts";
 import { slowClock } from "../slow-clock.ts";
 import { ClientProcess } from "./client-process.ts";
+import type { Numbers } from "./numbers.ts";
+import { idOf } from "./numbers.ts";
 import { RecordingSubscriber } from "./recording-subscriber.ts";
 import type { Access, Registry, RegistryServer, ServerOptions } from "./registry.ts";
-import { idOf, type Numbers } from "./until.ts";
-
-export { idOf, type Numbers, numbersTo, until } from "./until.ts";
 
 /** A server with a proxy in front of it, and one service. Everything is removed after the test. */
 export class RegistryFixture {
@@ -99,9 +98,9 @@ export class RegistryFixture {
     const { module, factory, without } = this.registry;
     const announces = number !== undefined && without?.announce === undefined;
     const announce = announces ? { announce: this.instance(number) } : {};
-    const client = new ClientProcess({ module, factory, options: this.options(access), ...announce });
-    this.#onEnd(() => client.kill());
-    if (announces) await client.announced();
+    const setup = { module, factory, options: this.options(access), ...announce };
+    const client = new ClientProcess(setup, { onEnd: this.#onEnd });
+    if (announces) await client.firstEvent("announced");
     else if (number !== undefined) {
       await this.put([number]);
       await client.lists([idOf(number)]);

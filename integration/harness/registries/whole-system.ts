@@ -3,11 +3,13 @@ import { ClusterSystem, quietLogger } from "@rollcall/cluster";
 import type { DefinedDiscovery } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { allSeeAll, gone } from "../../system/failure/support/cluster.ts";
-import { Member, type OnTestFinished } from "../../system/failure/support/member.ts";
+import { Member } from "../../system/failure/support/member.ts";
+import type { Cleanup } from "../cleanup.ts";
+import { needsLinux } from "../linux.ts";
 import { freePort } from "../ports.ts";
 import { BUSY_MACHINE_MS } from "../timeouts.ts";
+import { until } from "../until.ts";
 import type { Registry, RegistryServer } from "./registry.ts";
-import { until } from "./until.ts";
 
 const LIMIT_MS = 300_000;
 /** In milliseconds. After a failure, a node may pause for up to 30 s between two attempts. */
@@ -15,10 +17,10 @@ const JOIN_LIMIT_MS = 45_000 + BUSY_MACHINE_MS;
 const SERVICE = "orders";
 
 /** Creates processes that only know the registry. */
-function nodesOf(registry: Registry, server: RegistryServer, onTestFinished: OnTestFinished) {
+function nodesOf(registry: Registry, server: RegistryServer, onTestFinished: Cleanup) {
   const { module, factory } = registry;
   const discovery = { module, factory, options: server.options(SERVICE, { port: server.port }) };
-  return () => Member.start({ port: 0, contacts: [], discovery }, { onTestFinished });
+  return () => Member.start({ port: 0, contacts: [], discovery }, { onEnd: onTestFinished });
 }
 
 async function discoveryOf({ module, factory }: Registry, server: RegistryServer): Promise<DefinedDiscovery> {
@@ -64,7 +66,7 @@ export function wholeSystem(registry: Registry): void {
         ids = await server.ids(SERVICE);
         return !ids.includes(victim.id);
       };
-      await until(hasExpired, () => "the record of the killed node expires", registry.expiryMs + BUSY_MACHINE_MS);
+      await until(hasExpired, "the record of the killed node expires", registry.expiryMs + BUSY_MACHINE_MS);
       expect([...ids].sort()).toEqual(others.map(({ id }) => id).sort());
       await allSeeAll(others);
       for (const other of others) await other.hasSeen(`${victim.id} down`, `${victim.id} removed`);
@@ -78,7 +80,8 @@ export function wholeSystem(registry: Registry): void {
       expect(hints).toEqual({ registryHosts: [expect.stringContaining("127.0.0.1")] });
     });
 
-    it("tells all replicas that announce one address", async ({ expect, onTestFinished }) => {
+    it("tells all replicas that announce one address", async ({ expect, onTestFinished, skip }) => {
+      needsLinux({ skip }, "loopback addresses other than 127.0.0.1");
       const server = await registry.start({});
       onTestFinished(() => server[Symbol.asyncDispose]());
       const port = await freePort();

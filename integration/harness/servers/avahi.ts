@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Child } from "./child.ts";
+import { Child } from "../processes/child.ts";
 import { libraryPath, unpackedPackages } from "./debian-packages.ts";
 import { run, which } from "./run.ts";
 
@@ -132,7 +132,7 @@ export class AvahiDaemon implements AsyncDisposable {
 
   #run(command: readonly string[]): Child {
     const env = { ...this.#avahi.env, DBUS_SYSTEM_BUS_ADDRESS: `unix:path=${join(this.#folder, "bus")}` };
-    const child = new Child([...this.#prefix, ...command] as [string, ...string[]], { env });
+    const child = new Child(command, { prefix: this.#prefix, env });
     this.#children.push(child);
     return child;
   }

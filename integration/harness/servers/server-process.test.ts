@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { freePort } from "../ports.ts";
-import { Child } from "./child.ts";
+import { startProgram } from "../processes/start-program.ts";
 import { which } from "./run.ts";
 import { answers, ServerProcess } from "./server-process.ts";
 
@@ -49,8 +49,7 @@ describe("a server", () => {
   });
 
   it.skipIf(which("setpriv") === undefined)("ends when its parent process is killed", async () => {
-    const starter = new Child([process.execPath, STARTER, PROGRAM]);
-    onTestFinished(() => starter.kill());
+    const starter = startProgram(STARTER, { args: [PROGRAM] });
     const url = await starter.line((line) => line.startsWith("http:"));
     expect((await fetch(url)).ok).toBe(true);
     await starter.kill("SIGKILL");

@@ -1,8 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Child } from "./child.ts";
-import { which } from "./run.ts";
+import { Child } from "../processes/child.ts";
 
 /** How to start a server, and how to restart it. */
 export interface ServerPlan {
@@ -34,7 +33,7 @@ export class ServerProcess implements AsyncDisposable {
   private constructor(plan: ServerPlan, folder: string) {
     this.#plan = plan;
     this.#folder = folder;
-    this.#child = new Child(tied(plan.command), plan);
+    this.#child = new Child(plan.command, plan);
   }
 
   /**
@@ -90,16 +89,14 @@ export class ServerProcess implements AsyncDisposable {
 
   /** Starts the server after {@link kill} or {@link stop}, with the same ports and folder. */
   async start(): Promise<void> {
-    this.#child = new Child(tied(this.#plan.command), this.#plan);
+    this.#child = new Child(this.#plan.command, this.#plan);
     await this.#ready();
   }
 
   /** Ends the server gracefully. */
   async stop(): Promise<void> {
     this.resume();
-    const limit = setTimeout(() => this.#child.signal("SIGKILL"), STOP_LIMIT_MS);
-    await this.#child.kill("SIGTERM");
-    clearTimeout(limit);
+    await this.#child.kill("SIGTERM", STOP_LIMIT_MS);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -128,12 +125,6 @@ export class ServerProcess implements AsyncDisposable {
       throw new ServerStartError(message, { cause });
     }
   }
-}
-
-/** On Linux, ends the server with this process, because a killed process cannot stop its servers. */
-function tied(command: ServerPlan["command"]): ServerPlan["command"] {
-  const setpriv = which("setpriv");
-  return setpriv === undefined ? command : [setpriv, "--pdeathsig", "SIGKILL", "--", ...command];
 }
 
 /** Repeats a request until it succeeds. */

@@ -1,5 +1,4 @@
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { chmod, mkdir, readdir, readFile, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
@@ -9,13 +8,13 @@ import {
   readReport,
   WITHOUT_VARIABLE,
 } from "../../../scripts/lib/server-report.ts";
+import { temporaryFolder } from "../cleanup.ts";
 import { unpackedPackages } from "./debian-packages.ts";
 import { findProgram } from "./find-program.ts";
 import { builtTool } from "./go-tools.ts";
 
 async function folder(): Promise<string> {
-  const made = await mkdtemp(join(tmpdir(), "rollcall-servers-test-"));
-  onTestFinished(() => rm(made, { recursive: true }));
+  const made = temporaryFolder("servers-test", onTestFinished);
   return made;
 }
 

@@ -2,35 +2,22 @@
  * One node with the packages of a folder: `node.ts SETUP`, with {@link NodeSetup} as JSON. Executes requests of its
  * parent process, and ends with it. Without `newPackages` and `lease`, the code only uses the API of the first release.
  */
+
 import { subscribe } from "node:diagnostics_channel";
-import { createRequire, registerHooks } from "node:module";
-import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
 import type * as Cluster from "@rollcall/cluster";
 import type * as Actors from "@rollcall/cluster/actors";
 import type { ServiceDiscovery } from "@rollcall/core";
 import type { HeldLease, Lease } from "@rollcall/core/lease";
-import type { AdapterSetup } from "../../system/failure/support/setup.ts";
-import type { NodeSetup, NumberGiven, Request, Response, View } from "../support/protocol.ts";
+import { openAdapter, readSetup, serve } from "../../harness/processes/parent.ts";
+import type { NodeSetup, NumberGiven, View } from "../support/protocol.ts";
 import type { newPackages } from "./new-packages.ts";
 
-const setup = JSON.parse(process.argv[2] ?? "") as NodeSetup;
-const packages = createRequire(join(setup.packages, "package.json"));
-const load = async <Module>(name: string) => (await import(pathToFileURL(packages.resolve(name)).href)) as Module;
-// The modules of this folder that are loaded later import the same packages.
-const PROGRAMS = new URL(".", import.meta.url).href;
-const ROOT = pathToFileURL(join(setup.packages, "package.json")).href;
-registerHooks({
-  resolve(specifier, context, next) {
-    const isOurs = specifier.startsWith("@rollcall/") && context.parentURL?.startsWith(PROGRAMS);
-    return next(specifier, isOurs ? { ...context, parentURL: ROOT } : context);
-  },
-});
-const { ClusterSystem, leaseMajority } = await load<typeof Cluster>("@rollcall/cluster");
-const { DistributedActor, errorType, isActorError, receptionKey } =
-  await load<typeof Actors>("@rollcall/cluster/actors");
+const setup = readSetup<NodeSetup>();
+// A static import fails if a release does not have one of the names.
+const { ClusterSystem, leaseMajority } = await import("@rollcall/cluster");
+const { DistributedActor, errorType, isActorError, receptionKey } = await import("@rollcall/cluster/actors");
 
 // Each call has a context, which nodes of the first release must ignore.
 const tenants = new Set<string>();
@@ -89,8 +76,8 @@ const errors: string[] = [];
 const ignored = () => {};
 const error = (details: object, message: string) => void errors.push(`${message} ${inspect(details)}`);
 
-const discovery = setup.discovery && (await open<ServiceDiscovery>(setup.discovery));
-const registryLease = setup.registryLease && (await open<Lease>(setup.registryLease));
+const discovery = setup.discovery && (await openAdapter<ServiceDiscovery>(setup.discovery));
+const registryLease = setup.registryLease && (await openAdapter<Lease>(setup.registryLease));
 let held: HeldLease | undefined;
 const lease = setup.lease && (await import("./file-lease.ts")).fileLease(setup.lease);
 // Loading blocks the event loop. On a busy machine, the other nodes would down a running node for that.
@@ -124,6 +111,7 @@ const more = additions?.newPackages(system);
 for (const contact of setup.contacts ?? []) void cluster.join(contact);
 
 const answers = {
+  address: () => address,
   view(): View {
     const members = [...cluster.membership].map(({ node, status }) => `${node.address} ${status}`).sort();
     return { members, leader: cluster.leader?.node.address };
@@ -210,20 +198,4 @@ function at(other: string): Cluster.UniqueNode {
   return member.node;
 }
 
-async function open<Adapter>({ module, factory, options }: AdapterSetup): Promise<Adapter> {
-  const { [factory]: create } = await load<Record<string, (options: object) => Adapter>>(module);
-  if (create === undefined) throw new Error(`${module} has no ${factory}`);
-  return create(options);
-}
-
-const say = (response: Response) => process.send?.(response);
-process.on("message", async ({ id, name, args }: Request) => {
-  try {
-    const answer = answers[name as keyof Answers] as (...args: unknown[]) => unknown;
-    say({ id, value: await answer(...args) });
-  } catch (error) {
-    say({ id, error: String(error) });
-  }
-});
-process.once("disconnect", () => process.exit());
-say({ id: 0, value: address });
+serve(answers);

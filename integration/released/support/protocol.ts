@@ -1,10 +1,8 @@
 import type { TlsSettings } from "@rollcall/cluster";
-import type { AdapterSetup } from "../../system/failure/support/setup.ts";
+import type { AdapterSetup } from "../../harness/processes/parent.ts";
 
 /** The argument of a node process, as JSON. */
 export interface NodeSetup {
-  /** The folder whose packages the process uses. */
-  readonly packages: string;
   readonly port: number;
   /** Addresses of contact points. */
   readonly contacts?: readonly string[];
@@ -42,19 +40,4 @@ export interface NumberGiven {
   readonly by: string;
   /** The fencing token of the instance. Undefined if its host has no lease. */
   readonly fence?: number;
-}
-
-export interface Request {
-  /** Starts at 1. */
-  readonly id: number;
-  /** The name of a function in `programs/node.ts`. */
-  readonly name: string;
-  readonly args: readonly unknown[];
-}
-
-/** The process sends the first response, with the id 0, without a request. It contains the address of the node. */
-export interface Response {
-  readonly id: number;
-  readonly value?: unknown;
-  readonly error?: string;
 }

@@ -1,12 +1,11 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { ClusterSystem } from "@rollcall/cluster";
 import { type ActorRef, type ActorTermination, DistributedActor, withOptions } from "@rollcall/cluster/actors";
-import { describe, expect, it } from "vitest";
-import { eventually } from "./support/eventually.ts";
-import { startMember } from "./support/member-process.ts";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { startProgram } from "../../harness/processes/start-program.ts";
+import { Member } from "../failure/support/member.ts";
 import { allUp, IN_TIME, startNode, startNodeThatKnows } from "./support/node.ts";
 import { startPair } from "./support/pair.ts";
-import { Program } from "./support/program.ts";
 import { WirePeer } from "./support/wire-peer.ts";
 
 /** The counterpart of `programs/greeter.ts`. The two programs share only the names of the methods. */
@@ -31,8 +30,8 @@ class Greeter extends DistributedActor.with("greet", "hold", "echo", "ask", "pid
 
 /** Starts a process with a greeter. @returns the process, and a reference for a node in this process */
 async function startGreeter(system: ClusterSystem) {
-  const program = Program.start("greeter", { args: [system.cluster.self.address] });
-  const greeter = system.resolve(Greeter, await program.line());
+  const program = startProgram(`${import.meta.dirname}/programs/greeter.ts`, { args: [system.cluster.self.address] });
+  const greeter = system.resolve(Greeter, await program.nextLine());
   // Long enough that no call times out, because these tests are not about time-outs.
   return { program, greeter: withOptions(greeter, { timeoutMs: 100_000 }) };
 }
@@ -89,9 +88,9 @@ describe("calls between processes", () => {
     const call = () => greeter.pid().catch((error: unknown) => error);
     const calling = setInterval(() => calls.push(call()), 5);
     for (const stallMs of [1_000, 1_500, 2_000]) {
-      program.kill("SIGSTOP");
+      program.signal("SIGSTOP");
       await pause(stallMs);
-      program.kill("SIGCONT");
+      program.signal("SIGCONT");
       await greeter.pid();
     }
     clearInterval(calling);
@@ -113,8 +112,8 @@ describe("calls between processes", () => {
     const received: ActorTermination[] = [];
     system.watchTermination(greeter, (termination) => received.push(termination));
     const call = greeter.hold();
-    expect(await program.line()).toBe("holding");
-    program.kill("SIGKILL");
+    expect(await program.nextLine()).toBe("holding");
+    program.signal("SIGKILL");
     await expect(call).rejects.toMatchObject({ code: "NODE_DOWN" });
     expect(received).toMatchObject([{ reason: "node-down" }]);
   });
@@ -125,16 +124,16 @@ describe("calls between processes", () => {
     const received: ActorTermination[] = [];
     system.watchTermination(greeter, (termination) => received.push(termination));
     const call = greeter.hold();
-    expect(await program.line()).toBe("holding");
-    program.kill("SIGTERM");
+    expect(await program.nextLine()).toBe("holding");
+    program.signal("SIGTERM");
     expect(await call).toBe("held");
-    await eventually(() => received.map(({ reason }) => reason)).toEqual(["stopped"]);
+    await expect.poll(() => received.map(({ reason }) => reason)).toEqual(["stopped"]);
     expect((await program.exited).code).toBe(0);
   });
 
   it("fail with UNKNOWN_ACTOR on a process without actors", async () => {
     const system = await startCaller();
-    const member = await startMember(0, [system.cluster.self.address]);
+    const member = await Member.start({ port: 0, contacts: [system.cluster.self.address] }, { onEnd: onTestFinished });
     await system.cluster.waitFor({ atLeast: 2, ...IN_TIME });
     const node = system.cluster.membership.get(member.id)?.node;
     if (node === undefined) throw new Error("The node is not a member.");
@@ -153,7 +152,7 @@ describe("an unreadable message to an actor", () => {
       peer.send(Buffer.from(bytes as number[]));
     }
     await peer.answered();
-    await eventually(() => first.cluster.explain().actors?.undecodable).toBeGreaterThanOrEqual(3);
+    await expect.poll(() => first.cluster.explain().actors?.undecodable).toBeGreaterThanOrEqual(3);
     const newNode = await startNodeThatKnows([first.cluster.self.address]);
     await newNode.cluster.joined(IN_TIME);
   });

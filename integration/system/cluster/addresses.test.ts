@@ -3,7 +3,6 @@ import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { FaultyProxy } from "../../harness/faulty-proxy.ts";
 import { freePort } from "../../harness/ports.ts";
-import { eventually } from "./support/eventually.ts";
 import { allUp, startNode, startNodeThatKnows } from "./support/node.ts";
 
 /** Whether this machine has IPv6 on its loopback interface. Many containers do not. */
@@ -101,7 +100,7 @@ describe("nodes join each other", () => {
     const newNode = await startNodeThatKnows([`localhost:${port}`, `127.0.0.1:${port}`]);
     await allUp([node, newNode]);
 
-    await eventually(() => endpoints(newNode).map(({ state }) => state)).toEqual(["joined", "joined"]);
+    await expect.poll(() => endpoints(newNode).map(({ state }) => state)).toEqual(["joined", "joined"]);
     expect(newNode.cluster.membership.size).toBe(2);
     expect(newNode.cluster.explain().associations.open).toBe(1);
   });

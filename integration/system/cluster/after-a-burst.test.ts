@@ -1,12 +1,15 @@
 import { describe, expect, it } from "vitest";
-import { Program } from "./support/program.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
+import { IN_TIME_MS } from "../../harness/timeouts.ts";
 
 describe("calls after a burst that has waited for a store", () => {
   // V8 decides for each literal whether its objects live long: "Memento Mori", https://doi.org/10.1145/2754169.2754181
   it("leave no garbage in the old generation", async () => {
     // It only decides when the young generation has its full size.
-    const program = Program.start("after-a-burst", { through: ["env", "NODE_OPTIONS=--max-semi-space-size=4"] });
+    const program = startProgram(`${import.meta.dirname}/programs/after-a-burst.ts`, {
+      flags: ["--max-semi-space-size=4"],
+    });
     // One such literal for each call keeps about 400 bytes.
-    expect(Number(await program.line())).toBeLessThan(50);
+    expect(Number(await program.nextLine(2 * IN_TIME_MS))).toBeLessThan(50);
   });
 });

@@ -1,8 +1,8 @@
 import { connect, type Socket } from "node:net";
 import { type Endpoint, parseEndpoint } from "@rollcall/core";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { eventually } from "./support/eventually.ts";
-import { Program } from "./support/program.ts";
+import { NodeProcess } from "../../harness/processes/node-process.ts";
+import type { FloodedHandlers } from "./programs/flooded-member.ts";
 import { frame, offerFrom, QUESTION, WirePeer } from "./support/wire-peer.ts";
 
 /** The number of concurrent sockets of the test, well below the usual limit of a process. */
@@ -12,34 +12,18 @@ const MAX_GROWTH_BYTES = 160 * 1_024 * 1_024;
 /** Long enough for a busy machine. */
 const TIMEOUT_MS = 120_000;
 
-interface Report {
-  readonly statuses: readonly string[];
-  readonly rss: number;
-  readonly associations: { readonly open: number; readonly refusedConnections: number };
-  readonly held: { readonly strangers: number; readonly guests: number; readonly associations: number };
-  readonly rejections: Readonly<Record<string, number>>;
-}
+type Report = ReturnType<FloodedHandlers["report"]>;
 
 /** A member in a separate process. */
-class FloodedMember {
-  readonly at: Endpoint;
-  readonly #program: Program;
-
-  private constructor(program: Program, at: Endpoint) {
-    this.#program = program;
-    this.at = at;
-  }
+class FloodedMember extends NodeProcess<never, FloodedHandlers> {
+  at: Endpoint = { host: "", port: 0 };
 
   static async start(secret: string | undefined, contacts: readonly FloodedMember[] = []): Promise<FloodedMember> {
-    const addresses = contacts.map(({ at }) => `${at.host}:${at.port}`);
-    const program = Program.start("flooded-member", { args: [secret ?? "-", ...addresses] });
-    const { address } = JSON.parse(await program.line()) as { address: string };
-    return new FloodedMember(program, parseEndpoint(address));
-  }
-
-  async report(): Promise<Report> {
-    this.#program.kill("SIGUSR2");
-    return JSON.parse(await this.#program.line()) as Report;
+    const args = [secret ?? "-", ...contacts.map(({ at }) => `${at.host}:${at.port}`)];
+    const program = `${import.meta.dirname}/programs/flooded-member.ts`;
+    const member = new FloodedMember(program, { args, serves: true, onEnd: onTestFinished });
+    member.at = parseEndpoint(await member.ask("address"));
+    return member;
   }
 }
 
@@ -54,10 +38,10 @@ async function startTwo(secret?: string): Promise<readonly [FloodedMember, Flood
 async function expectUp(members: readonly FloodedMember[]): Promise<Report[]> {
   let reports: Report[] = [];
   const look = async () => {
-    reports = await Promise.all(members.map((member) => member.report()));
+    reports = await Promise.all(members.map((member) => member.ask("report")));
     return reports.map(({ statuses }) => statuses);
   };
-  await eventually(look).toEqual(members.map(() => members.map(() => "up")));
+  await expect.poll(look).toEqual(members.map(() => members.map(() => "up")));
   return reports;
 }
 
@@ -70,7 +54,7 @@ async function expectUnaffected(
   for (const [at, { rss }] of after.entries()) {
     expect(rss - (before[at]?.rss ?? 0)).toBeLessThan(MAX_GROWTH_BYTES);
   }
-  await eventually(async () => (await members[0].report()).held.strangers).toBe(0);
+  await expect.poll(async () => (await members[0].ask("report")).held.strangers).toBe(0);
   return after;
 }
 
@@ -158,7 +142,9 @@ describe("members stay up and keep their size during a flood of", () => {
       });
       const [report] = await expectUnaffected(members, before);
       expect(report?.rejections.TOO_MANY_HANDSHAKES).toBeGreaterThan(0);
-      await eventually(async () => (await members[0].report()).held).toMatchObject({ associations: 1, guests: 0 });
+      await expect
+        .poll(async () => (await members[0].ask("report")).held)
+        .toMatchObject({ associations: 1, guests: 0 });
     },
     TIMEOUT_MS,
   );

@@ -2,7 +2,6 @@ import type { ClusterEvent, ClusterSystem } from "@rollcall/cluster";
 import { expect, it, onTestFinished } from "vitest";
 import { FaultyProxy } from "../../harness/faulty-proxy.ts";
 import { freePort } from "../../harness/ports.ts";
-import { eventually } from "./support/eventually.ts";
 import { allUp, startNodeThatKnows } from "./support/node.ts";
 
 /** A node that others can only reach through a proxy. */
@@ -49,7 +48,7 @@ it.each([
 
     for (const proxy of proxies) proxy.reset(sides);
 
-    await eventually(accepted).toBeGreaterThan(before);
+    await expect.poll(accepted).toBeGreaterThan(before);
     // New members prove that gossip passes in both directions.
     all.push(await startNodeThatKnows([(round % 2 === 0 ? first : second).cluster.self.address]));
     await allUp(all);

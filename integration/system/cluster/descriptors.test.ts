@@ -1,11 +1,14 @@
 import diagnostics from "node:diagnostics_channel";
 import { connect, type Server, type Socket } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { startMember } from "./support/member-process.ts";
+import { needsLinux } from "../../harness/linux.ts";
+import { Member } from "../failure/support/member.ts";
 import { allUp, IN_TIME, startNode, startNodeThatKnows } from "./support/node.ts";
 
-it("a node without free file descriptors accepts connections again when some are free", async () => {
-  const member = await startMember(0, [], { maxOpenFiles: 64 });
+it("a node without free file descriptors accepts connections again when some are free", async (context) => {
+  needsLinux(context, "ulimit");
+  const prefix = ["sh", "-c", 'ulimit -n 64 && exec "$@"', "sh"];
+  const member = await Member.start({ port: 0, contacts: [] }, { prefix, onEnd: onTestFinished });
   const sockets: Socket[] = [];
   const letGo = () => {
     for (const socket of sockets) socket.destroy();

@@ -5,7 +5,6 @@ import { ClusterSystem } from "@rollcall/cluster";
 import { defineDiscovery, inMemoryDiscovery, type ServiceDiscovery } from "@rollcall/core";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { freePort } from "../../harness/ports.ts";
-import { eventually } from "./support/eventually.ts";
 import { allUp, IN_TIME, startCluster, startNode, startNodeThatKnows } from "./support/node.ts";
 
 const startWith = (discovery: ServiceDiscovery) =>
@@ -55,7 +54,7 @@ it("a node joins its peers from a listing with dead hosts and itself, and explai
 
   await node.cluster.waitFor({ atLeast: 3, ...IN_TIME });
 
-  const eventuallyAt = (address: string) => eventually(() => explained(node, address));
+  const eventuallyAt = (address: string) => expect.poll(() => explained(node, address));
   await eventuallyAt(dead).toMatchObject({ lastCode: "CONNECT_FAILED", lastAnswered: false });
   await eventuallyAt(dead).toMatchObject({ lastReason: expect.stringContaining("ECONNREFUSED") });
   await eventuallyAt(silent).toMatchObject({ lastCode: "HANDSHAKE_TIMED_OUT", lastAnswered: false });
@@ -86,7 +85,7 @@ it("a node that cannot join lists the endpoints it tried and why each failed", a
 it("a node joins a listed host as soon as a node listens there", async () => {
   const port = await freePort();
   const node = await startNodeThatKnows([`127.0.0.1:${port}`]);
-  await eventually(() => explained(node, `127.0.0.1:${port}`)?.attempts).toBeGreaterThan(1);
+  await expect.poll(() => explained(node, `127.0.0.1:${port}`)?.attempts).toBeGreaterThan(1);
 
   const late = await startNode((settings) => {
     settings.node.port = port;
@@ -109,10 +108,12 @@ describe("a node joins even if its discovery", () => {
         pollMs: 60_000,
       }),
     );
-    await eventually(() => node.cluster.explain().join).toMatchObject({
-      situation: { code: "DISCOVERY_FAILING", message: expect.stringContaining("not yet") },
-      discovery: { name: "moody", state: "retrying", lastError: { code: "UNAVAILABLE" } },
-    });
+    await expect
+      .poll(() => node.cluster.explain().join)
+      .toMatchObject({
+        situation: { code: "DISCOVERY_FAILING", message: expect.stringContaining("not yet") },
+        discovery: { name: "moody", state: "retrying", lastError: { code: "UNAVAILABLE" } },
+      });
 
     await allUp([member, node]);
     expect(node.cluster.explain().join).toMatchObject({ situation: { code: "JOINED" }, discovery: { state: "live" } });
@@ -150,7 +151,7 @@ describe("a node joins even if its discovery", () => {
     });
 
     await allUp([member, node]);
-    await eventually(() => sessions).toBeGreaterThan(1);
+    await expect.poll(() => sessions).toBeGreaterThan(1);
     expect(node.cluster.membership.size).toBe(2);
   });
 
@@ -164,7 +165,7 @@ describe("a node joins even if its discovery", () => {
     discovery.fail();
     discovery.fail();
 
-    await eventually(() => node.cluster.explain().join.endpoints).toEqual([]);
+    await expect.poll(() => node.cluster.explain().join.endpoints).toEqual([]);
     const newNode = await startNodeThatKnows([node.cluster.self.address]);
     for (const { cluster } of [newNode, node]) await cluster.waitFor({ atLeast: 4, ...IN_TIME });
     expect(node.cluster.membership.size).toBe(4);
@@ -182,7 +183,7 @@ it("an HTTP server that is listed by mistake is dialled, explained and harmless"
   const node = await startNodeThatKnows([`127.0.0.1:${port}`, first?.cluster.self.address ?? ""]);
 
   await node.cluster.joined({ withinMs: 60_000 });
-  await eventually(() =>
-    node.cluster.explain().join.endpoints.find(({ endpoint }) => endpoint.endsWith(`:${port}`)),
-  ).toMatchObject({ lastCode: "HANDSHAKE_FAILED", lastAnswered: false });
+  await expect
+    .poll(() => node.cluster.explain().join.endpoints.find(({ endpoint }) => endpoint.endsWith(`:${port}`)))
+    .toMatchObject({ lastCode: "HANDSHAKE_FAILED", lastAnswered: false });
 });

@@ -1,9 +1,8 @@
 import { Writable } from "node:stream";
 import { pino } from "pino";
 import { expect, it } from "vitest";
-import { eventually } from "./support/eventually.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 import { allUp, startNode, startNodeThatKnows } from "./support/node.ts";
-import { Program } from "./support/program.ts";
 import { WirePeer } from "./support/wire-peer.ts";
 
 interface Line {
@@ -35,7 +34,7 @@ it("a system logs to pino with complete members and the stacks of errors", async
   await peer.associate();
   peer.send(Buffer.from("garbage"));
   await first.cluster.waitFor({ atLeast: 2 });
-  await eventually(() => lines.filter(({ level }) => level === pino.levels.values.warn)).toHaveLength(1);
+  await expect.poll(() => lines.filter(({ level }) => level === pino.levels.values.warn)).toHaveLength(1);
 
   const node = `${second.cluster.self}`;
   expect(lines).toContainEqual(expect.objectContaining({ msg: "listening", node: `${first.cluster.self}` }));
@@ -60,7 +59,7 @@ it("a system logs only membership and leader changes, its start and its end at t
 });
 
 it("a healthy cluster writes nothing by default", async () => {
-  const program = Program.start("quiet");
+  const program = startProgram(`${import.meta.dirname}/programs/quiet.ts`);
 
   expect(await program.exited).toEqual({ code: 0, signal: null });
   expect(program.stdout).toBe("");
@@ -68,10 +67,12 @@ it("a healthy cluster writes nothing by default", async () => {
 });
 
 it("a job that throws and a process that stays alone each write a line to stderr by default", async () => {
-  const program = Program.start("troubled");
+  const program = startProgram(`${import.meta.dirname}/programs/troubled.ts`);
 
-  await eventually(() => program.stderr).toMatch(/ rollcall error: a scheduled job failed \| .*no paper.*troubled\.ts/);
-  await eventually(() => program.stderr).toMatch(/ rollcall warn: this node is not up yet .*minimumMembers = 1/);
+  await expect
+    .poll(() => program.stderr)
+    .toMatch(/ rollcall error: a scheduled job failed \| .*no paper.*troubled\.ts/);
+  await expect.poll(() => program.stderr).toMatch(/ rollcall warn: this node is not up yet .*minimumMembers = 1/);
   expect(program.stderr).toMatch(/^(\S+Z rollcall (warn|error): .+\n)+$/);
   expect(program.stderr).not.toContain("turned off");
   expect(program.stdout).toBe("");

@@ -4,7 +4,6 @@ import type { ClusterSettings } from "@rollcall/cluster";
 import { type ActorRef, DistributedActor, type SingletonHooks } from "@rollcall/cluster/actors";
 import { inMemoryDiscovery } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
-import { eventually } from "./support/eventually.ts";
 import { allUp, startNode } from "./support/node.ts";
 
 /** The user of the current request, as a web server stores it. */
@@ -116,7 +115,7 @@ describe("code that starts within a request and outlives it", () => {
       await stopped;
       system.singleton.host("ledger", Ledger);
       await system.cluster.join(other.cluster.self);
-      await eventually(() => all().onActivate).toBeDefined();
+      await expect.poll(() => all().onActivate).toBeDefined();
       await system.stopActor(ledger);
       await system.shutdown();
     });
@@ -141,7 +140,7 @@ describe("code that starts within a request and outlives it", () => {
     const [second, third] = await user.run("ann", () => Promise.all([startNode(configure), startNode(configure)]));
     await allUp([first, second, third]);
     user.run("bob", () => first.cluster.down(second.cluster.self));
-    await eventually(() => all().onDown).toBeDefined();
+    await expect.poll(() => all().onDown).toBeDefined();
     const places = ["admission", "logger", "onDown"];
     expect(all()).toEqual(Object.fromEntries(places.map((where) => [where, "none"])));
   });

@@ -1,8 +1,7 @@
 import { type ClusterSystem, UniqueNode } from "@rollcall/cluster";
 import { parseEndpoint } from "@rollcall/core";
-import { expect, it } from "vitest";
-import { eventually } from "./support/eventually.ts";
-import { type MemberProcess, startMember } from "./support/member-process.ts";
+import { expect, it, onTestFinished } from "vitest";
+import { Member } from "../failure/support/member.ts";
 import { IN_TIME, startNodeThatKnows } from "./support/node.ts";
 
 /** The status changes that one node has seen. */
@@ -19,16 +18,18 @@ class History {
     }
   }
 
-  of({ id }: MemberProcess): string[] {
+  of({ id }: Member): string[] {
     return this.statuses.filter((status) => status.startsWith(id)).map((status) => status.slice(id.length + 1));
   }
 }
 
+const startMember = (contacts: readonly string[]) => Member.start({ port: 0, contacts }, { onEnd: onTestFinished });
+
 /** Three nodes in separate processes, and one in this process that observes them. */
 async function startFixture() {
-  const first = await startMember(0, []);
-  const others = await Promise.all([startMember(0, [first.address]), startMember(0, [first.address])]);
-  const members: MemberProcess[] = [first, ...others];
+  const first = await startMember([]);
+  const others = await Promise.all([startMember([first.address]), startMember([first.address])]);
+  const members: Member[] = [first, ...others];
   const observer = await startNodeThatKnows([first.address], ({ leave }) => {
     // The other processes are killed after the test, so this node does not wait for them when it leaves.
     leave.stepTimeoutMs = 100;
@@ -39,17 +40,16 @@ async function startFixture() {
   return { members, observer, history };
 }
 
-const others = (members: readonly MemberProcess[], one: MemberProcess) =>
+const others = (members: readonly Member[], one: Member) =>
   members.filter((member) => member !== one).map(({ address }) => address);
 
 it("a killed process that restarts on its port is a new member, and the old one is removed", async () => {
   const { members, observer, history } = await startFixture();
-  const [victim] = members as [MemberProcess];
+  const [victim] = members as [Member];
   const { host, port } = parseEndpoint(victim.address);
-  victim.program.kill("SIGKILL");
-  await victim.program.exited;
+  await victim.kill();
 
-  const successor = await startMember(port, others(members, victim));
+  const successor = await victim.startAgain(others(members, victim));
 
   await observer.cluster.waitFor([new UniqueNode("orders", host, port, victim.id)], "removed", IN_TIME);
   await observer.cluster.joined({ host, port }, IN_TIME);
@@ -58,16 +58,15 @@ it("a killed process that restarts on its port is a new member, and the old one 
   expect(observer.cluster.membership.withStatus("up")).toHaveLength(4);
   expect(observer.cluster.membership.size).toBe(4);
   expect(history.of(victim)).toEqual(["down", "removed"]);
-  await eventually(() => history.of(successor)).toEqual(["joining", "up"]);
+  await expect.poll(() => history.of(successor)).toEqual(["joining", "up"]);
 });
 
 it("a rolling restart never removes more than one node at a time", async () => {
   const { members, observer, history } = await startFixture();
 
   for (const [index, member] of members.entries()) {
-    member.program.kill("SIGTERM");
-    expect(await member.program.exited, member.program.stderr).toEqual({ code: 0, signal: null });
-    const successor = await startMember(member.port, others(members, member));
+    expect(await member.kill("SIGTERM"), member.stderr).toEqual({ code: 0, signal: null });
+    const successor = await member.startAgain(others(members, member));
     members[index] = successor;
     await observer.cluster.joined(parseEndpoint(successor.address), IN_TIME);
     expect(history.of(member)).toEqual(["leaving", "down", "removed"]);

@@ -1,6 +1,5 @@
 import { defineDiscovery, inMemoryDiscovery } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
-import { eventually } from "./support/eventually.ts";
 import { allUp, IN_TIME, startNode } from "./support/node.ts";
 
 /** A registry that rejects every request until `comeBack()` is called. */
@@ -35,7 +34,7 @@ describe("a node whose discovery can announce", () => {
       settings.discovery = discovery;
     });
 
-    await eventually(() => cluster.explain().announcement.state).toBe("announced");
+    await expect.poll(() => cluster.explain().announcement.state).toBe("announced");
     const { host, port, id } = cluster.self;
     expect(discovery.listing).toEqual([{ host, port, id, metadata: { system: "orders" } }]);
   });
@@ -97,15 +96,17 @@ describe("a node whose discovery can announce", () => {
     const { cluster } = await startNode((settings) => {
       settings.discovery = registry.discovery;
     });
-    await eventually(() => cluster.explain().announcement).toEqual({
-      state: "retrying",
-      lastError: "registry: The registry is being upgraded.",
-    });
+    await expect
+      .poll(() => cluster.explain().announcement)
+      .toEqual({
+        state: "retrying",
+        lastError: "registry: The registry is being upgraded.",
+      });
 
     registry.comeBack();
 
-    await eventually(() => [...registry.announced]).toEqual([cluster.self.address]);
-    await eventually(() => cluster.explain().announcement.state).toBe("announced");
+    await expect.poll(() => [...registry.announced]).toEqual([cluster.self.address]);
+    await expect.poll(() => cluster.explain().announcement.state).toBe("announced");
   });
 
   it("explains an outage of the registry, and forgets the error after the recovery", async () => {
@@ -120,12 +121,12 @@ describe("a node whose discovery can announce", () => {
         registration: { renewMs: 20, register, unregister: async () => {} },
       });
     });
-    await eventually(() => cluster.explain().announcement).toEqual({ state: "announced", lastError: undefined });
+    await expect.poll(() => cluster.explain().announcement).toEqual({ state: "announced", lastError: undefined });
     outage = new Error("The disk is full.");
     const explained = { state: "retrying", lastError: "registry: The disk is full." };
-    await eventually(() => cluster.explain().announcement).toEqual(explained);
+    await expect.poll(() => cluster.explain().announcement).toEqual(explained);
     outage = undefined;
-    await eventually(() => cluster.explain().announcement).toEqual({ state: "announced", lastError: undefined });
+    await expect.poll(() => cluster.explain().announcement).toEqual({ state: "announced", lastError: undefined });
   });
 
   it("shuts down while the registry is unavailable, and is not listed afterwards", async () => {
@@ -133,7 +134,7 @@ describe("a node whose discovery can announce", () => {
     const node = await startNode((settings) => {
       settings.discovery = registry.discovery;
     });
-    await eventually(() => node.cluster.explain().announcement.state).toBe("retrying");
+    await expect.poll(() => node.cluster.explain().announcement.state).toBe("retrying");
 
     await node.shutdown();
     registry.comeBack();

@@ -3,9 +3,8 @@ import { type AddressInfo, createServer } from "node:net";
 import { CLUSTER_TOKENS, ClusterSystem, type Connection, type Transport } from "@rollcall/cluster";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { freePort } from "../../harness/ports.ts";
-import { eventually } from "./support/eventually.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 import { startCluster, startNode, startNodeThatKnows } from "./support/node.ts";
-import { Program } from "./support/program.ts";
 import { frame } from "./support/wire-peer.ts";
 
 /** The number of TCP sockets of this process. Connections to itself count twice. */
@@ -124,7 +123,7 @@ describe("shutting down", () => {
     await system.terminated;
 
     expect(shutDown).toHaveLength(1);
-    await eventually(() => destroyed).toBe(true);
+    await expect.poll(() => destroyed).toBe(true);
   });
 
   it("closes every socket, even to a peer that never closes its connection", async () => {
@@ -180,9 +179,9 @@ describe("shutting down", () => {
 });
 
 it("two systems that formed a cluster and shut down do not keep their process alive", async () => {
-  const program = Program.start("meet-and-part");
-  expect(await program.line()).toBe("both are up");
-  expect(await program.line()).toBe("both have shut down, remaining resources: []");
+  const program = startProgram(`${import.meta.dirname}/programs/meet-and-part.ts`);
+  expect(await program.nextLine()).toBe("both are up");
+  expect(await program.nextLine()).toBe("both have shut down, remaining resources: []");
 
   expect(await program.exited).toEqual({ code: 0, signal: null });
 });

@@ -1,5 +1,4 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { eventually } from "./support/eventually.ts";
 import { allUp, startNode, startNodeThatKnows } from "./support/node.ts";
 import { expectUnaffected, HANDSHAKE_TIMEOUT_MS, PatientClock, startPair } from "./support/pair.ts";
 import { frame, header, offerFrom, WirePeer } from "./support/wire-peer.ts";
@@ -64,7 +63,7 @@ describe("an unknown peer that does not complete the handshake", () => {
     // On a busy machine, the first connections would time out before the node has accepted the last ones.
     const peers = await clock.withoutTimeouts(async () => {
       const connected = await Promise.all(Array.from({ length: 300 }, () => WirePeer.connect(pair[0])));
-      await eventually(() => pair[0].cluster.explain().associations.refusedConnections).toBe(300 - 256);
+      await expect.poll(() => pair[0].cluster.explain().associations.refusedConnections).toBe(300 - 256);
       return connected;
     });
     const answers = peers.map((peer) => peer.receiveJson().catch(() => undefined));
@@ -91,7 +90,7 @@ describe("an unknown peer that does not complete the handshake", () => {
       );
     }
 
-    await eventually(() => answers).toEqual([...Array(4).fill("TOO_MANY_HANDSHAKES"), "closed", "closed"]);
+    await expect.poll(() => answers).toEqual([...Array(4).fill("TOO_MANY_HANDSHAKES"), "closed", "closed"]);
   });
 
   it("counts as a pending handshake until it has disconnected, even after a refusal", async () => {
@@ -117,7 +116,7 @@ describe("an unknown peer that does not complete the handshake", () => {
     const peer = await WirePeer.connect(busy);
     const node = await startNodeThatKnows([busy.cluster.self.address]);
     const explained = () => node.cluster.explain().join.endpoints[0];
-    await eventually(explained).toMatchObject({ lastCode: "TOO_MANY_HANDSHAKES", lastAnswered: true });
+    await expect.poll(explained).toMatchObject({ lastCode: "TOO_MANY_HANDSHAKES", lastAnswered: true });
 
     peer.socket.destroy();
 
@@ -171,7 +170,7 @@ describe("an unknown peer that sends invalid data", () => {
     expect(await peer.receive()).toEqual(Buffer.alloc(1));
     await peer.closed;
     const refused = { code: "NOT_UNDERSTOOD", reason: expect.stringContaining("settings.tls"), refusedBy: "us" };
-    await eventually(() => pair[0].cluster.explain().refusals).toMatchObject([refused]);
+    await expect.poll(() => pair[0].cluster.explain().refusals).toMatchObject([refused]);
     await expectUnaffected(pair);
   });
 

@@ -9,7 +9,6 @@ import { ClusterSystem as System } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Issued, TestAuthority } from "../../../packages/membership/test/support/certificates.ts";
-import { eventually } from "./support/eventually.ts";
 import { allUp, startNode, startNodeThatKnows } from "./support/node.ts";
 
 const authority = await TestAuthority.create("the first authority");
@@ -83,10 +82,10 @@ it("three nodes with mutual TLS stay one cluster during a rolling change of auth
       const { cluster } = systems[at] as ClusterSystem;
       const before = cluster.explain().tls?.reloads ?? 0;
       await change(files);
-      await eventually(() => cluster.explain().tls).toMatchObject({ reloadError: undefined });
-      await eventually(() => cluster.explain().tls?.reloads).toBeGreaterThan(before);
-      await eventually(() => cluster.explain().tls?.connections.older).toBe(0);
-      await eventually(() => systems.map((each) => each.cluster.explain().associations.open)).toEqual([2, 2, 2]);
+      await expect.poll(() => cluster.explain().tls).toMatchObject({ reloadError: undefined });
+      await expect.poll(() => cluster.explain().tls?.reloads).toBeGreaterThan(before);
+      await expect.poll(() => cluster.explain().tls?.connections.older).toBe(0);
+      await expect.poll(() => systems.map((each) => each.cluster.explain().associations.open)).toEqual([2, 2, 2]);
       await allUp(systems);
     }
   };
@@ -102,7 +101,7 @@ it("three nodes with mutual TLS stay one cluster during a rolling change of auth
   const late = await startNodeThatKnows([contact], await withTls({}, next));
   await allUp([...systems, late]);
   const old = await startNodeThatKnows([contact], await withTls());
-  await eventually(() => attempts(old)).toEqual(["TLS_UNTRUSTED"]);
+  await expect.poll(() => attempts(old)).toEqual(["TLS_UNTRUSTED"]);
   expect(downed).toEqual([]);
 }, 120_000);
 
@@ -137,8 +136,8 @@ it("no call is lost while the connections of both nodes are replaced repeatedly"
   for (let times = 1; times <= 5; times++) {
     await renew();
     for (const { cluster } of [first, second]) {
-      await eventually(() => cluster.explain().tls?.reloads).toBeGreaterThanOrEqual(times);
-      await eventually(() => cluster.explain().tls?.connections).toEqual({ open: 1, older: 0 });
+      await expect.poll(() => cluster.explain().tls?.reloads).toBeGreaterThanOrEqual(times);
+      await expect.poll(() => cluster.explain().tls?.connections).toEqual({ open: 1, older: 0 });
     }
   }
   isOver = true;
@@ -153,7 +152,7 @@ it("an unusable certificate file changes nothing: nodes still join, and explain(
     settings.tls = files.settings;
   });
   files.show({ ...(await authority.issue()), key: (await authority.issue()).key });
-  await eventually(() => node.cluster.explain().tls?.reloadError?.code).toBe("TLS_KEY_MISMATCH");
+  await expect.poll(() => node.cluster.explain().tls?.reloadError?.code).toBe("TLS_KEY_MISMATCH");
 
   const other = await startNodeThatKnows([node.cluster.self.address], await withTls());
   await allUp([node, other]);
@@ -165,12 +164,14 @@ it("a node that answers refuses a certificate of another authority, and both nod
   const trustsBoth = await withTls({ ca: [authority.certificate, untrusted.certificate] }, untrusted);
   const newNode = await startNodeThatKnows([node.cluster.self.address], trustsBoth);
 
-  await eventually(() => attempts(newNode)).toEqual(["CERTIFICATE_REFUSED"]);
-  await eventually(() => refusals(node)).toContainEqual({
-    code: "CERTIFICATE_REFUSED",
-    refusedBy: "us",
-    dialledBy: "them",
-  });
+  await expect.poll(() => attempts(newNode)).toEqual(["CERTIFICATE_REFUSED"]);
+  await expect
+    .poll(() => refusals(node))
+    .toContainEqual({
+      code: "CERTIFICATE_REFUSED",
+      refusedBy: "us",
+      dialledBy: "them",
+    });
   expect(newNode.cluster.explain().refusals[0]?.reason).toContain("settings.tls.ca of the node that answers");
   const [failure] = node.cluster.explain().tls?.failures ?? [];
   expect(failure).toMatchObject({ address: "127.0.0.1", code: "TLS_UNTRUSTED" });
@@ -182,12 +183,14 @@ it("a node that dials refuses a peer with a certificate of another authority bef
   const node = await startNode(await withTls({ ca: [authority.certificate, untrusted.certificate] }));
   const newNode = await startNodeThatKnows([node.cluster.self.address], await withTls({}, untrusted));
 
-  await eventually(() => attempts(newNode)).toEqual(["TLS_UNTRUSTED"]);
-  await eventually(() => refusals(node)).toContainEqual({
-    code: "CERTIFICATE_REFUSED",
-    refusedBy: "them",
-    dialledBy: "them",
-  });
+  await expect.poll(() => attempts(newNode)).toEqual(["TLS_UNTRUSTED"]);
+  await expect
+    .poll(() => refusals(node))
+    .toContainEqual({
+      code: "CERTIFICATE_REFUSED",
+      refusedBy: "them",
+      dialledBy: "them",
+    });
 });
 
 it.each<[string, TlsSettings["verifyPeer"]]>([
@@ -197,12 +200,14 @@ it.each<[string, TlsSettings["verifyPeer"]]>([
   const node = await startNode(await withTls({ verifyPeer }));
   const liar = await startNodeThatKnows([node.cluster.self.address], await withTls());
 
-  await eventually(() => attempts(liar)).toEqual(["CERTIFICATE_REFUSED"]);
-  await eventually(() => refusals(node)).toContainEqual({
-    code: "CERTIFICATE_REFUSED",
-    refusedBy: "us",
-    dialledBy: "them",
-  });
+  await expect.poll(() => attempts(liar)).toEqual(["CERTIFICATE_REFUSED"]);
+  await expect
+    .poll(() => refusals(node))
+    .toContainEqual({
+      code: "CERTIFICATE_REFUSED",
+      refusedBy: "us",
+      dialledBy: "them",
+    });
   const honest = await authority.issue({
     commonName: "localhost",
     names: [
@@ -240,7 +245,7 @@ it("a secret over TLS prevents a man in the middle, even with a certificate that
   const { port } = between.address() as { port: number };
 
   const lured = await startNodeThatKnows([`127.0.0.1:${port}`], await both());
-  await eventually(() => attempts(lured)).toEqual(["UNAUTHENTICATED"]);
+  await expect.poll(() => attempts(lured)).toEqual(["UNAUTHENTICATED"]);
   const direct = await startNodeThatKnows([node.cluster.self.address], await both());
   await allUp([node, direct]);
 });
@@ -248,12 +253,12 @@ it("a secret over TLS prevents a man in the middle, even with a certificate that
 it("a node without TLS and one with TLS never connect, and both name TLS as the reason", async () => {
   const node = await startNode(await withTls());
   const plain = await startNodeThatKnows([node.cluster.self.address]);
-  await eventually(() => attempts(plain)).toEqual(["HANDSHAKE_FAILED"]);
-  await eventually(() => node.cluster.explain().tls?.failures[0]?.code).toBe("TLS_PLAINTEXT");
+  await expect.poll(() => attempts(plain)).toEqual(["HANDSHAKE_FAILED"]);
+  await expect.poll(() => node.cluster.explain().tls?.failures[0]?.code).toBe("TLS_PLAINTEXT");
 
   const other = await startNodeThatKnows([plain.cluster.self.address], await withTls());
-  await eventually(() => attempts(other)).toEqual(["TLS_PLAINTEXT"]);
-  await eventually(() => plain.cluster.explain().refusals[0]?.reason).toContain("settings.tls");
+  await expect.poll(() => attempts(other)).toEqual(["TLS_PLAINTEXT"]);
+  await expect.poll(() => plain.cluster.explain().refusals[0]?.reason).toContain("settings.tls");
 });
 
 describe("external certificates", () => {
@@ -267,7 +272,7 @@ describe("external certificates", () => {
     const second = await startNodeThatKnows([first.cluster.self.address], await workload("orders"));
     await allUp([first, second]);
     const other = await startNodeThatKnows([first.cluster.self.address], await workload("billing"));
-    await eventually(() => attempts(other)).toEqual(["CERTIFICATE_REFUSED"]);
+    await expect.poll(() => attempts(other)).toEqual(["CERTIFICATE_REFUSED"]);
     expect(first.cluster.membership.size).toBe(2);
   });
 
@@ -283,7 +288,7 @@ describe("external certificates", () => {
     const second = await startNodeThatKnows([first.cluster.self.address], await servers("a secret of the cluster"));
     await allUp([first, second]);
     const untrusted = await startNodeThatKnows([first.cluster.self.address], await servers("a secret of another one"));
-    await eventually(() => attempts(untrusted)).toEqual(["UNAUTHENTICATED"]);
+    await expect.poll(() => attempts(untrusted)).toEqual(["UNAUTHENTICATED"]);
   });
 });
 
@@ -310,7 +315,7 @@ describe("the log", () => {
     for (let tries = 0; tries < 3; tries++) {
       await expect(here.node.cluster.join(there.node.cluster.self, { maxAttempts: 1 })).rejects.toThrow(whose);
     }
-    await eventually(() => there.node.cluster.explain().rejections).toEqual({ CERTIFICATE_REFUSED: 3 });
+    await expect.poll(() => there.node.cluster.explain().rejections).toEqual({ CERTIFICATE_REFUSED: 3 });
     const warnings = [here, there].map(({ warned }) =>
       warned.filter((line) => line.includes(`certificate of the ${whose}`)),
     );
@@ -322,7 +327,7 @@ describe("the log", () => {
     const { node, warned } = await startWarning(await withTls());
     const probe = connectTcp({ host: "127.0.0.1", port: node.cluster.self.port });
     probe.on("connect", () => probe.end()).resume();
-    await eventually(() => node.cluster.explain().tls?.failures).toHaveLength(1);
+    await expect.poll(() => node.cluster.explain().tls?.failures).toHaveLength(1);
     expect([node.cluster.explain().rejections, warned]).toEqual([{}, []]);
   });
 });
@@ -341,7 +346,7 @@ it("a peer that does not start TLS is counted, and disconnected after the handsh
     return new Promise<void>((resolve) => socket.on("close", resolve).resume());
   });
   await Promise.all(peers);
-  await eventually(() => node.cluster.explain().held.strangers).toBe(0);
+  await expect.poll(() => node.cluster.explain().held.strangers).toBe(0);
   expect(node.cluster.explain().associations.refusedConnections).toBeGreaterThanOrEqual(1);
   const other = await startNodeThatKnows([node.cluster.self.address], await withTls());
   await allUp([node, other]);

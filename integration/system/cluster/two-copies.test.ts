@@ -2,9 +2,9 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 import { RELEASES } from "../../released/releases.ts";
 import { findRelease } from "../../released/support/released-packages.ts";
-import { Program } from "./support/program.ts";
 
 const PACKAGE = "packages/cluster";
 const TODAY = join(REPOSITORY, PACKAGE);
@@ -34,7 +34,7 @@ function copyOfToday(): string {
  * results
  */
 async function run(systems: string, others: string): Promise<unknown> {
-  const program = Program.start("two-copies", { args: [systems, others] });
+  const program = startProgram(`${import.meta.dirname}/programs/two-copies.ts`, { args: [systems, others] });
   const { code } = await program.exited;
   expect([code, program.stderr]).toEqual([0, ""]);
   return JSON.parse(program.stdout);

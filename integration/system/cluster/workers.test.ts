@@ -1,9 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { freePort } from "../../harness/ports.ts";
-import { Program } from "./support/program.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 
 async function run(port: number): Promise<string[]> {
-  const program = Program.start("workers", { args: [String(port), String(await freePort())] });
+  const program = startProgram(`${import.meta.dirname}/programs/workers.ts`, {
+    args: [String(port), String(await freePort())],
+  });
   const { code } = await program.exited;
   expect([code, program.stderr]).toEqual([0, ""]);
   return program.stdout.trim().split("\n").sort();

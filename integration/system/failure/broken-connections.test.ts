@@ -1,15 +1,16 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, it } from "vitest";
+import type { Cleanup } from "../../harness/cleanup.ts";
 import { FaultyProxy } from "../../harness/faulty-proxy.ts";
 import { freePort } from "../../harness/ports.ts";
 import { allSeeAll, gone } from "./support/cluster.ts";
-import { Member, type OnTestFinished } from "./support/member.ts";
+import { Member } from "./support/member.ts";
 
 /** How long a restarting proxy refuses connections, in milliseconds. */
 const RESTART_MS = 500;
 
 /** Starts processes that only reach each other through proxies, one in front of each. */
-async function startBehindProxies(size: number, onTestFinished: OnTestFinished) {
+async function startBehindProxies(size: number, onTestFinished: Cleanup) {
   const members: Member[] = [];
   const proxies: FaultyProxy[] = [];
   while (members.length < size) {
@@ -17,7 +18,7 @@ async function startBehindProxies(size: number, onTestFinished: OnTestFinished) 
     const proxy = await FaultyProxy.start(bindPort, onTestFinished);
     const contacts = proxies.map(({ port }) => `127.0.0.1:${port}`);
     proxies.push(proxy);
-    members.push(await Member.start({ port: proxy.port, bindPort, contacts }, { onTestFinished }));
+    members.push(await Member.start({ port: proxy.port, bindPort, contacts }, { onEnd: onTestFinished }));
   }
   await allSeeAll(members);
   return { members, proxies };
@@ -27,9 +28,9 @@ async function startBehindProxies(size: number, onTestFinished: OnTestFinished) 
  * Expects that all members have been up all the time, and that a new node becomes up, which needs the agreement of
  * all.
  */
-async function expectNoneGone(members: readonly Member[], onTestFinished: OnTestFinished): Promise<void> {
+async function expectNoneGone(members: readonly Member[], onTestFinished: Cleanup): Promise<void> {
   const contacts = members.map(({ address }) => address);
-  const newNode = await Member.start({ port: 0, contacts }, { onTestFinished });
+  const newNode = await Member.start({ port: 0, contacts }, { onEnd: onTestFinished });
   await allSeeAll([...members, newNode]);
   expect(gone(members)).toEqual([]);
 }

@@ -24,8 +24,7 @@ it.for([
   const members = await startCluster(5, context.onTestFinished);
   const victim = members[which] as Member;
   const others = allBut(members, victim);
-  victim.signal("SIGKILL");
-  await victim.exited;
+  await victim.kill();
 
   const successor = await victim.startAgain(others.map(({ address }) => address));
 

@@ -1,9 +1,9 @@
 import { describe, it } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
+import { findFaultyNetworks, Site } from "../../harness/network/site.ts";
 import { BUSY_MACHINE_MS } from "../../harness/timeouts.ts";
-import { allSeeAll, gone } from "./support/cluster.ts";
+import { allSeeAll, gone, startMembers } from "./support/cluster.ts";
 import type { Member } from "./support/member.ts";
-import { findFaultyNetworks, Site } from "./support/site.ts";
 
 const namespaces = await findServer("network-namespaces", findFaultyNetworks);
 
@@ -14,7 +14,7 @@ describe.skipIf(namespaces === undefined).concurrent("a network with a partial f
   it("leaves all members reachable if one member refuses the connections of another", async (context) => {
     const { expect, onTestFinished } = context;
     const site = await Site.create(3, onTestFinished);
-    const members = await site.startMembers();
+    const members = await startMembers(site);
 
     await Promise.all([site.refuse(1, 3), site.refuse(3, 1)]);
     await lasts(LONG_MS);
@@ -27,7 +27,7 @@ describe.skipIf(namespaces === undefined).concurrent("a network with a partial f
   it("leaves all members reachable if one member does not receive the packets of another", async (context) => {
     const { expect, onTestFinished } = context;
     const site = await Site.create(3, onTestFinished);
-    const members = await site.startMembers();
+    const members = await startMembers(site);
 
     await site.deafen(1, [3]);
     await lasts(LONG_MS);
@@ -40,7 +40,7 @@ describe.skipIf(namespaces === undefined).concurrent("a network with a partial f
   it("has all members reachable again after it has healed, without downing", async (context) => {
     const { expect, onTestFinished } = context;
     const site = await Site.create(5, onTestFinished);
-    const members = await site.startMembers({ downing: ["noDowning"] });
+    const members = await startMembers(site, { downing: ["noDowning"] });
     const [left, right] = [members.slice(0, 2), members.slice(2)];
 
     await site.cut([1, 2], [3, 4, 5]);
@@ -56,7 +56,7 @@ describe.skipIf(namespaces === undefined).concurrent("a network with a partition
   it("has all members reachable 10 s after it has healed, long before TCP would retry", async (context) => {
     const { expect, onTestFinished } = context;
     const site = await Site.create(3, onTestFinished);
-    const members = await site.startMembers({ downing: ["noDowning"] });
+    const members = await startMembers(site, { downing: ["noDowning"] });
     const [left, right] = [members.slice(0, 1), members.slice(1)];
 
     await site.cut([1], [2, 3]);

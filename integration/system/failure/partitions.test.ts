@@ -1,11 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
-import { until } from "../../harness/registries/until.ts";
+import type { Side } from "../../harness/network/site.ts";
+import { findFaultyNetworks, Site } from "../../harness/network/site.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
-import { allSeeAll, seesAll } from "./support/cluster.ts";
+import { until } from "../../harness/until.ts";
+import { allSeeAll, seesAll, startMembers } from "./support/cluster.ts";
 import type { Member } from "./support/member.ts";
 import type { Setup, StrategyName } from "./support/setup.ts";
-import { findFaultyNetworks, type Side, Site } from "./support/site.ts";
 
 const namespaces = await findServer("network-namespaces", findFaultyNetworks);
 
@@ -81,7 +82,7 @@ describe.skipIf(namespaces === undefined).concurrent("a partitioned network", ()
   it.for(CASES)(name, { timeout: 300_000 }, async ({ size, breaks, strategy, ends }, { onTestFinished }) => {
     const site = await Site.create(size, onTestFinished);
     const downing: NonNullable<Setup["downing"]> = [strategy, optionsOf(strategy, size)];
-    const members = await site.startMembers({ downing, failureDetector, onDownDelayMs: 200 });
+    const members = await startMembers(site, { downing, failureDetector, onDownDelayMs: 200 });
 
     await breaks(site);
     await anyOf(ends.map((sides) => endsAs(members, sides))).catch((error: unknown) => {
@@ -108,14 +109,14 @@ async function endsAs(members: readonly Member[], sides: readonly Side[]): Promi
   await Promise.all([
     ...left.map((side) => allSeeAll(side)),
     ...ended.map(async (member) => {
-      expect(await member.says("terminated")).toEqual({ kind: "terminated", reason: "downed" });
+      expect(await member.firstEvent("terminated")).toEqual({ kind: "terminated", reason: "downed" });
     }),
   ]);
 }
 
 /** The parts of the cluster that have removed the other members and go on, each as its addresses. */
 function clustersOf(members: readonly Member[]): string[] {
-  const running = members.filter(({ said }) => !said.some(({ kind }) => kind === "terminated"));
+  const running = members.filter((member) => member.events("terminated").length === 0);
   const sides = running.map((member) => {
     const seen = member.views.at(-1)?.members ?? [];
     return running.filter(({ id }) => seen.some((other) => other.id === id));

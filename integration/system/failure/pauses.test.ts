@@ -1,9 +1,10 @@
 import { describe, expect, it } from "vitest";
+import type { Cleanup } from "../../harness/cleanup.ts";
 import { allBut, allSeeAll, gone, startCluster } from "./support/cluster.ts";
-import { Member, type OnTestFinished } from "./support/member.ts";
+import { Member } from "./support/member.ts";
 import type { Setup } from "./support/setup.ts";
 
-async function startFixture(onTestFinished: OnTestFinished, setup: Partial<Setup> = {}) {
+async function startFixture(onTestFinished: Cleanup, setup: Partial<Setup> = {}) {
   const members = await startCluster(3, onTestFinished, setup);
   const paused = members[1] as Member;
   return { members, paused, others: allBut(members, paused) };
@@ -38,9 +39,9 @@ describe.concurrent("a process", () => {
       );
       paused.signal("SIGCONT");
 
-      expect(await paused.says("terminated")).toEqual({ kind: "terminated", reason: "downed" });
+      expect(await paused.firstEvent("terminated")).toEqual({ kind: "terminated", reason: "downed" });
       await paused.exited;
-      expect(paused.said.filter(({ kind }) => kind === "on-down")).toHaveLength(onDown === "report" ? 1 : 0);
+      expect(paused.events("on-down")).toHaveLength(onDown === "report" ? 1 : 0);
       await allSeeAll(others);
       expect(gone(others)).toEqual([`${paused.address} down`, `${paused.address} removed`]);
     },
@@ -51,7 +52,7 @@ describe.concurrent("a process", () => {
 
     paused.signal("SIGUSR2");
 
-    await paused.says("stalled");
+    await paused.firstEvent("stalled");
     await allSeeAll(members);
     // A new node only becomes up if the leader and all others agree on the members.
     const newNode = await startNewNode(members, context.onTestFinished);
@@ -60,6 +61,6 @@ describe.concurrent("a process", () => {
   });
 });
 
-function startNewNode(members: readonly Member[], onTestFinished: OnTestFinished): Promise<Member> {
-  return Member.start({ port: 0, contacts: members.map(({ address }) => address) }, { onTestFinished });
+function startNewNode(members: readonly Member[], onTestFinished: Cleanup): Promise<Member> {
+  return Member.start({ port: 0, contacts: members.map(({ address }) => address) }, { onEnd: onTestFinished });
 }

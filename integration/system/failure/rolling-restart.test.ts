@@ -7,7 +7,7 @@ it("a rolling restart of seven nodes always leaves six up, and never has two lea
   const all = [...members];
   for (const member of [...members]) {
     member.signal("SIGTERM");
-    expect(await member.says("terminated")).toEqual({ kind: "terminated", reason: "left" });
+    expect(await member.firstEvent("terminated")).toEqual({ kind: "terminated", reason: "left" });
     await member.exited;
     const others = allBut(members, member);
     const successor = await member.startAgain(others.map(({ address }) => address));

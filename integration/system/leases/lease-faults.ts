@@ -4,8 +4,8 @@ import type { DefinedLease, HeldLease } from "@rollcall/core/lease";
 import { describe, expect, it, type TestContext } from "vitest";
 import type { Cleanup } from "../../harness/cleanup.ts";
 import { FaultyProxy } from "../../harness/faulty-proxy.ts";
-import { until } from "../../harness/registries/until.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
+import { until } from "../../harness/until.ts";
 
 /** Long enough for most servers on a busy machine. */
 const TTL_MS = 6_000;
@@ -45,7 +45,7 @@ async function twoNodes(server: LeaseServer, onEnd: Cleanup, ttlMs: number) {
         held = await lease.acquire(key, { owner }).catch(() => undefined);
         return held !== undefined;
       };
-      await until(attempt, () => `${owner} has ${key}`, IN_TIME_MS);
+      await until(attempt, () => `${owner} has ${key}`);
       return held as HeldLease;
     };
     return { door, lease, acquire };

@@ -1,12 +1,14 @@
 import { describe, expect, it } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import type { Cleanup } from "../../harness/cleanup.ts";
-import { numbersTo, until } from "../../harness/registries/until.ts";
+import { addressOf, findFaultyNetworks, Site } from "../../harness/network/site.ts";
+import { now } from "../../harness/processes/protocol.ts";
+import { numbersTo } from "../../harness/registries/numbers.ts";
 import { EtcdServer, findEtcd } from "../../harness/servers/etcd.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
-import { addressOf, findFaultyNetworks, Site } from "../failure/support/site.ts";
-import { JOB, now, SINGLETON } from "./support/service.ts";
+import { until } from "../../harness/until.ts";
+import { JOB, SINGLETON } from "./support/service.ts";
 import { type Service, Services } from "./support/services.ts";
 
 const namespaces = await findServer("network-namespaces", findFaultyNetworks);
@@ -50,7 +52,7 @@ describe.skipIf(!namespaces || !etcd)("14 supervised nodes with leaseMajority", 
         expect(gone.map(({ machine }) => `${addressOf(machine)} is gone`)).toEqual([]);
         return holds();
       };
-      return until(check, () => `${what}. The last log lines:\n${services.log.slice(-30).join("\n")}`, IN_TIME_MS);
+      return until(check, () => `${what}. The last log lines:\n${services.log.slice(-30).join("\n")}`);
     };
     const works = (machines: readonly number[]) => {
       const hosts = NAMES.map((name) => services.hostOf(name)?.machine ?? 0);

@@ -1,5 +1,4 @@
-import { cp, mkdtemp, rename, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { consulLease } from "@rollcall/consul";
 import { systemClock, wallTime } from "@rollcall/core";
@@ -10,6 +9,7 @@ import { describe, expect, it } from "vitest";
 import { consul } from "../../adapters/consul/program.ts";
 import { etcdOld } from "../../adapters/etcd/versions.ts";
 import { postgres } from "../../adapters/postgres/programs.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
 import { ConsulServer } from "../../harness/servers/consul.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
@@ -33,8 +33,7 @@ const expectGrowing = (tokens: readonly number[]) => expect(tokens).toEqual([...
 describe("tokens grow", { concurrent: true }, () => {
   // A restore also sets revisions and versions back: https://etcd.io/docs/v3.6/op-guide/recovery/
   it.skipIf(!etcd)("after etcd was restored from a backup", async ({ onTestFinished }) => {
-    const folder = await mkdtemp(join(tmpdir(), "rollcall-backup-"));
-    onTestFinished(() => rm(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder("backup", onTestFinished);
     const [data, backup] = [join(folder, "data"), join(folder, "backup")];
     await using server = await EtcdServer.start(etcd as Program, { flags: ["--data-dir", data] });
     await using lease = etcdLease({ service, urls: `http://127.0.0.1:${server.port}` });

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
-import { findNamespaces, type Host } from "../../adapters/mdns/support/namespaces.ts";
+import { findNamespaces, type Host } from "../../harness/network/namespaces.ts";
 import { run } from "../../harness/servers/run.ts";
 import { Place } from "./support/place.ts";
 

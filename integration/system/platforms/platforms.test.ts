@@ -1,15 +1,14 @@
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import type { ClusterExplanation } from "@rollcall/cluster";
 import { describe, it } from "vitest";
 import { examplesIn } from "../../../scripts/lib/examples.ts";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
-import type { Child } from "../../harness/servers/child.ts";
+import { findFaultyNetworks } from "../../harness/network/site.ts";
+import { Child } from "../../harness/processes/child.ts";
 import { findRedis } from "../../harness/servers/redis.ts";
-import { findFaultyNetworks } from "../failure/support/site.ts";
 import { type Instance, LAYOUTS, type Layout } from "./support/layouts.ts";
 import { Place } from "./support/place.ts";
 
@@ -61,12 +60,14 @@ function start(place: Place, { search }: Layout, { host, env, hosts = [] }: Inst
   // `ip netns exec` gives the process its own mounts.
   const mounted = 'mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/resolv.conf && shift 2 && exec "$@"';
   const program = [process.execPath, "--import", PROBE, join(place.folder, "main.mts")];
-  return place.run(host, ["sh", "-c", mounted, "sh", hostsFile, resolvConf, ...program], {
+  const probed = {
     PROBE_RECORDS: join(place.folder, "records.json"),
     PROBE_NAME_SERVER: NAME_SERVER,
     ROLLCALL_SECRET: "bm90IGEgcmVhbCBzZWNyZXQsIG9ubHkgZm9yIHRlc3Rz",
     ...env,
-  });
+  };
+  const command = ["sh", "-c", mounted, "sh", hostsFile, resolvConf, ...program];
+  return new Child(command, { ...host.processOptions, env: probed });
 }
 
 describe.skipIf(!namespaces || !redis)("the program of the page on platforms", () => {
@@ -109,11 +110,7 @@ describe.skipIf(!namespaces || !redis)("the program of the page on platforms", (
       await expect.poll(() => nodes.map(viewOf), PATIENTLY).toEqual(whole);
 
       const [first, ...others] = nodes as [Child, ...Child[]];
-      const inTime = new AbortController();
-      void pause(graceMs, undefined, inTime).then(() => first.signal("SIGKILL"), String);
-      await first.kill(signal);
-      inTime.abort();
-      expect(first.exitCode).toBe(0);
+      expect((await first.kill(signal, graceMs)).code).toBe(0);
       const rest = instances.slice(1);
       await expect.poll(() => others.map(viewOf), PATIENTLY).toEqual(rest.map(() => healthyView(rest)));
       for (const node of others) {

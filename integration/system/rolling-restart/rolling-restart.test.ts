@@ -1,8 +1,8 @@
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 import { freePort } from "../../harness/ports.ts";
-import { eventually } from "../cluster/support/eventually.ts";
-import { Program } from "../cluster/support/program.ts";
+import type { NodeProcess } from "../../harness/processes/node-process.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 import { type Backend, Balancer } from "./balancer.ts";
 import type { ServiceSetup } from "./setup.ts";
 import { SteadyLoad } from "./steady-load.ts";
@@ -23,9 +23,9 @@ async function plan(): Promise<ServiceSetup[]> {
   return await Promise.all(ports.map(setup));
 }
 
-async function start(setup: ServiceSetup): Promise<Program> {
-  const program = Program.start(SERVICE, { args: [JSON.stringify(setup)] });
-  expect(await program.line()).toBe("listens");
+async function start(setup: ServiceSetup): Promise<NodeProcess> {
+  const program = startProgram(SERVICE, { args: [JSON.stringify(setup)] });
+  expect(await program.nextLine()).toBe("listens");
   return program;
 }
 
@@ -34,16 +34,15 @@ it("no request fails and nothing is logged while three processes restart one aft
 }, async () => {
   const setups = await plan();
   const balancer = await Balancer.start(setups);
-  const isReady = (backend: Backend) => eventually(() => balancer.isReady(backend)).toBe(true);
+  const isReady = (backend: Backend) => expect.poll(() => balancer.isReady(backend)).toBe(true);
   const programs = await Promise.all(setups.map(start));
   await Promise.all(setups.map(isReady));
 
   const load = new SteadyLoad(balancer.port, FULL_RATE);
-  await eventually(() => load.requests).toBeGreaterThan(100);
+  await expect.poll(() => load.requests).toBeGreaterThan(100);
   for (const [at, setup] of setups.entries()) {
-    const program = programs[at] as Program;
-    program.kill("SIGTERM");
-    expect(await program.exited, program.stderr).toEqual({ code: 0, signal: null });
+    const program = programs[at] as NodeProcess;
+    expect(await program.kill("SIGTERM"), program.stderr).toEqual({ code: 0, signal: null });
     programs.push(await start(setup));
     await isReady(setup);
   }

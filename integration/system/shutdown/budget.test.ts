@@ -8,8 +8,7 @@ import type { ShutdownOptions } from "@rollcall/cluster/shutdown";
 import { inMemoryDiscovery } from "@rollcall/core";
 import express from "express";
 import { describe, expect, it } from "vitest";
-import { eventually } from "../cluster/support/eventually.ts";
-import { Program } from "../cluster/support/program.ts";
+import { startProgram } from "../../harness/processes/start-program.ts";
 import { listen, node, shutdownOf } from "./support.ts";
 
 const never = () => new Promise<never>(() => {});
@@ -107,16 +106,16 @@ it.each<[options: object, message: string]>([
 
 describe("the process", () => {
   const start = async (...args: string[]) => {
-    const program = Program.start(fileURLToPath(new URL("programs/service.ts", import.meta.url)), { args });
-    return { program, url: await program.line() };
+    const program = startProgram(fileURLToPath(new URL("programs/service.ts", import.meta.url)), { args });
+    return { program, url: await program.nextLine() };
   };
 
   it("drains a server that was not named, ignores a repeated SIGTERM, and exits despite an open timer", async () => {
     const { program, url } = await start();
     const response = fetch(`${url}/long-poll`);
-    expect(await program.line()).toBe("requested");
-    program.kill("SIGTERM");
-    program.kill("SIGTERM");
+    expect(await program.nextLine()).toBe("requested");
+    program.signal("SIGTERM");
+    program.signal("SIGTERM");
     expect(await (await response).text()).toBe("UP");
     expect([await program.exited, program.stderr]).toEqual([{ code: 0, signal: null }, ""]);
   });
@@ -124,20 +123,21 @@ describe("the process", () => {
   it("exits with code 1 if it has cut a request", async () => {
     const { program, url } = await start("short");
     void fetch(`${url}/hangs`).catch(String);
-    expect(await program.line()).toBe("requested");
-    program.kill("SIGTERM");
-    expect(await program.exited).toEqual({ code: 1, signal: null });
+    expect(await program.nextLine()).toBe("requested");
+    expect(await program.kill("SIGTERM")).toEqual({ code: 1, signal: null });
     expect(program.stderr).toContain("GET /hangs");
   });
 
   it("exits at once on a later Ctrl-C, and says what it was waiting for", async () => {
     const { program, url } = await start();
     void fetch(`${url}/hangs`).catch(String);
-    expect(await program.line()).toBe("requested");
-    await eventually(() => {
-      program.kill("SIGINT");
-      return program.stderr;
-    }).toContain("waitedFor: requests | requests: 1");
+    expect(await program.nextLine()).toBe("requested");
+    await expect
+      .poll(() => {
+        program.signal("SIGINT");
+        return program.stderr;
+      })
+      .toContain("waitedFor: requests | requests: 1");
     expect(await program.exited).toEqual({ code: 130, signal: null });
   });
 });

@@ -14,7 +14,6 @@ import { io as connectSocketIo } from "socket.io-client";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
 import { Authority } from "../../harness/certificates.ts";
-import { eventually } from "../cluster/support/eventually.ts";
 import { listen, node, shutdownOf } from "./support.ts";
 
 const CLEAN = { reason: "left", cutRequests: 0, unfinished: [] };
@@ -55,7 +54,7 @@ it("a request that runs with TLS is answered before the node leaves", async () =
   });
   onTestFinished(() => later.mockRestore());
   const checks = vi.spyOn(server, "listening", "get");
-  await eventually(() => checks.mock.calls.length > 2 || system.cluster.situation.code !== "UP").toBe(true);
+  await expect.poll(() => checks.mock.calls.length > 2 || system.cluster.situation.code !== "UP").toBe(true);
   response.end(system.cluster.situation.code);
   expect(await text((await responded)[0])).toBe("UP");
   expect(await shutdown.finished).toEqual(CLEAN);
@@ -160,7 +159,7 @@ it("Fastify answers on all addresses of localhost, closes WebSockets, and runs o
   const client = new WebSocket(`ws://${hosts[0]}/socket`);
   await once(client, "open");
   const bodies = Promise.all(hosts.map(async (host) => await (await fetch(`http://${host}`)).text()));
-  await eventually(() => seen.length).toBe(hosts.length);
+  await expect.poll(() => seen.length).toBe(hosts.length);
   const [[code], report] = await Promise.all([once(client, "close"), shutdown.stop()]);
   expect([code, report, await bodies]).toEqual([1001, CLEAN, hosts.map(() => "UP")]);
   expect(seen.at(-1)).toBe("STOPPED");
@@ -176,7 +175,7 @@ it.each(["websocket", "polling"])(
     const otherIo = new SocketIoServer({ adapter: rollcallAdapter(other.system) });
     const heard: string[] = [];
     otherIo.on("said", (what: string) => heard.push(what));
-    await eventually(() => io.sockets.adapter.serverCount()).toBe(2);
+    await expect.poll(() => io.sockets.adapter.serverCount()).toBe(2);
     const shutdown = shutdownOf(system, { servers: [io] });
     const url = `http://${await listen(server)}`;
     const client = connectSocketIo(url, { transports: [transport as "websocket"] });
@@ -195,6 +194,6 @@ it.each(["websocket", "polling"])(
     response.end();
     expect((await last).status).toBe(200);
     expect(await shutdown.finished).toEqual(CLEAN);
-    await eventually(() => heard).toEqual(["last"]);
+    await expect.poll(() => heard).toEqual(["last"]);
   },
 );

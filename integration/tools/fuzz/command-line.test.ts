@@ -1,32 +1,9 @@
-import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
+import { runTool } from "../../harness/processes/run-tool.ts";
 
 const MAIN = fileURLToPath(new URL("main.ts", import.meta.url));
-
-interface Outcome {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-/** Runs the program, and sends SIGINT once its output matches `interruptAt`. */
-async function run(args: string[], interruptAt?: RegExp): Promise<Outcome> {
-  const child = spawn(process.execPath, ["--disable-warning=ExperimentalWarning", MAIN, ...args]);
-  let [stdout, stderr] = ["", ""];
-  let interrupted = false;
-  child.stdout.on("data", (text) => {
-    stdout += text;
-    if (interrupted || !interruptAt?.test(stdout)) return;
-    interrupted = true;
-    child.kill("SIGINT");
-  });
-  child.stderr.on("data", (text) => {
-    stderr += text;
-  });
-  const code = await new Promise<number | null>((resolve) => child.on("close", resolve));
-  return { code, stdout, stderr };
-}
+const run = (args: string[], interruptAt?: RegExp) => runTool(MAIN, args, interruptAt);
 
 describe("npm run fuzz", () => {
   it("runs one target with the given number of inputs and reports the branches reached", async () => {

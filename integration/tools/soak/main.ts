@@ -1,8 +1,9 @@
 /**
  * `npm run soak -- --minutes 10`: runs a service under load through planned moves and faults, in network namespaces.
  */
+
 import { parseArgs } from "node:util";
-import { findFaultyNetworks } from "../../system/failure/support/site.ts";
+import { findFaultyNetworks } from "../../harness/network/site.ts";
 import { soak } from "./lib/soak.ts";
 
 const USAGE = `npm run soak -- [--minutes 10] [--seed N]

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
-import { findFaultyNetworks } from "../../system/failure/support/site.ts";
+import { findFaultyNetworks } from "../../harness/network/site.ts";
 import { soak } from "./lib/soak.ts";
 
 const namespaces = await findServer("network-namespaces", findFaultyNetworks);

@@ -13,9 +13,9 @@ import { folder, kubeconfigText } from "../../../../adapters/kubernetes/test/sup
 import type { Written } from "../../../../adapters/kubernetes/test/support/objects.ts";
 import type { Cleanup } from "../../../harness/cleanup.ts";
 import { FaultyProxy } from "../../../harness/faulty-proxy.ts";
-import { until } from "../../../harness/registries/registry-fixture.ts";
 import { slowClock } from "../../../harness/slow-clock.ts";
 import { IN_TIME_MS } from "../../../harness/timeouts.ts";
+import { until } from "../../../harness/until.ts";
 import type { ApiServer } from "./api-server.ts";
 
 /**

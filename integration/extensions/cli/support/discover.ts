@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { REPOSITORY } from "../../../../scripts/lib/workspace.ts";
-import { Program } from "../../../system/cluster/support/program.ts";
+import type { NodeProcess } from "../../../harness/processes/node-process.ts";
+import { startProgram } from "../../../harness/processes/start-program.ts";
 
 /** An event of `rollcall discover --json`. */
 export interface DiscoverEvent {
@@ -13,14 +14,14 @@ export interface DiscoverEvent {
 const PROGRAM = join(REPOSITORY, "packages/cli/dist/bin.js");
 
 /** Starts the built command in its own process. */
-export function discover(...args: readonly string[]): Program {
-  return Program.start(PROGRAM, { args: ["discover", ...args] });
+export function discover(...args: readonly string[]): NodeProcess {
+  return startProgram(PROGRAM, { args: ["discover", ...args] });
 }
 
 /** The next event that it prints with `--json`. Other events before it are passed over. */
-export async function next(program: Program, wanted: string): Promise<DiscoverEvent> {
+export async function next(program: NodeProcess, wanted: string): Promise<DiscoverEvent> {
   for (;;) {
-    const event = JSON.parse(await program.line()) as DiscoverEvent;
+    const event = JSON.parse(await program.nextLine()) as DiscoverEvent;
     if (event.event === wanted) return event;
   }
 }

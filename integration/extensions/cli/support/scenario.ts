@@ -50,7 +50,7 @@ export async function expectWholeScenario(
   env: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   await using demo = new DemoRun(["--json", "--discovery", discovery], { env });
-  expect(await demo.ended, demo.stdout + demo.stderr).toEqual([0, null]);
+  expect(await demo.exited, demo.stdout + demo.stderr).toEqual({ code: 0, signal: null });
   expect(demo.stderr).toBe("");
 
   const { events } = demo;

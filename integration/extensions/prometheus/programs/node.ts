@@ -2,6 +2,7 @@
  * A node with metrics that calls actors, and has a store, a job, a lease and a topic. The argument is its options as JSON. It prints the address of its
  * management server when it is up.
  */
+
 import { ClusterSystem, lease, noDowning } from "@rollcall/cluster";
 import { type ActorRef, DistributedActor, receptionKey } from "@rollcall/cluster/actors";
 import { systemClock } from "@rollcall/core";
@@ -12,6 +13,7 @@ import { schedule } from "@rollcall/schedule";
 import { staticDiscovery } from "@rollcall/static";
 import { SimulatedStore } from "@rollcall/testkit";
 import { topic } from "@rollcall/topics";
+import { readSetup } from "../../../harness/processes/parent.ts";
 import type { NodeOptions } from "../metered-cluster.ts";
 
 /** Interval between the calls, in milliseconds. */
@@ -54,7 +56,7 @@ class Heartbeat extends DistributedActor.with("beat") {
   }
 }
 
-const { isBroken, managementPort, port, ports, token } = JSON.parse(process.argv[2] ?? "") as NodeOptions;
+const { isBroken, managementPort, port, ports, token } = readSetup<NodeOptions>();
 const system = await ClusterSystem.start("shop", (settings) => {
   settings.node.port = port;
   settings.discovery = staticDiscovery(ports.map((other) => `127.0.0.1:${other}`));

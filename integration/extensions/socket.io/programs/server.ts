@@ -2,13 +2,15 @@
  * A Socket.IO server on a node of a cluster: `server.ts [CONTACT…]`. Tells its parent its ports, and then runs the
  * functions that the parent sends, with `io`.
  */
+
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { ClusterSystem, quietLogger } from "@rollcall/cluster";
 import { inMemoryDiscovery } from "@rollcall/core";
 import { rollcallAdapter } from "@rollcall/socket.io";
 import { Server } from "socket.io";
-import type { Answer, Assignment } from "../support/server-process.ts";
+import { serve } from "../../../harness/processes/parent.ts";
+import type { ServerContext } from "../support/server-process.ts";
 
 const [recovery, ...contacts] = process.argv.slice(2);
 
@@ -16,7 +18,7 @@ const system = await ClusterSystem.start("chat", (settings) => {
   settings.node.port = 0;
   settings.discovery = inMemoryDiscovery(contacts);
   settings.announce = false;
-  // Tests provoke warnings, and this process writes to their terminal.
+  // Tests provoke warnings.
   settings.logger = quietLogger;
 });
 const http = createServer();
@@ -27,14 +29,15 @@ await new Promise<void>((resolve) => {
   http.listen(0, "127.0.0.1", resolve);
 });
 
-process.on("message", async ({ argument, code, id }: Assignment) => {
-  const answer = (content: Omit<Answer, "id">) => process.send?.({ id, ...content });
-  try {
-    const run = new Function(`return (${code})`)() as (context: object, argument: unknown) => unknown;
-    answer({ value: await run({ io, system, rollcallAdapter, Server }, argument) });
-  } catch (error) {
-    answer({ error: String(error) });
-  }
-});
-process.on("disconnect", () => process.exit());
-process.send?.({ port: (http.address() as AddressInfo).port, address: system.cluster.self.address });
+const handlers = {
+  addresses: () => ({
+    url: `http://127.0.0.1:${(http.address() as AddressInfo).port}`,
+    address: system.cluster.self.address,
+  }),
+  run(code: string, argument: unknown): unknown {
+    const work = new Function(`return (${code})`)() as (context: ServerContext, argument: unknown) => unknown;
+    return work({ io, system, rollcallAdapter, Server }, argument);
+  },
+};
+export type ServerHandlers = typeof handlers;
+serve(handlers);

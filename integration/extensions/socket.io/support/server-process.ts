@@ -1,5 +1,3 @@
-import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import type { ClusterSystem } from "@rollcall/cluster";
 import type { rollcallAdapter } from "@rollcall/socket.io";
@@ -7,6 +5,8 @@ import type { Server } from "socket.io";
 import { io as connect, type ManagerOptions, type Socket, type SocketOptions } from "socket.io-client";
 import { onTestFinished } from "vitest";
 import type { Cleanup } from "../../../harness/cleanup.ts";
+import { NodeProcess } from "../../../harness/processes/node-process.ts";
+import type { ServerHandlers } from "../programs/server.ts";
 
 const PROGRAM = fileURLToPath(new URL("../programs/server.ts", import.meta.url));
 
@@ -18,40 +18,10 @@ export interface ServerContext {
   readonly Server: typeof Server;
 }
 
-export interface Assignment {
-  readonly id: number;
-  readonly code: string;
-  readonly argument: unknown;
-}
-
-export interface Answer {
-  readonly id: number;
-  readonly value?: unknown;
-  readonly error?: string;
-}
-
 /** A Socket.IO server in a process of its own. */
-export class ServerProcess {
-  readonly url: string;
-  readonly address: string;
-  readonly #child: ChildProcess;
-  readonly #open = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
-  #made = 0;
-
-  private constructor(child: ChildProcess, ports: { port: number; address: string }) {
-    this.#child = child;
-    this.url = `http://127.0.0.1:${ports.port}`;
-    this.address = ports.address;
-    child.on("message", ({ error, id, value }: Answer) => {
-      const call = this.#open.get(id);
-      this.#open.delete(id);
-      if (error === undefined) call?.resolve(value);
-      else call?.reject(new Error(error));
-    });
-    child.on("exit", () => {
-      for (const { reject } of this.#open.values()) reject(new Error("The process of the server has ended."));
-    });
-  }
+export class ServerProcess extends NodeProcess<never, ServerHandlers> {
+  url = "";
+  address = "";
 
   /** Starts servers that form one cluster. Their processes end with the test. */
   static async startAll(count: number, onEnd: Cleanup, { recovery = false } = {}): Promise<ServerProcess[]> {
@@ -59,12 +29,9 @@ export class ServerProcess {
     while (servers.length < count) {
       const contacts = servers.slice(0, 1).map(({ address }) => address);
       const args = [recovery ? "recovery" : "plain", ...contacts];
-      const child = fork(PROGRAM, args, { serialization: "advanced" });
-      onEnd(() => {
-        child.kill("SIGKILL");
-      });
-      const [ports] = (await once(child, "message")) as [{ port: number; address: string }];
-      servers.push(new ServerProcess(child, ports));
+      const server = new ServerProcess(PROGRAM, { args, serves: true, onEnd });
+      ({ address: server.address, url: server.url } = await server.ask("addresses"));
+      servers.push(server);
     }
     await Promise.all(servers.map((server) => server.sees(count)));
     return servers;
@@ -75,11 +42,7 @@ export class ServerProcess {
     work: (context: ServerContext, argument: Argument) => Result,
     argument?: Argument,
   ): Promise<Awaited<Result>> {
-    const id = ++this.#made;
-    return new Promise((resolve, reject) => {
-      this.#open.set(id, { resolve: resolve as (value: unknown) => void, reject });
-      this.#child.send({ id, code: work.toString(), argument } satisfies Assignment);
-    });
+    return this.ask("run", work.toString(), argument) as Promise<Awaited<Result>>;
   }
 
   /** Resolves when this server knows so many, itself included. */
@@ -104,12 +67,6 @@ export class ServerProcess {
       client.once("connect_error", reject);
     });
     return client;
-  }
-
-  async kill(): Promise<void> {
-    const exited = once(this.#child, "exit");
-    this.#child.kill("SIGKILL");
-    await exited;
   }
 }
 

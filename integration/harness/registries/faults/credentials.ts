@@ -1,8 +1,9 @@
 import { type DiscoveryError, isDiscoveryError } from "@rollcall/core";
 import { expect, it } from "vitest";
 import { Authority } from "../../certificates.ts";
+import { idOf } from "../numbers.ts";
 import type { Registry } from "../registry.ts";
-import { idOf, RegistryFixture } from "../registry-fixture.ts";
+import { RegistryFixture } from "../registry-fixture.ts";
 
 /** The error of an operation that has to fail. */
 async function failureOf(asking: Promise<unknown>): Promise<DiscoveryError> {

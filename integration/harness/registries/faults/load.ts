@@ -1,7 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, it } from "vitest";
+import { idOf, numbersTo } from "../numbers.ts";
 import type { Registry } from "../registry.ts";
-import { idOf, numbersTo, RegistryFixture } from "../registry-fixture.ts";
+import { RegistryFixture } from "../registry-fixture.ts";
 
 const CHANGES = 1_000;
 const EVERY_MS = 20;

@@ -1,19 +1,19 @@
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type ListenOptions } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 import { findServer } from "../../../../scripts/lib/server-report.ts";
-import { Ethernet, findNamespaces, Host } from "../../../adapters/mdns/support/namespaces.ts";
 import { Authority } from "../../certificates.ts";
 import type { Cleanup } from "../../cleanup.ts";
-import { Child } from "../../servers/child.ts";
+import { temporaryFolder } from "../../cleanup.ts";
+import { Ethernet, findNamespaces, Host } from "../../network/namespaces.ts";
+import { NodeProcess } from "../../processes/node-process.ts";
 import { ClientProcess } from "../client-process.ts";
+import { idOf } from "../numbers.ts";
 import type { Registry } from "../registry.ts";
-import { idOf, RegistryFixture } from "../registry-fixture.ts";
+import { RegistryFixture } from "../registry-fixture.ts";
 
 const namespaces = await findServer("network-namespaces", findNamespaces);
 const RELAY = fileURLToPath(new URL("../programs/relay.ts", import.meta.url));
@@ -44,29 +44,18 @@ async function listenFor(fixture: RegistryFixture, where: ListenOptions, onEnd: 
 /** The registry on a machine of a network, and a machine that is not connected to it yet. */
 async function elsewhere(registry: Registry, onEnd: Cleanup) {
   const fixture = await RegistryFixture.begin(registry, onEnd);
-  const folder = await mkdtemp(join(tmpdir(), "rollcall-relay-"));
-  onEnd(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder("relay", onEnd);
   await listenFor(fixture, { path: join(folder, "socket") }, onEnd);
-  const network = await Ethernet.create();
-  onEnd(() => network[Symbol.asyncDispose]());
-  const [there, here] = [await Host.create(), await Host.create()];
-  for (const host of [there, here]) onEnd(() => host[Symbol.asyncDispose]());
-  await there.attach(network, `${SERVER}/24`);
-  const relay = new Child([...there.prefix, process.execPath, RELAY, SERVER, String(PORT), join(folder, "socket")]);
-  onEnd(() => relay.kill());
+  const network = await Ethernet.create(onEnd);
+  const [there, here] = [await network.addHost(`${SERVER}/24`), await Host.create(onEnd)];
+  const args = [SERVER, String(PORT), join(folder, "socket")];
+  const relay = new NodeProcess(RELAY, { ...there.processOptions, args });
   await relay.line((line) => line === "ready");
   const { module, factory } = registry;
   const options = fixture.options({ host: SERVER, port: PORT });
-  const visit = () => {
-    const client = new ClientProcess({ module, factory, options }, here.prefix);
-    onEnd(() => client.kill());
-    return client;
-  };
+  const visit = () => new ClientProcess({ module, factory, options }, here.processOptions);
   return { fixture, here, visit, connect: () => here.attach(network, "10.1.0.2/24") };
 }
-
-/** Whether a process has ever had an empty listing. */
-const hasListedNothing = ({ lines }: ClientProcess) => lines.some((line) => line.includes('"ids":[]'));
 
 export function networks(registry: Registry): void {
   it("connects to an IPv6 address and to a host name in capitals", async ({ onTestFinished }) => {
@@ -104,9 +93,9 @@ export function networks(registry: Registry): void {
       fixture.proxy.pass();
       await fixture.put([2]);
       await client.lists([idOf(1), idOf(2)]);
-      expect(hasListedNothing(client)).toBe(false);
+      expect(client.hasListedNothing).toBe(false);
       // An error that names a setting would delay the next attempt.
-      const codes = client.lines.flatMap((line) => /"code":"(\w+)"/.exec(line)?.[1] ?? []);
+      const codes = client.events("trouble").map(({ code }) => code);
       expect([...new Set(codes)].filter((code) => code !== "UNAVAILABLE" && code !== "TIMED_OUT")).toEqual([]);
     },
   );
@@ -120,7 +109,7 @@ export function networks(registry: Registry): void {
       expect(await client.noticesTrouble()).toBe("UNAVAILABLE");
       await connect();
       await client.lists([idOf(1)]);
-      expect(hasListedNothing(client)).toBe(false);
+      expect(client.hasListedNothing).toBe(false);
     },
   );
 
@@ -137,7 +126,7 @@ export function networks(registry: Registry): void {
       await fixture.put([2]);
       await here.ip("link", "set", name, "up");
       await client.lists([idOf(1), idOf(2)]);
-      expect(hasListedNothing(client)).toBe(false);
+      expect(client.hasListedNothing).toBe(false);
     },
   );
 }

@@ -1,7 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, it } from "vitest";
+import { idOf, numbersTo } from "../numbers.ts";
 import type { Registry } from "../registry.ts";
-import { idOf, numbersTo, RegistryFixture } from "../registry-fixture.ts";
+import { RegistryFixture } from "../registry-fixture.ts";
 
 /** How long the server is down, in milliseconds. */
 const AWAY_MS = 3_000;

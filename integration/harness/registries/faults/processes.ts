@@ -1,8 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { BUSY_MACHINE_MS } from "../../timeouts.ts";
+import { idOf } from "../numbers.ts";
 import type { Registry } from "../registry.ts";
-import { idOf, RegistryFixture } from "../registry-fixture.ts";
+import { RegistryFixture } from "../registry-fixture.ts";
 
 /** In milliseconds. Without an answer, withdrawing takes its whole time-out. */
 const END_LIMIT_MS = 6_000 + BUSY_MACHINE_MS;
@@ -17,7 +18,7 @@ export function processes(registry: Registry): void {
     const client = await fixture.visit(1);
     await client.lists([idOf(1)]);
     await fault(fixture);
-    expect(await client.leave(END_LIMIT_MS), client.lines.join("\n")).toBe(0);
+    expect((await client.kill("SIGTERM", END_LIMIT_MS)).code, `${client}`).toBe(0);
   });
 
   it("does not depend on the time of day, which may jump in both directions", async ({ onTestFinished }) => {

@@ -1,8 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { BUSY_MACHINE_MS } from "../../timeouts.ts";
+import { idOf } from "../numbers.ts";
 import type { Registry } from "../registry.ts";
-import { idOf, RegistryFixture } from "../registry-fixture.ts";
+import { RegistryFixture } from "../registry-fixture.ts";
 import { expectNoBusyLoop } from "./outages.ts";
 
 /** Shorter than the time-out of a request, in milliseconds, and long enough for a busy machine. */

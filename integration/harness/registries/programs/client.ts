@@ -1,8 +1,9 @@
 /**
- * `client.ts OPTIONS`: subscribes, and can announce an instance; see {@link ClientOptions}. Prints each listing as a
+ * `client.ts SETUP`: subscribes, and can announce an instance; see {@link ClientSetup}. Prints each listing as a
  * line of JSON, and the size of its heap on SIGUSR2. SIGHUP changes its time of day. On SIGTERM it disposes
  * everything, and ends if nothing keeps it running.
  */
+
 import { setTimeout as pause } from "node:timers/promises";
 import {
   type Announcer,
@@ -12,7 +13,8 @@ import {
   type ServiceInstance,
   supervise,
 } from "@rollcall/core";
-import type { ClientOptions, Said } from "../client-process.ts";
+import { emit, openAdapter, readSetup } from "../../processes/parent.ts";
+import type { ClientEvent, ClientSetup } from "../client-process.ts";
 
 const ANNOUNCE_AGAIN_MS = 200;
 const HOUR_MS = 3_600_000;
@@ -20,15 +22,10 @@ const SHIFTS_MS = [HOUR_MS, -24 * HOUR_MS];
 const RealDate = Date;
 let jumps = 0;
 
-const { module, factory, options, announce } = JSON.parse(process.argv[2] ?? "") as ClientOptions;
-const say = (said: Said) => void process.stdout.write(`${JSON.stringify(said)}\n`);
+const { announce, ...adapter } = readSetup<ClientSetup>();
+const say = emit<ClientEvent>;
 
-const { [factory]: create } = (await import(module)) as Record<
-  string,
-  (options: object) => ServiceDiscovery & Announcer
->;
-if (create === undefined) throw new Error(`${module} has no ${factory}`);
-const discovery = supervise(create(options), {
+const discovery = supervise(await openAdapter<ServiceDiscovery & Announcer>(adapter), {
   backoff: exponentialBackoff({ initialMs: 100, factor: 2, maxMs: 1_000 }),
   onChange({ state, lastError }) {
     if (state === "retrying" && lastError) say({ kind: "trouble", code: lastError.code });

@@ -1,9 +1,8 @@
-/**
- * A member with a tolerant failure detector: `flooded-member.ts SECRET [CONTACT…]`, with `-` for no secret. Prints
- * its address and id when it listens, and a report on each SIGUSR2. Leaves on SIGTERM.
- */
+/** A member with a tolerant failure detector: `flooded-member.ts SECRET [CONTACT…]`, with `-` for no secret. */
+
 import { ClusterSystem, SWIM_PRESETS } from "@rollcall/cluster";
 import { inMemoryDiscovery } from "@rollcall/core";
+import { serve } from "../../../harness/processes/parent.ts";
 
 const [secret, ...contacts] = process.argv.slice(2);
 
@@ -14,12 +13,14 @@ const system = await ClusterSystem.start("orders", (settings) => {
   settings.secret = secret === "-" ? undefined : secret;
   settings.failureDetector = { ...SWIM_PRESETS.wan };
 });
-process.once("SIGTERM", () => void system.shutdown());
-process.on("SIGUSR2", () => {
-  const { members, associations, held, rejections } = system.cluster.explain();
-  const { rss } = process.memoryUsage();
-  const statuses = members.map(({ status }) => status);
-  console.log(JSON.stringify({ statuses, rss, associations, held, rejections }));
-});
-const { address, id } = system.cluster.self;
-console.log(JSON.stringify({ address, id }));
+const handlers = {
+  address: () => system.cluster.self.address,
+  report() {
+    const { members, associations, held, rejections } = system.cluster.explain();
+    const { rss } = process.memoryUsage();
+    const statuses = members.map(({ status }) => status);
+    return { statuses, rss, associations, held, rejections };
+  },
+};
+export type FloodedHandlers = typeof handlers;
+serve(handlers);

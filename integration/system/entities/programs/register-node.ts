@@ -2,19 +2,26 @@
  * One node that owns registers, and writes to all of them: `register-node.ts SETUP`, with {@link RegisterSetup} as JSON.
  * Prints `up`, then each finished write as JSON. Leaves on SIGTERM.
  */
+
 import { ClusterSystem, keepMajority } from "@rollcall/cluster";
 import { DistributedActor, isActorError } from "@rollcall/cluster/actors";
 import { inMemoryDiscovery } from "@rollcall/core";
 import { entities } from "@rollcall/entities";
+import { emit, readSetup } from "../../../harness/processes/parent.ts";
+import { now } from "../../../harness/processes/protocol.ts";
 import type { Write, Written } from "../support/register-history.ts";
 
 export interface RegisterSetup {
   readonly host: string;
-  readonly port: number;
   readonly contacts: readonly string[];
   /** Number of nodes that the first ones wait for. */
   readonly formationOf: number;
 }
+
+export type RegisterEvent =
+  | { readonly kind: "up"; readonly id: string }
+  | ({ readonly kind: "write" } & Write)
+  | { readonly kind: "terminated"; readonly reason: string };
 
 interface Value {
   readonly number: number;
@@ -25,7 +32,6 @@ const KEYS = 30;
 /** Pause between two writes of this node, in milliseconds. */
 const PAUSE_MS = 5;
 
-const now = () => Number(process.hrtime.bigint()) / 1e6;
 let instances = 0;
 
 /** Returns what each value has replaced. */
@@ -48,12 +54,11 @@ class Register extends DistributedActor.with("write") {
   }
 }
 
-const setup = JSON.parse(process.argv[2] ?? "") as RegisterSetup;
-const say = (line: object | string) => process.stdout.write(`${JSON.stringify(line)}\n`);
+const setup = readSetup<RegisterSetup>();
+const say = emit<RegisterEvent>;
 
 const system = await ClusterSystem.start("registers", (settings) => {
   settings.node.host = setup.host;
-  settings.node.port = setup.port;
   // The other machines are in the test's own network.
   settings.insecure = true;
   settings.announce = false;
@@ -64,7 +69,7 @@ const system = await ClusterSystem.start("registers", (settings) => {
 });
 const registers = entities(system).host("register", Register);
 await system.cluster.joined();
-say({ up: system.cluster.self.id });
+say({ kind: "up", id: system.cluster.self.id });
 
 let made = 0;
 const inFlight = new Set<Promise<void>>();
@@ -79,7 +84,7 @@ async function write(): Promise<void> {
       (written) => ({ written }),
       (error: unknown) => ({ failed: isActorError(error) ? error.code : String(error) }),
     );
-  say({ key, value, sentAt, endedAt: now(), ...outcome } satisfies Write);
+  say({ kind: "write", key, value, sentAt, endedAt: now(), ...outcome });
 }
 const timer = setInterval(() => {
   const call = write().finally(() => inFlight.delete(call));
@@ -93,4 +98,4 @@ process.once("SIGTERM", async () => {
 
 const { reason } = await system.terminated;
 clearInterval(timer);
-say({ ended: reason });
+say({ kind: "terminated", reason });

@@ -2,6 +2,7 @@
  * One node: `member.ts SETUP`, with {@link Setup} as JSON. Prints its views as lines of JSON. Leaves on SIGTERM, and
  * blocks its event loop for a while on SIGUSR2. Ends when its system has terminated.
  */
+
 import {
   type ClusterEvent,
   ClusterSystem,
@@ -14,17 +15,21 @@ import {
   timeoutDowning,
 } from "@rollcall/cluster";
 import { inMemoryDiscovery, type ServiceDiscovery } from "@rollcall/core";
-import type { AdapterSetup, Line, Setup, StrategyFactory, StrategyName } from "../support/setup.ts";
+import { emit, openAdapter, readSetup } from "../../../harness/processes/parent.ts";
+import { now } from "../../../harness/processes/protocol.ts";
+import type { Line, Setup, StrategyFactory, StrategyName } from "../support/setup.ts";
 
 const STRATEGIES = { timeoutDowning, keepMajority, staticQuorum, keepOldest, downAll, noDowning } as Record<
   StrategyName,
   StrategyFactory
 >;
 
-const setup = JSON.parse(process.argv[2] ?? "") as Setup;
-const say = (line: Line) => process.stdout.write(`${JSON.stringify(line)}\n`);
+const setup = readSetup<Setup>();
+const say = emit<Line>;
 
-const discovery = setup.discovery ? await openAdapter(setup.discovery) : inMemoryDiscovery(setup.contacts);
+const discovery = setup.discovery
+  ? await openAdapter<ServiceDiscovery>(setup.discovery)
+  : inMemoryDiscovery(setup.contacts);
 
 const system = await ClusterSystem.start("orders", (settings) => {
   settings.node.host = setup.host ?? settings.node.host;
@@ -41,12 +46,6 @@ const system = await ClusterSystem.start("orders", (settings) => {
   settings.onDown.delayMs = setup.onDownDelayMs ?? settings.onDown.delayMs;
   if (setup.onDown === "report") settings.onDown.action = report;
 });
-
-async function openAdapter({ module, factory, options }: AdapterSetup): Promise<ServiceDiscovery> {
-  const { [factory]: create } = (await import(module)) as Record<string, (options: object) => ServiceDiscovery>;
-  if (create === undefined) throw new Error(`${module} has no ${factory}`);
-  return create(options);
-}
 
 function report(): void {
   say({ kind: "on-down" });
@@ -71,7 +70,7 @@ function view(event: ClusterEvent): void {
   const leader = cluster.leader?.node.id;
   say({
     kind: "view",
-    at: Number(process.hrtime.bigint()) / 1e6,
+    at: now(),
     ...(change !== undefined && { change }),
     members: [...cluster.membership].map(({ node, status, reachability }) => {
       return { id: node.id, address: node.address, status, reachability };

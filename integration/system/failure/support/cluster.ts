@@ -1,4 +1,6 @@
-import { Member, type MemberOptions, type OnTestFinished } from "./member.ts";
+import type { Cleanup } from "../../../harness/cleanup.ts";
+import { addressOf, contactsOf, PORT, type Site } from "../../../harness/network/site.ts";
+import { Member } from "./member.ts";
 import type { Setup, View } from "./setup.ts";
 
 /** Whether a view contains exactly these members, all up and reachable. */
@@ -19,7 +21,7 @@ export function seesAll(member: Member, members: readonly Member[]): boolean {
 /** Resolves when each of these members sees exactly all of them, up and reachable. */
 export async function allSeeAll(members: readonly Member[], withinMs?: number): Promise<void> {
   const what = `it sees exactly ${members.map(({ address }) => address).join(", ")}, up and reachable`;
-  await Promise.all(members.map((member) => member.sees(what, (view) => isWhole(view, members), withinMs)));
+  await Promise.all(members.map((member) => member.waitFor(what, () => seesAll(member, members), withinMs)));
 }
 
 /**
@@ -27,15 +29,25 @@ export async function allSeeAll(members: readonly Member[], withinMs?: number): 
  */
 export async function startCluster(
   size: number,
-  onTestFinished: OnTestFinished,
+  onTestFinished: Cleanup,
   setup: Partial<Setup> = {},
 ): Promise<Member[]> {
-  const options: MemberOptions = { onTestFinished };
+  const options = { onEnd: onTestFinished };
   const first = await Member.start({ port: 0, contacts: [], ...setup }, options);
   const others = Array.from({ length: size - 1 }, () => {
     return Member.start({ port: 0, contacts: [first.address], ...setup }, options);
   });
   const members = [first, ...(await Promise.all(others))];
+  await allSeeAll(members);
+  return members;
+}
+
+/** Starts a process on each machine. They form one cluster, in which 1 is the oldest member. */
+export async function startMembers({ machines }: Site, setup: Partial<Setup> = {}): Promise<Member[]> {
+  const shared = { port: PORT, contacts: contactsOf(machines.length), formationOf: machines.length, ...setup };
+  const members = await Promise.all(
+    machines.map((machine, index) => Member.start({ host: addressOf(index + 1), ...shared }, machine.processOptions)),
+  );
   await allSeeAll(members);
   return members;
 }

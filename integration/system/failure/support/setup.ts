@@ -1,17 +1,11 @@
 import type { DowningStrategy, MemberStatus, Reachability, SwimOptions, Termination } from "@rollcall/cluster";
+import type { AdapterSetup } from "../../../harness/processes/parent.ts";
 
 /** The names of the strategies in a process's setup. */
 export type StrategyName = "timeoutDowning" | "keepMajority" | "staticQuorum" | "keepOldest" | "downAll" | "noDowning";
 
 /** Creates a strategy from its options. */
 export type StrategyFactory = (options: object) => DowningStrategy;
-
-/** An adapter in a process's setup: the factory of a package, and its options as JSON. */
-export interface AdapterSetup {
-  readonly module: string;
-  readonly factory: string;
-  readonly options: object;
-}
 
 /** The setup of a process, as JSON. All other settings keep their defaults. */
 export interface Setup {

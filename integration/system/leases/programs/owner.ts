@@ -2,21 +2,39 @@
  * One node: `owner.ts SETUP`, with {@link OwnerSetup} as JSON. Hosts a singleton that writes to the register with its
  * fence. It does not stop when it is replaced or when its node is downed, like a program that has not noticed it yet.
  */
+
 import { setTimeout as pause } from "node:timers/promises";
 import { ClusterSystem, leaseMajority } from "@rollcall/cluster";
 import { DistributedActor, type SingletonHooks } from "@rollcall/cluster/actors";
 import { inMemoryDiscovery } from "@rollcall/core";
 import { postgresLease } from "@rollcall/postgres";
 import pg from "pg";
-import type { OwnerLine, OwnerSetup } from "../support/owner.ts";
+import { emit, readSetup } from "../../../harness/processes/parent.ts";
 import { WRITE } from "../support/register.ts";
+
+export interface OwnerSetup {
+  readonly host: string;
+  /** Addresses of all nodes. */
+  readonly contacts: readonly string[];
+  /** The register, which also gives the leases. */
+  readonly url: string;
+  readonly ttlMs: number;
+}
+
+export type OwnerEvent =
+  /** The number of reachable members that are up, after each change. */
+  | { readonly kind: "members"; readonly up: number }
+  | { readonly kind: "owns"; readonly fence: number }
+  /** The first write that the register refuses to an owner. */
+  | { readonly kind: "refused"; readonly fence: number }
+  | { readonly kind: "terminated"; readonly reason: "left" | "downed" };
 
 const PAUSE_MS = 20;
 /** How long the owner goes on after its node has terminated. */
 const AFTERLIFE_MS = 3_000;
 
-const { host, contacts, url, ttlMs } = JSON.parse(process.argv[2] ?? "") as OwnerSetup;
-const say = (line: OwnerLine) => process.stdout.write(`${JSON.stringify(line)}\n`);
+const { host, contacts, url, ttlMs } = readSetup<OwnerSetup>();
+const say = emit<OwnerEvent>;
 const client = new pg.Pool({ connectionString: url, connectionTimeoutMillis: 1_000, query_timeout: 1_000 });
 client.on("error", () => {});
 

@@ -2,24 +2,25 @@
  * One node with the setup of the guide "Running safely", for etcd: `service.ts SETUP`, with {@link ServiceSetup} as
  * JSON. Hosts a singleton, entities and a job, and prints when their instances start and stop.
  */
+
 import { once } from "node:events";
-import { writeSync } from "node:fs";
 import { ClusterSystem, leaseMajority } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { gracefulShutdown } from "@rollcall/cluster/shutdown";
 import { entities } from "@rollcall/entities";
 import { etcdDiscovery, etcdLease } from "@rollcall/etcd";
 import { schedule } from "@rollcall/schedule";
-import { JOB, now, type ServiceEvent, type ServiceSetup, SINGLETON } from "../support/service.ts";
+import { emitSync, readSetup } from "../../../harness/processes/parent.ts";
+import { now } from "../../../harness/processes/protocol.ts";
+import { JOB, type ServiceEvent, type ServiceLine, type ServiceSetup, SINGLETON } from "../support/service.ts";
 
 /** The interval between two calls of this node, in milliseconds. */
 const PACE_MS = 100;
 /** The interval between two looks at the leases, in milliseconds. */
 const LOOK_AGAIN_MS = 500;
 
-const { host, url, keys } = JSON.parse(process.argv[2] ?? "") as ServiceSetup;
-// Synchronous, so that a kill loses no line.
-const say = (event: ServiceEvent) => writeSync(1, `${JSON.stringify({ ...event, at: now() })}\n`);
+const { host, url, keys } = readSetup<ServiceSetup>();
+const say = (event: ServiceEvent) => emitSync<ServiceLine>({ ...event, at: now() });
 
 class Reporter extends DistributedActor.with("touch") {
   readonly #name: string;
@@ -39,9 +40,6 @@ class Reporter extends DistributedActor.with("touch") {
     say({ kind: "stopped", name: this.#name });
   }
 }
-
-// The pipe closes when the supervisor ends, even if it is killed.
-process.stdin.on("end", () => process.exit(1)).resume();
 
 const registry = { service: "orders", url };
 const starting = ClusterSystem.start("orders", (settings) => {

@@ -1,9 +1,9 @@
-import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import pg from "pg";
-import type { Host } from "../../../adapters/mdns/support/namespaces.ts";
 import type { Cleanup } from "../../../harness/cleanup.ts";
+import { temporaryFolder } from "../../../harness/cleanup.ts";
+import type { Host } from "../../../harness/network/namespaces.ts";
 import { ADMIN, type Postgres, PostgresServer } from "../../../harness/servers/postgres.ts";
 
 /** An accepted write, with its position among all of them. */
@@ -38,8 +38,7 @@ export class Register {
   /** @param address of the machine */
   static async start(program: Postgres, machine: Host, address: string, onEnd: Cleanup): Promise<Register> {
     // The test reaches the server through a socket in the file system, because it is on another network.
-    const folder = await mkdtemp(join(tmpdir(), "rollcall-register-"));
-    onEnd(() => rm(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder("register", onEnd);
     await chmod(folder, 0o777);
     const access = join(folder, "pg_hba.conf");
     await writeFile(access, "local all all scram-sha-256\nhost all all samenet scram-sha-256\n");

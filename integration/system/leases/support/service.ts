@@ -21,6 +21,3 @@ export type ServiceLine = ServiceEvent & { readonly at: number };
 
 export const SINGLETON = "singleton";
 export const JOB = "job";
-
-/** The time on the monotonic clock that all processes of this machine share, in milliseconds. */
-export const now = () => Number(process.hrtime.bigint()) / 1e6;

@@ -1,10 +1,12 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { addressOf, type Side, type Site } from "../../failure/support/site.ts";
+import type { Side } from "../../../harness/network/site.ts";
+import { addressOf, type Site } from "../../../harness/network/site.ts";
+import type { Child } from "../../../harness/processes/child.ts";
+import { NodeProcess } from "../../../harness/processes/node-process.ts";
+import { now } from "../../../harness/processes/protocol.ts";
+import { Supervisor } from "../../../harness/processes/supervisor.ts";
 import { Instances } from "./instances.ts";
-import { now, type ServiceLine, type ServiceSetup } from "./service.ts";
+import type { ServiceLine, ServiceSetup } from "./service.ts";
 
 const PROGRAM = fileURLToPath(new URL("../programs/service.ts", import.meta.url));
 /** `RestartSec` of the guide, in milliseconds. */
@@ -13,7 +15,7 @@ const RESTART_MS = 1_000;
 /** One process of a machine. */
 export interface Service {
   readonly machine: number;
-  readonly child: ChildProcess;
+  readonly child: Child;
   members?: Extract<ServiceLine, { kind: "members" }>;
   /** The keys of the leases that it holds. */
   leases: readonly string[];
@@ -29,32 +31,16 @@ export class Services implements AsyncDisposable {
   /** The log lines of all nodes. */
   readonly log: string[] = [];
   readonly #site: Site;
-  #isOver = false;
+  readonly #supervisors: Supervisor<Child>[] = [];
 
   constructor(site: Site) {
     this.#site = site;
   }
 
   start(machine: number, setup: Omit<ServiceSetup, "host">): void {
-    if (this.#isOver) return;
-    const host = addressOf(machine);
-    const command = [...this.#site.prefixOf(machine), process.execPath, PROGRAM, JSON.stringify({ host, ...setup })];
-    const child = spawn(command[0] as string, command.slice(1));
-    const service: Service = { machine, child, leases: [] };
-    this.all.push(service);
-    createInterface(child.stderr).on("line", (line) => this.log.push(`${host} ${line}`));
-    createInterface(child.stdout).on("line", (json) => {
-      const line = JSON.parse(json) as ServiceLine;
-      if (line.kind === "members") service.members = line;
-      else if (line.kind === "down") service.downAt = line.at;
-      else if (line.kind === "leases") service.leases = line.keys;
-      else this.instances[line.kind](line.name, host, line.at);
-    });
-    child.on("close", () => {
-      service.endedAt ??= now();
-      this.instances.ended(host, service.endedAt);
-      setTimeout(() => this.start(machine, setup), RESTART_MS).unref();
-    });
+    const supervisor = new Supervisor(() => this.#launch(machine, { host: addressOf(machine), ...setup }), RESTART_MS);
+    this.#supervisors.push(supervisor);
+    supervisor.start();
   }
 
   /** The latest process of a machine. */
@@ -69,7 +55,7 @@ export class Services implements AsyncDisposable {
   }
 
   kill(service: Service): void {
-    service.child.kill("SIGKILL");
+    service.child.signal("SIGKILL");
     // The other nodes can notice the end before this process does.
     service.endedAt = now();
     this.instances.ended(addressOf(service.machine), service.endedAt);
@@ -85,9 +71,25 @@ export class Services implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#isOver = true;
-    const running = this.all.filter(({ child }) => child.exitCode === null && child.signalCode === null);
-    for (const { child } of running) child.kill("SIGKILL");
-    await Promise.all(running.map(({ child }) => once(child, "close")));
+    await Promise.all(this.#supervisors.map((supervisor) => supervisor.stop()));
+  }
+
+  #launch(machine: number, setup: ServiceSetup): Child {
+    const { host } = setup;
+    const onLog = (line: string) => this.log.push(`${host} ${line}`);
+    const onEvent = (line: ServiceLine) => {
+      if (line.kind === "members") service.members = line;
+      else if (line.kind === "down") service.downAt = line.at;
+      else if (line.kind === "leases") service.leases = line.keys;
+      else this.instances[line.kind](line.name, host, line.at);
+    };
+    const child = new NodeProcess(PROGRAM, { prefix: this.#site.machine(machine).prefix, setup, onEvent, onLog });
+    const service: Service = { machine, child, leases: [] };
+    this.all.push(service);
+    void child.exited.then(() => {
+      service.endedAt ??= now();
+      this.instances.ended(host, service.endedAt);
+    });
+    return child;
   }
 }

@@ -2,8 +2,7 @@
  * One node: `node.ts SETUP`, with {@link NodeSetup} as JSON. It hosts all actors with `postgresStore`, calls all of them,
  * and schedules jobs. Prints {@link NodeLine}s as JSON. The settings are the defaults, except for the strategy.
  */
-import { writeSync } from "node:fs";
-import { createInterface } from "node:readline";
+
 import { ClusterSystem, leaseMajority } from "@rollcall/cluster";
 import type { ActorRef } from "@rollcall/cluster/actors";
 import type { Store } from "@rollcall/core/store";
@@ -11,8 +10,10 @@ import { entities } from "@rollcall/entities";
 import { postgresDiscovery, postgresLease, postgresStore } from "@rollcall/postgres";
 import { schedule } from "@rollcall/schedule";
 import pg from "pg";
+import { emitSync, readSetup, serve } from "../../../harness/processes/parent.ts";
 import {
   type Invocation,
+  type NodeHandlers,
   type NodeLine,
   type NodeSetup,
   now,
@@ -24,16 +25,12 @@ import { Caller } from "./caller.ts";
 import { FencedList } from "./fenced-list.ts";
 import { Account, List, Registers } from "./stored-actors.ts";
 
-const setup = JSON.parse(process.argv[2] ?? "") as NodeSetup;
+const setup = readSetup<NodeSetup>();
 const { host, strategy, url } = setup;
-// Synchronous, so that a kill loses no line.
-const say = (line: NodeLine) => void writeSync(1, `${JSON.stringify(line)}\n`);
+const say = emitSync<NodeLine>;
 
 const caller = new Caller(setup, perform, say);
-createInterface(process.stdin)
-  .on("line", (round) => caller.beginRound(Number(round)))
-  // The pipe closes when the test ends, even if it is killed.
-  .on("close", () => process.exit(1));
+serve({ beginRound: (round) => caller.beginRound(round) } satisfies NodeHandlers);
 
 const system = await ClusterSystem.start(SYSTEM, (settings) => {
   settings.node.host = host;

@@ -1,6 +1,6 @@
 import { seededRandom } from "@rollcall/testkit";
+import { addressOf, type Site } from "../../../harness/network/site.ts";
 import type { PostgresServer } from "../../../harness/servers/postgres.ts";
-import { addressOf, type Site } from "../../failure/support/site.ts";
 import { MACHINES, type Nodes } from "./nodes.ts";
 
 export interface Fault {

@@ -1,23 +1,20 @@
-import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
-import { once } from "node:events";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { addressOf, type Site } from "../../failure/support/site.ts";
-import type { Call, JobRun, NodeLine, NodeSetup } from "./protocol.ts";
+import { addressOf, type Site } from "../../../harness/network/site.ts";
+import { NodeProcess } from "../../../harness/processes/node-process.ts";
+import { Supervisor } from "../../../harness/processes/supervisor.ts";
+import type { Call, JobRun, NodeHandlers, NodeLine, NodeSetup } from "./protocol.ts";
 
 const PROGRAM = fileURLToPath(new URL("../programs/node.ts", import.meta.url));
-const USE_PACKAGES = new URL("../programs/use-packages.ts", import.meta.url).href;
 const RESTART_MS = 500;
 
 export const MACHINES: readonly number[] = [1, 2, 3];
 
-export type SharedSetup = Omit<NodeSetup, "caller" | "host" | "round">;
-
-interface Running {
-  readonly child: ChildProcessWithoutNullStreams;
-  /** The last report of the members that are up. */
-  view?: { readonly up: readonly string[]; readonly at: number };
+export interface SharedSetup extends Omit<NodeSetup, "caller" | "host" | "round"> {
+  /** The folder with the packages of a release. Default: today's packages. */
+  readonly packages?: string | undefined;
 }
+
+type Node = NodeProcess<NodeLine, NodeHandlers>;
 
 /** Keeps a node running on each machine of a site, and records the calls of all nodes. */
 export class Nodes implements AsyncDisposable {
@@ -29,10 +26,10 @@ export class Nodes implements AsyncDisposable {
   readonly #site: Site;
   readonly #setup: SharedSetup;
   readonly #onLog: (line: string) => void;
-  readonly #running = new Map<number, Running>();
+  readonly #supervisors = new Map(MACHINES.map((at) => [at, new Supervisor(() => this.#launch(at), RESTART_MS)]));
+  /** The last report of the members that are up, from the running process of each machine. */
+  readonly #reports = new Map<number, { readonly up: readonly string[]; readonly at: number }>();
   readonly #inFlight = new Map<string, Call>();
-  /** The machines that start no process. */
-  readonly #off = new Set<number>(MACHINES);
   #round = 1;
 
   constructor(site: Site, setup: SharedSetup, onLog: (line: string) => void) {
@@ -43,27 +40,24 @@ export class Nodes implements AsyncDisposable {
 
   /** Starts a process, and another one whenever it ends. */
   switchOn(machine: number): void {
-    this.#off.delete(machine);
-    this.#start(machine);
+    this.#supervisors.get(machine)?.start();
   }
 
   /** Kills the process of a machine, and waits for its last lines. */
   async switchOff(machine: number): Promise<void> {
-    this.#off.add(machine);
-    const child = this.#running.get(machine)?.child;
-    child?.kill("SIGKILL");
-    if (child !== undefined) await once(child, "close");
+    await this.#supervisors.get(machine)?.stop();
   }
 
   /** Sends a signal to the process of a machine, if it has one at the moment. */
   signal(machine: number, signal: NodeJS.Signals): void {
-    this.#running.get(machine)?.child.kill(signal);
+    this.#supervisors.get(machine)?.current?.signal(signal);
   }
 
   /** Makes all nodes call the keys of this round. */
   beginRound(round: number): void {
     this.#round = round;
-    for (const { child } of this.#running.values()) child.stdin.write(`${round}\n`);
+    // A process can end just before a round begins. Its successor has the round in its setup.
+    for (const { current } of this.#supervisors.values()) current?.ask("beginRound", round).catch(() => {});
   }
 
   /** Whether each machine has reported after this time that the same nodes, one for each machine, are up. */
@@ -85,31 +79,26 @@ export class Nodes implements AsyncDisposable {
   }
 
   #views(since: number): (readonly string[])[] {
-    return [...this.#running.values()].flatMap(({ view }) => (view !== undefined && view.at > since ? [view.up] : []));
+    return [...this.#reports.values()].filter(({ at }) => at > since).map(({ up }) => up);
   }
 
-  #start(machine: number): void {
-    if (this.#off.has(machine) || this.#running.has(machine)) return;
-    const setup: NodeSetup = { ...this.#setup, host: addressOf(machine), caller: ++this.started, round: this.#round };
-    const command = [process.execPath, "--import", USE_PACKAGES, PROGRAM, JSON.stringify(setup)];
-    const [file = "", ...args] = [...this.#site.prefixOf(machine), ...command];
-    const child = spawn(file, args);
-    const running: Running = { child };
-    this.#running.set(machine, running);
-    this.#onLog(`${setup.host} starts as caller ${setup.caller}`);
-    // The process can end just before a round begins. Its successor has the round in its setup.
-    child.stdin.on("error", () => {});
-    createInterface(child.stderr).on("line", (line) => this.#onLog(`${setup.host} ${line}`));
-    createInterface(child.stdout).on("line", (json) => this.#record(running, JSON.parse(json)));
-    child.on("close", (code, signal) => {
-      this.#onLog(`${setup.host} has ended with ${signal ?? code}`);
-      this.#running.delete(machine);
-      setTimeout(() => this.#start(machine), RESTART_MS);
+  #launch(machine: number): Node {
+    const { packages, ...shared } = this.#setup;
+    const setup: NodeSetup = { ...shared, host: addressOf(machine), caller: ++this.started, round: this.#round };
+    const onLog = (line: string) => this.#onLog(`${setup.host} ${line}`);
+    const onEvent = (line: NodeLine) => this.#record(machine, line);
+    const { prefix } = this.#site.machine(machine);
+    const node: Node = new NodeProcess(PROGRAM, { prefix, packages, setup, serves: true, onEvent, onLog });
+    onLog(`starts as caller ${setup.caller}`);
+    void node.exited.then(({ code, signal }) => {
+      onLog(`has ended with ${signal ?? code}`);
+      this.#reports.delete(machine);
     });
+    return node;
   }
 
-  #record(running: Running, line: NodeLine): void {
-    if (line.kind === "members") running.view = line;
+  #record(machine: number, line: NodeLine): void {
+    if (line.kind === "members") this.#reports.set(machine, line);
     else if (line.kind === "run") this.runs.push(line.run);
     else if (line.kind === "invocation") {
       this.calls.push(line.invocation);

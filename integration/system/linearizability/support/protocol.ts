@@ -31,10 +31,8 @@ export interface NodeSetup {
   /** Distinguishes the calls of this process from those of all others. */
   readonly caller: number;
   readonly seed: string;
-  /** The present round. The numbers of later ones arrive as lines of the standard input. */
+  /** The present round. Later ones begin with a request. */
   readonly round: number;
-  /** The folder with the packages of a release. Default: today's packages. */
-  readonly packages?: string | undefined;
   /** Breaks the store, to show that the trial notices it. */
   readonly ignoresVersions?: boolean | undefined;
 }
@@ -86,6 +84,8 @@ export interface JobRun {
   readonly time: string;
   readonly host: string;
 }
+
+export type NodeHandlers = { beginRound(round: number): void };
 
 /** The output of a node. */
 export type NodeLine =

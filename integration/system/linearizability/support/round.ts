@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { until } from "../../../harness/registries/until.ts";
-import { addressOf } from "../../failure/support/site.ts";
+import { addressOf } from "../../../harness/network/site.ts";
+import { until } from "../../../harness/until.ts";
 import { cause, type Fault, othersThan, victimsOf, type World } from "./faults.ts";
 import { MACHINES } from "./nodes.ts";
 import { type Call, hasWritten, isRead, keysOf, now, type Strategy } from "./protocol.ts";

@@ -1,13 +1,13 @@
-import { chmod, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { chmod } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { findServer } from "../../../../scripts/lib/server-report.ts";
+import type { Cleanup } from "../../../harness/cleanup.ts";
+import { temporaryFolder } from "../../../harness/cleanup.ts";
+import { findFaultyNetworks, Site } from "../../../harness/network/site.ts";
 import type { Program } from "../../../harness/servers/find-program.ts";
 import { findPorcupine } from "../../../harness/servers/porcupine.ts";
 import { ADMIN, findPostgres, type Postgres, PostgresServer } from "../../../harness/servers/postgres.ts";
 import { IN_TIME_MS, WaitTimeoutError } from "../../../harness/timeouts.ts";
-import { findFaultyNetworks, Site } from "../../failure/support/site.ts";
 import { audit, type Findings, hasSetAlarm, unfired } from "./audit.ts";
 import { check, type History, type Verdict } from "./checker.ts";
 import { createTables, readStored } from "./database.ts";
@@ -67,7 +67,7 @@ export async function runTrial({ porcupine, postgres }: Tools, options: TrialOpt
   const { strategy } = setup;
   const log: string[] = [];
   const onLog = (line: string) => void log.push(`${now()} ${line}`);
-  const ends: (() => Promise<unknown>)[] = [];
+  const ends: Parameters<Cleanup>[0][] = [];
   try {
     const world = await createWorld(postgres, setup, onLog, (end) => void ends.push(end));
     const { nodes, server } = world;
@@ -117,11 +117,10 @@ async function createWorld(
   postgres: Postgres,
   setup: Omit<SharedSetup, "url">,
   onLog: (line: string) => void,
-  atEnd: (end: () => Promise<unknown>) => void,
+  atEnd: Cleanup,
 ): Promise<World> {
   // A Unix socket can be reached from every network namespace.
-  const sockets = await mkdtemp(join(tmpdir(), "rollcall-sockets-"));
-  atEnd(() => rm(sockets, { recursive: true }));
+  const sockets = temporaryFolder("sockets", atEnd);
   await chmod(sockets, 0o777);
   // With this default, a restart would lose the last commits of a store that does not override it.
   const settings = { unix_socket_directories: sockets, fsync: "on", synchronous_commit: "off" };

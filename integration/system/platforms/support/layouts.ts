@@ -1,9 +1,10 @@
 /** The networks of the platforms, as their documents describe them. Each page names those. */
+
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { AddressRule } from "@rollcall/cluster";
 import type { Answer } from "dns-packet";
-import type { Host } from "../../../adapters/mdns/support/namespaces.ts";
+import type { Host } from "../../../harness/network/namespaces.ts";
 import { run } from "../../../harness/servers/run.ts";
 import type { Place } from "./place.ts";
 

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { vi } from "vitest";
 import { REPOSITORY } from "../../../../scripts/lib/workspace.ts";
-import { Ethernet, Host } from "../../../adapters/mdns/support/namespaces.ts";
 import type { Cleanup } from "../../../harness/cleanup.ts";
-import { Child } from "../../../harness/servers/child.ts";
+import { Ethernet, Host } from "../../../harness/network/namespaces.ts";
+import { Child } from "../../../harness/processes/child.ts";
 import type { Redis } from "../../../harness/servers/redis.ts";
 import { IN_TIME_MS } from "../../../harness/timeouts.ts";
 
@@ -24,8 +24,7 @@ export class Place {
 
   /** @param addresses the address on each network, by the network's name. The interfaces are `net0`, `net1`, … */
   async host(addresses: Readonly<Record<string, string>>, gateway?: string): Promise<Host> {
-    const host = await Host.create();
-    this.#onEnd(() => host[Symbol.asyncDispose]());
+    const host = await Host.create(this.#onEnd);
     for (const [name, address] of Object.entries(addresses)) await this.#attach(host, name, address);
     // The kernel can take a second to mark a link as running, and Node.js does not list it before.
     const running = async () => (await host.ip("-brief", "link")).match(/ UP /g)?.length;
@@ -35,21 +34,15 @@ export class Place {
   }
 
   async #attach(host: Host, name: string, address: string): Promise<void> {
-    const network = this.#networks.get(name) ?? (await Ethernet.create());
-    if (!this.#networks.has(name)) this.#onEnd(() => network[Symbol.asyncDispose]());
+    const network = this.#networks.get(name) ?? (await Ethernet.create(this.#onEnd));
     this.#networks.set(name, network);
     await host.attach(network, address);
-  }
-
-  run(host: Host, command: readonly string[], env: NodeJS.ProcessEnv = {}): Child {
-    const child = new Child([...host.prefix, ...command], { env });
-    this.#onEnd(() => child.kill());
-    return child;
   }
 
   async redis(host: Host): Promise<void> {
     const { programs, env } = this.#redis as Redis;
     const options = ["--protected-mode", "no", "--save", "", "--dir", this.folder];
-    await this.run(host, [programs.server, ...options], env).line((line) => line.includes("Ready to accept"));
+    const server = new Child([programs.server, ...options], { ...host.processOptions, env });
+    await server.line((line) => line.includes("Ready to accept"));
   }
 }

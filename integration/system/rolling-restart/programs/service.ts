@@ -2,6 +2,7 @@
  * One process of the service: `service.ts SETUP`, with {@link ServiceSetup} as JSON. Each request calls a singleton and
  * an actor of another node. Prints a line when it listens, and ends after SIGTERM.
  */
+
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import { ClusterSystem, keepMajority } from "@rollcall/cluster";
@@ -9,9 +10,10 @@ import { type ActorRef, DistributedActor, isActorError, receptionKey } from "@ro
 import { gracefulShutdown } from "@rollcall/cluster/shutdown";
 import { inMemoryDiscovery } from "@rollcall/core";
 import { managementServer } from "@rollcall/management";
+import { readSetup } from "../../../harness/processes/parent.ts";
 import type { ServiceSetup } from "../setup.ts";
 
-const setup = JSON.parse(process.argv[2] ?? "") as ServiceSetup;
+const setup = readSetup<ServiceSetup>();
 
 class Numbers extends DistributedActor.with("next") {
   #last = 0;

@@ -1,43 +1,42 @@
-import { IN_TIME_MS, WaitTimeoutError } from "../../../harness/timeouts.ts";
-import { addressOf, type Site } from "../../../system/failure/support/site.ts";
+import { addressOf, contactsOf, type Site } from "../../../harness/network/site.ts";
+import type { Child } from "../../../harness/processes/child.ts";
+import { NodeProcess } from "../../../harness/processes/node-process.ts";
+import { until } from "../../../harness/until.ts";
 import { Ledger } from "./ledger.ts";
-import { ServiceProcess } from "./service-process.ts";
+import type { ServiceLine, ServiceSetup } from "./protocol.ts";
 
-const PORT = 7337;
+const PROGRAM = `${import.meta.dirname}/../programs/service.ts`;
 
 /** The processes of the service, at most one on each machine. */
 export class Fleet {
   readonly ledger = new Ledger();
   /** By the number of the machine. */
-  readonly running = new Map<number, ServiceProcess>();
+  readonly running = new Map<number, Child>();
   killed = 0;
   readonly #site: Site;
-  readonly #contacts: readonly string[];
   /** When the process on each machine last received an answer. */
   readonly #answeredAt = new Map<number, number>();
   readonly #formationOf: number;
-  #wake = () => {};
 
-  constructor(site: Site, machines: number, formationOf: number) {
+  constructor(site: Site, formationOf: number) {
     this.#site = site;
     this.#formationOf = formationOf;
-    this.#contacts = Array.from({ length: machines }, (_, index) => `${addressOf(index + 1)}:${PORT}`);
   }
 
   async start(...machines: readonly number[]): Promise<void> {
     const started = machines.map((machine) => {
-      const setup = { host: addressOf(machine), contacts: this.#contacts, formationOf: this.#formationOf };
-      const service = new ServiceProcess(setup, this.#site.prefixOf(machine), (line) => {
+      const contacts = contactsOf(this.#site.machines.length);
+      const setup: ServiceSetup = { host: addressOf(machine), contacts, formationOf: this.#formationOf };
+      const onEvent = (line: ServiceLine) => {
         this.ledger.note(line);
         if (line.kind === "calls" && line.given.length > 0) this.#answeredAt.set(machine, line.at);
-        this.#wake();
-      });
+      };
+      const service = new NodeProcess(PROGRAM, { prefix: this.#site.machine(machine).prefix, setup, onEvent });
       this.running.set(machine, service);
       void service.exited.then(() => {
         if (this.running.get(machine) === service) this.running.delete(machine);
-        this.#wake();
       });
-      return inTime(service.up, `machine ${machine} is up`);
+      return service.firstEvent("up");
     });
     await Promise.all(started);
   }
@@ -59,33 +58,16 @@ export class Fleet {
   /** Resolves when each running process has received an answer since that time. */
   async answered(since: number): Promise<void> {
     const isAnswered = () => [...this.running.keys()].every((machine) => (this.#answeredAt.get(machine) ?? 0) > since);
-    const answered = (async () => {
-      while (!isAnswered()) {
-        await new Promise<void>((resolve) => {
-          this.#wake = resolve;
-        });
-      }
-    })();
-    await inTime(answered, "every node receives answers");
+    await until(isAnswered, "every node receives answers");
   }
 
   async #end(machine: number, signal: NodeJS.Signals): Promise<void> {
     const service = this.running.get(machine);
     if (service === undefined) return;
     service.signal(signal);
-    await inTime(service.exited, `machine ${machine} ends after ${signal}`);
-    if (service.complaints !== "") throw new Error(`machine ${machine} wrote: ${service.complaints}`);
-  }
-}
-
-async function inTime<T>(work: Promise<T>, what: string): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new WaitTimeoutError(`Timed out after ${IN_TIME_MS} ms: ${what}.`)), IN_TIME_MS);
-  });
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
+    await service.waitFor(`machine ${machine} ends after ${signal}`, () => service.exit);
+    // The log of the node reports the faults. Other error output means that the process had problems.
+    const complaints = service.stderr.replaceAll(/^\S+Z rollcall (warn|error): .*\n/gm, "");
+    if (complaints !== "") throw new Error(`machine ${machine} wrote: ${complaints}`);
   }
 }

@@ -1,6 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { seededRandom } from "@rollcall/testkit";
-import { Site } from "../../../system/failure/support/site.ts";
+import type { Cleanup } from "../../../harness/cleanup.ts";
+import { Site } from "../../../harness/network/site.ts";
+import { now } from "../../../harness/processes/protocol.ts";
 import { Fleet } from "./fleet.ts";
 
 const MACHINES = 8;
@@ -70,13 +72,13 @@ const FAULTS: Readonly<Record<string, Event>> = {
  * does not recover
  */
 export async function soak({ seconds, seed, log }: SoakOptions): Promise<SoakResult> {
-  const ends: (() => Promise<void>)[] = [];
+  const ends: Parameters<Cleanup>[0][] = [];
   const random = seededRandom(seed);
   const pick = <T>(values: readonly T[]): T => values[Math.floor(random() * values.length)] as T;
   const endAt = now() + seconds * 1_000;
   let events = 0;
   const site = await Site.create(MACHINES, (end) => ends.push(end));
-  const fleet = new Fleet(site, MACHINES, AT_FIRST);
+  const fleet = new Fleet(site, AT_FIRST);
   const checkViolations = () => {
     if (fleet.ledger.violations.length > 0) throw new Error(fleet.ledger.violations.slice(0, 5).join("; "));
   };
@@ -113,8 +115,4 @@ export async function soak({ seconds, seed, log }: SoakOptions): Promise<SoakRes
     for (const machine of fleet.running.keys()) fleet.signal(machine, "SIGKILL");
     for (const end of ends.reverse()) await end();
   }
-}
-
-function now(): number {
-  return Number(process.hrtime.bigint()) / 1e6;
 }

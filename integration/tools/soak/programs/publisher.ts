@@ -2,13 +2,14 @@
  * One node that publishes numbered messages and subscribes to those of all: `publisher.ts SETUP`, with
  * {@link ServiceSetup} as JSON. Prints its {@link Account} all the time. Stops publishing on SIGUSR2, and leaves on SIGTERM.
  */
-import { ClusterSystem, keepMajority } from "@rollcall/cluster";
-import { inMemoryDiscovery } from "@rollcall/core";
+
 import { topic } from "@rollcall/topics";
-import type { ServiceSetup } from "../lib/protocol.ts";
+import { emit } from "../../../harness/processes/parent.ts";
+import { startSystem } from "../lib/start-system.ts";
 
 /** What a node has published, and what it knows of the messages of others. */
 export interface Account {
+  readonly kind: "account";
   readonly id: string;
   readonly published: number;
   /** By publisher: the number of messages that were received or told as gaps. */
@@ -24,15 +25,7 @@ const PUBLISH_EVERY_MS = 5;
 const REPORT_EVERY_MS = 100;
 const FILLING = "-".repeat(1_000);
 
-const setup = JSON.parse(process.argv[2] ?? "") as ServiceSetup;
-const system = await ClusterSystem.start("soak", (settings) => {
-  settings.node.host = setup.host;
-  settings.insecure = true; // in a network of the test's own
-  settings.discovery = inMemoryDiscovery(setup.contacts);
-  settings.announce = false;
-  settings.downing = keepMajority();
-  settings.formation.minimumMembers = setup.formationOf;
-  settings.onDown.delayMs = 0;
+const system = await startSystem((settings) => {
   settings.association.bufferedBytes = 16_384; // so that a partition makes nodes drop messages
 });
 const numbers = topic<string>(system, "numbers");
@@ -47,8 +40,7 @@ const publishing = setInterval(() => {
   void numbers.publish(`${published++} ${FILLING}`).catch((error) => wrong.push(String(error)));
 }, PUBLISH_EVERY_MS);
 const reporting = setInterval(() => {
-  const account: Account = { id: system.cluster.self.id, published, known, crashed, wrong, missed };
-  process.stdout.write(`${JSON.stringify(account)}\n`);
+  emit<Account>({ kind: "account", id: system.cluster.self.id, published, known, crashed, wrong, missed });
 }, REPORT_EVERY_MS);
 process.once("SIGUSR2", () => clearInterval(publishing));
 process.once("SIGTERM", () => void system.shutdown());

@@ -2,11 +2,13 @@
  * One node of the service: `service.ts SETUP`, with {@link ServiceSetup} as JSON. Hosts a singleton that issues
  * numbers, calls it continuously, and prints the results as lines of JSON. Leaves on SIGTERM.
  */
+
 import { setTimeout as pause } from "node:timers/promises";
-import { ClusterSystem, keepMajority } from "@rollcall/cluster";
 import { DistributedActor, type SingletonHooks } from "@rollcall/cluster/actors";
-import { inMemoryDiscovery } from "@rollcall/core";
-import type { Given, ServiceLine, ServiceSetup } from "../lib/protocol.ts";
+import { emit } from "../../../harness/processes/parent.ts";
+import { now } from "../../../harness/processes/protocol.ts";
+import type { Given, ServiceLine } from "../lib/protocol.ts";
+import { startSystem } from "../lib/start-system.ts";
 
 /** How many calls a node makes concurrently, and the pause between two consecutive ones, in milliseconds. */
 const ROWS = 4;
@@ -39,19 +41,9 @@ class Numbers extends DistributedActor.with("next") implements SingletonHooks<St
   }
 }
 
-const setup = JSON.parse(process.argv[2] ?? "") as ServiceSetup;
-const now = () => Number(process.hrtime.bigint()) / 1e6;
-const say = (line: ServiceLine) => process.stdout.write(`${JSON.stringify(line)}\n`);
+const say = emit<ServiceLine>;
 
-const system = await ClusterSystem.start("soak", (settings) => {
-  settings.node.host = setup.host;
-  settings.insecure = true; // in a network of the test's own
-  settings.discovery = inMemoryDiscovery(setup.contacts);
-  settings.announce = false;
-  settings.downing = keepMajority();
-  settings.formation.minimumMembers = setup.formationOf;
-  settings.onDown.delayMs = 0;
-});
+const system = await startSystem();
 let isLeaving = false;
 process.once("SIGTERM", () => {
   isLeaving = true;

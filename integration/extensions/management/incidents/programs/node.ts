@@ -2,10 +2,12 @@
  * One node of a shop with its management server: `node.ts SETUP`, with {@link Setup} as JSON. It calls a singleton, leaves
  * on SIGTERM, and exits when the cluster has removed it.
  */
+
 import { ClusterSystem, SWIM_PRESETS } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { managementServer } from "@rollcall/management";
 import { redisDiscovery } from "@rollcall/redis";
+import { readSetup } from "../../../../harness/processes/parent.ts";
 import type { Setup } from "../support/shop.ts";
 
 class Invoices extends DistributedActor.with("next") {
@@ -16,7 +18,7 @@ class Invoices extends DistributedActor.with("next") {
   }
 }
 
-const { host, registry, secret, bindHost } = JSON.parse(process.argv[2] ?? "") as Setup;
+const { host, registry, secret, bindHost } = readSetup<Setup>();
 const system = await ClusterSystem.start("shop", (settings) => {
   settings.node.host = host;
   if (bindHost !== undefined) settings.node.bindHost = bindHost;

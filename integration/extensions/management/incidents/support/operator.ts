@@ -6,7 +6,7 @@ import { type Finding, findAll } from "@rollcall/management/findings";
 import type { Page } from "playwright-core";
 import { expect } from "vitest";
 import { REPOSITORY } from "../../../../../scripts/lib/workspace.ts";
-import { Child } from "../../../../harness/servers/child.ts";
+import { NodeProcess } from "../../../../harness/processes/node-process.ts";
 
 const COMMAND = join(REPOSITORY, "packages/cli/dist/bin.js");
 /** Set this variable to a folder to get a picture of each incident. */
@@ -79,8 +79,8 @@ export class Operator {
   }
 
   async #run<Report>(command: string): Promise<{ code: number | null; report: Report }> {
-    const child = new Child([...this.#prefix, process.execPath, COMMAND, command, "--json"]);
-    await child.exited;
-    return { code: child.exitCode, report: JSON.parse(child.lines.join("\n")) as Report };
+    const child = new NodeProcess(COMMAND, { prefix: this.#prefix, args: [command, "--json"] });
+    const { code } = await child.exited;
+    return { code, report: JSON.parse(child.lines.join("\n")) as Report };
   }
 }

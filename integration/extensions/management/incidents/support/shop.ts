@@ -1,8 +1,8 @@
 import { fileURLToPath } from "node:url";
 import type { Cleanup } from "../../../../harness/cleanup.ts";
-import { Child } from "../../../../harness/servers/child.ts";
+import { addressOf, Site } from "../../../../harness/network/site.ts";
+import { Child } from "../../../../harness/processes/child.ts";
 import type { Redis } from "../../../../harness/servers/redis.ts";
-import { addressOf, Site } from "../../../../system/failure/support/site.ts";
 
 const PROGRAM = fileURLToPath(new URL("../programs/node.ts", import.meta.url));
 const SECRET = "the secret of the nodes of this test";
@@ -21,18 +21,16 @@ export interface Setup {
 export class Shop {
   readonly site: Site;
   readonly #redis: Redis;
-  readonly #onEnd: Cleanup;
   readonly #processes = new Map<number, Child>();
 
-  private constructor(site: Site, redis: Redis, onEnd: Cleanup) {
+  private constructor(site: Site, redis: Redis) {
     this.site = site;
     this.#redis = redis;
-    this.#onEnd = onEnd;
   }
 
   /** Starts the registry, and nodes on the first three machines. */
   static async start(redis: Redis, onEnd: Cleanup): Promise<Shop> {
-    const shop = new Shop(await Site.create(REGISTRY, onEnd), redis, onEnd);
+    const shop = new Shop(await Site.create(REGISTRY, onEnd), redis);
     await shop.startRegistry();
     await Promise.all([1, 2, 3].map((number) => shop.startNode(number)));
     return shop;
@@ -60,8 +58,7 @@ export class Shop {
   }
 
   #run(number: number, command: readonly string[], env: NodeJS.ProcessEnv = {}): Child {
-    const child = new Child([...this.site.machine(number).prefix, ...command], { env });
-    this.#onEnd(() => child.kill());
+    const child = new Child(command, { ...this.site.machine(number).processOptions, env });
     this.#processes.set(number, child);
     return child;
   }

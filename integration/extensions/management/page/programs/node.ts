@@ -2,10 +2,12 @@
  * One node of a shop with its management server: `node.ts SETUP`, with {@link NodeSetup} as JSON. Prints the address of
  * the page. All nodes call each other's actors, and some calls fail.
  */
+
 import { ClusterSystem, SWIM_PRESETS, timeoutDowning } from "@rollcall/cluster";
 import { DistributedActor, receptionKey } from "@rollcall/cluster/actors";
 import { inMemoryDiscovery } from "@rollcall/core";
 import { managementServer } from "@rollcall/management";
+import { readSetup } from "../../../../harness/processes/parent.ts";
 import { type NodeSetup, PROTECTED_PORT, TOKEN } from "../support/node.ts";
 
 class Stock extends DistributedActor.with("reserve", "count") {
@@ -29,7 +31,7 @@ class Invoices extends DistributedActor.with("next") {
   }
 }
 
-const { host, contacts, secret } = JSON.parse(process.argv[2] ?? "") as NodeSetup;
+const { host, contacts, secret } = readSetup<NodeSetup>();
 const system = await ClusterSystem.start("shop", (settings) => {
   settings.node.host = host;
   settings.discovery = inMemoryDiscovery(contacts);

@@ -1,9 +1,9 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import axe, { type AxeResults } from "axe-core";
 import { type BrowserContextOptions, chromium, type Page, type Browser as PlaywrightBrowser } from "playwright-core";
 import type { Cleanup } from "../../../../harness/cleanup.ts";
+import { temporaryFolder } from "../../../../harness/cleanup.ts";
 import { run, which } from "../../../../harness/servers/run.ts";
 
 /** Keep the browser from opening connections of its own. Playwright adds others, and an empty profile. */
@@ -44,8 +44,7 @@ export class Browser {
 
   /** @param prefix the command that runs a program on the machine */
   static async start({ path }: Chromium, prefix: readonly string[], onEnd: Cleanup): Promise<Browser> {
-    const folder = await mkdtemp(join(tmpdir(), "rollcall-browser-"));
-    onEnd(() => rm(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder("browser", onEnd);
     const command = join(folder, "chromium");
     await writeFile(command, `#!/bin/sh\nexec ${[...prefix, path].join(" ")} "$@"\n`, { mode: 0o755 });
     const browser = await chromium.launch({ executablePath: command, args: ARGUMENTS });

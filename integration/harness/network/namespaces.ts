@@ -1,4 +1,6 @@
-import { run, which } from "../../../harness/servers/run.ts";
+import type { Cleanup } from "../cleanup.ts";
+import type { ChildOptions } from "../processes/child.ts";
+import { run, which } from "../servers/run.ts";
 
 /** The version of the program that creates network namespaces. */
 export interface Namespaces {
@@ -23,27 +25,40 @@ function nextName(kind: string): string {
   return `rc${process.pid}-${kind}${++made}`;
 }
 
+/** Creates a namespace that is deleted at the end. @returns its name */
+async function addNamespace(kind: string, onEnd: Cleanup): Promise<string> {
+  const name = nextName(kind);
+  await run(["ip", "netns", "add", name]);
+  onEnd(async () => void (await run(["ip", "netns", "delete", name])));
+  return name;
+}
+
 /** A machine in its own network namespace. */
-export class Host implements AsyncDisposable {
+export class Host {
   readonly name: string;
+  /** The command that runs a program on this machine. */
+  readonly prefix: readonly [string, ...string[]];
+  readonly #onEnd: Cleanup;
   #attached = 0;
 
-  private constructor(name: string) {
+  private constructor(name: string, onEnd: Cleanup) {
     this.name = name;
+    this.prefix = ["ip", "netns", "exec", name];
+    this.#onEnd = onEnd;
   }
 
-  static async create(): Promise<Host> {
-    const host = new Host(nextName("host"));
-    await run(["ip", "netns", "add", host.name]);
+  /** A machine without a network. */
+  static async create(onEnd: Cleanup): Promise<Host> {
+    const host = new Host(await addNamespace("host", onEnd), onEnd);
     // Disable duplicate address detection, which delays the use of link-local addresses.
     await run([...host.prefix, "sh", "-c", "echo 0 > /proc/sys/net/ipv6/conf/default/accept_dad"]);
     await host.ip("link", "set", "lo", "up");
     return host;
   }
 
-  /** The command that runs a program on this machine. */
-  get prefix(): [string, ...string[]] {
-    return ["ip", "netns", "exec", this.name];
+  /** The options of a process that runs on this machine, and is killed before the machine is removed. */
+  get processOptions(): ChildOptions {
+    return { prefix: this.prefix, onEnd: this.#onEnd };
   }
 
   ip(...args: string[]): Promise<string> {
@@ -71,10 +86,6 @@ export class Host implements AsyncDisposable {
     await this.#bringUp(name, address);
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await run(["ip", "netns", "delete", this.name]);
-  }
-
   async #bringUp(name: string, address?: string): Promise<void> {
     if (address !== undefined) await this.ip("address", "add", address, "dev", name);
     await this.ip("link", "set", name, "up");
@@ -82,18 +93,28 @@ export class Host implements AsyncDisposable {
 }
 
 /** A network of machines: a bridge in its own namespace. */
-export class Ethernet implements AsyncDisposable {
-  readonly #name = nextName("net");
+export class Ethernet {
+  readonly #name: string;
+  readonly #onEnd: Cleanup;
   #ports = 0;
 
-  private constructor() {}
+  private constructor(name: string, onEnd: Cleanup) {
+    this.#name = name;
+    this.#onEnd = onEnd;
+  }
 
-  static async create(): Promise<Ethernet> {
-    const network = new Ethernet();
-    await run(["ip", "netns", "add", network.#name]);
+  static async create(onEnd: Cleanup): Promise<Ethernet> {
+    const network = new Ethernet(await addNamespace("net", onEnd), onEnd);
     await network.#ip("link", "add", "bridge", "type", "bridge", "mcast_snooping", "0");
     await network.#ip("link", "set", "bridge", "up");
     return network;
+  }
+
+  /** Creates a machine on this network. @param address see {@link Host.attach} */
+  async addHost(address?: string): Promise<Host> {
+    const host = await Host.create(this.#onEnd);
+    await host.attach(this, address);
+    return host;
   }
 
   /** @param properties of the interface, in the format of `ip link add` */
@@ -102,10 +123,6 @@ export class Ethernet implements AsyncDisposable {
     const link = ["link", "add", interfaceName, ...properties];
     await host.ip(...link, "type", "veth", "peer", "name", port, "netns", this.#name);
     await this.#ip("link", "set", port, "master", "bridge", "up");
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await run(["ip", "netns", "delete", this.#name]);
   }
 
   #ip(...args: string[]): Promise<string> {
