@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { chmod, chown, copyFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -121,10 +122,8 @@ export class PostgresServer implements AsyncDisposable {
 
   /** Also pauses the processes that serve connections. */
   pause(): void {
-    const { pid } = this.#process;
     this.#process.pause();
-    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8");
-    this.#paused = children.trim().split(" ").filter(Boolean).map(Number);
+    this.#paused = childrenOf(this.#process.pid);
     for (const child of this.#paused) process.kill(child, "SIGSTOP");
   }
 
@@ -140,6 +139,14 @@ export class PostgresServer implements AsyncDisposable {
     await this.#process.kill();
     await this.#process[Symbol.asyncDispose]();
   }
+}
+
+function childrenOf(pid: number): number[] {
+  const listed =
+    process.platform === "linux"
+      ? readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8")
+      : execFileSync("pgrep", ["-P", String(pid)], { encoding: "utf8" });
+  return listed.split(/\s/).filter(Boolean).map(Number);
 }
 
 /** Starts PgBouncer in transaction mode. @returns its port, and the process */
