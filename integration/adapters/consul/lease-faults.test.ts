@@ -16,10 +16,7 @@ async function start(program: Program, onEnd: Cleanup): Promise<LeaseServer> {
   const client = new ConsulClient(server.url);
   return {
     port: server.port,
-    kill: () => server.process.kill(),
-    start: () => server.process.start(),
-    pause: () => server.process.pause(),
-    resume: () => server.process.resume(),
+    process: server.process,
     lease: ({ port, service }) => consulLease({ url: `http://127.0.0.1:${port}`, service, ttlMs: TTL_MS }),
     forget: async (service, key) => void (await client.ask("DELETE", `kv/rollcall/${service}.leases/${key}`)),
   };

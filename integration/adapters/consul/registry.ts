@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { type ConsulDiscoveryOptions, consulDiscovery } from "@rollcall/consul";
 import type { Access, Registry, RegistryServer, ServerOptions } from "../../harness/registries/registry.ts";
+import { RunningRegistry } from "../../harness/registries/running-registry.ts";
 import { http1Requests } from "../../harness/request-counters.ts";
 import { ConsulServer } from "../../harness/servers/consul.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
@@ -36,7 +37,7 @@ export function consulRegistry(program: Program, register: "agent" | "catalog" =
   };
 }
 
-class RunningConsul implements RegistryServer {
+class RunningConsul extends RunningRegistry implements RegistryServer {
   readonly #server: ConsulServer;
   readonly #client: ConsulClient;
   readonly #register: "agent" | "catalog";
@@ -44,6 +45,7 @@ class RunningConsul implements RegistryServer {
   readonly #powerless = randomUUID();
 
   private constructor(server: ConsulServer, client: ConsulClient, register: "agent" | "catalog") {
+    super(server.port, server.process, client);
     this.#server = server;
     this.#client = client;
     this.#register = register;
@@ -69,18 +71,6 @@ class RunningConsul implements RegistryServer {
     }
     return running;
   }
-
-  get port(): number {
-    return this.#server.port;
-  }
-
-  kill = () => this.#server.process.kill();
-  start = () => this.#server.process.start();
-  pause = () => this.#server.process.pause();
-  resume = () => this.#server.process.resume();
-  put: RegistryServer["put"] = (service, instances) => this.#client.put(service, instances);
-  remove: RegistryServer["remove"] = (service, instances) => this.#client.remove(service, instances);
-  ids: RegistryServer["ids"] = (service) => this.#client.ids(service);
 
   accounts() {
     return {

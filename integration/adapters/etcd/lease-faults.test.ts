@@ -15,10 +15,7 @@ async function start(program: Program, onEnd: Cleanup): Promise<LeaseServer> {
   onEnd(() => server[Symbol.asyncDispose]());
   return {
     port: server.port,
-    kill: () => server.process.kill(),
-    start: () => server.process.start(),
-    pause: () => server.process.pause(),
-    resume: () => server.process.resume(),
+    process: server.process,
     lease: ({ port, service }) => etcdLease({ urls: `http://127.0.0.1:${port}`, service, ttlMs: TTL_MS }),
     async forget(service, key) {
       const client = new EtcdClient(server.port);

@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { type EtcdDiscoveryOptions, etcdDiscovery } from "@rollcall/etcd";
 import type { Access, Account, Registry, RegistryServer, ServerOptions } from "../../harness/registries/registry.ts";
+import { RunningRegistry } from "../../harness/registries/running-registry.ts";
 import { http2Requests } from "../../harness/request-counters.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
@@ -36,13 +37,14 @@ export function etcdRegistry(name: string, program: Program): Registry {
   };
 }
 
-class RunningEtcd implements RegistryServer {
+class RunningEtcd extends RunningRegistry implements RegistryServer {
   readonly #server: EtcdServer;
   readonly #client: EtcdClient;
   readonly #isSecure: boolean;
   readonly #full = { name: "full", secret: "first-secret-of-full" };
 
   private constructor(server: EtcdServer, client: EtcdClient, isSecure: boolean) {
+    super(server.port, server.process, client);
     this.#server = server;
     this.#client = client;
     this.#isSecure = isSecure;
@@ -63,18 +65,6 @@ class RunningEtcd implements RegistryServer {
     plain.close();
     return running;
   }
-
-  get port(): number {
-    return this.#server.port;
-  }
-
-  kill = () => this.#server.process.kill();
-  start = () => this.#server.process.start();
-  pause = () => this.#server.process.pause();
-  resume = () => this.#server.process.resume();
-  put: RegistryServer["put"] = (service, instances) => this.#client.put(service, instances);
-  remove: RegistryServer["remove"] = (service, instances) => this.#client.remove(service, instances);
-  ids: RegistryServer["ids"] = (service) => this.#client.ids(service);
 
   accounts() {
     return { full: { ...this.#full }, powerless: { name: "powerless", secret: "secret-of-powerless" } };

@@ -16,10 +16,7 @@ async function start(onEnd: Cleanup): Promise<LeaseServer> {
   const where = await namespace();
   return {
     port,
-    kill: () => server.process.kill(),
-    start: () => server.process.start(),
-    pause: () => server.process.pause(),
-    resume: () => server.process.resume(),
+    process: server.process,
     async lease({ port, ...options }) {
       const parts = { server: `https://127.0.0.1:${port}`, ca, token: adminToken, namespace: where };
       return kubernetesLease({ kubeconfig: await kubeconfigFile(await folder(onEnd), parts), ...options });

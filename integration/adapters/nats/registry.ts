@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { type NatsDiscoveryOptions, natsDiscovery } from "@rollcall/nats";
 import type { Access, Registry, RegistryServer, ServerOptions } from "../../harness/registries/registry.ts";
+import { RunningRegistry } from "../../harness/registries/running-registry.ts";
 import { natsRequests } from "../../harness/request-counters.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { NatsServer } from "../../harness/servers/nats.ts";
@@ -36,12 +37,13 @@ export function natsRegistry(name: string, program: Program): Registry {
   };
 }
 
-class RunningNats implements RegistryServer {
+class RunningNats extends RunningRegistry implements RegistryServer {
   readonly #server: NatsServer;
   readonly #peers: NatsPeers;
   #secret = FIRST_SECRET;
 
   private constructor(server: NatsServer, peers: NatsPeers) {
+    super(server.port, server.process, peers);
     this.#server = server;
     this.#peers = peers;
   }
@@ -55,19 +57,8 @@ class RunningNats implements RegistryServer {
     return new RunningNats(server, peers);
   }
 
-  get port(): number {
-    return this.#server.port;
-  }
-
-  kill = () => this.#server.process.kill();
-  pause = () => this.#server.process.pause();
-  resume = () => this.#server.process.resume();
-  put: RegistryServer["put"] = (service, instances) => this.#peers.put(service, instances);
-  remove: RegistryServer["remove"] = (service, instances) => this.#peers.remove(service, instances);
-  ids: RegistryServer["ids"] = (service) => this.#peers.ids(service);
-
-  async start(): Promise<void> {
-    await this.#server.process.start();
+  override async start(): Promise<void> {
+    await super.start();
     await this.#peers.ready();
   }
 

@@ -2,7 +2,7 @@ import pg from "pg";
 import { afterAll, describe, expect, it } from "vitest";
 import { PostgresServer } from "../../harness/servers/postgres.ts";
 import { postgres } from "./programs.ts";
-import { discoveryWith, leaseWith, SELF } from "./support.ts";
+import { clientOf, discoveryWith, leaseWith, SELF } from "./support.ts";
 
 describe.skipIf(!postgres)("PostgreSQL with the settings of an application", async () => {
   if (!postgres) return;
@@ -29,10 +29,8 @@ describe.skipIf(!postgres)("PostgreSQL with the settings of an application", asy
     expect((await leaseWith({ client }).acquire("billing", { owner: "a" }))?.token).toBeGreaterThan(0);
   });
 
-  it("leaves the commit of a transaction on a shared client synchronous", async ({ onTestFinished }) => {
-    const client = new pg.Client(url);
-    await client.connect();
-    onTestFinished(() => client.end());
+  it("leaves the commit of a transaction on a shared client synchronous", async () => {
+    const client = await clientOf(url);
     const discovery = discoveryWith({ client });
     await discovery.lookup();
     await client.query("BEGIN");

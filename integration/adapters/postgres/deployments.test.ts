@@ -1,8 +1,7 @@
-import { type ServiceInstance, supervise } from "@rollcall/core";
 import { type PostgresDiscoveryOptions, postgresDiscovery } from "@rollcall/postgres";
 import pg from "pg";
 import { afterAll, describe, expect, it } from "vitest";
-import type { Cleanup } from "../../harness/cleanup.ts";
+import { deployments, instance } from "../../harness/registries/deployments.ts";
 import {
   ADMIN,
   type PgBouncer,
@@ -11,46 +10,13 @@ import {
   startPgBouncer,
 } from "../../harness/servers/postgres.ts";
 import { pgbouncer, postgres } from "./programs.ts";
+import { clientOf } from "./support.ts";
 
-const [ONE, TWO] = [1, 2].map((number) => ({ host: `10.0.0.${number}`, port: 7337, id: `n${number}` })) as [
-  ServiceInstance,
-  ServiceInstance,
-];
+const ONE = instance(1);
 
-/** A discovery that is disposed after the test. */
-function opened(options: Partial<PostgresDiscoveryOptions>, onEnd: Cleanup) {
-  const discovery = postgresDiscovery({ service: "orders", ttlMs: 60_000, timeoutMs: 10_000, ...options });
-  onEnd(() => discovery[Symbol.asyncDispose]());
-  return discovery;
-}
-
-/** The ids of the latest listing of a subscription, as a cluster follows it. */
-function following(options: Partial<PostgresDiscoveryOptions>, onEnd: Cleanup): () => string {
-  const discovery = supervise(opened(options, onEnd));
-  onEnd(() => discovery[Symbol.asyncDispose]?.());
-  let ids = "none";
-  void (async () => {
-    for await (const listing of discovery.subscribe()) ids = String(listing.map(({ id }) => id).sort());
-  })();
-  return () => ids;
-}
-
-/** Expects that two discoveries find the announcements of each other, and their withdrawals. */
-async function meet(
-  here: Partial<PostgresDiscoveryOptions>,
-  there: Partial<PostgresDiscoveryOptions>,
-  onEnd: Cleanup,
-): Promise<void> {
-  const [one, two] = [opened(here, onEnd), opened(there, onEnd)];
-  const [seenHere, seenThere] = [following(here, onEnd), following(there, onEnd)];
-  const first = await one.announce(ONE);
-  const second = await two.announce(TWO);
-  await expect.poll(() => [seenHere(), seenThere()]).toEqual(["n1,n2", "n1,n2"]);
-  await first[Symbol.asyncDispose]();
-  await expect.poll(() => [seenHere(), seenThere()]).toEqual(["n2", "n2"]);
-  await second[Symbol.asyncDispose]();
-  expect(await one.lookup()).toEqual([]);
-}
+const { opened, meet } = deployments((options: Partial<PostgresDiscoveryOptions>) =>
+  postgresDiscovery({ service: "orders", ttlMs: 60_000, timeoutMs: 10_000, ...options }),
+);
 
 describe.skipIf(!postgres)("a discovery in PostgreSQL", async () => {
   if (!postgres) return;
@@ -66,9 +32,7 @@ describe.skipIf(!postgres)("a discovery in PostgreSQL", async () => {
   });
 
   it("can use a schema and a table with quotes in their names", async ({ onTestFinished }) => {
-    const admin = new pg.Client(url);
-    await admin.connect();
-    onTestFinished(() => admin.end());
+    const admin = await clientOf(url);
     const names = { schema: `Bob's "shop"`, table: `a "table" in Bob's; shop` };
     await admin.query(`CREATE SCHEMA ${admin.escapeIdentifier(names.schema)}`);
     await meet({ url, ...names }, { url, ...names }, onTestFinished);
@@ -84,9 +48,7 @@ describe.skipIf(!postgres)("a discovery in PostgreSQL", async () => {
   });
 
   it("can use the connected client of the application, and leaves it open", async ({ onTestFinished }) => {
-    const client = new pg.Client(url);
-    await client.connect();
-    onTestFinished(() => client.end());
+    const client = await clientOf(url);
     const discovery = opened({ client }, onTestFinished);
     await meet({ client }, { url }, onTestFinished);
     await discovery[Symbol.asyncDispose]();
@@ -105,9 +67,7 @@ describe.skipIf(!postgres)("a discovery in PostgreSQL", async () => {
 
   it("removes rows that have expired long ago when an instance registers", async ({ onTestFinished }) => {
     const discovery = opened({ url, table: "old" }, onTestFinished);
-    const admin = new pg.Client(url);
-    await admin.connect();
-    onTestFinished(() => admin.end());
+    const admin = await clientOf(url);
     await discovery.lookup();
     await admin.query("INSERT INTO old VALUES ('orders', 'a', 1, 'old', null, now() - interval '1 day')");
     expect(await discovery.lookup()).toEqual([]);

@@ -3,10 +3,10 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { createTableSql, type PostgresDiscoveryOptions, postgresDiscovery } from "@rollcall/postgres";
 import pg from "pg";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { freePort } from "../../harness/ports.ts";
-import { type Postgres, PostgresServer } from "../../harness/servers/postgres.ts";
 import { postgres } from "./programs.ts";
+import { serverWithAdmin } from "./support.ts";
 
 const SELF = { host: "10.0.0.7", port: 7337, id: "node-1" };
 
@@ -28,18 +28,9 @@ async function outcomes(options: Partial<PostgresDiscoveryOptions>): Promise<str
 
 const both = (pattern: RegExp) => [expect.stringMatching(pattern), expect.stringMatching(pattern)];
 
-describe.skipIf(!postgres)("the error of a discovery in PostgreSQL", () => {
-  let server: PostgresServer;
-  let admin: pg.Client;
-  beforeAll(async () => {
-    server = await PostgresServer.start(postgres as Postgres);
-    admin = new pg.Client(server.url());
-    await admin.connect();
-  });
-  afterAll(async () => {
-    await admin.end();
-    await server[Symbol.asyncDispose]();
-  });
+describe.skipIf(!postgres)("the error of a discovery in PostgreSQL", async () => {
+  if (!postgres) return;
+  const { server, admin } = await serverWithAdmin(postgres);
   const urlOf = async (user: string, more = "") => {
     await admin.query(`CREATE USER ${user} PASSWORD 'secret-of-user' ${more}`);
     return server.url({ name: user, secret: "secret-of-user" });

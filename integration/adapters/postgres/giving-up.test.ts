@@ -1,5 +1,6 @@
 // A server does not notice a closed connection while a statement waits, and PgBouncer does not cancel it either:
 // https://github.com/pgbouncer/pgbouncer/issues/63
+
 import { once } from "node:events";
 import { type AddressInfo, createServer, Socket } from "node:net";
 import { faultProxy } from "@rollcall/conformance";
@@ -8,7 +9,7 @@ import pg from "pg";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { ADMIN, startPgBouncer } from "../../harness/servers/postgres.ts";
 import { pgbouncer, postgres } from "./programs.ts";
-import { discoveryWith, leaseWith, outcome, SELF, serverWithTls } from "./support.ts";
+import { clientOf, discoveryWith, leaseWith, outcome, SELF, serverWithTls } from "./support.ts";
 
 /** Longer than any test, so that only a cancellation can end a statement. */
 const NEVER = { timeoutMs: 600_000, ttlMs: 3_600_000 };
@@ -28,9 +29,7 @@ describe.skipIf(!postgres)("a client of PostgreSQL that gives up", async () => {
     (await admin.query("SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock' OR wait_event = 'SyncRep'"))
       .rowCount;
   const connected = async () => {
-    const client = new pg.Client(url);
-    await client.connect();
-    onTestFinished(() => client.end());
+    const client = await clientOf(url);
     return client;
   };
   const lockTables = async () => (await connected()).query("BEGIN; LOCK rollcall, rollcall_lease");

@@ -12,10 +12,7 @@ async function start(onEnd: Cleanup): Promise<LeaseServer> {
   onEnd(() => server[Symbol.asyncDispose]());
   return {
     port: server.port,
-    kill: server.kill,
-    start: server.start,
-    pause: () => server.pause(),
-    resume: () => server.resume(),
+    process: server,
     lease: ({ port, ...options }) => postgresLease({ url: server.url(ADMIN, port), ...options }),
     async forget(service, key) {
       await using peers = await PostgresPeers.open(server.url());

@@ -3,15 +3,10 @@ import { systemClock } from "@rollcall/core";
 import type { DefinedLease } from "@rollcall/core/lease";
 import { createLeaseTableSql, type PostgresLeaseOptions, postgresLease } from "@rollcall/postgres";
 import pg from "pg";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import {
-  ADMIN,
-  type PgBouncer,
-  type Postgres,
-  PostgresServer,
-  startPgBouncer,
-} from "../../harness/servers/postgres.ts";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { ADMIN, type PgBouncer, startPgBouncer } from "../../harness/servers/postgres.ts";
 import { pgbouncer, postgres } from "./programs.ts";
+import { serverWithAdmin } from "./support.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -32,18 +27,9 @@ async function errorsOf(options: Partial<PostgresLeaseOptions>): Promise<string[
   );
 }
 
-describe.skipIf(!postgres)("a lease in PostgreSQL", () => {
-  let server: PostgresServer;
-  let admin: pg.Client;
-  beforeAll(async () => {
-    server = await PostgresServer.start(postgres as Postgres);
-    admin = new pg.Client(server.url());
-    await admin.connect();
-  });
-  afterAll(async () => {
-    await admin.end();
-    await server[Symbol.asyncDispose]();
-  });
+describe.skipIf(!postgres)("a lease in PostgreSQL", async () => {
+  if (!postgres) return;
+  const { server, admin } = await serverWithAdmin(postgres);
 
   it.skipIf(!pgbouncer)("excludes others through PgBouncer in transaction mode", async () => {
     const pooler = await startPgBouncer(pgbouncer as PgBouncer, server);

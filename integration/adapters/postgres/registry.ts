@@ -1,4 +1,5 @@
 // The adapter loads it when it is first needed, which takes seconds while 25 tests begin.
+import { RunningRegistry } from "../../harness/registries/running-registry.ts";
 import "pg";
 import { readFile } from "node:fs/promises";
 import { type PostgresDiscoveryOptions, postgresDiscovery } from "@rollcall/postgres";
@@ -30,15 +31,14 @@ export function postgresRegistry(program: Postgres): Registry {
   };
 }
 
-class RunningPostgres implements RegistryServer {
-  readonly port: number;
+class RunningPostgres extends RunningRegistry implements RegistryServer {
   readonly #server: PostgresServer;
   readonly #peers: PostgresPeers;
   readonly #hasAccounts: boolean;
   #secret = "first-secret-of-full";
 
   private constructor(server: PostgresServer, peers: PostgresPeers, hasAccounts: boolean) {
-    this.port = server.port;
+    super(server.port, server, peers);
     this.#server = server;
     this.#peers = peers;
     this.#hasAccounts = hasAccounts;
@@ -56,14 +56,6 @@ class RunningPostgres implements RegistryServer {
     }
     return running;
   }
-
-  kill = () => this.#server.kill();
-  start = () => this.#server.start();
-  pause = () => this.#server.pause();
-  resume = () => this.#server.resume();
-  put: RegistryServer["put"] = (service, instances) => this.#peers.put(service, instances);
-  remove: RegistryServer["remove"] = (service, instances) => this.#peers.remove(service, instances);
-  ids: RegistryServer["ids"] = (service) => this.#peers.ids(service);
 
   accounts() {
     return { full: { name: "orders", secret: this.#secret }, powerless: POWERLESS };

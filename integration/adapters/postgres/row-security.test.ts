@@ -1,22 +1,15 @@
 // Without a policy, no row is visible, and there is no error: https://www.postgresql.org/docs/current/ddl-rowsecurity.html
+
 import { createLeaseTableSql, createTableSql } from "@rollcall/postgres";
-import pg from "pg";
-import { afterAll, describe, expect, it } from "vitest";
-import { PostgresServer } from "../../harness/servers/postgres.ts";
+import { describe, expect, it } from "vitest";
 import { postgres } from "./programs.ts";
-import { discoveryWith, leaseWith, outcome, SELF } from "./support.ts";
+import { discoveryWith, leaseWith, outcome, SELF, serverWithAdmin } from "./support.ts";
 
 const REFUSED = expect.stringMatching(/^FORBIDDEN: .*row-level security.*CREATE POLICY/);
 
 describe.skipIf(!postgres)("row security in PostgreSQL", async () => {
   if (!postgres) return;
-  const server = await PostgresServer.start(postgres);
-  const admin = new pg.Client(server.url());
-  await admin.connect();
-  afterAll(async () => {
-    await admin.end();
-    await server[Symbol.asyncDispose]();
-  });
+  const { server, admin } = await serverWithAdmin(postgres);
   await admin.query("CREATE ROLE nodes; CREATE ROLE others; CREATE USER orders PASSWORD 'secret' IN ROLE nodes");
   const url = server.url({ name: "orders", secret: "secret" });
   let tables = 0;

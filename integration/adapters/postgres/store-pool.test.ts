@@ -1,20 +1,13 @@
 import { createStoreTablesSql } from "@rollcall/postgres";
-import pg from "pg";
-import { afterAll, describe, expect, it, onTestFinished } from "vitest";
-import { ADMIN, PostgresServer, startPgBouncer } from "../../harness/servers/postgres.ts";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { ADMIN, startPgBouncer } from "../../harness/servers/postgres.ts";
 import { pgbouncer, postgres } from "./programs.ts";
-import { cart, outcome, poolWith, storeWith, writesTo } from "./support.ts";
+import { cart, outcome, poolWith, serverWithAdmin, storeWith, writesTo } from "./support.ts";
 
 describe.skipIf(!postgres)("a lone write with the pool of the application", async () => {
   if (!postgres) return;
   const settings = { default_transaction_isolation: "serializable", synchronous_commit: "off" };
-  const server = await PostgresServer.start(postgres, settings);
-  const admin = new pg.Client(server.url());
-  await admin.connect();
-  afterAll(async () => {
-    await admin.end();
-    await server[Symbol.asyncDispose]();
-  });
+  const { server, admin } = await serverWithAdmin(postgres, settings);
   await admin.query(`${createStoreTablesSql()}
     CREATE TABLE seen (state text, is_prepared boolean, settings text);
     CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN

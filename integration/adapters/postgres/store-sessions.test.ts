@@ -3,34 +3,26 @@ import type { Socket } from "node:net";
 import { join } from "node:path";
 import { faultProxy } from "@rollcall/conformance";
 import { createStoreTablesSql } from "@rollcall/postgres";
-import pg from "pg";
-import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import type pg from "pg";
+import { describe, expect, it } from "vitest";
 import { ADMIN, PostgresServer } from "../../harness/servers/postgres.ts";
 import { postgres } from "./programs.ts";
-import { cart, outcome, poolWith, storeWith, writesTo } from "./support.ts";
+import { cart, clientOf, outcome, poolWith, serverWithAdmin, storeWith, writesTo } from "./support.ts";
 
 describe.skipIf(!postgres)("the connections and locks of postgresStore", async () => {
   if (!postgres) return;
   const program = postgres;
   const settings = { default_transaction_isolation: "serializable", synchronous_commit: "off" };
   // A deadlock would outlast the timeout of its request.
-  const server = await PostgresServer.start(postgres, { ...settings, deadlock_timeout: "1min" });
+  const { server, admin } = await serverWithAdmin(postgres, { ...settings, deadlock_timeout: "1min" });
   const url = server.url();
-  const admin = new pg.Client(url);
-  await admin.connect();
   await admin.query(createStoreTablesSql());
-  afterAll(async () => {
-    await admin.end();
-    await server[Symbol.asyncDispose]();
-  });
   const sessions = async (condition: string) =>
     (await admin.query(`SELECT FROM pg_stat_activity WHERE ${condition}`)).rowCount;
   const waiting = () => sessions("wait_event_type = 'Lock'");
   /** Runs statements in a transaction. @returns a function that commits it */
   const hold = async (text: string) => {
-    const client = new pg.Client(url);
-    await client.connect();
-    onTestFinished(() => client.end());
+    const client = await clientOf(url);
     await client.query(`BEGIN; ${text}`);
     return () => client.query("COMMIT");
   };

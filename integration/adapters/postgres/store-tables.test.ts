@@ -1,21 +1,13 @@
 import { readFile } from "node:fs/promises";
 import { createStoreTablesSql } from "@rollcall/postgres";
-import pg from "pg";
-import { afterAll, describe, expect, it } from "vitest";
-import { PostgresServer } from "../../harness/servers/postgres.ts";
+import { describe, expect, it } from "vitest";
 import { postgres } from "./programs.ts";
-import { cart, outcome, poolWith, storeWith, writesTo } from "./support.ts";
+import { cart, outcome, poolWith, serverWithAdmin, storeWith, writesTo } from "./support.ts";
 
 describe.skipIf(!postgres)("the tables of postgresStore", async () => {
   if (!postgres) return;
-  const server = await PostgresServer.start(postgres, { autovacuum: "off" });
+  const { server, admin } = await serverWithAdmin(postgres, { autovacuum: "off" });
   const url = server.url();
-  const admin = new pg.Client(url);
-  await admin.connect();
-  afterAll(async () => {
-    await admin.end();
-    await server[Symbol.asyncDispose]();
-  });
   const userUrl = async (name: string) => {
     await admin.query(`CREATE USER ${name} PASSWORD 'secret'`);
     return server.url({ name, secret: "secret" });

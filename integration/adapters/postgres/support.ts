@@ -42,6 +42,14 @@ export function poolWith(config: pg.PoolConfig) {
   return pool;
 }
 
+/** A connected client, which is closed after the test. */
+export async function clientOf(url: string): Promise<pg.Client> {
+  const client = new pg.Client(url);
+  await client.connect();
+  onTestFinished(() => client.end());
+  return client;
+}
+
 export const cart = (key: string | number): RecordId => ({ collection: "shop/cart", key: String(key) });
 
 /** Claims records, and returns a write for each. */
@@ -60,17 +68,22 @@ export function outcome(request: Promise<unknown> | undefined): Promise<string> 
   );
 }
 
-/** A server for all tests of a file, with a connected administrator. Its certificate is for `localhost` and `db.example`. */
+/** As {@link serverWithAdmin}, with a certificate for `localhost` and `db.example`. */
 export async function serverWithTls(program: Postgres, settings: PostgresSettings = {}) {
   const authority = await Authority.create((end) => afterAll(async () => void (await end())));
   const { certificateFile, keyFile } = await authority.issue("server", "DNS:localhost,DNS:db.example");
   const all = { ssl_ca_file: authority.certificateFile, ...settings };
-  const server = await PostgresServer.start(program, all, { certificate: certificateFile, key: keyFile });
+  return { authority, ...(await serverWithAdmin(program, all, { certificate: certificateFile, key: keyFile })) };
+}
+
+/** A server for all tests of a file, with a connected administrator. */
+export async function serverWithAdmin(...options: Parameters<typeof PostgresServer.start>) {
+  const server = await PostgresServer.start(...options);
   const admin = new pg.Client(server.url());
   await admin.connect();
   afterAll(async () => {
     await admin.end();
     await server[Symbol.asyncDispose]();
   });
-  return { authority, server, admin };
+  return { server, admin };
 }

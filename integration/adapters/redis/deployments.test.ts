@@ -1,56 +1,18 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { type ServiceInstance, supervise } from "@rollcall/core";
 import { type RedisDiscoveryOptions, redisDiscovery } from "@rollcall/redis";
 import { describe, expect, it } from "vitest";
-import type { Cleanup } from "../../harness/cleanup.ts";
+import { deployments, instance } from "../../harness/registries/deployments.ts";
 import type { Redis } from "../../harness/servers/redis.ts";
 import { CLUSTER, SENTINEL, SINGLE } from "./clients.ts";
 import { ask, startCluster, startSentinel, startServer } from "./deployments.ts";
 import { redis, valkey } from "./versions.ts";
 
 const LIMIT_MS = 300_000;
-const [ONE, TWO, THREE] = [1, 2, 3].map((number) => ({ host: `10.0.0.${number}`, port: 7337, id: `n${number}` })) as [
-  ServiceInstance,
-  ServiceInstance,
-  ServiceInstance,
-];
+const [ONE, TWO, THREE] = [instance(1), instance(2), instance(3)];
 
-/** A discovery that is disposed after the test. */
-function opened(options: Partial<RedisDiscoveryOptions>, onEnd: Cleanup) {
-  const discovery = redisDiscovery({ service: "orders", ttlMs: 5000, timeoutMs: 10_000, ...options });
-  onEnd(() => discovery[Symbol.asyncDispose]());
-  return discovery;
-}
-
-/** The ids of the latest listing of a subscription, as a cluster follows it. */
-function following(options: Partial<RedisDiscoveryOptions>, onEnd: Cleanup): () => string {
-  const discovery = supervise(opened(options, onEnd));
-  onEnd(() => discovery[Symbol.asyncDispose]?.());
-  let ids = "none";
-  void (async () => {
-    for await (const listing of discovery.subscribe()) ids = idsOf(listing);
-  })();
-  return () => ids;
-}
-
-const idsOf = (listing: readonly ServiceInstance[]) =>
-  listing
-    .map(({ id }) => id)
-    .sort()
-    .join();
-
-/** Expects that two discoveries find the announcements of each other, and their withdrawals at once. */
-async function meet(here: Partial<RedisDiscoveryOptions>, there: Partial<RedisDiscoveryOptions>, onEnd: Cleanup) {
-  const [one, two] = [opened(here, onEnd), opened(there, onEnd)];
-  const [seenHere, seenThere] = [following(here, onEnd), following(there, onEnd)];
-  const first = await one.announce(ONE);
-  const second = await two.announce(TWO);
-  await expect.poll(() => [seenHere(), seenThere()]).toEqual(["n1,n2", "n1,n2"]);
-  await first[Symbol.asyncDispose]();
-  await expect.poll(() => [seenHere(), seenThere()]).toEqual(["n2", "n2"]);
-  await second[Symbol.asyncDispose]();
-  expect(await one.lookup()).toEqual([]);
-}
+const { opened, following, meet } = deployments((options: Partial<RedisDiscoveryOptions>) =>
+  redisDiscovery({ service: "orders", ttlMs: 5000, timeoutMs: 10_000, ...options }),
+);
 
 describe.skipIf(!redis.program)("a client of the application", { timeout: LIMIT_MS }, () => {
   it.for(Object.entries(SINGLE))("can be one of %s, and stays open", async ([, create], { onTestFinished }) => {

@@ -1,8 +1,8 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { Redis as Client } from "ioredis";
 import type { Cleanup } from "../../harness/cleanup.ts";
 import { freePort } from "../../harness/ports.ts";
 import { type Redis, RedisServer } from "../../harness/servers/redis.ts";
+import { until } from "../../harness/until.ts";
 
 /** The name of the primary in Sentinel. */
 export const PRIMARY = "rollcall-test";
@@ -48,7 +48,7 @@ export async function startCluster(program: Redis, onEnd: Cleanup): Promise<Redi
     await ask(server, "CLUSTER", "SET-CONFIG-EPOCH", index + 1);
     if (index > 0) await ask(nodes[0]?.server as RedisServer, "CLUSTER", "MEET", "127.0.0.1", server.port, busPort);
   }
-  for (const { server } of nodes) await until(server, "CLUSTER INFO", /cluster_state:ok.*cluster_known_nodes:3/s);
+  for (const { server } of nodes) await untilItSays(server, "CLUSTER INFO", /cluster_state:ok.*cluster_known_nodes:3/s);
   return nodes.map(({ server }) => server);
 }
 
@@ -59,18 +59,19 @@ export async function startSentinel(program: Redis, onEnd: Cleanup) {
     `replicaof 127.0.0.1 ${primary.port}`,
     "repl-diskless-sync-delay 0",
   ]);
-  await until(replica, "INFO replication", /master_link_status:up/);
+  await untilItSays(replica, "INFO replication", /master_link_status:up/);
   const settings = [
     `sentinel monitor ${PRIMARY} 127.0.0.1 ${primary.port} 2`,
     `sentinel down-after-milliseconds ${PRIMARY} 1000`,
     `sentinel failover-timeout ${PRIMARY} 5000`,
   ];
   const sentinels = await Promise.all([1, 2, 3].map(() => startServer(program, onEnd, settings, { isSentinel: true })));
-  for (const sentinel of sentinels) await until(sentinel, "INFO sentinel", /status=ok,.*slaves=1,sentinels=3/);
+  for (const sentinel of sentinels) await untilItSays(sentinel, "INFO sentinel", /status=ok,.*slaves=1,sentinels=3/);
   return { primary, replica, sentinels };
 }
 
-async function until(server: RedisServer, command: string, pattern: RegExp): Promise<void> {
+async function untilItSays(server: RedisServer, command: string, pattern: RegExp): Promise<void> {
   const [name = "", ...values] = command.split(" ");
-  while (!pattern.test(String(await ask(server, name, ...values)))) await pause(50);
+  const matches = async () => pattern.test(String(await ask(server, name, ...values)));
+  await until(matches, `${command} matches ${pattern}`);
 }

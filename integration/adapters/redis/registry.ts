@@ -1,4 +1,5 @@
 // The adapter loads it when it is first needed, which takes seconds while 25 tests begin.
+import { RunningRegistry } from "../../harness/registries/running-registry.ts";
 import "@redis/client";
 import { readFile } from "node:fs/promises";
 import { type RedisDiscoveryOptions, redisDiscovery } from "@rollcall/redis";
@@ -35,16 +36,15 @@ export function redisRegistry(name: string, program: Redis): Registry {
   };
 }
 
-class RunningRedis implements RegistryServer {
-  readonly port: number;
+class RunningRedis extends RunningRegistry implements RegistryServer {
   readonly #server: RedisServer;
   readonly #peers: RedisPeers;
   readonly #isSecure: boolean;
   #secret = "first-secret-of-full";
 
   private constructor(server: RedisServer, port: number, peers: RedisPeers) {
+    super(port, server.process, peers);
     this.#server = server;
-    this.port = port;
     this.#peers = peers;
     this.#isSecure = port !== server.port;
   }
@@ -71,14 +71,6 @@ class RunningRedis implements RegistryServer {
     await running.#grant();
     return running;
   }
-
-  kill = () => this.#server.process.kill();
-  start = () => this.#server.process.start();
-  pause = () => this.#server.process.pause();
-  resume = () => this.#server.process.resume();
-  put: RegistryServer["put"] = (service, instances) => this.#peers.put(service, instances);
-  remove: RegistryServer["remove"] = (service, instances) => this.#peers.remove(service, instances);
-  ids: RegistryServer["ids"] = (service) => this.#peers.ids(service);
 
   accounts() {
     return { full: { name: "full", secret: this.#secret }, powerless: POWERLESS };

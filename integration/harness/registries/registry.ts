@@ -1,5 +1,6 @@
 import type { Announcer, ServiceDiscovery, ServiceInstance } from "@rollcall/core";
 import type { RequestCounter } from "../request-counters.ts";
+import type { ServerControl } from "../servers/server-process.ts";
 
 /** The credentials of a user. */
 export interface Account {
@@ -59,15 +60,8 @@ export interface Registry {
 }
 
 /** A running server, and a client for it that does not use the adapter. Disposal stops both. */
-export interface RegistryServer extends AsyncDisposable {
+export interface RegistryServer extends ServerControl, AsyncDisposable {
   readonly port: number;
-  /** Equivalent to `kill -9`. */
-  kill(): Promise<void>;
-  /** Restarts the server after `kill`, with the same port and data. */
-  start(): Promise<void>;
-  /** Keeps connections open without answering, until `resume`. */
-  pause(): void;
-  resume(): void;
   /**
    * The options for the adapter's factory, with lifetimes of a few seconds. Plain data, unless the account is a
    * function.

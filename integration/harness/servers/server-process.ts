@@ -19,6 +19,17 @@ const START_LIMIT_MS = 90_000;
 /** A server that ignores SIGTERM is killed after this time, in milliseconds. */
 const STOP_LIMIT_MS = 10_000;
 
+/** The faults of a server's process. */
+export interface ServerControl {
+  /** Equivalent to `kill -9`. */
+  kill(): Promise<void>;
+  /** Restarts the server after `kill`, with the same port and data. */
+  start(): Promise<void>;
+  /** Keeps connections open without answering, until `resume`. */
+  pause(): void;
+  resume(): void;
+}
+
 /** A server has not become ready. CI may run the test again. */
 class ServerStartError extends Error {
   override name = "ServerStartError";

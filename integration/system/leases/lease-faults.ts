@@ -4,6 +4,7 @@ import type { DefinedLease, HeldLease } from "@rollcall/core/lease";
 import { describe, expect, it, type TestContext } from "vitest";
 import type { Cleanup } from "../../harness/cleanup.ts";
 import { FaultyProxy } from "../../harness/faulty-proxy.ts";
+import type { ServerControl } from "../../harness/servers/server-process.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
 import { until } from "../../harness/until.ts";
 
@@ -19,10 +20,7 @@ interface LeaseOptions {
 /** A running server with leases, for the tests of {@link leaseFaults}. */
 export interface LeaseServer {
   readonly port: number;
-  kill(): Promise<void>;
-  start(): Promise<void>;
-  pause(): void;
-  resume(): void;
+  readonly process: ServerControl;
   /** Creates a lease on this server. @param port that of the server, or of a proxy in front of it */
   lease(options: LeaseOptions): DefinedLease | Promise<DefinedLease>;
   /** Deletes what the server knows of a key, as an administrator could. */
@@ -78,12 +76,12 @@ export function leaseFaults(name: string, start: (onEnd: Cleanup) => Promise<Lea
     test("a short pause and a restart of the server do not lose a lease", async (server, onEnd) => {
       const { a, b } = await twoNodes(server, onEnd, IN_TIME_MS);
       const held = await a.acquire();
-      server.pause();
+      server.process.pause();
       const refused = { code: expect.stringMatching(/^(TIMED_OUT|UNAVAILABLE)$/) };
       await expect(b.lease.acquire("billing", { owner: "b" })).rejects.toMatchObject(refused);
-      server.resume();
-      await server.kill();
-      await server.start();
+      server.process.resume();
+      await server.process.kill();
+      await server.process.start();
       await a.lease.check?.();
       expect(await b.lease.acquire("billing", { owner: "b" })).toBeUndefined();
       expect(held.lost.aborted).toBe(false);
@@ -93,12 +91,12 @@ export function leaseFaults(name: string, start: (onEnd: Cleanup) => Promise<Lea
       const { a, b } = await twoNodes(server, onEnd, ttlMs);
       const held = await a.acquire();
       const lost = lossOf(held);
-      await server.kill();
+      await server.process.kill();
       // The timers of one process keep their order on a busy machine.
       await Promise.race([lost, pause(2 * ttlMs, undefined, { ref: false })]);
       expect(held.lost.aborted, "the holder has stopped").toBe(true);
       await expect(b.lease.acquire("billing", { owner: "b" })).rejects.toMatchObject({ code: "UNAVAILABLE" });
-      await server.start();
+      await server.process.start();
       const winners: HeldLease[] = [];
       const next = [a, b].map((node) => node.acquire().then((lease) => winners.push(lease)));
       await Promise.race(next);
