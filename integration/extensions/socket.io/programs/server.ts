@@ -10,7 +10,7 @@ import { inMemoryDiscovery } from "@rollcall/core";
 import { rollcallAdapter } from "@rollcall/socket.io";
 import { Server } from "socket.io";
 import { serve } from "../../../harness/processes/parent.ts";
-import type { ServerContext } from "../support/server-process.ts";
+import type { ServerContext, ServerHandlers } from "../support/server-process.ts";
 
 const [recovery, ...contacts] = process.argv.slice(2);
 
@@ -29,15 +29,13 @@ await new Promise<void>((resolve) => {
   http.listen(0, "127.0.0.1", resolve);
 });
 
-const handlers = {
+serve({
   addresses: () => ({
     url: `http://127.0.0.1:${(http.address() as AddressInfo).port}`,
     address: system.cluster.self.address,
   }),
-  run(code: string, argument: unknown): unknown {
+  run(code, argument) {
     const work = new Function(`return (${code})`)() as (context: ServerContext, argument: unknown) => unknown;
     return work({ io, system, rollcallAdapter, Server }, argument);
   },
-};
-export type ServerHandlers = typeof handlers;
-serve(handlers);
+} satisfies ServerHandlers);

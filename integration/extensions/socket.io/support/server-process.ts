@@ -6,7 +6,6 @@ import { io as connect, type ManagerOptions, type Socket, type SocketOptions } f
 import { onTestFinished } from "vitest";
 import type { Cleanup } from "../../../harness/cleanup.ts";
 import { NodeProcess } from "../../../harness/processes/node-process.ts";
-import type { ServerHandlers } from "../programs/server.ts";
 
 const PROGRAM = fileURLToPath(new URL("../programs/server.ts", import.meta.url));
 
@@ -17,6 +16,12 @@ export interface ServerContext {
   readonly rollcallAdapter: typeof rollcallAdapter;
   readonly Server: typeof Server;
 }
+
+export type ServerHandlers = {
+  addresses(): { readonly url: string; readonly address: string };
+  /** @param code the source of a function */
+  run(code: string, argument: unknown): unknown;
+};
 
 /** A Socket.IO server in a process of its own. */
 export class ServerProcess extends NodeProcess<never, ServerHandlers> {
