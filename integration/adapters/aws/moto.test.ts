@@ -5,7 +5,7 @@ import { cloudMapDiscovery, ec2Discovery, ecsDiscovery } from "@rollcall/aws";
 import { afterAll, describe, expect, it } from "vitest";
 import { FAKE_KEY, leaveAws } from "../../../adapters/aws/test/support/aws-server.ts";
 import { findServer } from "../../../scripts/lib/server-report.ts";
-import { findMoto, startMoto } from "../../harness/servers/moto.ts";
+import { findMoto, startMoto } from "../../harness/servers/http/moto.ts";
 
 leaveAws();
 const moto = await findServer("moto", findMoto);

@@ -2,7 +2,7 @@ import { formatEndpoint } from "@rollcall/core";
 import { type DnsDiscoveryOptions, dnsDiscovery } from "@rollcall/dns";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
-import { DnsmasqServer, DOMAIN, findDnsmasq } from "../../harness/servers/dnsmasq.ts";
+import { DnsmasqServer, DOMAIN, findDnsmasq } from "../../harness/servers/dns/dnsmasq.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
 import { nameServers } from "./name-servers.ts";
 import { addressRecord, BROKEN_ZONE, serviceRecord, ZONE, type ZoneServer } from "./zone-server.ts";

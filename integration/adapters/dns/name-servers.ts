@@ -1,7 +1,7 @@
 import { type Found, findServer } from "../../../scripts/lib/server-report.ts";
 import { BindServer, findBind } from "../../harness/servers/bind.ts";
-import { CoreDnsServer, findCoreDns } from "../../harness/servers/coredns.ts";
-import { findKnot, KnotServer } from "../../harness/servers/knot.ts";
+import { CoreDnsServer, findCoreDns } from "../../harness/servers/dns/coredns.ts";
+import { findKnot, KnotServer } from "../../harness/servers/dns/knot.ts";
 import type { ZoneServer } from "./zone-server.ts";
 
 export interface NameServerKind {

@@ -9,7 +9,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { exampleModule } from "../../docs/support/example-module.ts";
 import { findNamespaces, Host } from "../../harness/network/namespaces.ts";
-import { findNomad, startNomad } from "../../harness/servers/nomad.ts";
+import { findNomad, startNomad } from "../../harness/servers/http/nomad.ts";
 
 const nomad = await findServer("nomad", findNomad);
 const namespaces = await findServer("network-namespaces", findNamespaces);

@@ -8,7 +8,7 @@ import { findServer } from "../../../scripts/lib/server-report.ts";
 import { freePort } from "../../harness/ports.ts";
 import type { Access, Account, Registry, RegistryServer, ServerOptions } from "../../harness/registries/registry.ts";
 import { http1Requests } from "../../harness/request-counters.ts";
-import { findNginx, type Nginx, startNginx } from "../../harness/servers/nginx.ts";
+import { findNginx, type Nginx, startNginx } from "../../harness/servers/http/nginx.ts";
 import type { ServerProcess } from "../../harness/servers/server-process.ts";
 
 export const nginx = await findServer("nginx", findNginx);

@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { Ethernet, findNamespaces } from "../../harness/network/namespaces.ts";
-import { type Avahi, AvahiDaemon, findAvahi } from "../../harness/servers/avahi.ts";
+import { type Avahi, AvahiDaemon, findAvahi } from "../../harness/servers/dns/avahi.ts";
 import { MdnsProcess } from "./support/mdns-process.ts";
 
 const avahi = await findServer("avahi", async () => {

@@ -5,7 +5,7 @@ import { findServer } from "../../../scripts/lib/server-report.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 import { freePort } from "../../harness/ports.ts";
 import { startProgram } from "../../harness/processes/start-program.ts";
-import { findNginx, type Nginx, startNginx } from "../../harness/servers/nginx.ts";
+import { findNginx, type Nginx, startNginx } from "../../harness/servers/http/nginx.ts";
 import { startCluster } from "../../system/cluster/support/node.ts";
 import { Browser, type Chromium, findChromium } from "./page/support/browser.ts";
 import { TOKEN } from "./page/support/node.ts";

@@ -7,7 +7,7 @@ import { freePort } from "../../harness/ports.ts";
 import type { Exit } from "../../harness/processes/child.ts";
 import type { NodeProcess } from "../../harness/processes/node-process.ts";
 import { startProgram } from "../../harness/processes/start-program.ts";
-import { findNginx, startNginx } from "../../harness/servers/nginx.ts";
+import { findNginx, startNginx } from "../../harness/servers/http/nginx.ts";
 import { WaitTimeoutError } from "../../harness/timeouts.ts";
 import { Bidders } from "./bidders.ts";
 

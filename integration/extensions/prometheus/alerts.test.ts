@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
-import { findPrometheus, PrometheusServer } from "../../harness/servers/prometheus.ts";
+import { findPrometheus, PrometheusServer } from "../../harness/servers/http/prometheus.ts";
 import { run } from "../../harness/servers/run.ts";
 import { dashboardExpressions } from "./dashboard.ts";
 import { MeteredCluster } from "./metered-cluster.ts";

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
-import { findPrometheus, PrometheusServer } from "../../harness/servers/prometheus.ts";
+import { findPrometheus, PrometheusServer } from "../../harness/servers/http/prometheus.ts";
 import { MeteredCluster } from "./metered-cluster.ts";
 import { hastyRules, RULES } from "./rules.ts";
 

@@ -12,7 +12,7 @@ import { findServer } from "../../../scripts/lib/server-report.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 import { temporaryFolder } from "../../harness/cleanup.ts";
 import { startProgram } from "../../harness/processes/start-program.ts";
-import { findPrometheus, PrometheusServer } from "../../harness/servers/prometheus.ts";
+import { findPrometheus, PrometheusServer } from "../../harness/servers/http/prometheus.ts";
 
 const prometheus = await findServer("prometheus", findPrometheus);
 const token = "token-of-the-test";

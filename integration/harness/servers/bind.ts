@@ -11,8 +11,8 @@ import {
   zoneHead,
 } from "../../adapters/dns/zone-server.ts";
 import { freePort } from "../ports.ts";
-import { findProgramSet, type ProgramSet } from "./debian-server.ts";
 import type { FindProgramOptions, Program } from "./find-program.ts";
+import { findProgramSet, type ProgramSet } from "./install/debian-server.ts";
 import { run } from "./run.ts";
 import { ServerProcess } from "./server-process.ts";
 

@@ -1,8 +1,8 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Found } from "../../../scripts/lib/server-report.ts";
-import { libraryPath, unpackedPackages } from "./debian-packages.ts";
 import type { FindProgramOptions } from "./find-program.ts";
+import { libraryPath, unpackedPackages } from "./install/debian-packages.ts";
 import { run, which } from "./run.ts";
 
 /** Erlang/OTP: the runtime, the compiler, and epmd, which maps the names of nodes to ports. */

@@ -4,21 +4,21 @@
  */
 
 import type { Found } from "../../../scripts/lib/server-report.ts";
-import { findAvahi } from "./avahi.ts";
 import { findBind } from "./bind.ts";
 import { findConsul } from "./consul.ts";
-import { findCoreDns } from "./coredns.ts";
-import { findDnsmasq } from "./dnsmasq.ts";
+import { findAvahi } from "./dns/avahi.ts";
+import { findCoreDns } from "./dns/coredns.ts";
+import { findDnsmasq } from "./dns/dnsmasq.ts";
+import { findKnot } from "./dns/knot.ts";
 import { findEtcd } from "./etcd.ts";
-import { findKnot } from "./knot.ts";
+import { findMoto } from "./http/moto.ts";
+import { findNginx } from "./http/nginx.ts";
+import { findNomad } from "./http/nomad.ts";
+import { findPrometheus } from "./http/prometheus.ts";
+import { findPorcupine } from "./install/porcupine.ts";
 import { findKubeApiServer, findKubectl } from "./kube-apiserver.ts";
-import { findMoto } from "./moto.ts";
 import { findNats } from "./nats.ts";
-import { findNginx } from "./nginx.ts";
-import { findNomad } from "./nomad.ts";
-import { findPorcupine } from "./porcupine.ts";
 import { findPgBouncer, findPostgres } from "./postgres.ts";
-import { findPrometheus } from "./prometheus.ts";
 import { findRedis, findValkey } from "./redis.ts";
 import { which } from "./run.ts";
 

@@ -1,9 +1,9 @@
 import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Found } from "../../../scripts/lib/server-report.ts";
-import { cached } from "./cache.ts";
-import { unpackedPackages } from "./debian-packages.ts";
-import { builtTool, type GoTool } from "./go-tools.ts";
+import { cached } from "./install/cache.ts";
+import { unpackedPackages } from "./install/debian-packages.ts";
+import { builtTool, type GoTool } from "./install/go-tools.ts";
 import { run, which } from "./run.ts";
 
 /** The possible sources of a server's program, in the order in which they are tried. */

@@ -7,7 +7,7 @@ import type { CertificateFiles } from "../certificates.ts";
 import { freePort } from "../ports.ts";
 import type { EtcdServer } from "./etcd.ts";
 import { type FindProgramOptions, findProgram, type Program } from "./find-program.ts";
-import type { GoTool } from "./go-tools.ts";
+import type { GoTool } from "./install/go-tools.ts";
 import { answers, ServerProcess } from "./server-process.ts";
 
 /** The version of Kubernetes. Its parts are modules with the same version, except for a leading 0. */

@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { chmod, chown, copyFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { freePort } from "../ports.ts";
-import { findProgramSet, type ProgramSet } from "./debian-server.ts";
 import type { FindProgramOptions } from "./find-program.ts";
+import { findProgramSet, type ProgramSet } from "./install/debian-server.ts";
 import { run } from "./run.ts";
 import { ServerProcess } from "./server-process.ts";
 

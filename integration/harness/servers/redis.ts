@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { freePort } from "../ports.ts";
-import { findProgramSet, type ProgramSet } from "./debian-server.ts";
 import type { FindProgramOptions } from "./find-program.ts";
+import { findProgramSet, type ProgramSet } from "./install/debian-server.ts";
 import { ServerProcess } from "./server-process.ts";
 
 export type Redis = ProgramSet<"server">;

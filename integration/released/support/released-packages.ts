@@ -11,7 +11,7 @@ import {
   type WorkspacePackage,
   workspacePackages,
 } from "../../../scripts/lib/workspace.ts";
-import { cached } from "../../harness/servers/cache.ts";
+import { cached } from "../../harness/servers/install/cache.ts";
 import { run } from "../../harness/servers/run.ts";
 
 /** The packages of a release or of today, for programs to run and compile with. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
-import { findPorcupine } from "../../harness/servers/porcupine.ts";
+import { findPorcupine } from "../../harness/servers/install/porcupine.ts";
 import { check, type History, type Operation } from "./support/checker.ts";
 import type { Result } from "./support/protocol.ts";
 

@@ -5,7 +5,7 @@ import type { Cleanup } from "../../../harness/cleanup.ts";
 import { temporaryFolder } from "../../../harness/cleanup.ts";
 import { findFaultyNetworks, Site } from "../../../harness/network/site.ts";
 import type { Program } from "../../../harness/servers/find-program.ts";
-import { findPorcupine } from "../../../harness/servers/porcupine.ts";
+import { findPorcupine } from "../../../harness/servers/install/porcupine.ts";
 import { ADMIN, findPostgres, type Postgres, PostgresServer } from "../../../harness/servers/postgres.ts";
 import { IN_TIME_MS, WaitTimeoutError } from "../../../harness/timeouts.ts";
 import { audit, type Findings, hasSetAlarm, unfired } from "./audit.ts";

@@ -2,9 +2,9 @@ import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { findProgramSet, type ProgramSet } from "./debian-server.ts";
-import type { FindProgramOptions } from "./find-program.ts";
-import { answers, ServerProcess } from "./server-process.ts";
+import type { FindProgramOptions } from "../find-program.ts";
+import { findProgramSet, type ProgramSet } from "../install/debian-server.ts";
+import { answers, ServerProcess } from "../server-process.ts";
 
 export type Nginx = ProgramSet<"nginx">;
 

@@ -1,9 +1,9 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Child } from "../processes/child.ts";
-import { libraryPath, unpackedPackages } from "./debian-packages.ts";
-import { run, which } from "./run.ts";
+import { Child } from "../../processes/child.ts";
+import { libraryPath, unpackedPackages } from "../install/debian-packages.ts";
+import { run, which } from "../run.ts";
 
 /** The programs of Avahi, and their environment. */
 export interface Avahi {

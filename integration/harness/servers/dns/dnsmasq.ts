@@ -1,10 +1,10 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { udpQuery } from "../../adapters/dns/udp-query.ts";
-import { freePort } from "../ports.ts";
-import { findProgramSet, type ProgramSet } from "./debian-server.ts";
-import type { FindProgramOptions } from "./find-program.ts";
-import { answers, ServerProcess } from "./server-process.ts";
+import { udpQuery } from "../../../adapters/dns/udp-query.ts";
+import { freePort } from "../../ports.ts";
+import type { FindProgramOptions } from "../find-program.ts";
+import { findProgramSet, type ProgramSet } from "../install/debian-server.ts";
+import { answers, ServerProcess } from "../server-process.ts";
 
 export type Dnsmasq = ProgramSet<"dnsmasq">;
 

@@ -8,10 +8,10 @@ import {
   ZONE,
   type ZoneServer,
   zoneHead,
-} from "../../adapters/dns/zone-server.ts";
-import { freePort } from "../ports.ts";
-import { type FindProgramOptions, findProgram, type Program } from "./find-program.ts";
-import { ServerProcess } from "./server-process.ts";
+} from "../../../adapters/dns/zone-server.ts";
+import { freePort } from "../../ports.ts";
+import { type FindProgramOptions, findProgram, type Program } from "../find-program.ts";
+import { ServerProcess } from "../server-process.ts";
 
 const VERSION = "v1.15.0";
 

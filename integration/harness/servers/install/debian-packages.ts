@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { run, which } from "../run.ts";
 import { cached, serverCache } from "./cache.ts";
-import { run, which } from "./run.ts";
 
 const KEYS = "/usr/share/keyrings/debian-archive-keyring.gpg";
 

@@ -10,7 +10,7 @@ const CACHE_VARIABLE = "ROLLCALL_SERVER_CACHE";
 /** The folder for fetched servers. It can be deleted at any time. */
 export function serverCache(): string {
   const chosen = process.env[CACHE_VARIABLE];
-  return chosen ? resolve(chosen) : fileURLToPath(new URL("../../../.cache/servers", import.meta.url));
+  return chosen ? resolve(chosen) : fileURLToPath(new URL("../../../../.cache/servers", import.meta.url));
 }
 
 /** How often a process checks whether another one has finished fetching, in milliseconds. */

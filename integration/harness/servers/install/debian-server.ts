@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import type { Found } from "../../../scripts/lib/server-report.ts";
+import type { Found } from "../../../../scripts/lib/server-report.ts";
+import type { FindProgramOptions } from "../find-program.ts";
+import { run, which } from "../run.ts";
 import { libraryPath, unpackedPackages } from "./debian-packages.ts";
-import type { FindProgramOptions } from "./find-program.ts";
-import { run, which } from "./run.ts";
 
 /** A server of several programs, with their environment. */
 export interface ProgramSet<Name extends string> extends Found {

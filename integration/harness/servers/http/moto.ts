@@ -1,9 +1,9 @@
 import { join } from "node:path";
-import type { Found } from "../../../scripts/lib/server-report.ts";
-import { freePort } from "../ports.ts";
-import { cached } from "./cache.ts";
-import { run } from "./run.ts";
-import { answers, ServerProcess } from "./server-process.ts";
+import type { Found } from "../../../../scripts/lib/server-report.ts";
+import { freePort } from "../../ports.ts";
+import { cached } from "../install/cache.ts";
+import { run } from "../run.ts";
+import { answers, ServerProcess } from "../server-process.ts";
 
 const VERSION = "5.2.7";
 /** moto reads the models of the APIs from botocore. Its extra `server` would install the needs of all services. */

@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type FindProgramOptions, findProgram, type Program } from "./find-program.ts";
-import { run } from "./run.ts";
-import { answers, ServerProcess } from "./server-process.ts";
+import { type FindProgramOptions, findProgram, type Program } from "../find-program.ts";
+import { run } from "../run.ts";
+import { answers, ServerProcess } from "../server-process.ts";
 
 /** The token with all rights. */
 const ROOT_TOKEN = "5d0f4b1e-3c52-4a8e-9a53-7be0c1d2e3f4";

@@ -1,9 +1,9 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { freePort } from "../ports.ts";
-import { findProgramSet, type ProgramSet } from "./debian-server.ts";
-import type { FindProgramOptions } from "./find-program.ts";
-import { answers, ServerProcess } from "./server-process.ts";
+import { freePort } from "../../ports.ts";
+import type { FindProgramOptions } from "../find-program.ts";
+import { findProgramSet, type ProgramSet } from "../install/debian-server.ts";
+import { answers, ServerProcess } from "../server-process.ts";
 
 export type Prometheus = ProgramSet<"prometheus" | "promtool">;
 

@@ -7,10 +7,10 @@ import {
   REQUIRE_VARIABLE,
   readReport,
   WITHOUT_VARIABLE,
-} from "../../../scripts/lib/server-report.ts";
-import { temporaryFolder } from "../cleanup.ts";
+} from "../../../../scripts/lib/server-report.ts";
+import { temporaryFolder } from "../../cleanup.ts";
+import { findProgram } from "../find-program.ts";
 import { unpackedPackages } from "./debian-packages.ts";
-import { findProgram } from "./find-program.ts";
 import { builtTool } from "./go-tools.ts";
 
 async function folder(): Promise<string> {

@@ -8,12 +8,12 @@ import {
   ZONE,
   type ZoneServer,
   zoneHead,
-} from "../../adapters/dns/zone-server.ts";
-import { freePort } from "../ports.ts";
-import { findProgramSet, type ProgramSet } from "./debian-server.ts";
-import type { FindProgramOptions } from "./find-program.ts";
-import { run } from "./run.ts";
-import { ServerProcess } from "./server-process.ts";
+} from "../../../adapters/dns/zone-server.ts";
+import { freePort } from "../../ports.ts";
+import type { FindProgramOptions } from "../find-program.ts";
+import { findProgramSet, type ProgramSet } from "../install/debian-server.ts";
+import { run } from "../run.ts";
+import { ServerProcess } from "../server-process.ts";
 
 export type Knot = ProgramSet<"knotd" | "knotc">;
 

@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
+import { run, which } from "../run.ts";
 import { cached, serverCache } from "./cache.ts";
-import { run, which } from "./run.ts";
 
 /** A program that is built from a Go module. */
 export interface GoTool {
