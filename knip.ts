@@ -14,7 +14,7 @@ export default {
     ...namesIn(".", "dependencies"),
     ...Object.values(INSTALLS).flatMap((folder) => namesIn(folder, "devDependencies")),
   ],
-  ignoreBinaries: ["biome", "changeset", "knip", "ss", "vitest"],
+  ignoreBinaries: ["biome", "changeset", "knip", "pgrep", "ss", "vitest"],
   workspaces: {
     ".": {
       entry: [

@@ -1,8 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Child } from "./child.ts";
-import { which } from "./run.ts";
+import { Child } from "../processes/child.ts";
 
 /** How to start a server, and how to restart it. */
 export interface ServerPlan {
@@ -20,6 +19,17 @@ const START_LIMIT_MS = 90_000;
 /** A server that ignores SIGTERM is killed after this time, in milliseconds. */
 const STOP_LIMIT_MS = 10_000;
 
+/** The faults of a server's process. */
+export interface ServerControl {
+  /** Equivalent to `kill -9`. */
+  kill(): Promise<void>;
+  /** Restarts the server after `kill`, with the same port and data. */
+  start(): Promise<void>;
+  /** Keeps connections open without answering, until `resume`. */
+  pause(): void;
+  resume(): void;
+}
+
 /** A server has not become ready. CI may run the test again. */
 class ServerStartError extends Error {
   override name = "ServerStartError";
@@ -34,7 +44,7 @@ export class ServerProcess implements AsyncDisposable {
   private constructor(plan: ServerPlan, folder: string) {
     this.#plan = plan;
     this.#folder = folder;
-    this.#child = new Child(tied(plan.command), plan);
+    this.#child = new Child(plan.command, plan);
   }
 
   /**
@@ -90,16 +100,14 @@ export class ServerProcess implements AsyncDisposable {
 
   /** Starts the server after {@link kill} or {@link stop}, with the same ports and folder. */
   async start(): Promise<void> {
-    this.#child = new Child(tied(this.#plan.command), this.#plan);
+    this.#child = new Child(this.#plan.command, this.#plan);
     await this.#ready();
   }
 
   /** Ends the server gracefully. */
   async stop(): Promise<void> {
     this.resume();
-    const limit = setTimeout(() => this.#child.signal("SIGKILL"), STOP_LIMIT_MS);
-    await this.#child.kill("SIGTERM");
-    clearTimeout(limit);
+    await this.#child.kill("SIGTERM", STOP_LIMIT_MS);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -128,12 +136,6 @@ export class ServerProcess implements AsyncDisposable {
       throw new ServerStartError(message, { cause });
     }
   }
-}
-
-/** On Linux, ends the server with this process, because a killed process cannot stop its servers. */
-function tied(command: ServerPlan["command"]): ServerPlan["command"] {
-  const setpriv = which("setpriv");
-  return setpriv === undefined ? command : [setpriv, "--pdeathsig", "SIGKILL", "--", ...command];
 }
 
 /** Repeats a request until it succeeds. */
