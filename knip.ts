@@ -20,7 +20,7 @@ export default {
       entry: [
         "*.ts",
         "examples/*/src/main.ts",
-        "docs/{*.ts,.vitepress/config.ts}",
+        "docs/{*.ts,.vitepress/config.ts,.vitepress/theme/index.ts}",
         "integration/**/*.test.ts",
         "integration/harness/servers/{fetch,for-demo,reporter}.ts",
         "integration/packaging/{vitest.config,global-setup}.ts",

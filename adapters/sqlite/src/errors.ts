@@ -1,6 +1,6 @@
 import { DiscoveryError, type DiscoveryErrorCode } from "@rollcall/core";
-import { SCHEMA_VERSION } from "./schema.js";
 import type { Problem } from "./thread/messages.js";
+import { SCHEMA_VERSION } from "./thread/schema.js";
 
 /** The primary result codes of SQLite, under the names that Node.js has for the same problems of a folder. */
 const NAMES: Readonly<Record<number, string>> = {

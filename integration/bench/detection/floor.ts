@@ -4,7 +4,7 @@
  */
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
-import type { Observer } from "./node.ts";
+import type { Observer } from "./candidate.ts";
 
 const HELLO_BYTES = 4;
 

@@ -1,16 +1,7 @@
 /** One process of a mesh, in a child process. */
+
 import { monotonicMs } from "../lib/clock.ts";
-
-/** `floor`: only connections. The others: a cluster with that preset of the failure detector. */
-export type Kind = "floor" | "lan" | "local";
-
-/** What a node reports about the others. */
-export interface Observer {
-  /** All members are up and reachable. */
-  whole(): void;
-  lost(port: number): void;
-  downed(): void;
-}
+import type { Kind, Observer } from "./candidate.ts";
 
 const wholeMesh = Promise.withResolvers<void>();
 const awaitedLosses = new Map<number, (at: number) => void>();

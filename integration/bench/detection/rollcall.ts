@@ -1,7 +1,7 @@
 import { type ClusterSystem, SWIM_PRESETS } from "@rollcall/cluster";
 import { staticDiscovery } from "@rollcall/static";
 import { startNode } from "../lib/start-node.ts";
-import type { Kind, Observer } from "./node.ts";
+import type { Kind, Observer } from "./candidate.ts";
 
 export async function start(
   preset: Kind,

@@ -4,7 +4,7 @@
  * which is the least cost of failure detection.
  */
 import { connect, createServer, type Socket } from "node:net";
-import type { BenchNode, Setup } from "./node.ts";
+import type { BenchNode, Setup } from "./candidate.ts";
 
 const RETRY_MS = 2;
 const HELLO_BYTES = 4;

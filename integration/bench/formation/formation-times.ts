@@ -3,7 +3,7 @@ import { Processes } from "../lib/processes.ts";
 import { inTurns } from "../lib/rounds.ts";
 import { mean } from "../lib/statistics.ts";
 import { verdicts } from "../lib/verdicts.ts";
-import type { Kind } from "./node.ts";
+import type { Kind } from "./candidate.ts";
 import { prepareNodes } from "./nodes.ts";
 
 /** Between the cold start and the additional node: time for repairs after the start to end. */

@@ -1,45 +1,8 @@
 /** One node of the cluster or of the floor, in a child process. */
+
 import { readFileSync } from "node:fs";
 import { monotonicMs, ownProcessorUs } from "../lib/clock.ts";
-
-export type Kind = "floor" | "rollcall";
-
-/** The ports of all nodes, and which of them is its own. */
-export interface Setup {
-  readonly ports: readonly number[];
-  readonly index: number;
-  /** The interval between pings of a floor node, in milliseconds. Default: no pings. */
-  readonly pingMs?: number | undefined;
-}
-
-export interface Usage {
-  readonly at: number;
-  /** Milliseconds of processor time since the start. */
-  readonly cpuMs: number;
-  /** Proportional set size in kilobytes. */
-  readonly pssKb: number;
-  /** Bytes and frames sent, headers included. */
-  readonly sentBytes: number;
-  readonly sentFrames: number;
-  readonly connections: number;
-}
-
-/** When a node knew the expected number of nodes, and when it saw them up, on the machine's monotonic clock. */
-export interface Reached {
-  readonly knownAt: number;
-  readonly upAt: number;
-}
-
-export interface BenchNode {
-  start(setup: Setup): Promise<void>;
-  /** Called when the counts may have changed. */
-  onChange: () => void;
-  /** How many nodes this one knows, including itself. */
-  known(): number;
-  /** How many of them are up. The floor has no such state and returns `known()`. */
-  up(): number;
-  traffic(): { readonly bytes: number; readonly frames: number; readonly connections: number };
-}
+import type { BenchNode, Kind, Reached, Setup, Usage } from "./candidate.ts";
 
 let node: BenchNode;
 let setup: Setup;

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Processes } from "../lib/processes.ts";
 import { mean } from "../lib/statistics.ts";
 import { verdicts } from "../lib/verdicts.ts";
-import type { Usage } from "./node.ts";
+import type { Usage } from "./candidate.ts";
 import { prepareNodes } from "./nodes.ts";
 import { sentOnWire, type Wire } from "./wire.ts";
 

@@ -1,6 +1,6 @@
 import { ClusterSystem } from "@rollcall/cluster";
 import { staticDiscovery } from "@rollcall/static";
-import type { BenchNode, Setup } from "./node.ts";
+import type { BenchNode, Setup } from "./candidate.ts";
 
 const FRAME_HEADER_BYTES = 4;
 

@@ -1,7 +1,7 @@
 /** The floor: the same messages over one bare TCP connection, without names, errors, time-outs or membership. */
 import type { Order } from "../calls/candidate.ts";
 import { openChannel, serveChannels } from "../lib/channel.ts";
-import type { LoadNode } from "./node.ts";
+import type { LoadNode } from "./candidate.ts";
 import { handle } from "./work.ts";
 
 type Request = [number: number, actor: number, order: Order, document: Uint8Array | undefined];

@@ -1,17 +1,9 @@
 /** One node of the cluster or of the floor, in a child process. */
+
 import { monitorEventLoopDelay } from "node:perf_hooks";
+import type { Kind, LoadNode } from "./candidate.ts";
 import { type Call, type LoadResult, makeCalls } from "./make-calls.ts";
 import type { Scenario } from "./scenarios.ts";
-
-export type Kind = "floor" | "rollcall";
-
-export interface LoadNode {
-  /** Starts the actors. @returns the address for `connect` */
-  serve(scenario: Scenario): Promise<string>;
-  connect(scenario: Scenario, address: string): Promise<Call>;
-  /** Members that became unreachable or down in the view of this node, since the start. */
-  readonly losses: readonly string[];
-}
 
 const delay = monitorEventLoopDelay({ resolution: 1 });
 let node: LoadNode;

@@ -2,7 +2,7 @@ import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import type { Order } from "../calls/candidate.ts";
 import { startNode } from "../lib/start-node.ts";
-import type { LoadNode } from "./node.ts";
+import type { LoadNode } from "./candidate.ts";
 import type { Scenario } from "./scenarios.ts";
 import { handle } from "./work.ts";
 

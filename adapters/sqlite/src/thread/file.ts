@@ -1,8 +1,8 @@
 import { mkdirSync, realpathSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { SCHEMA, SCHEMA_VERSION } from "../schema.js";
 import type { Request, Values } from "./messages.js";
+import { SCHEMA, SCHEMA_VERSION } from "./schema.js";
 
 /** The size of the write-ahead log above which it is copied to the database, in bytes. */
 const LOG_BYTES = 4 * 2 ** 20;
