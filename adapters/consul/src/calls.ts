@@ -202,7 +202,7 @@ export class ConsulCalls {
 
   #late({ what, limitMs }: Call): DiscoveryError {
     const message =
-      `${this.#name}: ${this.#open.server} did not answer ${what} within ${limitMs} ms. ` +
+      `${this.#name}: ${this.#open.server} did not respond to ${what} within ${limitMs} ms. ` +
       "Check whether the agent is overloaded or unreachable.";
     return new DiscoveryError("TIMED_OUT", message, { adapter: this.#name });
   }

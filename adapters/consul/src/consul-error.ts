@@ -62,7 +62,7 @@ function failure([code, message, retryable]: Verdict, { adapter }: Asked, cause?
 function refused({ response }: Thrown, { server, what, needs, withToken, names }: Asked): Verdict {
   const { statusCode: status = 0, body } = response ?? {};
   const said = quote(body);
-  const answered = `${server} answered ${what} with ${status}${said === "" ? "" : ` (${said})`}`;
+  const answered = `${server} responded to ${what} with ${status}${said === "" ? "" : ` (${said})`}`;
   if (status === 403 || status === 401 || /Permission denied/i.test(said)) {
     if (/ACL not found|token does not exist/i.test(said)) {
       return ["UNAUTHENTICATED", `${answered}: it does not know the token. Correct ${names.token}.`];
@@ -102,7 +102,7 @@ function refused({ response }: Thrown, { server, what, needs, withToken, names }
 function unreadable(text: string, { server, what, names }: Asked): Verdict {
   return [
     "INVALID_RESPONSE",
-    `${server} answered ${what} with ${quote(text)}: this is not a Consul agent. Check ${names.url}.`,
+    `${server} responded to ${what} with ${quote(text)}: this is not a Consul agent. Check ${names.url}.`,
   ];
 }
 
@@ -132,10 +132,7 @@ function unreachable(code: unknown, text: string, { server, what, names }: Asked
       ];
     }
     if (/CERT|ISSUER|SELF_SIGNED|LEAF_SIGNATURE/.test(code)) {
-      return [
-        "MISCONFIGURED",
-        `${failed}: the agent's certificate is not signed by a trusted authority. Set ${names.ca}.`,
-      ];
+      return ["MISCONFIGURED", `${failed}: the agent's certificate is not signed by a trusted CA. Set ${names.ca}.`];
     }
     if (code.startsWith("ERR_OSSL")) {
       return ["MISCONFIGURED", `${failed}: a certificate or the key is unusable. Correct ${names.tls}.`];

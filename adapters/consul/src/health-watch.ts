@@ -82,7 +82,7 @@ export async function askListing(watch: HealthWatch, { signal, report }: Session
 }
 
 const NO_INDEX =
-  "the answer has no X-Consul-Index, perhaps because a proxy removes it, so the listing is polled every second. Let " +
+  "the response has no X-Consul-Index, perhaps because a proxy removes it, so the listing is polled every second. Let " +
   "the header through, or set the option url to the agent itself.";
 const FILTERED =
   "the token may not read all instances: it lacks the ACL permission node:read on the nodes, or service:read on them.";

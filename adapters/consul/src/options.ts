@@ -226,7 +226,7 @@ const SHORTEST_CHECK_MS = 100;
 /** Twice the shortest TTL of a session: Consul ends a session after two. */
 const CATALOG_TTL_MS = 20_000;
 
-const text: OptionRule = { what: "a text that is not empty", holds: isVisibleText };
+const text: OptionRule = { what: "a string that is not empty", holds: isVisibleText };
 
 const RULES: OptionRules<ConsulDiscoveryOptions> = {
   service: { what: "the name of a service in Consul", holds: isVisibleText, isRequired: true },
@@ -306,7 +306,7 @@ export function checkLeaseOptions(
     clock,
     random,
     prefix: {
-      what: "a text that does not end with a slash",
+      what: "a string that does not end with a slash",
       holds: (value) => isVisibleText(value) && !value.endsWith("/"),
     },
     // Consul allows no longer lock delay.

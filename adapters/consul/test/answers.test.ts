@@ -148,7 +148,7 @@ it("an agent with an IPv6 address is reachable, also with a given client", async
 });
 
 it.each<[string, NonNullable<ConsulDiscoveryOptions["token"]>]>([
-  ["a text", "s3cret-token\n"],
+  ["a string", "s3cret-token\n"],
   ["a function", () => "\uFEFFs3cret-token\r\n"],
   ["a function that returns the bytes of a file", () => Buffer.from(" s3cret-token \n") as unknown as string],
 ])("a token with a line break, from %s, is sent without it", async (_, token) => {

@@ -83,7 +83,7 @@ it.each([
     "Invalid service address",
   ],
   [
-    "an answer that is not JSON",
+    "a response that is not JSON",
     Object.assign(new Error("decode failed"), { isCodec: true }),
     "INVALID_RESPONSE",
     true,

@@ -147,7 +147,7 @@ it.each([429, 500, 502, 503])("status %i ends the session with a retryable error
 
 it.each([
   ["an object", {}],
-  ["a text", "<html>"],
+  ["a string", "<html>"],
   ["nothing", undefined],
   ["null", null],
 ])("an answer that is %s fails the session", async (_, body) => {

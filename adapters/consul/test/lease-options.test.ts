@@ -15,7 +15,7 @@ describe("options of consulLease", () => {
     [{ service: "" }, /consulLease: service must be/],
     [{ ttlMs: 9_000 }, /consulLease: ttlMs must be/],
     [{ ttlMs: 61_000 }, /consulLease: ttlMs must be/],
-    [{ prefix: "a/" }, /consulLease: prefix must be a text that does not end with a slash/],
+    [{ prefix: "a/" }, /consulLease: prefix must be a string that does not end with a slash/],
     [{ register: "catalog" }, /consulLease has no option register/],
     [{ client: {}, url: undefined }, /consulLease: client must be a client of the package consul/],
     [{ client: {} }, /consulLease: url must be left out with client/],

@@ -226,7 +226,7 @@ describe("silent servers", () => {
     world.servers.serve(TWO, () => ({ rcode: SERVFAIL }));
     const error = await failing(world);
     expect(error.code).toBe("TIMED_OUT");
-    expect(error.message).toMatch(/10\.0\.0\.1:53 did not answer .*10\.0\.0\.2:53 .*SERVFAIL/);
+    expect(error.message).toMatch(/10\.0\.0\.1:53 did not respond to .*10\.0\.0\.2:53 .*SERVFAIL/);
     expect(world.servers.asked(TWO)).toHaveLength(1);
   });
 });

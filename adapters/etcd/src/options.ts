@@ -156,7 +156,7 @@ const OWNER = "etcdDiscovery";
 
 const RULES: OptionRules<Current<EtcdDiscoveryOptions>> = {
   service: {
-    what: "a text without a slash, such as orders",
+    what: "a string without a slash, such as orders",
     holds: (value) => isText(value) && !value.includes("/"),
     isRequired: true,
   },
@@ -169,7 +169,7 @@ const RULES: OptionRules<Current<EtcdDiscoveryOptions>> = {
   srvName: optionRule.text,
   client: optionRule.anything,
   prefix: {
-    what: "a text that does not end with a slash",
+    what: "a string that does not end with a slash",
     holds: (value) => isText(value) && !value.endsWith("/"),
   },
   auth: {

@@ -129,7 +129,7 @@ describe("an announcement", () => {
     await clock.advance(RENEWAL_MS);
     await expect.poll(() => etcd.of(PATHS.keepAlive)).toHaveLength(1);
     await clock.advance(2_000);
-    await expect.poll(() => problems).toEqual([expect.stringContaining("no answer within 2000 ms")]);
+    await expect.poll(() => problems).toEqual([expect.stringContaining("no response within 2000 ms")]);
     await expect.poll(() => etcd.connections).toBe(0);
   });
 

@@ -93,7 +93,7 @@ describe("sessions", () => {
       "etcdctl role grant-permission ROLE read --prefix rollcall/orders/",
     ],
     [
-      "an answer is invalid",
+      "a response is invalid",
       ({ watch }) => watch.message(Buffer.of(0x08)),
       "INVALID_RESPONSE",
       "not that of an etcd server",

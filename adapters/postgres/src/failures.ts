@@ -46,7 +46,7 @@ const RULES: readonly Rule[] = [
   [/^3D000/, "MISCONFIGURED", "Correct the database in the option url"],
   [/^The encoding/, "MISCONFIGURED", "Use a database that was created with ENCODING 'UTF8'"],
   [/^53100/, "UNAVAILABLE", "Free space on the disk of the server"],
-  [/^57P03/, "UNAVAILABLE", "The server is starting or stopping, and answers when it is ready"],
+  [/^57P03/, "UNAVAILABLE", "The server is starting or stopping, and responds when it is ready"],
   [/^57P05/, "UNAVAILABLE", "The adapter connects again. To avoid this, turn idle_session_timeout off for its user"],
   [/^53300/, "UNAVAILABLE", "Raise max_connections, or close connections of other programs"],
   [

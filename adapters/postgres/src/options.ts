@@ -66,7 +66,7 @@ export const RULES: OptionRules<Omit<PostgresDiscoveryOptions, "pool">> = {
   },
   url: urlRule,
   password: {
-    what: "a text, or a function that gives it",
+    what: "a string, or a function that gives it",
     holds: (value) => typeof value === "function" || (typeof value === "string" && value !== ""),
     isSecret: true,
   },

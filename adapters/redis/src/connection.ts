@@ -163,7 +163,7 @@ class Waits {
   async within<T>(
     timeoutMs: number,
     act: (signal: AbortSignal) => Promise<T>,
-    late = () => new Error(`no answer within ${timeoutMs} ms`),
+    late = () => new Error(`no response within ${timeoutMs} ms`),
   ): Promise<T> {
     if (this.#closed) throw this.#closed;
     const abort = new AbortController();

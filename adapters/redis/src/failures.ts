@@ -18,7 +18,7 @@ const RULES: readonly Rule[] = [
   [/^(NOAUTH|WRONGPASS|ERR.* (AUTH|password))/, "UNAUTHENTICATED", LOG_IN],
   [/^NOPERM/, "FORBIDDEN", "The user needs"],
   [/^READONLY/, "UNAVAILABLE", "This is a replica. Name the primary, or pass a client that asks Sentinel"],
-  [/^(LOADING|BUSY|TRYAGAIN|ASK )/, "UNAVAILABLE", "The server answers when it is ready"],
+  [/^(LOADING|BUSY|TRYAGAIN|ASK )/, "UNAVAILABLE", "The server responds when it is ready"],
   [/^(CLUSTERDOWN|MASTERDOWN|MOVED)/, "UNAVAILABLE", "See the state of the servers with CLUSTER INFO"],
   [/^OOM/, "UNAVAILABLE", "The server's memory is full. Raise maxmemory, or set a maxmemory-policy that evicts"],
   [/^(MISCONF|NOREPLICAS)/, "UNAVAILABLE", "The server accepts no writes. See its log"],

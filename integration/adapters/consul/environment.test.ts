@@ -69,7 +69,7 @@ it.skipIf(!consul).each<[string, (place: Place) => Variables, outcome?: string]>
     "an error",
   ],
   ["a namespace and a partition", ({ plain }) => ({ ADDR: plain, NAMESPACE: "team", PARTITION: "part" })],
-])("the adapter reads the environment like consul: %s", async (_, variables, outcome = "an answer") => {
+])("the adapter reads the environment like consul: %s", async (_, variables, outcome = "a response") => {
   const { place, asked } = await listeners();
   const given = Object.entries(variables(place)).map(([name, value]) => [
     NAMES.find((long) => long === `CONSUL_HTTP_${name}` || long === `CONSUL_${name}`),
@@ -94,7 +94,7 @@ async function byAdapter(): Promise<unknown> {
 async function askedBy(asked: object[], ask: () => Promise<unknown>): Promise<unknown[]> {
   asked.length = 0;
   const outcome = await ask().then(
-    () => "an answer",
+    () => "a response",
     () => "an error",
   );
   return [outcome, ...asked];

@@ -201,7 +201,7 @@ describe.skipIf(bind.start === undefined)("dns, when something fails", { concurr
   it.for([
     ["is running", async () => {}],
     ["is down", (server: ZoneServer) => server.process.kill()],
-    ["does not answer", silence],
+    ["does not respond", silence],
   ] as const)(
     "lets a process end after it has disposed everything, while the name server %s",
     async ([, fault], { onTestFinished }) => {

@@ -85,7 +85,7 @@ describe.skipIf(!namespaces).each([false, true])(
     });
 
     it.for([
-      ["does not answer", "SIGSTOP", "TIMED_OUT"],
+      ["does not respond", "SIGSTOP", "TIMED_OUT"],
       ["has ended, so that its machine rejects queries", "SIGKILL", "UNAVAILABLE"],
     ] as const)("keeps the listing if the server %s", async ([, signal, code], { onTestFinished }) => {
       const { start, visit, connect } = await begin(onTestFinished, preferTcp);

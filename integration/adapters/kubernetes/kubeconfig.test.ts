@@ -126,7 +126,7 @@ it.skipIf(!kubectl).each([429, 500, 503])(
     const theirs = await askedBy(asked, byKubectl);
     busy.push(status, status);
     expect(await askedBy(asked, byAdapter)).toEqual(theirs);
-    expect(theirs).toEqual(["an answer", "Bearer a", "Bearer a", "Bearer a"]);
+    expect(theirs).toEqual(["a response", "Bearer a", "Bearer a", "Bearer a"]);
   },
 );
 
@@ -146,7 +146,7 @@ async function point(named: readonly string[], files: Files): Promise<void> {
 async function askedBy(asked: (string | undefined)[], ask: () => Promise<unknown>): Promise<unknown[]> {
   asked.length = 0;
   const outcome = await ask().then(
-    () => "an answer",
+    () => "a response",
     () => "an error",
   );
   return [outcome, ...asked];

@@ -56,7 +56,7 @@ describe("the demonstration fails, with code 1 and a reason,", () => {
     const explained = demo.events.filter(({ event }) => event === "explanation").map((each) => each.node);
     expect(explained).not.toContain(node);
     expect(explained.length).toBeGreaterThan(0);
-    expect(demo.events).toContainEqual(expect.objectContaining({ text: `${node} (process ${pid}) does not answer.` }));
+    expect(demo.events).toContainEqual(expect.objectContaining({ text: `${node} (process ${pid}) does not respond.` }));
     expect(demo.events.at(-1)).toMatchObject({ event: "summary", ok: false });
     expect(demo.survivors).toEqual([]);
   });

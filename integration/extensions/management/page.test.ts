@@ -102,7 +102,7 @@ describe.skipIf(namespaces === undefined || chromium === undefined)("the page, o
 
   it("says that its own node is away, and continues after the restart", async () => {
     await cluster.kill(1);
-    await shows("This node has not answered since", "away");
+    await shows("This node has not responded since", "away");
     await cluster.startNode(1);
     await shows(WELL);
     await expect.poll(() => desktop.page.locator("#events").textContent()).toContain(`${nodeAt(1)} has restarted`);

@@ -172,7 +172,7 @@ it("a node that answers refuses a certificate of another authority, and both nod
       refusedBy: "us",
       dialledBy: "them",
     });
-  expect(newNode.cluster.explain().refusals[0]?.reason).toContain("settings.tls.ca of the node that answers");
+  expect(newNode.cluster.explain().refusals[0]?.reason).toContain("settings.tls.ca of the node that responds");
   const [failure] = node.cluster.explain().tls?.failures ?? [];
   expect(failure).toMatchObject({ address: "127.0.0.1", code: "TLS_UNTRUSTED" });
   expect(node.cluster.membership.size).toBe(1);
@@ -306,7 +306,7 @@ describe("the log", () => {
 
   it.each([
     ["the answering node does not trust the other", "node that dials", false],
-    ["the dialling node does not trust the other", "node that answers", true],
+    ["the dialling node does not trust the other", "node that responds", true],
   ])("of both nodes contains one warning, and not one per attempt, if %s", async (_, whose, isTrusted) => {
     const untrusted = await TestAuthority.create("an untrusted authority");
     const both = { ca: [authority.certificate, untrusted.certificate] };

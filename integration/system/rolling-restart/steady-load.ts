@@ -80,7 +80,7 @@ function request(port: number, agent: Agent): Promise<string | undefined> {
       response.setEncoding("utf8").on("data", (text) => {
         body += text;
       });
-      response.on("error", (error) => resolve(`the answer broke off: ${error.message}`));
+      response.on("error", (error) => resolve(`the response broke off: ${error.message}`));
       response.on("end", () => resolve(response.statusCode === 200 ? undefined : `${response.statusCode} ${body}`));
     });
     sent.on("timeout", () => sent.destroy(new Error("no answer")));

@@ -1,6 +1,6 @@
 /** Why a call or an actor failed. Codes are stable, messages can change. */
 export const ACTOR_ERROR_CODES = Object.freeze({
-  TIMED_OUT: "no answer came within the time limit of the call; the actor may still have handled it",
+  TIMED_OUT: "no response came within the time limit of the call; the actor may still have handled it",
   NODE_DOWN: "the node of the actor has left the cluster; it may have handled calls that were in flight",
   UNKNOWN_ACTOR: "the node runs no actor of that name: the actor has stopped, or never existed",
   UNKNOWN_METHOD: "the actor has no distributed method of that name",
@@ -18,7 +18,7 @@ export const ACTOR_ERROR_CODES = Object.freeze({
   INVALID_OPTION: "an option or a reference is invalid; the message names it",
   INVALID_ACTOR: "a class cannot be used as an actor; the message says why",
   NAME_TAKEN: "an actor of that name already runs on this node",
-  INVALID_ID: "the text is not the id of an actor of this system",
+  INVALID_ID: "the string is not the id of an actor of this system",
   NO_FENCE: "the actor has no fencing token; the message says why",
   STORE_UNAVAILABLE: "the store of the actor does not respond, or is too slow; the method has not begun",
   NOT_CONFIRMED: "the store did not confirm a commit of the actor; its writes may be stored or not",

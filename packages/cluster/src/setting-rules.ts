@@ -126,12 +126,12 @@ export const RULES: { readonly [Name in keyof Required<ClusterSettings>]: Option
     bindHost: optionRule.host,
     bindPort: optional(port),
     roles: optional(
-      rule(`a list of at most ${MAX_ROLES} texts, each of ${ATTRIBUTE}`, (value) => {
+      rule(`a list of at most ${MAX_ROLES} strings, each of ${ATTRIBUTE}`, (value) => {
         return Array.isArray(value) && value.length <= MAX_ROLES && value.every(isAttribute);
       }),
     ),
-    zone: optional(rule(`a text of ${ATTRIBUTE}`, isAttribute)),
-    version: optional(rule("a text of 1 to 64 letters, digits and . _ + -", isProgramVersion)),
+    zone: optional(rule(`a string of ${ATTRIBUTE}`, isAttribute)),
+    version: optional(rule("a string of 1 to 64 letters, digits and . _ + -", isProgramVersion)),
     metadata: rule(`an object of strings, at most ${MAX_METADATA_BYTES} bytes as JSON`, isMetadata),
   },
   discovery: optional(

@@ -186,7 +186,7 @@ describe("settings", () => {
     ["node.metadata", { zone: 1 }, "settings.node.metadata is an object with zone; it has to be"],
     ["downing", keepMajority, "settings.downing is the function keepMajority; it has to be a DowningStrategy"],
     ["node.host", "x ".repeat(100), `settings.node.host is "${"x ".repeat(29)}x…; it has to be`],
-    ["admission", "1bTfsDzM0BNVvRPLqeD9dRg+5PnhRmYF", "settings.admission is a text of 32 characters; it has to be"],
+    ["admission", "1bTfsDzM0BNVvRPLqeD9dRg+5PnhRmYF", "settings.admission is a string of 32 characters; it has to be"],
   ])("the error shows the invalid value: %s", (path, value, said) => {
     expect(errorOf(() => validateSettings("rollcall", settingsWith(path, value))).message).toContain(said);
   });

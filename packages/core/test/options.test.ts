@@ -48,7 +48,7 @@ describe("options", () => {
   });
 
   it.each([
-    [{}, "test: service must be a text that is not empty, not undefined."],
+    [{}, "test: service must be a string that is not empty, not undefined."],
     [{ service: "a", port: 0 }, "test: port must be a whole number from 1 to 65535, not 0."],
     [{ service: "a", port: null }, "test: port must be a whole number from 1 to 65535, not null."],
     [{ service: "a", port: 7n }, "test: port must be a whole number from 1 to 65535, not 7."],

@@ -79,7 +79,7 @@ export class DemoRunner {
     }
     const silent = () => asked.filter((view) => view.isAlive && view.explanation === undefined);
     await processes.until(() => silent().length === 0, EXPLAIN_LIMIT_MS);
-    for (const { name, pid } of silent()) emit({ event: "note", text: `${name} (process ${pid}) does not answer.` });
+    for (const { name, pid } of silent()) emit({ event: "note", text: `${name} (process ${pid}) does not respond.` });
   }
 
   /** Lets the remaining nodes leave, then kills those that have not ended. */

@@ -12,7 +12,7 @@ export const JOIN_SITUATIONS = Object.freeze({
   ONLY_SELF_LISTED: "the listing contains only this node",
   TRYING: "the first attempts are in progress, or about to start",
   REJECTED: "peers have rejected this node",
-  UNREACHABLE: "none of the endpoints answered",
+  UNREACHABLE: "none of the endpoints responded",
 } as const);
 
 export type JoinSituation = keyof typeof JOIN_SITUATIONS;

@@ -168,7 +168,7 @@ export class JoinMachine {
       record.boundTo = result.nodeId;
       record.self = result.nodeId === this.#options.selfId;
       if (this.memberBehind(record) === undefined) {
-        const reason = `${result.nodeId} answered, but is not a member`;
+        const reason = `${result.nodeId} responded, but is not a member`;
         this.#fail(record, { code: "NOT_A_MEMBER", reason, answered: true }, now, directives);
       } else {
         directives.push(note(isRecheck ? "debug" : "info", { endpoint: key, nodeId: result.nodeId }, "joined"));

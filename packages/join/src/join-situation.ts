@@ -23,7 +23,7 @@ export function explainSituation(input: SituationInput): { code: JoinSituation; 
   const rejected = tried.filter((endpoint) => endpoint.lastAnswered);
   if (rejected.length > 0)
     return is("REJECTED", `${counts} failed; ${tally(rejected)} rejected this node: ${sample(rejected)}`);
-  if (tried.length > 0) return is("UNREACHABLE", `${counts} failed without an answer: ${sample(tried)}`);
+  if (tried.length > 0) return is("UNREACHABLE", `${counts} failed without a response: ${sample(tried)}`);
   return is("TRYING", `Trying ${others.length} ${others.length === 1 ? "endpoint" : "endpoints"} for the first time.`);
 }
 

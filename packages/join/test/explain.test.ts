@@ -112,7 +112,7 @@ describe("explain() for a node without other members", () => {
     ],
     [
       "UNREACHABLE",
-      `1 of 1 endpoint failed without an answer: ${A} ECONNREFUSED (connect ECONNREFUSED ${A}).`,
+      `1 of 1 endpoint failed without a response: ${A} ECONNREFUSED (connect ECONNREFUSED ${A}).`,
       async (world) => {
         await world.start(A);
         await world.refuse(A);

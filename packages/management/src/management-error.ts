@@ -9,10 +9,10 @@ export const MANAGEMENT_ERROR_CODES = Object.freeze({
   NODE_REACHABLE: "the member to be downed is reachable, and the request is not forced",
   NO_MANAGEMENT: "the program of the other node does not use this package",
   NODE_DOWN: "the other node is down, or has left",
-  NO_ANSWER: "the other node did not answer in time",
+  NO_ANSWER: "the other node did not respond in time",
   NOT_UP: "this node is not up, so it may not know all members",
   TOO_MANY_STREAMS: "too many clients receive events",
-  FAILED: "the node could not answer; its log has the reason",
+  FAILED: "the node could not respond; its log has the reason",
 } as const);
 
 export type ManagementErrorCode = keyof typeof MANAGEMENT_ERROR_CODES;

@@ -6,7 +6,7 @@ export const CLUSTER_ERROR_CODES = Object.freeze({
   NO_ADDRESS: "settings.node.host asks for one of the machine's addresses, and there is none or more than one",
   BIND_FAILED: "the node cannot listen on the address and port in its settings",
   CONNECT_FAILED: "no connection could be opened to the address",
-  CONNECT_TIMED_OUT: "the address did not answer in time",
+  CONNECT_TIMED_OUT: "the address did not respond in time",
   HANDSHAKE_TIMED_OUT: "the peer accepted the connection but did not finish the handshake in time",
   HANDSHAKE_FAILED: "the peer does not speak this protocol, or closed the connection",
   JOIN_REJECTED: "the peer refused the handshake; the message has the rejection code",

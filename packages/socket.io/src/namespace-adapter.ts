@@ -296,7 +296,7 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
     return new Promise((resolve, reject) => {
       const answered = (value: unknown) => onAnswer(value, () => resolve([]));
       const onRefused = (node: string) => {
-        const why = `${this.#describe(node)} has an answer that is larger than settings.actors.maxMessageBytes`;
+        const why = `${this.#describe(node)} has a response that is larger than settings.actors.maxMessageBytes`;
         reject(new ActorError("TOO_LARGE", `The Socket.IO server of ${why}.`));
       };
       const id = requests.start({
@@ -329,7 +329,7 @@ export class NamespaceAdapter extends ImmediateAdapter implements LocalServer {
 
   #late(what: string, nodes: readonly string[], timeoutMs: number): ActorError {
     const silent = nodes.map((id) => this.#describe(id)).join(", ");
-    return new ActorError("TIMED_OUT", `${what}: no answer from ${silent} within ${timeoutMs} ms.`);
+    return new ActorError("TIMED_OUT", `${what}: no response from ${silent} within ${timeoutMs} ms.`);
   }
 
   #describe(nodeId: string): string {

@@ -23,7 +23,7 @@ export interface RollcallAdapter extends Adapter {
   allRooms(): Promise<Set<Room>>;
 }
 
-export const NAME_RULE = Object.freeze({ what: "a text", holds: (value: unknown) => typeof value === "string" });
+export const NAME_RULE = Object.freeze({ what: "a string", holds: (value: unknown) => typeof value === "string" });
 
 const RULES = Object.freeze({
   name: NAME_RULE,

@@ -51,7 +51,7 @@ export function checkPattern(pattern: string, options: object): void {
 /** @throws ActorError `INVALID_OPTION` */
 export function checkName(what: string, name: unknown): void {
   if (typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH) return;
-  throw invalid(`${JSON.stringify(name)} is not a valid ${what}: use a text of 1 to ${MAX_NAME_LENGTH} characters`);
+  throw invalid(`${JSON.stringify(name)} is not a valid ${what}: use a string of 1 to ${MAX_NAME_LENGTH} characters`);
 }
 
 /** Whether a name has a wildcard of other systems: `*` anywhere, or `>`, `#` or `+` as a whole segment. */

@@ -100,7 +100,9 @@ export const tcpExchange: SendMessage = ({ host, port }, message, accept, signal
     const socket = connect({ host, port, noDelay: true });
     let received: Buffer = Buffer.alloc(0);
     socket.on("error", reject);
-    socket.on("close", () => reject(new Error(`it closed the connection after ${received.length} bytes of an answer`)));
+    socket.on("close", () =>
+      reject(new Error(`it closed the connection after ${received.length} bytes of a response`)),
+    );
     socket.on("connect", () => {
       const length = Buffer.alloc(LENGTH_BYTES);
       length.writeUInt16BE(message.length);

@@ -97,7 +97,7 @@ function silence(
   { timeoutMs }: Deadline,
 ): QueryError {
   const silent = servers.filter((server) => !failures.has(server)).map(formatEndpoint);
-  const what = `${silent.join(" and ")} did not answer the query for ${type} of ${name} within ${timeoutMs} ms`;
+  const what = `${silent.join(" and ")} did not respond to the query for ${type} of ${name} within ${timeoutMs} ms`;
   const advice = "check that the server runs, and that firewalls allow UDP and TCP";
   const others = [...failures.values()].map(({ message }) => `; ${message}`);
   return new QueryError("TIMED_OUT", `${what}; ${advice}${others.join("")}`);

@@ -51,8 +51,8 @@ export function readReply(message: Message, query: Query): Reply | undefined {
   const isOurs = asked !== undefined && more.length === 0 && isSame(asked, question);
   if (!isOurs && (isVerdict || asked !== undefined)) return undefined;
   if (!isVerdict) return refusal(message, code, query);
-  if (message.isTruncated) return { kind: "truncated", why: "sent a truncated answer" };
-  if (message.damage !== undefined) return { kind: "truncated", why: `sent a damaged answer: ${message.damage}` };
+  if (message.isTruncated) return { kind: "truncated", why: "sent a truncated response" };
+  if (message.damage !== undefined) return { kind: "truncated", why: `sent a damaged response: ${message.damage}` };
   return verdict(message, question);
 }
 
@@ -64,11 +64,11 @@ function refusal({ rcode }: Message, code: string | undefined, { edns }: Query):
   if (edns && (code === "FORMERR" || code === "NOTIMP" || rcode === BADVERS)) return { kind: "noEdns" };
   switch (code) {
     case "REFUSED":
-      return failure("FORBIDDEN", "refuses to answer (REFUSED); allow this host to query it, or set another server");
+      return failure("FORBIDDEN", "refuses to respond (REFUSED); allow this host to query it, or set another server");
     case "SERVFAIL":
       return failure("UNAVAILABLE", "cannot resolve the name (SERVFAIL); check its log, and the zone's own servers");
     default:
-      return failure("INVALID_RESPONSE", `answers with an error (${code ?? `code ${rcode}`}); check its log`);
+      return failure("INVALID_RESPONSE", `responds with an error (${code ?? `code ${rcode}`}); check its log`);
   }
 }
 
@@ -92,7 +92,7 @@ function verdict(message: Message, { name, type }: Question): Reply {
   }
   const isAbout = (record: DnsRecord) => nameKey(record.name) === nameKey(name);
   if (answers.length > 0 && !answers.some(isAbout)) {
-    return failure("INVALID_RESPONSE", `answers about ${answers[0]?.name} when queried for ${name}`);
+    return failure("INVALID_RESPONSE", `responds about ${answers[0]?.name} when queried for ${name}`);
   }
   const soa = authorities.find((record) => record.type === "SOA");
   const isReferral = soa === undefined && !message.isAuthoritative && authorities.some(({ type }) => type === "NS");

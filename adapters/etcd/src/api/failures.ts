@@ -61,7 +61,7 @@ function ofConnection(error: Error & { code?: string }, { url }: Attempt): Descr
   if (error instanceof RangeError) {
     return [
       "INVALID_RESPONSE",
-      `the answer of ${url} is not that of an etcd server: ${message}. Check the option url.`,
+      `the response of ${url} is not that of an etcd server: ${message}. Check the option url.`,
     ];
   }
   if (code.startsWith("ERR_OSSL")) {
@@ -77,13 +77,13 @@ function ofConnection(error: Error & { code?: string }, { url }: Attempt): Descr
     ];
   }
   if (UNTRUSTED.test(code)) {
-    const advice = "Set tls.ca to the authority that issued it, and tls.servername to the name it is for";
+    const advice = "Set tls.ca to the CA that issued it, and tls.servername to the name it is for";
     return ["MISCONFIGURED", `the certificate of ${url} is not trusted (${code}: ${message}). ${advice}.`];
   }
   if (/^ERR_SSL|EPROTO|ERR_HTTP2/.test(code)) {
     return [
       "UNAVAILABLE",
-      `${url} does not answer like an etcd server (${code}: ${message}). Check the option url: http or https, and the port for clients (2379), not that for peers (2380).`,
+      `${url} does not respond like an etcd server (${code}: ${message}). Check the option url: http or https, and the port for clients (2379), not that for peers (2380).`,
     ];
   }
   return ["UNAVAILABLE", `${url} cannot be reached: ${message || code}. Check that it runs, and the option url.`];

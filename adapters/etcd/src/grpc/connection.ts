@@ -96,7 +96,7 @@ export class GrpcConnection {
           limit.cancel();
           if (error) reject(error);
           else if (answer) resolve(answer);
-          else reject(new GrpcError(STATUS.UNAVAILABLE, "the answer is empty"));
+          else reject(new GrpcError(STATUS.UNAVAILABLE, "the response is empty"));
         },
       });
       const { clock, timeoutMs } = this.#options;

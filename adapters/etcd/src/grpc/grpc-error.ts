@@ -26,13 +26,13 @@ export function statusError(headers: Readonly<Record<string, unknown>>): GrpcErr
   const status = Number(headers["grpc-status"] ?? Number.NaN);
   if (status === 0) return undefined;
   const message = headers["grpc-message"];
-  if (Number.isNaN(status)) return new GrpcError(STATUS.UNAVAILABLE, "the answer ended without a status");
+  if (Number.isNaN(status)) return new GrpcError(STATUS.UNAVAILABLE, "the response ended without a status");
   return new GrpcError(status, typeof message === "string" && message !== "" ? unescaped(message) : `status ${status}`);
 }
 
 /** A server gave no answer in time. */
 export function silent(timeoutMs: number): GrpcError {
-  return new GrpcError(STATUS.DEADLINE_EXCEEDED, `no answer within ${timeoutMs} ms`);
+  return new GrpcError(STATUS.DEADLINE_EXCEEDED, `no response within ${timeoutMs} ms`);
 }
 
 /** Decodes a percent-encoded message; an invalid one is returned unchanged. */

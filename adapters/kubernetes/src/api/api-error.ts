@@ -69,7 +69,7 @@ export function refusal(asked: Asked, { code = 0, message = "" }: Status): Error
       return error("UNAVAILABLE", "is overloaded (429).");
     default:
       if (code >= 500) return error("UNAVAILABLE", `has failed (${code}).`);
-      return error("INVALID_RESPONSE", `answered with status ${code}. Check that it is a Kubernetes API server.`);
+      return error("INVALID_RESPONSE", `responded with status ${code}. Check that it is a Kubernetes API server.`);
   }
 }
 

@@ -107,7 +107,7 @@ export function refusalOf(asked: Asked, status: number, text: string): Error {
 }
 
 export function invalidAnswer({ name, connection, resource, verb }: Asked, text: string): DiscoveryError {
-  const what = `${name}: ${connection.url} gave an invalid answer to ${verb} ${resource.plural}`;
+  const what = `${name}: ${connection.url} gave an invalid response to ${verb} ${resource.plural}`;
   const message = `${what}: ${JSON.stringify(text.slice(0, 200))}. Check that it is a Kubernetes API server.`;
   return new DiscoveryError("INVALID_RESPONSE", message, { adapter: name });
 }

@@ -26,7 +26,7 @@ export async function authenticatorOf(auth: NatsAuth, adapter: string): Promise<
     });
     const isText = typeof given === "string" || (given as unknown) instanceof Uint8Array;
     const text = isText ? secretText(given) : "";
-    if (text === "") throw unusable(`the function in auth.${name} did not return a text`);
+    if (text === "") throw unusable(`the function in auth.${name} did not return a string`);
     return text;
   };
   if ("user" in auth) return usernamePasswordAuthenticator(secretText(auth.user), await reveal("pass", auth.pass));

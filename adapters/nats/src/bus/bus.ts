@@ -73,7 +73,7 @@ export function answered(bus: Bus, { name, clock, timeoutMs }: AnswerOptions): P
   return new Promise((resolve, reject) => {
     const timer = clock.schedule(timeoutMs, () => {
       const message =
-        `${name}: the NATS server did not answer within ${timeoutMs} ms. Check whether it is overloaded or ` +
+        `${name}: the NATS server did not respond within ${timeoutMs} ms. Check whether it is overloaded or ` +
         "unreachable, or raise timeoutMs.";
       reject(new DiscoveryError("TIMED_OUT", message, { adapter: name }));
     });

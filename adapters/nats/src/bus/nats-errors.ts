@@ -36,7 +36,7 @@ export function connectError(thrown: unknown, context: ErrorContext): DiscoveryE
   const unauthenticated = authError(cause, context);
   if (unauthenticated) return unauthenticated;
   if (cause.name === "TimeoutError") {
-    return fail("TIMED_OUT", `${server} does not answer`, WAIT);
+    return fail("TIMED_OUT", `${server} does not respond`, WAIT);
   }
   if (/^ERR_SSL.*(ALERT|CERTIFICATE_REQUIRED)|ALERT_(BAD|UNKNOWN)/.test(code) || /alert/i.test(said)) {
     const advice = "set tls.cert and tls.key to a certificate that it accepts";
@@ -44,7 +44,7 @@ export function connectError(thrown: unknown, context: ErrorContext): DiscoveryE
   }
   if (/CERT|SELF_SIGNED|UNABLE_TO_|ALTNAME/.test(code)) {
     const place = server.startsWith("wss:") ? "the file in NODE_EXTRA_CA_CERTS" : "tls.ca or tls.caFile";
-    const advice = `add the authority that signed it to ${place}, and use a host name that it is for`;
+    const advice = `add the CA that signed it to ${place}, and use a host name that it is for`;
     return fail("MISCONFIGURED", `the certificate of ${server} is not trusted: ${said}`, advice);
   }
   if (/^ERR_(OSSL|SSL|TLS)/.test(code)) {

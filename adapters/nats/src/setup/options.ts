@@ -122,7 +122,7 @@ const RULES: OptionRules<Omit<NatsDiscoveryOptions, Alias>> = {
     holds: isAuth,
     isSecret: true,
   },
-  tls: { what: `an object with texts for some of ${TLS_TEXTS.join(", ")}`, holds: isTls, isSecret: true },
+  tls: { what: `an object with strings for some of ${TLS_TEXTS.join(", ")}`, holds: isTls, isSecret: true },
   client: optionRule.anything,
   ttlMs: optionRule.between(300, MAX_TTL_MS),
   gatherMs: optionRule.between(1, MAX_GATHER_MS),
@@ -146,7 +146,7 @@ export function checkOptions(options: NatsDiscoveryOptions): CheckedOptions {
     "either all ws:// and wss://, or none",
   );
   const isLeftOut = overWebSocket.length === 0 || options.tls === undefined;
-  requireOption(OWNER, "tls", isLeftOut, "left out with ws:// and wss://, which use the authorities of Node.js");
+  requireOption(OWNER, "tls", isLeftOut, "left out with ws:// and wss://, which use the CAs of Node.js");
   return { ...checked, servers };
 }
 

@@ -54,12 +54,16 @@ export function decodeAlive(data: Uint8Array): Lease {
   const need = (holds: boolean, field: string, what: string) => {
     if (!holds) throw new Error(`its ${field} is not ${what}`);
   };
-  need(isText(lease), "lease", "a text");
+  need(isText(lease), "lease", "a string");
   need(typeof ttlMs === "number" && ttlMs > 0 && ttlMs <= MAX_TTL_MS, "ttlMs", `a number from 1 to ${MAX_TTL_MS}`);
   need(isText(host) && isHost(host), "host", "a name or an IP address");
   need(isPort(port), "port", "a number from 1 to 65535");
-  need(id === undefined || isText(id), "id", "a text");
-  need(isObject(meta) && Object.values(meta).every((value) => typeof value === "string"), "meta", "an object of texts");
+  need(id === undefined || isText(id), "id", "a string");
+  need(
+    isObject(meta) && Object.values(meta).every((value) => typeof value === "string"),
+    "meta",
+    "an object of strings",
+  );
   return {
     lease: lease as string,
     ttlMs: ttlMs as number,
@@ -75,7 +79,7 @@ export function decodeAlive(data: Uint8Array): Lease {
 /** The id of the withdrawn lease. @throws Error that describes the invalid field */
 export function decodeBye(data: Uint8Array): string {
   const { lease } = decode(data);
-  if (!isText(lease)) throw new Error("its lease is not a text");
+  if (!isText(lease)) throw new Error("its lease is not a string");
   return lease;
 }
 

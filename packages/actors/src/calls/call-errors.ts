@@ -149,6 +149,6 @@ export function fromUnreadable({ encoded, why }: Unreadable, call: CallDetails):
 }
 
 function undecodable(why: string, { method, to }: CallDetails): ActorError {
-  const message = `The answer to ${method} cannot be decoded: ${why}.`;
+  const message = `The response to ${method} cannot be decoded: ${why}.`;
   return new ActorError("UNDECODABLE", message, { actor: to.toString(), method });
 }

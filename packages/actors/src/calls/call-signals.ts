@@ -46,5 +46,5 @@ export class CallSignals {
 }
 
 function abandoned(): ActorError {
-  return new ActorError("TIMED_OUT", "The caller does not wait for the answer any more.");
+  return new ActorError("TIMED_OUT", "The caller does not wait for the response any more.");
 }

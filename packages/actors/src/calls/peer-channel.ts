@@ -146,7 +146,7 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
     this.#silence?.cancel();
     this.confirmation?.cancel();
     this.pending.fail(reason);
-    const message = `${this.peer} has left the cluster, and waits for no answer.`;
+    const message = `${this.peer} has left the cluster, and waits for no response.`;
     this.#answers.isPeerDown = termination === "node-down";
     this.#answers.signals.abortAll(new ActorError("NODE_DOWN", message));
     this.#answers.backpressure.close();

@@ -190,7 +190,7 @@ export class PendingCalls {
           "Its node is unreachable or busy.",
         ]
       : [
-          `${to} did not answer ${method} within ${timeoutMs} ms. It may still have handled the call.`,
+          `${to} did not respond to ${method} within ${timeoutMs} ms. It may still have handled the call.`,
           this.#sender.delayOf?.(to),
           "If the actor waits for itself, or for an actor that waits for it, make one of them reentrant.",
         ];

@@ -169,7 +169,7 @@ export class Answers {
   /** There may be room again for answers that did not fit. Their callers get an error. */
   failLate(): void {
     const advice = "Make fewer calls with large results at a time, or raise settings.association.maxUnsentBytes.";
-    const message = `The actor handled the call, but its node had no room to send the answer. ${advice}`;
+    const message = `The actor handled the call, but its node had no room to send the response. ${advice}`;
     for (const number of this.#late.splice(0)) this.fail(number, new Refusal("TIMED_OUT", message));
   }
 }

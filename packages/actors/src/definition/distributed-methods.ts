@@ -99,7 +99,7 @@ function makeTable(actor: ActorStatics): MethodTable {
   const methods = new Map<string, Schemas>();
   for (const name of names) {
     if (typeof name !== "string")
-      fail(`gives DistributedActor.with(…) ${describeValue(name)}: pass each name as a text`);
+      fail(`gives DistributedActor.with(…) ${describeValue(name)}: pass each name as a string`);
     if (RESERVED.test(name)) fail(`cannot have a distributed method called ${name}: choose another name`);
     // The names are part of references on the wire, where commas separate them.
     if (!/^[\w$]{1,256}$/.test(name))

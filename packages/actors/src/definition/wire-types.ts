@@ -163,7 +163,7 @@ export function list(value: unknown): readonly unknown[] {
 
 export function text(value: unknown): string {
   if (typeof value === "string") return value;
-  throw new Error("a message contains an invalid text");
+  throw new Error("a message contains an invalid string");
 }
 
 export function integer(value: unknown, least = 0): number {

@@ -20,7 +20,7 @@ export function checkContext(context: CallContext, maxMessageBytes: number): voi
   for (const name of names) {
     const text: unknown = context[name];
     if (typeof text !== "string") {
-      throw new ActorError("INVALID_OPTION", `context.${name} is ${describeValue(text)}; it has to be a text.`);
+      throw new ActorError("INVALID_OPTION", `context.${name} is ${describeValue(text)}; it has to be a string.`);
     }
     units += name.length + text.length;
   }

@@ -264,7 +264,7 @@ class SpawnedContext implements TimedActorContext {
     if (node.fences === undefined) throw new ActorError("NO_FENCE", "Fences need settings.lease on each node.");
     if (!this.#cell.hasEnded) this.#cell.fence ??= owner(name);
     if (this.#cell.fence !== undefined) return this.#cell.fence;
-    const why = "the registry of settings.lease has not answered since members went down or this node started";
+    const why = "the registry of settings.lease has not responded since members went down or this node started";
     throw new ActorError("NO_FENCE", `${name} has no fence yet: ${why}. Try again.`);
   }
 

@@ -236,7 +236,7 @@ export class NodeSingletons {
     if (code !== "UP") return `this node is not up: ${message}`;
     if (this.#receptionist.origins(hostsKey(name)).length === 0) return "no node hosts it";
     if (host?.problem !== undefined) return host.problem;
-    if (host !== undefined && host.waitingFor.length > 0) return `${host.waitingFor.join(", ")} did not answer`;
+    if (host !== undefined && host.waitingFor.length > 0) return `${host.waitingFor.join(", ")} did not respond`;
     return "see explain().actors.singletons on the nodes that host it";
   }
 

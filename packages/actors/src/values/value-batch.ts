@@ -223,7 +223,7 @@ export class BatchReader {
 }
 
 function readTexts(bytes: Buffer, end: number): string[] {
-  if (end > bytes.length) throw new Error("it is too short for its texts");
+  if (end > bytes.length) throw new Error("it is too short for its strings");
   const all = bytes.toString("utf8", end);
   const lengths = new DataView(bytes.buffer, bytes.byteOffset + HEADER_BYTES, end - HEADER_BYTES);
   const texts = new Array<string>(Math.floor(lengths.byteLength / LENGTH_BYTES));

@@ -116,7 +116,7 @@ describe("the diagnostics channels of calls", () => {
       /\b64\b/,
     ],
     ["more than 16,384 bytes", { tenant: "ä".repeat(8_192) }, "TOO_LARGE", /\b16384\b/],
-    ["something else than a text", { tenant: 7 }, "INVALID_OPTION", /tenant is 7/],
+    ["something else than a string", { tenant: 7 }, "INVALID_OPTION", /tenant is 7/],
   ])("a call with %s in its context fails, and the actor does not handle it", async (_, context, code, message) => {
     await using world = await pair();
     const remove = withContext(context as Record<string, string>);

@@ -6,8 +6,8 @@ export const certsCommand: Command = {
   name: "certs",
   summary: "Create a certificate authority and node certificates for trying out TLS.",
   description: `Creates a certificate authority and one certificate per node, and prints the settings that use them.
-The keys are ECDSA keys on P-256. If the folder already contains an authority, it signs the new certificates, so you can
-add nodes and renew certificates. Anyone with the authority's key (ca.key) can create nodes: do not copy it to them.
+The keys are ECDSA keys on P-256. If the folder already contains a CA, it signs the new certificates, so you can
+add nodes and renew certificates. Anyone with the CA's key (ca.key) can create nodes: do not copy it to them.
 In production, use a service that renews certificates automatically.
 
   rollcall certs --nodes orders-1.internal/10.0.0.7,orders-2.internal/10.0.0.8`,

@@ -20,8 +20,8 @@ export async function makeCertificates(options: CertsOptions, { stdout, stderr }
     const untilItExpires = (authority.expires.getTime() - Date.now()) / DAY_MS;
     if (untilItExpires < days) {
       const left = Math.max(0, Math.floor(untilItExpires));
-      const why = `the authority in ${folder} expires in ${left} days, before the certificates would`;
-      throw new CertsError(`${why}: use a smaller --days, or delete ca.pem and ca.key to create a new authority`);
+      const why = `the CA in ${folder} expires in ${left} days, before the certificates would`;
+      throw new CertsError(`${why}: use a smaller --days, or delete ca.pem and ca.key to create a new CA`);
     }
     const made = await Promise.all(nodes.map(async (names) => ({ names, ...(await authority.issue(names, days)) })));
     if (isNew) {
@@ -64,15 +64,13 @@ async function openAuthority(folder: string, days: number): Promise<{ authority:
   }
   if (!hasCertificate || !hasKey) {
     const [there, missing] = hasKey ? [keyFile, certificateFile] : [certificateFile, keyFile];
-    throw new CertsError(
-      `${there} exists, but ${missing} is missing: restore it, or delete ${there} for a new authority`,
-    );
+    throw new CertsError(`${there} exists, but ${missing} is missing: restore it, or delete ${there} for a new CA`);
   }
   const [certificate, key] = await Promise.all([readPem(certificateFile), readPem(keyFile)]);
   try {
     return { authority: await Authority.open({ certificate, key }), isNew: false };
   } catch (error) {
-    const why = `${certificateFile} and ${keyFile} cannot be used as an authority (${(error as Error).message})`;
+    const why = `${certificateFile} and ${keyFile} cannot be used as a CA (${(error as Error).message})`;
     throw new CertsError(`${why}: delete them to create a new one`);
   }
 }
@@ -107,7 +105,7 @@ function report({ days, folder, nodes }: CertsOptions, isNew: boolean): string {
   return `Created in ${folder}, valid for ${days} days:
 ${files.join("\n")}
   ca.pem   ${isNew ? "the new authority" : "the existing authority"}: copy it to every node
-  ca.key   the authority's key: do not copy it to the nodes
+  ca.key   the CA's key: do not copy it to the nodes
 
 Settings for ${first.join(", ")}:
 

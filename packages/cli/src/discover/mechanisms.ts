@@ -41,7 +41,7 @@ function withServers(servers: readonly string[], options: Options): Options {
 
 const postgres: Mechanism = {
   example: "postgres://10.0.0.7:5432/shop/orders",
-  whenEmpty: "PostgreSQL answered, and has no row for this service that has not expired.",
+  whenEmpty: "PostgreSQL responded, and has no row for this service that has not expired.",
   credentials: inUrl,
   async open(locator, given) {
     const { postgresDiscovery, POSTGRES_DEFAULTS: defaults } = await import("@rollcall/postgres");
@@ -68,7 +68,7 @@ const postgres: Mechanism = {
 
 const redis: Mechanism = {
   example: "redis://127.0.0.1:6379/orders",
-  whenEmpty: "Redis answered, and has no key for this service that has not expired.",
+  whenEmpty: "Redis responded, and has no key for this service that has not expired.",
   credentials: inUrl,
   async open(locator, given) {
     const { redisDiscovery, REDIS_DEFAULTS: defaults } = await import("@rollcall/redis");
@@ -90,7 +90,7 @@ const redis: Mechanism = {
 
 const nats: Mechanism = {
   example: "nats://127.0.0.1:4222/orders",
-  whenEmpty: "The server accepted the connection, and no node answered within a second.",
+  whenEmpty: "The server accepted the connection, and no node responded within a second.",
   credentials: ({ name, password }) => ({
     auth: password === undefined ? { token: name } : { user: name, pass: password },
   }),
@@ -111,7 +111,7 @@ const nats: Mechanism = {
 
 const kubernetes: Mechanism = {
   example: "k8s:shop/orders",
-  whenEmpty: "The API server answered, and the service has no pods, or does not exist in this namespace.",
+  whenEmpty: "The API server responded, and the service has no pods, or does not exist in this namespace.",
   async open({ servers, path }, options) {
     const { kubernetesDiscovery } = await import("@rollcall/kubernetes");
     const [, namespace, name = ""] = /^(?:(.*)\/)?(.*)$/s.exec([...servers, path].join("/")) ?? [];
@@ -148,7 +148,7 @@ const http: Mechanism = {
 export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
   consul: {
     example: "consul://127.0.0.1:8500/orders",
-    whenEmpty: "Consul answered, and has no instance of this service that passes its checks.",
+    whenEmpty: "Consul responded, and has no instance of this service that passes its checks.",
     async open(locator, options) {
       const { consulDiscovery, CONSUL_DEFAULTS: defaults } = await import("@rollcall/consul");
       const [url] = urlsOf(locator, 8500);
@@ -161,7 +161,7 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
   },
   etcd: {
     example: "etcd://10.0.0.7:2379,10.0.0.8:2379/orders",
-    whenEmpty: "etcd answered, and has no key for this service below the prefix.",
+    whenEmpty: "etcd responded, and has no key for this service below the prefix.",
     credentials: ({ name, password }) => ({ auth: { username: name, password } }),
     async open(locator, options) {
       const { etcdDiscovery, ETCD_DEFAULTS: defaults } = await import("@rollcall/etcd");
@@ -181,7 +181,7 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
   rediss: redis,
   dns: {
     example: "dns:_rollcall._tcp.orders.example or dns:orders.example:7000",
-    whenEmpty: "The server answered, and the name does not exist or has no records of this kind.",
+    whenEmpty: "The server responded, and the name does not exist or has no records of this kind.",
     async open({ servers, path }, options) {
       const { dnsDiscovery } = await import("@rollcall/dns");
       const [name = "", port] = path.split(/:(.*)/s);
@@ -194,7 +194,7 @@ export const MECHANISMS: Readonly<Record<string, Mechanism>> = {
   },
   mdns: {
     example: "mdns:orders",
-    whenEmpty: "No node on the local network answered. Routers and most container networks do not forward multicast.",
+    whenEmpty: "No node on the local network responded. Routers and most container networks do not forward multicast.",
     async open({ path }, options) {
       const { mdnsDiscovery } = await import("@rollcall/mdns");
       return { discovery: mdnsDiscovery({ service: path, ...options }) };

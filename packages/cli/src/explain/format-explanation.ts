@@ -9,11 +9,11 @@ type Detector = ClusterExplanation["failureDetector"];
 type Doubt = Detector["doubts"][number];
 
 const REASONS: Readonly<Record<Doubt["because"], string>> = {
-  silent: "it does not answer",
+  silent: "it does not respond",
   refused: "its address refuses connections",
   replaced: "another incarnation listens at its address",
   told: "other nodes report it",
-  answered: "it answered",
+  answered: "it responded",
 };
 
 export interface FormatExplanationOptions {
@@ -143,7 +143,7 @@ function detectorState({ members, doubts, localHealth, counters, ...pace }: Dete
     localHealth === 0
       ? "local health is good"
       : `local health is poor (${localHealth}): it probes every ${seconds(pace.probeIntervalMs)} and waits ` +
-        `${seconds(pace.probeTimeoutMs)} for an answer`;
+        `${seconds(pace.probeTimeoutMs)} for a response`;
   return [
     `${count(members, "other member")}, ${doubts.length || "none"} suspect or unreachable`,
     health,

@@ -17,7 +17,7 @@ export function optionalFacts(
   if (address !== undefined) {
     const { advertised, listensOn, because, unanswered, lost, shared } = address;
     const rows = unanswered.map(({ node, dialledBy, reason, usedInstead }) => [
-      `${addressOf(node)} does not answer ${called(addressOf(dialledBy))}`,
+      `${addressOf(node)} does not respond to ${called(addressOf(dialledBy))}`,
       usedInstead === undefined ? reason : `${reason} Using ${usedInstead} instead.`,
     ]);
     const listens = listensOn === advertised ? "" : `; listens on ${listensOn}`;

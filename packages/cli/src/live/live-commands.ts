@@ -4,7 +4,7 @@ import type { LiveWork } from "./live-session.js";
 
 // The texts have at most 80 columns, as the output of the commands.
 const EXIT_CODES = `Exit codes: 0 nothing is wrong, 1 something is wrong, 2 invalid arguments,
-3 no node answered.`;
+3 no node responded.`;
 const YES = { yes: { type: "boolean", short: "y", help: "Do not ask." } } satisfies OptionSpecs;
 
 /** The options of each command, besides {@link LIVE_OPTIONS}. */
@@ -54,7 +54,7 @@ ${EXIT_CODES}`,
     description: `Prints each change as it comes, until Ctrl-C. Connects again if the node is
 restarted.
 
-Exit codes: 0 after Ctrl-C, 2 invalid arguments, 3 no node answered at first.`,
+Exit codes: 0 after Ctrl-C, 2 invalid arguments, 3 no node responded at first.`,
     load: async () => (await import("./run-events.js")).follow,
   },
   {
@@ -73,20 +73,20 @@ ${EXIT_CODES}`,
 another member, as host:port. Returns when the node has left. Needs the token.
 
 Exit codes: 0 it has left, 1 it has not, 2 invalid arguments, 3 no node
-answered.`,
+responded.`,
     argument: "node",
     isArgumentOptional: true,
     load: async () => (await import("./run-removal.js")).leave,
   },
   {
     name: "down",
-    summary: "Remove a node that does not answer from its cluster.",
+    summary: "Remove a node that does not respond from its cluster.",
     description: `The other members give the node up: its calls fail, and its singletons start
 elsewhere. This cannot be undone; the process has to be restarted. Needs the
 token. A reachable member is refused without --force: use rollcall leave.
 
 Exit codes: 0 it is down, 1 it is no member or is reachable, 2 invalid
-arguments, 3 no node answered.`,
+arguments, 3 no node responded.`,
     argument: "node",
     load: async () => (await import("./run-removal.js")).down,
   },

@@ -35,7 +35,7 @@ export async function down(session: LiveSession, { force, node, yes }: OptionVal
     const advice = "rollcall leave lets it finish its calls. To remove it at once, add --force.";
     throw new LiveFailure("failed", `${member.address} is reachable. ${advice}`);
   }
-  const answers = isReachable ? " It answers: rollcall leave would let it finish its calls." : "";
+  const answers = isReachable ? " It responds: rollcall leave would let it finish its calls." : "";
   const what = `${member.address} will be removed from ${systemOf(report.self)}. This cannot be undone: its calls fail, and its process has to be restarted.${answers}`;
   if (!(await agreed(session, yes, what))) return EXIT_CODES.wrong;
   const answer = await client.post<DownReport>(force === true ? "down?force=true" : "down", { node: member.node });

@@ -98,8 +98,8 @@ describe("rollcall certs", () => {
     const cases: [pem: string | undefined, key: string | undefined, why: RegExp][] = [
       [ca, undefined, /ca\.pem exists, but .*ca\.key is missing/],
       [undefined, key, /ca\.key exists, but .*ca\.pem is missing/],
-      ["nonsense", key, /cannot be used as an authority/],
-      [ca, "nonsense", /cannot be used as an authority/],
+      ["nonsense", key, /cannot be used as a CA/],
+      [ca, "nonsense", /cannot be used as a CA/],
       [ca, read("a.key"), /the key does not match the certificate/],
     ];
     for (const [pem, wrong, why] of cases) {

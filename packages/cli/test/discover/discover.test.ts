@@ -65,7 +65,7 @@ describe("rollcall discover", () => {
     const { code, out } = await discover(await consulWith([]));
     expect([code, out]).toEqual([
       0,
-      expect.stringMatching(/^consul\(orders\) lists no nodes\.\nConsul answered, and has/),
+      expect.stringMatching(/^consul\(orders\) lists no nodes\.\nConsul responded, and has/),
     ]);
   });
 

@@ -110,7 +110,7 @@ describe("formatExplanation", () => {
     expect(state).toMatch(/^3 other members, 2 suspect or unreachable; local health is /);
     expect(rows.toSorted()).toEqual([
       expect.stringMatching(
-        /^10\.0\.0\.3:7337 +suspect +for \d+\.\d\d s +it does not answer; suspected by .+; unreachable in \d+\.\d\d s unless it responds$/,
+        /^10\.0\.0\.3:7337 +suspect +for \d+\.\d\d s +it does not respond; suspected by .+; unreachable in \d+\.\d\d s unless it responds$/,
       ),
       expect.stringMatching(
         /^B 10\.0\.0\.2:7337 +unreachable +for 0\.0\d s +(its address refuses connections|other nodes report it); no connection to it$/,
@@ -134,7 +134,7 @@ describe("formatExplanation", () => {
       },
     });
     expect(fact(text, "failures")).toEqual([
-      "1 other member, none suspect or unreachable; local health is poor (3): it probes every 4.00 s and waits 1.20 s for an answer; 2 stalls of this process",
+      "1 other member, none suspect or unreachable; local health is poor (3): it probes every 4.00 s and waits 1.20 s for a response; 2 stalls of this process",
     ]);
   });
 

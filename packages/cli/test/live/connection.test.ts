@@ -36,7 +36,7 @@ describe("a command for a live node", () => {
   });
 
   it.each([
-    ["text", "Hello", 200, "is not the management of a node: it sent another answer for /"],
+    ["text", "Hello", 200, "is not the management of a node: it sent another response for /"],
     ["an error", "gone", 404, "it sent 404 Not Found for /. If the program has mounted the management under a path"],
     ["JSON of another program", '{"error":"none"}', 403, "is not the management of a node"],
     ["the advice to use TLS", "This is an HTTPS server", 400, "speaks TLS. Begin the address with https://"],
@@ -85,7 +85,7 @@ describe("a command for a live node", () => {
     expect(await rollcall([...found, new URL(urls[0]).port])).toMatchObject({ code: 0, err: "" });
     const address = await unusedAddress();
     const { code, err } = await rollcall([...found, new URL(`http://${address}`).port]);
-    const why = `lists 1 node, and no management answers there. No server listens at ${address}.`;
+    const why = `lists 1 node, and no management responds there. No server listens at ${address}.`;
     expect([code, err]).toEqual([3, expect.stringContaining(why)]);
   });
 

@@ -53,7 +53,7 @@ describe("rollcall down", () => {
     expect(other?.cluster.explain().status).toBe("up");
     const { code, err, out } = await answer(["down", address, "--force", "--url", urls[0]], "yes\n");
     expect([code, out]).toEqual([0, `${address} is down.\n`]);
-    expect(err.replaceAll("\n", " ")).toContain("It answers: rollcall leave would let it finish its calls.");
+    expect(err.replaceAll("\n", " ")).toContain("It responds: rollcall leave would let it finish its calls.");
     expect(await other?.terminated).toEqual({ reason: "downed" });
   });
 

@@ -37,11 +37,11 @@ describe("rollcall top", () => {
       nodes: [
         { node: "orders@10.0.0.7:7337#1", calls },
         { node: "orders@10.0.0.8:7337#2", calls: { ...calls, methods: [{ ...method, calls: 3_000, meanMs: 6 }] } },
-        { node: "orders@10.0.0.9:7337#3", error: { code: "NO_ANSWER", message: "10.0.0.9:7337 did not answer." } },
+        { node: "orders@10.0.0.9:7337#3", error: { code: "NO_ANSWER", message: "10.0.0.9:7337 did not respond." } },
       ],
     };
     const text = nodesText(report, new Date(), 80, plainPalette).join("\n");
     expect(text).toMatch(/\nStock\.reserve +4,000 +2 +5\.0 ms +9\.0 ms/);
-    expect(text).toContain("\n\n10.0.0.9:7337 did not answer.\n");
+    expect(text).toContain("\n\n10.0.0.9:7337 did not respond.\n");
   });
 });

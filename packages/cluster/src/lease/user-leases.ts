@@ -85,7 +85,7 @@ export class UserLeases {
   /** Waits until the key is free, however long the registry does not answer. */
   async hold(name: string, signal: AbortSignal | undefined): Promise<HeldLease> {
     const isName = typeof name === "string" && /^[^$].{0,199}$/.test(name);
-    requireArgument("lease", "the name", name, isName, "a text of 1 to 200 characters that does not begin with $");
+    requireArgument("lease", "the name", name, isName, "a string of 1 to 200 characters that does not begin with $");
     // Registries store names as UTF-8, in which two lone surrogates are alike.
     requireArgument(
       "lease",

@@ -291,7 +291,8 @@ export class RunningNode {
     this.sharedAddress.stop();
     const leaveActors = async (onProgress: () => void) => this.actors.running?.leave(onProgress, actorsEndAt);
     const onStall = () => this.actors.running?.stalled?.() ?? false;
-    const windUp = () => this.#bounded("the last answers of actors", stepTimeoutMs, leaveActors, onStall, actorsEndAt);
+    const windUp = () =>
+      this.#bounded("the last responses of actors", stepTimeoutMs, leaveActors, onStall, actorsEndAt);
     await this.shell.leaving.leave(waitMs, windUp);
     this.#stopped = true;
     this.actors.stop();

@@ -41,7 +41,7 @@ describe("an advertised address that does not answer", () => {
       const self = node.cluster.self.toString();
       expect(addressOf(node)?.unanswered.filter((each) => each.node === self)).toHaveLength(count - 1);
       expect(node.warnings.filter((line) => line.startsWith("another node cannot reach"))).toHaveLength(1);
-      expect(node.warnings).toContain("a member does not answer at its advertised address");
+      expect(node.warnings).toContain("a member does not respond at its advertised address");
     }
     expect(addressOf(nodes[0]!)?.unanswered).toContainEqual({
       node: nodes[1]?.cluster.self.toString(),

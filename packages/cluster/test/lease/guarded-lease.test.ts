@@ -25,7 +25,7 @@ function withLease(acquire: Lease["acquire"], more: (settings: ClusterSettings) 
 it.each([
   ["resolves with true", async () => true, "neither a HeldLease nor undefined"],
   ["resolves with null", async () => null, "neither a HeldLease nor undefined"],
-  ["never settles", never, "did not answer within 1000 ms"],
+  ["never settles", never, "did not respond within 1000 ms"],
 ])("an acquire that %s is logged, and the first members ask again", async (_, broken, problem) => {
   let isBroken = true;
   await using world = withLease(

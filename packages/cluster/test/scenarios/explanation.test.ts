@@ -247,7 +247,7 @@ describe("a system that cannot start", () => {
 describe("invalid arguments", () => {
   it.each([
     ["join a node of another system", new Node("another", "10.0.0.2", 7337), "JOIN_REJECTED"],
-    ["join a text that is not an address", "10.0.0.2", "INVALID_ENDPOINT"],
+    ["join a string that is not an address", "10.0.0.2", "INVALID_ENDPOINT"],
     ["join an invalid port", { host: "10.0.0.2", port: 0 }, "INVALID_ENDPOINT"],
   ] as const)("a request to %s fails at once", async (_, to, code) => {
     await using world = new Simulation();

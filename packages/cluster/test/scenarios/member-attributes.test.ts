@@ -43,7 +43,7 @@ describe("the attributes of members", () => {
       /settings\.node\.roles is .*; it has to be a list of at most 16/,
     ],
     ["roles that are no list", { roles: "worker" as never }, /settings\.node\.roles is "worker"/],
-    ["an empty zone", { zone: "" }, /settings\.node\.zone is ""; it has to be a text of 1 to 64 letters/],
+    ["an empty zone", { zone: "" }, /settings\.node\.zone is ""; it has to be a string of 1 to 64 letters/],
     ["a version with a space", { version: "1 2" }, /settings\.node\.version is "1 2"/],
   ])("a node does not start with %s", async (_, node, message) => {
     const starting = ClusterSystem.start("test", describedAs(node).configure);

@@ -21,12 +21,12 @@ describe("a cluster with a secret", () => {
 
   it.each<[string, Secret | undefined, Secret | undefined, RegExp]>([
     ["wrong", NEW, OLD, /no secret in common/],
-    ["missing", undefined, OLD, /the node that answers has a secret and the one that dials has none/],
+    ["missing", undefined, OLD, /the node that responds has a secret and the one that dials has none/],
     [
       "one more than the others have",
       OLD,
       undefined,
-      /the node that dials has a secret and the one that answers has none/,
+      /the node that dials has a secret and the one that responds has none/,
     ],
   ])("a node whose secret is %s is refused, and both nodes explain what to do", async (_, own, others, said) => {
     await using world = new Simulation();

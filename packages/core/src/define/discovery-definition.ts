@@ -104,7 +104,7 @@ const SELDOM_POLL_MS = 30_000;
 export function checkDefinition(definition: DiscoveryDefinition): Record<keyof typeof DISCOVERY_DEFAULTS, number> {
   const { name, lookup, subscribe, changes, registration, defaultPort } = definition;
   const need = requireOption.bind(null, name || "defineDiscovery");
-  need("name", typeof name === "string" && name !== "", "a text");
+  need("name", typeof name === "string" && name !== "", "a string");
   need("lookup or subscribe", typeof (lookup ?? subscribe) === "function", "a function");
   const timings = { ...DISCOVERY_DEFAULTS, ...(changes && { pollMs: SELDOM_POLL_MS }) };
   for (const field of Object.keys(timings) as (keyof typeof timings)[]) {

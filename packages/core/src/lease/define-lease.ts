@@ -49,8 +49,8 @@ export function defineLease<Handle>(definition: LeaseDefinition<Handle>): Define
   };
 
   const acquire = async (key: string, { owner, signal: parent }: AcquireRequest = { owner: "" }) => {
-    requireOption(name, "key", typeof key === "string" && key !== "", "a text that is not empty");
-    requireOption(name, "owner", typeof owner === "string" && owner !== "", "a text that is not empty");
+    requireOption(name, "key", typeof key === "string" && key !== "", "a string that is not empty");
+    requireOption(name, "owner", typeof owner === "string" && owner !== "", "a string that is not empty");
     const { signal, close } = sessions.open(parent);
     const startedAt = clock.now();
     const unused = new Set<Handle>();

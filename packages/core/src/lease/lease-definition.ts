@@ -78,7 +78,7 @@ export type LeaseTiming = Required<{ [Name in "ttlMs" | "timeoutMs"]: number }> 
 export function checkLeaseDefinition<Handle>(definition: LeaseDefinition<Handle>): LeaseTiming {
   const { name, clock = systemClock, random = systemRandom } = definition;
   const need = requireOption.bind(null, name || "defineLease");
-  need("name", typeof name === "string" && name !== "", "a text");
+  need("name", typeof name === "string" && name !== "", "a string");
   for (const method of ["take", "renew", "give"] as const) {
     need(method, typeof definition[method] === "function", "a function");
   }

@@ -22,7 +22,7 @@ export const optionRule = Object.freeze({
   anything: rule("anything", () => true),
   flag: rule("true or false", (value) => typeof value === "boolean"),
   port: rule("a whole number from 1 to 65535", isPort),
-  text: rule("a text that is not empty", (value) => typeof value === "string" && value !== ""),
+  text: rule("a string that is not empty", (value) => typeof value === "string" && value !== ""),
   host: rule(
     "a host name or an IP address (IPv6 without brackets)",
     (value) => typeof value === "string" && isHost(value),

@@ -16,7 +16,7 @@ export function describeValue(value: unknown): string {
 
 function plain(value: unknown): string {
   if (typeof value !== "string") return String(value);
-  return looksSecret(value) ? `a text of ${value.length} characters` : JSON.stringify(value);
+  return looksSecret(value) ? `a string of ${value.length} characters` : JSON.stringify(value);
 }
 
 /** Maximum length of a description, in characters. */

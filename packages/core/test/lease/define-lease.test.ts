@@ -53,7 +53,7 @@ describe("acquire", () => {
 
   it("a request without an owner is refused", async () => {
     const acquire = defineLease(definition).acquire as (key: string) => Promise<unknown>;
-    await expect(acquire("billing")).rejects.toThrow(/owner must be a text that is not empty/);
+    await expect(acquire("billing")).rejects.toThrow(/owner must be a string that is not empty/);
   });
 
   it("a token that is not a safe integer is an error, and the key is released", async () => {
@@ -65,8 +65,8 @@ describe("acquire", () => {
   });
 
   it.each([
-    ["", "a", /key must be a text/],
-    ["billing", "", /owner must be a text/],
+    ["", "a", /key must be a string/],
+    ["billing", "", /owner must be a string/],
   ])("key %j and owner %j are rejected", async (key, owner, message) => {
     await expect(inMemoryLease().acquire(key, { owner })).rejects.toThrow(message);
   });
@@ -95,7 +95,7 @@ const definition: LeaseDefinition<number> = {
 
 describe("defineLease", () => {
   it.each<[Partial<LeaseDefinition<number>>, RegExp]>([
-    [{ name: "" }, /defineLease: name must be a text/],
+    [{ name: "" }, /defineLease: name must be a string/],
     [{ renew: undefined as never }, /defined: renew must be a function/],
     [{ ttlMs: 0 }, /defined: ttlMs must be more than 0 ms/],
     [{ ttlMs: 4_000, timeoutMs: 2_000 }, /timeoutMs must be .* at most a quarter of ttlMs \(4000\)/],

@@ -60,7 +60,7 @@ export function sentence(events: Readonly<NodeEvents>, wording: Wording): string
       if (isSelf(event.address)) return `is the ${style("bold", "leader")}`;
       return `sees ${name(event.address)} as the ${style("bold", "leader")}`;
     case "called":
-      return `calls the ${plural("greeter", others)} of ${listed()} and gets ${plural("an answer", others, "answers")}`;
+      return `calls the ${plural("greeter", others)} of ${listed()} and gets ${plural("a response", others, "answers")}`;
     case "watch-fired":
       return `is notified that the ${plural("greeter", others)} of ${listed()} terminated`;
     case "hosts":

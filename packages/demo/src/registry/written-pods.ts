@@ -85,7 +85,7 @@ async function ask(kubeconfig: string, order: Order, signal: AbortSignal): Promi
         const answer = Buffer.concat(await response.toArray()).toString();
         const { statusCode = 500 } = response;
         if (statusCode < 300 || statusCode === accepts) resolve();
-        else reject(new Error(`${server} answers ${method} pods${path} with ${statusCode}: ${answer}`));
+        else reject(new Error(`${server} responds to ${method} pods${path} with ${statusCode}: ${answer}`));
       } catch (error) {
         reject(error);
       }

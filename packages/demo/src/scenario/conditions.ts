@@ -37,7 +37,7 @@ export function oneLeader(nodes: Views): string[] {
 
 /** Every node has called the actor of every other node and received an answer. */
 export function allCalled(nodes: Views): string[] {
-  return unreached(nodes, "called", "has no answer from the greeter of");
+  return unreached(nodes, "called", "has no response from the greeter of");
 }
 
 /** The leader hosts the singleton, and no other node does. */

@@ -106,7 +106,7 @@ export function scenario(processes: DemoProcesses, nodes: number, start: StartOr
         },
         goals: [
           goal(
-            () => `${explainer?.name} has answered`,
+            () => `${explainer?.name} has responded`,
             () => (explainer?.explanation === undefined ? ["the explanation is missing"] : []),
           ),
         ],

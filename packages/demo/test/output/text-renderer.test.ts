@@ -46,7 +46,7 @@ describe("TextRenderer", () => {
     ["sees no leader", { event: "leader", address: undefined }],
     ["sees C unreachable", { event: "reachability", address: C, reachability: "unreachable" }],
     ["sees C reachable again", { event: "reachability", address: C, reachability: "reachable" }],
-    ["calls the greeter of B and gets an answer", { event: "called", address: B, answer: "Hello" }],
+    ["calls the greeter of B and gets a response", { event: "called", address: B, answer: "Hello" }],
     ["is notified that the greeter of B terminated", { event: "watch-fired", address: B, reason: "node-down" }],
     ["hosts the singleton, which continues at 3", { event: "hosts", count: 3 }],
     ["no longer hosts the singleton", { event: "rests" }],

@@ -59,14 +59,14 @@ describe("the conditions of the demo's steps", () => {
   it("allCalled requires answers from all greeters, and allNotified a notice of each termination", () => {
     const [a, b] = nodes("A", "B") as [NodeView, NodeView];
     a.take({ kind: "called", address: address("B"), answer: "Hello" }, 0);
-    expect(allCalled([a, b])).toEqual(["B has no answer from the greeter of A"]);
+    expect(allCalled([a, b])).toEqual(["B has no response from the greeter of A"]);
     b.take({ kind: "called", address: address("A"), answer: "Hello" }, 0);
     expect(allCalled([a, b])).toEqual([]);
     expect(allNotified([a], b)).toEqual(["A was not notified that the greeter of B terminated"]);
     a.take({ kind: "watch-fired", address: address("B"), reason: "node-down" }, 7);
     expect(allNotified([a], b)).toEqual([]);
     expect(lastNotified([a], b)).toBe(7);
-    expect(allCalled([a, b])).toEqual(["A has no answer from the greeter of B"]);
+    expect(allCalled([a, b])).toEqual(["A has no response from the greeter of B"]);
   });
 
   it("leaderHosts requires the leader alone to host the singleton", () => {

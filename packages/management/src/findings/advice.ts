@@ -44,8 +44,8 @@ export const JOIN_ADVICE: Readonly<Record<JoinSituation, readonly [why: string, 
   JOINED: ["it has only just found them", "Wait a moment."],
   NO_DISCOVERY: ["it has no discovery", "Set settings.discovery, or call cluster.join with the address of a member."],
   DISCOVERY_PENDING: [
-    "its discovery has not answered yet",
-    "Wait a moment. If it lasts, check whether the registry answers.",
+    "its discovery has not responded yet",
+    "Wait a moment. If it lasts, check whether the registry responds.",
   ],
   DISCOVERY_FAILING: ["its discovery fails", "Check the registry and the credentials for it."],
   NOTHING_LISTED: [
@@ -62,13 +62,13 @@ export const JOIN_ADVICE: Readonly<Record<JoinSituation, readonly [why: string, 
     "Correct what the reason says: most often the secret, the certificates or the version.",
   ],
   UNREACHABLE: [
-    "none of the listed ones answers",
+    "none of the listed ones responds",
     "Check whether they run, and whether a firewall is between them and this node.",
   ],
 };
 
 /** The same for an address that did not answer as a node does. */
 export const NO_ANSWER_ADVICE = [
-  "no node answers there",
+  "no node responds there",
   "Check whether one should run there. If not, its entry in the registry is outdated.",
 ] as const;

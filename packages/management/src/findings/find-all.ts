@@ -50,7 +50,7 @@ function addressFindings({ reports }: ClusterReport): Finding[] {
   const unanswered = addresses.flatMap(({ unanswered }) => unanswered);
   const failing = [...new Set(unanswered.map(({ node }) => addressOf(node)))].sort();
   if (failing.length === 0) return [...lost, ...shared];
-  const who = failing.length === 1 ? "A member does not answer at its" : "Members do not answer at their";
+  const who = failing.length === 1 ? "A member does not respond at its" : "Members do not respond at their";
   const what = `${who} advertised address: ${enumerate(failing)}.`;
   const todo =
     'Set settings.node.host there to "auto" or to an address that all nodes can reach, and check the port. ' +

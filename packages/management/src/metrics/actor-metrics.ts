@@ -69,7 +69,7 @@ export const ACTOR_METRICS: readonly MetricDefinition[] = [
   {
     name: "rollcall_outgoing_calls_in_flight",
     type: "gauge",
-    help: "Calls of this node that wait for an answer.",
+    help: "Calls of this node that wait for a response.",
     read: ({ explanation }) => single(explanation.actors?.callsInFlight),
   },
   {

@@ -102,7 +102,7 @@ export const NODE_METRICS: readonly MetricDefinition[] = [
   {
     name: "rollcall_probe_failures_total",
     type: "counter",
-    help: "Probes without an answer, direct or indirect.",
+    help: "Probes without a response, direct or indirect.",
     read: ({ explanation }) => single(explanation.failureDetector.counters.failedProbes),
   },
   {

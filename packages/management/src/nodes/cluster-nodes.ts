@@ -188,7 +188,7 @@ function explainFailure(error: unknown, { node, reachability }: Member, timeoutM
   const code = isActorError(error) ? error.code : undefined;
   if (code === "TIMED_OUT") {
     const seen = reachability === "unreachable" ? " This node cannot reach it." : "";
-    return new ManagementError("NO_ANSWER", `${node.address} did not answer within ${timeoutMs} ms.${seen}`);
+    return new ManagementError("NO_ANSWER", `${node.address} did not respond within ${timeoutMs} ms.${seen}`);
   }
   if (code === "UNKNOWN_ACTOR") {
     const message = `The program on ${node.address} calls neither managementHandler nor managementServer.`;

@@ -64,7 +64,7 @@ export class Management implements RouteContext {
     // Health must not depend on the function that returns the token.
     return await new Promise((resolve) => {
       const timer = setTimeout(() => {
-        this.options.log("error", { withinMs: TOKEN_MS }, "the function that returns the token has not answered");
+        this.options.log("error", { withinMs: TOKEN_MS }, "the function that returns the token has not responded");
         resolve(false);
       }, TOKEN_MS);
       void hasAccess("read", request, this.options)
@@ -97,12 +97,12 @@ export class Management implements RouteContext {
 
   #failed(thrown: unknown, { method, path }: ManagementRequest, readable: boolean): ManagementAnswer {
     if (!(thrown instanceof ManagementError)) {
-      this.options.log("error", { err: thrown, method, path }, "cannot answer a request to the management");
+      this.options.log("error", { err: thrown, method, path }, "cannot respond to a request to the management");
     }
     const error =
       thrown instanceof ManagementError
         ? thrown
-        : new ManagementError("FAILED", "The node could not answer this request. Its log has the reason.");
+        : new ManagementError("FAILED", "The node could not respond to this request. Its log has the reason.");
     const report: ErrorReport = { error: { code: error.code, message: error.message } };
     return jsonAnswer(error.status, report, readable, error.headers);
   }

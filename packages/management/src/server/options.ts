@@ -57,7 +57,7 @@ const isObject = (value: unknown) => typeof value === "object" && value !== null
 
 const RULES: OptionRules<ManagementOptions> = {
   token: {
-    what: "a text of at least 16 characters without white space, or a function that returns one",
+    what: "a string of at least 16 characters without white space, or a function that returns one",
     holds: (value) => typeof value === "function" || isToken(value),
     isSecret: true,
   },

@@ -36,7 +36,7 @@ describe("the findings on a cluster", () => {
     const other = await world.start();
     await world.clock.settle(other.cluster.join(addressOf(1)));
     await world.clock.advance(10_000);
-    const what = "A member does not answer at its advertised address: 10.0.0.1:9999.";
+    const what = "A member does not respond at its advertised address: 10.0.0.1:9999.";
     for (const system of [wrong, other])
       expect(findAll(pictureFrom(world, system))).toMatchObject([{ severity: "warning", what }]);
   });
@@ -161,7 +161,7 @@ describe("the findings on a cluster", () => {
     const [finding] = findAll(pictureFrom(world, alone));
     expect(finding).toMatchObject({
       severity: "critical",
-      what: `${addressOf(1)} has found no other members: none of the listed ones answers.`,
+      what: `${addressOf(1)} has found no other members: none of the listed ones responds.`,
     });
   });
 });

@@ -12,7 +12,7 @@ export function pictureFrom(world: SimulatedCluster, system: ClusterSystem): Clu
     const other = world.running.find(({ cluster: { self } }) => self.id === node.id);
     const isCut = world.network.isCut(host, node.host) || world.network.isCut(node.host, host);
     if (other === undefined || isCut) {
-      return { node: node.toString(), error: { code: "NO_ANSWER", message: `${node.address} did not answer.` } };
+      return { node: node.toString(), error: { code: "NO_ANSWER", message: `${node.address} did not respond.` } };
     }
     return { node: node.toString(), at: Date.now(), uptimeMs: 60_000, explanation: other.cluster.explain() };
   });

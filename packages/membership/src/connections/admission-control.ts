@@ -36,7 +36,7 @@ export class AdmissionControl {
       return undefined;
     }
     if (this.#open >= maxHandshakes) {
-      settle(refuse(`${view.self} already waits for ${maxHandshakes} answers of its admission hook`));
+      settle(refuse(`${view.self} already waits for ${maxHandshakes} responses of its admission hook`));
       return undefined;
     }
     const aborting = new AbortController();
@@ -46,7 +46,7 @@ export class AdmissionControl {
       settle(refusal ?? check());
     });
     const timer = clock.schedule(admissionTimeoutMs, () => {
-      this.#warn(candidate, undefined, `settings.admission has not answered within ${admissionTimeoutMs} ms`);
+      this.#warn(candidate, undefined, `settings.admission has not responded within ${admissionTimeoutMs} ms`);
       aborting.abort();
       settle(refuse(`${view.self} has not decided within ${admissionTimeoutMs} ms`));
     });

@@ -110,7 +110,7 @@ export class AdvertisedAddresses {
     association.isAddressConfirmed = true;
     association.endDoubt();
     if (doubt?.reason === undefined) return;
-    this.#context.logger.info({ peer: peer.toString() }, "the advertised address of a member answers now");
+    this.#context.logger.info({ peer: peer.toString() }, "the advertised address of a member responds now");
     this.#tell(association, "");
   }
 
@@ -141,7 +141,7 @@ export class AdvertisedAddresses {
     if (doubt.reason === undefined) {
       const usedInstead = doubt.listed && formatEndpoint(doubt.listed);
       const details = { peer: peer.toString(), reason, usedInstead, advice: ADVICE };
-      logger.warn(details, "a member does not answer at its advertised address");
+      logger.warn(details, "a member does not respond at its advertised address");
     }
     doubt.reason = reason;
     this.#tell(association, reason);
@@ -164,6 +164,6 @@ async function withoutEvidence(dialling: Promise<DialResult>, to: Endpoint, isDo
     throw isDoubted ? new ClusterError("CONNECT_FAILED", describeThrown(error)) : error;
   });
   if (result.kind === "associated" || !OTHER_PROCESS.has(result.rejection.code)) return result;
-  const message = `Another node answers at ${formatEndpoint(to)}: ${result.rejection.reason}.`;
+  const message = `Another node responds at ${formatEndpoint(to)}: ${result.rejection.reason}.`;
   throw new ClusterError("HANDSHAKE_FAILED", message);
 }

@@ -110,7 +110,7 @@ export class Dialler {
       };
       const abort = () => giveUp(signal.reason);
       const timeOut = () => {
-        const what = `${remote} accepted the connection, but did not answer. ${PACKET_SIZE_HINT}.`;
+        const what = `${remote} accepted the connection, but did not respond. ${PACKET_SIZE_HINT}.`;
         giveUp(new ClusterError("HANDSHAKE_TIMED_OUT", what));
       };
       const release = limitWait(clock, options.handshakeTimeoutMs, timeOut, signal, abort);
@@ -183,6 +183,6 @@ function objection(connection: Connection, { from, protocol }: Accept): Reject |
   const contradiction = connection.contradiction?.(from);
   if (contradiction !== undefined) return reject("CERTIFICATE_REFUSED", contradiction);
   if (negotiateVersion(PROTOCOL_VERSION, protocol) !== undefined) return undefined;
-  const versions = `${formatVersion(PROTOCOL_VERSION)} was offered, ${formatVersion(protocol)} was answered`;
+  const versions = `${formatVersion(PROTOCOL_VERSION)} was offered, and the response has ${formatVersion(protocol)}`;
   return reject("INCOMPATIBLE_PROTOCOL", `protocol ${versions}`);
 }

@@ -27,7 +27,7 @@ export async function guardedAcquire(
   const giveUp = () => detached(() => request.abort(parent?.reason));
   parent?.addEventListener("abort", giveUp);
   // A later answer is of no use: the lease has expired by then.
-  const late = () => request.abort(new Error(`acquire of ${name} did not answer within ${ttlMs} ms`));
+  const late = () => request.abort(new Error(`acquire of ${name} did not respond within ${ttlMs} ms`));
   const timer = clock.schedule(ttlMs, late);
   try {
     return await new Promise((resolve, reject) => {

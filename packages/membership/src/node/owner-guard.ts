@@ -164,7 +164,7 @@ export class NodeGuard implements OwnerGuard {
       isSuspended && [...core.table.members()].every(({ reachability }) => reachability !== "unreachable");
     return {
       because: isEarly
-        ? "Members do not answer. The strategy decides when they count as unreachable."
+        ? "Members do not respond. The strategy decides when they count as unreachable."
         : core.downing.last.because,
       ...(isSuspended && { suspended }),
       ...(!this.mayTakeOver && { takeoverWaitsFor: this.#takeover.nodes.map(String) }),

@@ -65,7 +65,7 @@ export async function dial(
         socket.destroy();
         failed(address, error);
       };
-      const limit = clock.schedule(timeoutMs, () => giveUp(failure(TIMED_OUT, "no answer")));
+      const limit = clock.schedule(timeoutMs, () => giveUp(failure(TIMED_OUT, "no response")));
       connecting.set(socket, limit);
       socket.once("error", giveUp);
       // Later errors have no receiver until the connection has an owner.
@@ -133,7 +133,7 @@ function unreachable(to: Endpoint, timeoutMs: number, failures: readonly Failure
   const each = failures.map(({ address, error }) => `${address} ${error.code}`).join(", ");
   const where = formatEndpoint(to) + (failures.length > 1 ? ` (${each})` : "");
   if (codes.has(TIMED_OUT)) {
-    return new ClusterError("CONNECT_TIMED_OUT", `No answer from ${where} within ${timeoutMs} ms.`, { cause });
+    return new ClusterError("CONNECT_TIMED_OUT", `No response from ${where} within ${timeoutMs} ms.`, { cause });
   }
   const why = [...codes].map((code) => HINTS[code] ?? code).join("; ");
   return new ClusterError("CONNECT_FAILED", `Cannot connect to ${where}: ${why}.`, { cause });

@@ -78,7 +78,7 @@ describe("refused candidates", () => {
       ["settings.admission failed"],
     ],
     ["rejects", () => Promise.reject(new Error("password: 1234")), "could not decide", ["settings.admission failed"]],
-    ["never answers", never, "within 1000 ms", ["has not answered within 1000 ms"]],
+    ["never answers", never, "within 1000 ms", ["has not responded within 1000 ms"]],
   ])(
     "a candidate is refused when the hook %s, and only this node's log has the error",
     async (_, hook, reason, warned) => {
@@ -102,7 +102,7 @@ describe("refused candidates", () => {
     // Cancelled calls count until the hook has returned.
     ask()?.();
     ask()?.();
-    expect((await answer())?.reason).toMatch(/already waits for 2 answers of its admission hook/);
+    expect((await answer())?.reason).toMatch(/already waits for 2 responses of its admission hook/);
     for (const settle of waiting.splice(0)) settle();
     await Promise.resolve();
     await Promise.resolve();
@@ -117,7 +117,7 @@ it.each<[string, (control: ReturnType<typeof admissionControl>) => unknown]>([
     "candidates above the limit of pending calls are refused until the hook has returned",
     ({ clock }) => clock.advance(1_000),
   ],
-  ["the answer is no longer needed", () => {}],
+  ["the response is no longer needed", () => {}],
 ])("the signal of the hook aborts when %s", async (what, wait) => {
   let seen: AbortSignal | undefined;
   const hookWorld = admissionControl((_: unknown, { signal }: { signal: AbortSignal }) => {

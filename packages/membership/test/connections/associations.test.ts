@@ -244,7 +244,11 @@ describe("dialling", () => {
 
   it.each([
     ["bytes that are not a handshake", Buffer.from("HTTP/1.1 400 Bad Request\r\n\r\n"), "is not a Rollcall node"],
-    ["a confirmation instead of an answer", Buffer.from('{"rollcall":"confirm","use":true}'), "is not a Rollcall node"],
+    [
+      "a confirmation instead of a response",
+      Buffer.from('{"rollcall":"confirm","use":true}'),
+      "is not a Rollcall node",
+    ],
     // The length alone is enough to close the connection.
     [
       "a frame above the size limit of handshakes",

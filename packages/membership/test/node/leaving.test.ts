@@ -32,7 +32,7 @@ it("a leaving node says farewell only after its answers have been sent over the 
   const { clock, leaving, sent, waits } = scene(() => isSent);
   const left = leaving.leave(1_000, () => Promise.resolve(true));
   await clock.advance(500);
-  expect(sent, "the new connection has not been given the answers of the former one").toEqual([]);
+  expect(sent, "the new connection has not been given the responses of the former one").toEqual([]);
 
   isSent = true;
   waits.check();

@@ -11,7 +11,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   EAI_AGAIN: "The name of HOST cannot be resolved now. Check --url and the DNS server.",
   EHOSTUNREACH: "There is no route to HOST. Check --url and the network.",
   ENETUNREACH: "There is no route to HOST. Check --url and the network.",
-  ETIMEDOUT: "HOST does not answer. Check --url, and whether a firewall drops the packets.",
+  ETIMEDOUT: "HOST does not respond. Check --url, and whether a firewall drops the packets.",
   ECONNRESET: `HOST ${NOT_HTTP}. If it uses TLS, begin the address with https://.`,
   EPROTO: "HOST does not speak TLS. Begin the address with http://.",
   ERR_SSL_WRONG_VERSION_NUMBER: "HOST does not speak TLS. Begin the address with http://.",
@@ -22,7 +22,7 @@ const ADVICE: Readonly<Record<string, string>> = {
 /** The only sign of a port that the Fetch standard blocks. */
 const BLOCKED = "bad port";
 const UNTRUSTED =
-  "The certificate of HOST is not trusted. Set NODE_EXTRA_CA_CERTS to the file with the certificate of its authority.";
+  "The certificate of HOST is not trusted. Set NODE_EXTRA_CA_CERTS to the file with the certificate of its CA.";
 const UNTRUSTED_CODE = /SELF_SIGNED|UNABLE_TO_|CERT_UNTRUSTED/;
 
 /** Why a request got no answer, and what to do. */
@@ -48,7 +48,7 @@ export function explainForeign(url: URL, { headers, status, statusText }: Respon
   const location = headers.get("location");
   if (location !== null) return `${url.href} leads to ${location}. Give that address with --url.`;
   if (status === 400 && /https/i.test(body)) return `${url.host} speaks TLS. Begin the address with https://.`;
-  const answer = status === 200 ? "another answer" : `${status} ${statusText}`.trim();
+  const answer = status === 200 ? "another response" : `${status} ${statusText}`.trim();
   return `The server at ${url.host} is not the management of a node: it sent ${answer} for ${url.pathname}. If the program has mounted the management under a path, add it: --url ${url.host}/cluster`;
 }
 

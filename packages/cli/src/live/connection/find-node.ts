@@ -35,7 +35,7 @@ export async function findNode({ where, at, report, signal }: Search): Promise<U
     const urls = hosts.map((host) => parseManagementUrl(formatEndpoint({ host, port: 0 }).replace(/0$/, at)));
     return await firstToAnswer(urls, signal).catch(({ errors }: AggregateError) => {
       signal.throwIfAborted();
-      const message = `${discovery.name} lists ${count(instances.length, "node")}, and no management answers there. ${(errors[0] as Error).message} managementServer listens on 127.0.0.1 alone, unless its option host is set.`;
+      const message = `${discovery.name} lists ${count(instances.length, "node")}, and no management responds there. ${(errors[0] as Error).message} managementServer listens on 127.0.0.1 alone, unless its option host is set.`;
       throw new LiveFailure("no-answer", message);
     });
   } catch (error) {

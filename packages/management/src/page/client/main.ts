@@ -69,8 +69,8 @@ async function ask(): Promise<void> {
 /** Tells that the node answers again, and whether its process is another one. */
 function noteReturn({ self }: MembersReport): void {
   if (clusterReport === undefined) return;
-  if (clusterReport.cluster.self !== self) log.note(Date.now(), `${addressOf(self)} has restarted, and answers again`);
-  else if (failure !== undefined) log.note(Date.now(), `${addressOf(self)} answers again`);
+  if (clusterReport.cluster.self !== self) log.note(Date.now(), `${addressOf(self)} has restarted, and responds again`);
+  else if (failure !== undefined) log.note(Date.now(), `${addressOf(self)} responds again`);
 }
 
 /** Shows the state before the browser paints next. In a hidden page, that is when it becomes visible. */

@@ -42,12 +42,12 @@ export const noAuthentication: Authentication = Object.freeze({
 
 // Both sides show these in explain(), so they name the two nodes by their roles.
 const ONLY_DIALLING_SIDE =
-  "the node that dials has a secret and the one that answers has none: set the same settings.secret on every node";
+  "the node that dials has a secret and the one that responds has none: set the same settings.secret on every node";
 export const ONLY_ANSWERING_SIDE =
-  "the node that answers has a secret and the one that dials has none: set the same settings.secret on every node";
+  "the node that responds has a secret and the one that dials has none: set the same settings.secret on every node";
 export const NOTHING_IN_COMMON =
   "the two nodes have no secret in common: the first settings.secret of the node that dials must be one of those of the " +
-  "node that answers. If it is, another process may intercept the connection";
+  "node that responds. If it is, another process may intercept the connection";
 
 export function unread(code: Reject["code"], reason: string): Unread {
   return { kind: "unread", because: { kind: "reject", code, reason } };

@@ -55,7 +55,7 @@ export function dialWithSecret(keys: SealKeys, binding: Uint8Array, ownNonce: Ui
         offerProof = sealed.proof;
         return encodeHandshake({ kind: "sealed", nonce: ownNonce, ...sealed });
       }
-      if (answered === undefined) throw new Error("A decision cannot be sent before the answer.");
+      if (answered === undefined) throw new Error("A decision cannot be sent before the response.");
       const context = contextOf(STEPS.decision, binding, ownNonce, answered.nonce, offerProof, answered.proof);
       return encodeHandshake({ kind: "sealed", nonce: NONE, ...seal(keys, context, message) });
     },

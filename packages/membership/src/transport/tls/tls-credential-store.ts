@@ -131,7 +131,7 @@ export class TlsCredentialStore {
       const subject = nameOf(each);
       const isAuthority = signing.includes(each);
       const about = { subject, expires: new Date(expiresAt).toISOString() };
-      const what = isAuthority ? `the authority ${subject}` : "the certificate";
+      const what = isAuthority ? `the CA ${subject}` : "the certificate";
       const remedy = isAuthority ? "replace it on every node, and the certificates that it has signed" : "renew it";
       const cost = isAuthority
         ? "the certificates that it has signed are refused"
@@ -153,7 +153,7 @@ export class TlsCredentialStore {
       this.reloads++;
       const { certificate } = credentials;
       const about = { subject: nameOf(certificate), expires: certificate.validToDate.toISOString() };
-      logger.info(about, "new certificate and authorities loaded");
+      logger.info(about, "new certificate and CAs loaded");
       onReload(credentials);
     } catch (error) {
       const code = isClusterError(error) ? error.code : "TLS_FAILED";
@@ -172,8 +172,7 @@ export class TlsCredentialStore {
     this.#loadedAt = clock.now();
     const issuer = missingIssuer(credentials);
     if (issuer !== undefined) {
-      const advice =
-        "if it is an intermediate authority, put its certificate behind the node's in settings.tls.certificate";
+      const advice = "if it is an intermediate CA, put its certificate behind the node's in settings.tls.certificate";
       logger.warn({ issuer }, `settings.tls has no certificate of ${issuer}, which has signed this node's: ${advice}`);
     }
     return credentials;

@@ -123,7 +123,7 @@ async function readNamed(setting: string, file: string): Promise<Buffer> {
     // The setting may contain the key itself instead of a path. The system's error would repeat it.
     const cause = fileError(error);
     if (cause === error) return fail("TLS_FILE_UNREADABLE", `${setting} is ${JSON.stringify(file)}: ${why}`, cause);
-    const forms = 'a text has to be a path, or PEM with its BEGIN line; base64 goes into Buffer.from(text, "base64")';
+    const forms = 'a string has to be a path, or PEM with its BEGIN line; base64 goes into Buffer.from(text, "base64")';
     const what = `${setting} is not the path of a file (${code}), and is not shown, as it may be a secret`;
     return fail("TLS_FILE_UNREADABLE", `${what}: ${forms}`, cause);
   }
@@ -139,6 +139,6 @@ function checkUse(name: string, { keyUsage }: X509Certificate, mutual: boolean):
   if (mutual && !keyUsage.includes(CLIENT_AUTH)) missing.push("clientAuth");
   if (missing.length === 0) return;
   const why = `lacks ${missing.join(" and ")} in its extended key usage; nodes dial and are dialled`;
-  const without = "where the authority gives no clientAuth, set settings.tls.mutual to false, and settings.secret";
+  const without = "where the CA gives no clientAuth, set settings.tls.mutual to false, and settings.secret";
   fail("TLS_MATERIAL_INVALID", `${name} ${why}. Issue it for both; ${without}`);
 }

@@ -42,7 +42,7 @@ function datesTrouble(its: string, certificate: X509Certificate, { authorities, 
   const isWrong = ({ validFromDate, validToDate }: X509Certificate) =>
     isExpired ? validToDate.getTime() <= now : validFromDate.getTime() > now;
   const authority = isWrong(certificate) ? undefined : chainOf(certificate, authorities).find(isWrong);
-  const which = authority === undefined ? its : `the authority ${nameOf(authority)}, which vouches for ${its},`;
+  const which = authority === undefined ? its : `the CA ${nameOf(authority)}, which vouches for ${its},`;
   if (!isExpired) return `${which} is not valid yet: set the clocks`;
   const remedy = authority === undefined ? "renew it, or set the clock" : "replace it in settings.tls of every node";
   return `${which} has expired: ${remedy}`;
@@ -56,16 +56,16 @@ function signatureTrouble(its: string, certificate: X509Certificate, { authoriti
   const last = chainOf(certificate, authorities).at(-1) ?? certificate;
   const signer = oneLine(last.issuer);
   if (authorities.some(({ fingerprint256 }) => fingerprint256 === last.fingerprint256)) {
-    return `${its} cannot be verified although its authority is known (${code}): give it another certificate`;
+    return `${its} cannot be verified although its CA is known (${code}): give it another certificate`;
   }
   if (authorities.some(({ subject }) => subject === last.issuer)) {
-    return `${its} is signed by another ${signer} than the one in ${trust}: let one authority sign for all nodes`;
+    return `${its} is signed by another ${signer} than the one in ${trust}: let one CA sign for all nodes`;
   }
   // If an authority is known only by name, it may be a root or an intermediate one.
   const remedy =
     last.issuer === last.subject
-      ? `add that authority to ${trust}, or give it another certificate`
-      : `an intermediate authority belongs behind the certificate in settings.tls.certificate, another one into ${trust}`;
+      ? `add that CA to ${trust}, or give it another certificate`
+      : `an intermediate CA belongs behind the certificate in settings.tls.certificate, another one into ${trust}`;
   return `${its} is signed by ${signer}, which the other does not know: ${remedy} (${code})`;
 }
 
@@ -78,7 +78,7 @@ export function nameTrouble(socket: TLSSocket, mismatch: Error): Trouble {
       ? "issue it for the address that others dial, or set settings.tls.serverName"
       : `it names no host: set settings.tls.serverName to false, and settings.tls.verifyPeer to "${uri}"`;
   // The details come last, because there may be many names and the message may be truncated.
-  const why = `the certificate of the node that answers is for another name: ${remedy} (${mismatch.message})`;
+  const why = `the certificate of the node that responds is for another name: ${remedy} (${mismatch.message})`;
   return { code: "TLS_NAME_MISMATCH", why };
 }
 

@@ -131,7 +131,7 @@ describe("the answering side", () => {
     ["an offer with the nonce of another one", () => changed(begun().offered, { nonce: nonce() })],
     ["an offer without a proof", () => changed(begun().offered, { proof: Buffer.alloc(0) })],
     ["an offer with the proof of another one", () => changed(begun().offered, { proof: proofOf(begun().offered) })],
-    ["the answer of another handshake", () => answered().accepted],
+    ["the response of another handshake", () => answered().accepted],
     ["the decision of another handshake", () => decided().confirmed],
   ])("the answering side answers %s with an unsealed UNAUTHENTICATED", (_, frame) => {
     const { answer } = begun();
@@ -149,7 +149,7 @@ describe("the answering side", () => {
       (frame) => (begun().answer.read(frame) as Unread).because.reason,
     );
     expect(reasons).toEqual([
-      "the node that answers has a secret and the one that dials has none: set the same settings.secret on every node",
+      "the node that responds has a secret and the one that dials has none: set the same settings.secret on every node",
       expect.stringMatching(/no secret in common.*first settings\.secret of the node that dials/),
     ]);
   });
@@ -209,14 +209,14 @@ describe("the dialling side", () => {
     ["an unsealed refusal that would shut the node down", () => encodeHandshake(tombstoned)],
     ["its own offer", ({ offered }) => offered],
     ["the offer of another node", () => begun().offered],
-    ["the answer of another handshake", () => answered().accepted],
-    ["the answer with another nonce", ({ accepted }) => changed(accepted, { nonce: nonce() })],
-    ["the answer without a nonce", ({ accepted }) => changed(accepted, { nonce: Buffer.alloc(0) })],
+    ["the response of another handshake", () => answered().accepted],
+    ["the response with another nonce", ({ accepted }) => changed(accepted, { nonce: nonce() })],
+    ["the response without a nonce", ({ accepted }) => changed(accepted, { nonce: Buffer.alloc(0) })],
     [
-      "the answer with the proof of another one",
+      "the response with the proof of another one",
       ({ accepted }) => changed(accepted, { proof: proofOf(answered().accepted) }),
     ],
-    ["the answer with another body", ({ accepted }) => changed(accepted, { body: Buffer.from("{}") })],
+    ["the response with another body", ({ accepted }) => changed(accepted, { body: Buffer.from("{}") })],
     ["a decision", () => decided().confirmed],
   ])("the dialling side treats %s as the answer of a peer without the secret", (_, frame) => {
     const handshake = answered();
@@ -231,7 +231,7 @@ describe("the dialling side", () => {
   it("the dialling side reads nothing before its offer and one answer after it, and decides only after that", () => {
     const { dial, accepted } = answered();
     expect(codeOf(withSecret(SECRET).dial(undefined).read(accepted))).toBe("UNAUTHENTICATED");
-    expect(() => say(dial, confirm)).toThrow("before the answer");
+    expect(() => say(dial, confirm)).toThrow("before the response");
     expect(dial.read(accepted)).toEqual(accept);
     expect(codeOf(dial.read(accepted))).toBe("UNAUTHENTICATED");
   });
@@ -241,7 +241,7 @@ describe("a node without a secret", () => {
   it("a node without a secret answers UNAUTHENTICATED and the remedy to a node with one", () => {
     const read = noAuthentication.answer(undefined).read(begun().offered);
     expect(read).toMatchObject({
-      because: { code: "UNAUTHENTICATED", reason: expect.stringContaining("the one that answers has none") },
+      because: { code: "UNAUTHENTICATED", reason: expect.stringContaining("the one that responds has none") },
     });
   });
 

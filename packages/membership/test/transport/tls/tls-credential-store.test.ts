@@ -71,7 +71,7 @@ describe("certificate files", () => {
     await look();
     await look();
     expect(subjects(taken)).toEqual(["CN=second"]);
-    expect(logged).toEqual(["info  new certificate and authorities loaded"]);
+    expect(logged).toEqual(["info  new certificate and CAs loaded"]);
     expect(store.explain()).toMatchObject({ reloads: 1, reloadError: undefined });
   });
 
@@ -239,7 +239,7 @@ describe("a certificate that expires soon", () => {
     now += 40 * 60_000;
     await look();
     expect(logged.slice(2)).toEqual([
-      "info  new certificate and authorities loaded",
+      "info  new certificate and CAs loaded",
       "warn  the certificate expires soon: renew it",
     ]);
   });
@@ -274,12 +274,10 @@ describe("an authority", () => {
     now += 8 * DAY_MS;
     await clock.advance(120_000);
     const names = ["CN=the one between", "CN=the root"];
-    expect(logged).toEqual(names.map((name) => expect.stringContaining(`warn  the authority ${name} expires soon`)));
+    expect(logged).toEqual(names.map((name) => expect.stringContaining(`warn  the CA ${name} expires soon`)));
     now += 3 * DAY_MS;
     await clock.advance(120_000);
-    expect(logged.slice(2)).toEqual(
-      names.map((name) => expect.stringContaining(`error  the authority ${name} has exp`)),
-    );
+    expect(logged.slice(2)).toEqual(names.map((name) => expect.stringContaining(`error  the CA ${name} has exp`)));
   });
 
   it("the store does not warn about an authority that has a later certificate with the same key", async () => {

@@ -178,9 +178,9 @@ describe("a dialled node with an untrusted certificate", () => {
     const { port, ends } = await listen(there);
     await expect(dial(await tls(), port)).rejects.toMatchObject({
       code: "TLS_UNTRUSTED",
-      message: expect.stringMatching(/the node that answers .* settings\.tls\.ca/),
+      message: expect.stringMatching(/the node that responds .* settings\.tls\.ca/),
     });
-    await vi.waitFor(() => expect(ends[0]?.frames).toEqual([expect.stringContaining("the node that answers")]), LONG);
+    await vi.waitFor(() => expect(ends[0]?.frames).toEqual([expect.stringContaining("the node that responds")]), LONG);
     await vi.waitFor(() => expect(ends[0]?.ended).toBeDefined(), LONG);
   });
 
@@ -235,7 +235,7 @@ describe("an intermediate authority", () => {
   it("both sides name a missing intermediate authority and the setting where it belongs", async () => {
     const between = await authority.delegate("the one between");
     const lacking = await tls(await between.issue());
-    const said = /CN=the one between.*intermediate authority belongs behind.*settings\.tls\.certificate/;
+    const said = /CN=the one between.*intermediate CA belongs behind.*settings\.tls\.certificate/;
     const { port, ends } = await listen(lacking);
     const wanted = { code: "TLS_UNTRUSTED", message: expect.stringMatching(said) };
     await expect(dial(await tls(), port)).rejects.toMatchObject(wanted);
@@ -271,7 +271,7 @@ describe("an expired authority", () => {
     const { port } = await listen(await tls({ ca, certificate: `${certificate}${expired.certificate}`, key }));
     await expect(dial(await tls({ ca }), port)).rejects.toMatchObject({
       code: "TLS_EXPIRED",
-      message: expect.stringMatching(/the authority CN=the old one, .* has expired: replace it/),
+      message: expect.stringMatching(/the CA CN=the old one, .* has expired: replace it/),
     });
   });
 });

@@ -10,7 +10,7 @@ const SIGNS: Readonly<Record<Sight, readonly [sign: string, meaning: string]>> =
   self: ["", "itself"],
   reachable: ["·", "reaches"],
   suspect: ["?", "suspects"],
-  unanswered: ["!", "gets no answer from"],
+  unanswered: ["!", "gets no response from"],
   unreachable: ["×", "does not reach"],
   down: ["†", "has given up"],
   absent: ["○", "does not know"],

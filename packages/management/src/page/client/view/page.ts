@@ -62,7 +62,7 @@ function noAnswer(
   const others = (clusterReport?.cluster.members ?? []).filter(({ isSelf }) => !isSelf).map(({ address }) => address);
   return {
     severity: "critical",
-    what: `This node has not answered since ${clockTime(since)}: ${reason}.`,
+    what: `This node has not responded since ${clockTime(since)}: ${reason}.`,
     todo: `The page tries again. If it lasts, check the process of this node, and open the page of another one.`,
     more:
       answeredAt === undefined
@@ -82,7 +82,7 @@ export interface Freshness {
 /** Says how old the shown state is. Runs every second. */
 export function showFreshness({ answeredAt, failure, isPaused, isSilent }: Freshness): void {
   if (answeredAt === undefined) return;
-  const state = isPaused ? "Paused" : failure !== undefined ? "No answer" : isSilent ? "No events" : "Live";
+  const state = isPaused ? "Paused" : failure !== undefined ? "No response" : isSilent ? "No events" : "Live";
   const text = `${state}, updated ${duration(Date.now() - answeredAt)} ago`;
   const target = byId("freshness");
   if (target.textContent !== text) target.textContent = text;
