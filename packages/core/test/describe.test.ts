@@ -9,7 +9,7 @@ describe("describeThrown", () => {
   it.each<[string, unknown, string]>([
     ["an error", new RangeError("too far"), "too far"],
     ["an error of another realm", runInNewContext("new RangeError('too far')"), "too far"],
-    ["a string", "too far", "too far"],
+    ["a text", "too far", "too far"],
     ["undefined", undefined, "undefined"],
     ["null", null, "null"],
     ["a number", 404, "404"],
@@ -24,11 +24,11 @@ describe("describeThrown", () => {
     ["an error with only a cause", new Error("", { cause: new Error("too far") }), "too far"],
     ["an error that is its own cause", cycle, "{ cause: an object with cause }"],
     ["several errors without a message", new AggregateError([new Error("a"), new Error("b")]), "a; b"],
-    ["several errors with one", new AggregateError([new Error("no answer")], "all failed"), "all failed: no response"],
+    ["several errors with one", new AggregateError([new Error("no answer")], "all failed"), "all failed: no answer"],
     [
       "several errors whose message has them",
       new AggregateError([new Error("no answer")], "all: no answer"),
-      "all: no response",
+      "all: no answer",
     ],
     ["no errors at all", new AggregateError([]), "AggregateError"],
     ["an empty string", "", "an error without a description"],

@@ -44,7 +44,7 @@ describe.each([
   ["with a secret", secret],
 ])("a certificate of another node than its owner claims to be, %s", (_, authentication) => {
   it.each([
-    ["answers", 2],
+    ["responds", 2],
     ["dials", 1],
   ] as const)(
     "the side that %s refuses the certificate, both sides know the reason, and no connection is left",

@@ -11,7 +11,7 @@ export interface Trouble {
 }
 
 /** The side whose certificate or behaviour is meant. */
-export type Side = "dials" | "answers";
+export type Side = "dials" | "responds";
 
 interface Distrusted {
   /** The side that presented it. */
@@ -52,7 +52,7 @@ function signatureTrouble(its: string, certificate: X509Certificate, { authoriti
   if (code === "INVALID_PURPOSE") {
     return `${its} is not meant for this: its extended key usage needs both serverAuth and clientAuth`;
   }
-  const trust = `settings.tls.ca of the node that ${whose === "dials" ? "answers" : "dials"}`;
+  const trust = `settings.tls.ca of the node that ${whose === "dials" ? "responds" : "dials"}`;
   const last = chainOf(certificate, authorities).at(-1) ?? certificate;
   const signer = oneLine(last.issuer);
   if (authorities.some(({ fingerprint256 }) => fingerprint256 === last.fingerprint256)) {

@@ -90,7 +90,7 @@ export class TlsTransport implements Transport {
     server.on("tlsClientError", (cause, socket) => {
       const connection = finish(endsOf(socket));
       if (connection === undefined) return;
-      const error = handshakeError(cause, remoteOf(socket), "answers");
+      const error = handshakeError(cause, remoteOf(socket), "responds");
       this.#failures.note(socket.remoteAddress, error);
       connection.fail(error);
     });
@@ -103,7 +103,7 @@ export class TlsTransport implements Transport {
       const { remoteAddress } = socket;
       socket.once("close", () => {
         if (finish(ends) === undefined) return;
-        const error = connection.isEnded ? unfinished(remote) : handshakeError(undefined, remote, "answers");
+        const error = connection.isEnded ? unfinished(remote) : handshakeError(undefined, remote, "responds");
         this.#failures.note(remoteAddress, error);
         // A health check of a load balancer sends no data. It does not count as a failure.
         connection.fail(socket.bytesRead === 0 ? undefined : error);
@@ -158,7 +158,7 @@ export class TlsTransport implements Transport {
       },
     });
     await this.#handshake(socket, to, signal);
-    const trouble = mismatch === undefined ? this.#distrusted(socket, "answers") : nameTrouble(socket, mismatch);
+    const trouble = mismatch === undefined ? this.#distrusted(socket, "responds") : nameTrouble(socket, mismatch);
     const connection = tcp.wrap(raw);
     if (trouble === undefined) return this.#open(connection, socket);
     const message = `No TLS with ${formatEndpoint(to)}: ${trouble.why}.`;
