@@ -17,7 +17,6 @@ const validator = new Validation.JsonStrictValidator(Spec.Version.v1dot5);
 const bundled = new Set(BUNDLED.keys());
 
 // Without `--workspace`: npm 11 puts the name into a selector unescaped, and fails on the dot of `@rollcall/socket.io`.
-// It also needs valid peers in the whole tree, which is why the root overrides the range of pino for Moleculer.
 const args = ["sbom", "--package-lock-only", "--sbom-format", "cyclonedx", "--loglevel", "error"];
 const text = execFileSync("npm", args, { cwd: REPOSITORY, encoding: "utf8", maxBuffer: 64 * 1024 * 1024 });
 const repository = JSON.parse(text) as BillOfMaterials;

@@ -87,8 +87,8 @@ const from = (file: string) => JSON.stringify(join(REPOSITORY, file));
 const IMPORTS = `
   import assert from "node:assert";
   import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-  import { until } from ${from("integration/harness/registries/until.ts")};
-  import { Child } from ${from("integration/harness/servers/child.ts")};
+  import { until } from ${from("integration/harness/until.ts")};
+  import { Child } from ${from("integration/harness/processes/child.ts")};
   import { ServerProcess } from ${from("integration/harness/servers/server-process.ts")};
   import { check, within } from ${from("packages/conformance/src/verdict.ts")};
   const never = () => new Promise(() => {});

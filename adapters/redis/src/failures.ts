@@ -26,7 +26,7 @@ const RULES: readonly Rule[] = [
   [/^ERR (DB index|SELECT)/, "MISCONFIGURED", "Correct the database in the option url. A Cluster has only 0"],
   [/^ERR unknown command/, "MISCONFIGURED", "This is a Sentinel, or older than Redis 5. Correct the option url"],
   [/RESP type/, "INVALID_RESPONSE", "This is not a Redis server, or it requires TLS. Correct the option url"],
-  [/timeout|no answer|Disconnects/i, "TIMED_OUT", "Check that the server runs, and whether it has TLS"],
+  [/timeout|no response|Disconnects/i, "TIMED_OUT", "Check that the server runs, and whether it has TLS"],
   [/client is closed/, "UNAVAILABLE", "Connect the client before you use the discovery, and close it later"],
   [/ALERT/, "UNAUTHENTICATED", "The server requires another client certificate. Set tls.cert and tls.key"],
   [/ERR_OSSL/, "MISCONFIGURED", "A certificate or key in the option tls is unusable"],

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicMs } from "../lib/clock.ts";
 import type { Child, Processes } from "../lib/processes.ts";
+import type { Kind } from "./candidate.ts";
 import type * as Node from "./node.ts";
 
 const NODE = new URL("node.ts", import.meta.url);
@@ -8,7 +9,7 @@ const NODE = new URL("node.ts", import.meta.url);
 const SETTLE_MS = 1_500;
 
 /** Starts processes that all know each other. */
-export async function startMesh(processes: Processes, kind: Node.Kind, size: number) {
+export async function startMesh(processes: Processes, kind: Kind, size: number) {
   const nodes = Array.from({ length: size }, () => processes.fork<typeof Node>(NODE));
   const ports: number[] = [];
   for (const node of nodes) ports.push(await node.call.start(kind, ports, size));

@@ -1,6 +1,7 @@
 import { freePort } from "../../harness/ports.ts";
 import { monotonicMs } from "../lib/clock.ts";
 import type { Processes } from "../lib/processes.ts";
+import type { Kind, Reached } from "./candidate.ts";
 import type * as Node from "./node.ts";
 
 const NODE = new URL("node.ts", import.meta.url);
@@ -12,7 +13,7 @@ const NODE = new URL("node.ts", import.meta.url);
  */
 export async function prepareNodes(
   processes: Processes,
-  kind: Node.Kind,
+  kind: Kind,
   count: number,
   flags: readonly string[],
   pingMs?: number,
@@ -34,7 +35,7 @@ export async function prepareNodes(
       const begun = monotonicMs();
       const starting = nodes.slice(first, size).map((node) => node.call.start(size));
       const times = await Promise.all([...running, ...starting]);
-      const since = (what: keyof Node.Reached) => Math.max(...times.map((time) => time[what])) - begun;
+      const since = (what: keyof Reached) => Math.max(...times.map((time) => time[what])) - begun;
       return { knownMs: since("knownAt"), upMs: since("upAt") };
     },
   };

@@ -1,4 +1,5 @@
 import type { Processes } from "../lib/processes.ts";
+import type { Kind } from "./candidate.ts";
 import { Latencies } from "./latencies.ts";
 import type * as Node from "./node.ts";
 import type { Scenario } from "./scenarios.ts";
@@ -6,7 +7,7 @@ import type { Scenario } from "./scenarios.ts";
 const NODE = new URL("node.ts", import.meta.url);
 
 /** Starts the process with the actors, and the processes that call them. */
-export async function startGroup(processes: Processes, kind: Node.Kind, scenario: Scenario) {
+export async function startGroup(processes: Processes, kind: Kind, scenario: Scenario) {
   const called = processes.fork<typeof Node>(NODE, { label: `${kind}, called` });
   const callers = Array.from({ length: scenario.callers }, () => processes.fork<typeof Node>(NODE, { label: kind }));
   const address = await called.call.serve(kind, scenario);
