@@ -5,6 +5,7 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { results } from "./scripts/lib/results-reporter.ts";
 import { WITHOUT_VARIABLE } from "./scripts/lib/server-report.ts";
 import {
+  LONE_TESTS,
   NIGHTLY_TESTS,
   PACKED_TESTS,
   patternOf,
@@ -16,6 +17,7 @@ import { entryPoints, REPOSITORY, workspacePackages } from "./scripts/lib/worksp
 /** Tests of one process that leave nothing behind. Conformance looks at what a process keeps open, and has its own. */
 const UNITS = ["packages/!(conformance)/test/**/*.test.ts", "adapters/*/test/**/!(conformance).test.ts"];
 const SERVERS = Object.keys(SERVER_TESTS).map(patternOf);
+const LEFT_OUT = ["**/node_modules/**", ...(process.env[WITHOUT_NIGHTLY_VARIABLE] ? NIGHTLY_TESTS.map(patternOf) : [])];
 /** More than there are processors, as many tests wait for time to pass, or for processes that they have started. */
 const WORKERS = availableParallelism() + 3;
 
@@ -67,7 +69,7 @@ export default defineConfig({
       ...results("tests"),
     ],
     setupFiles: [`${REPOSITORY}/scripts/lib/test-output.ts`],
-    // `npm test` runs all but the last, which `npm run test:servers` runs. They begin in the order of their names.
+    // `npm test` runs all but the last two, which `npm run test:servers` runs. They begin in the order of their names.
     projects: [
       {
         extends: true,
@@ -98,14 +100,21 @@ export default defineConfig({
         test: {
           name: "servers",
           include: SERVERS,
-          exclude: [
-            "**/node_modules/**",
-            ...(process.env[WITHOUT_NIGHTLY_VARIABLE] ? NIGHTLY_TESTS.map(patternOf) : []),
-          ],
+          exclude: [...LEFT_OUT, ...LONE_TESTS],
           sequence: { groupOrder: 1 },
           // Most of the time they wait for servers that are away.
           maxWorkers: 4,
           maxConcurrency: 8,
+        },
+      },
+      {
+        extends: true,
+        test: {
+          name: "servers-alone",
+          include: [...LONE_TESTS],
+          exclude: LEFT_OUT,
+          sequence: { groupOrder: 2 },
+          maxWorkers: 1,
         },
       },
     ],

@@ -132,7 +132,7 @@ fetching?.kill();
 // Tests that a busy machine has failed may run once more, alone. They are reported even if they pass then.
 const judged = await runAgain(results, readRuns(folder), async (step, files) => {
   // The run of "servers" shares the report of the first one, so it fails again if a required server was not used.
-  const command = ["vitest", "run", `--project=${step === "servers" ? "" : "!"}servers`, ...files] as const;
+  const command = ["vitest", "run", `--project=${step === "servers" ? "" : "!"}servers*`, ...files] as const;
   const second = { ...env, [RESULTS_VARIABLE]: again };
   return await runSteps([{ name: `${step}: unsteady tests, alone`, command, env: second }]);
 });

@@ -39,7 +39,7 @@ async function main(): Promise<number> {
     ...(servers.length > 0
       ? [{ name: "servers", command: ["node", "integration/harness/servers/fetch.ts", ...servers] as const }]
       : []),
-    { name: "tests", command: ["vitest", "run", "--project=servers", ...args] },
+    { name: "tests", command: ["vitest", "run", "--project=servers*", ...args] },
   ]);
   console.log(summary(results));
   const others = results.filter(({ name }) => name !== "tests");

@@ -28,7 +28,7 @@ if (quick.length === 0) {
 }
 const results = await runSteps([
   ...stepsBefore(chosen),
-  { name: "tests", command: ["vitest", "run", "--project=!servers", ...args] },
+  { name: "tests", command: ["vitest", "run", "--project=!servers*", ...args] },
 ]);
 console.log(summary(results));
 if (servers.length > 0) {

@@ -45,7 +45,7 @@ describe("npm install of this repository's Git URL", () => {
 
   it("gives every published package as a part of that one, with types", async () => {
     const parts = workspacePackages()
-      .filter((pkg) => pkg.manifest.private !== true && entryPoints(pkg).length > 0)
+      .filter((pkg) => pkg.manifest.private !== true && pkg.manifest.exports?.["."] !== undefined)
       .map(({ shortName }) => `rollcall/${shortName}`);
     write("parts.mts", parts.map((name, i) => `export * as part${i} from "${name}";`).join("\n"));
     await typeCheck("parts.mts");

@@ -24,7 +24,7 @@ export async function chosenTests(args: readonly string[]): Promise<ChosenTests>
     const chosen = await vitest.globTestSpecifications(filter);
     const filesOf = (isServers: boolean) =>
       chosen
-        .filter(({ project }) => (project.name === "servers") === isServers)
+        .filter(({ project }) => project.name.startsWith("servers") === isServers)
         .map(({ moduleId }) => relative(REPOSITORY, moduleId));
     return { quick: filesOf(false), servers: filesOf(true), filters: filter };
   } finally {

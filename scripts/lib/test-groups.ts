@@ -131,6 +131,12 @@ export const NIGHTLY_TESTS: readonly string[] = [
   "packages/membership/test/downing/clean-splits.test.ts",
 ];
 
+/** The tests of {@link SERVER_TESTS} that send requests at a fixed rate. Beside others, they would overload the machine. */
+export const LONE_TESTS: readonly string[] = [
+  "integration/extensions/nestjs/example.test.ts",
+  "integration/extensions/nestjs/without-pauses.test.ts",
+];
+
 /** If this variable is set, vitest leaves out {@link NIGHTLY_TESTS}. */
 export const WITHOUT_NIGHTLY_VARIABLE = "ROLLCALL_WITHOUT_NIGHTLY";
 

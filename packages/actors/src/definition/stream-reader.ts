@@ -134,7 +134,7 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
     if (error.actor !== undefined && error.actor !== String(this.#opened?.id)) return error;
     const message = error.message
       .replace(/^read failed/, () => `${this.#method} failed`)
-      .replace(/^The answer to read/, () => `A value of ${this.#method}`)
+      .replace(/^The response to read/, () => `A value of ${this.#method}`)
       .replace(/^The result of read/, () => `Value ${this.#count + 1} of ${this.#method}`);
     const { actor, cause, code, remote } = error;
     return new ActorError(code, message, { actor, cause, method: this.#method, remote });
