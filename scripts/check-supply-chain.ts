@@ -1,11 +1,12 @@
 /**
  * `npm run check:supply-chain`: checks the dependencies. No dependency of a published package may have an install
- * script, and every package in the lock file has to be signed by its registry. If the signatures are not available,
+ * script, and every package in the lock files has to be signed by its registry. If the signatures are not available,
  * the check is skipped. With ROLLCALL_REQUIRE=signatures, which the release sets, it fails instead.
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { installScripts, readLockFile } from "./lib/install-scripts.ts";
+import { INSTALLS } from "./lib/installs.ts";
 import { requiredServers } from "./lib/server-report.ts";
 import { signatureVerdict } from "./lib/signatures.ts";
 import { REPOSITORY, workspacePackages } from "./lib/workspace.ts";
@@ -22,11 +23,18 @@ for (const { folder } of packages) {
 if (failed === 0) console.log(`No dependency of the ${packages.length} packages has an install script.`);
 
 const args = ["audit", "signatures", "--json", "--fetch-retries=0", "--fetch-timeout=15000"];
-const { status, stdout } = spawnSync("npm", args, { cwd: REPOSITORY, encoding: "utf8", maxBuffer: 64 * 1024 * 1024 });
-const verdict = signatureVerdict(status, stdout);
-if (verdict.kind === "verified") console.log("All packages in package-lock.json are signed by the registry.");
-else if (verdict.kind === "refused") console.error(`Signatures: ${verdict.why}.`);
-else console.log(`Skipped: signatures (${verdict.why}).`);
-if (verdict.kind === "refused" || (verdict.kind === "unknown" && requiredServers().includes("signatures"))) failed++;
+for (const folder of [".", ...Object.values(INSTALLS)]) {
+  const { status, stdout } = spawnSync("npm", args, {
+    cwd: join(REPOSITORY, folder),
+    encoding: "utf8",
+    maxBuffer: 64 * 1024 * 1024,
+  });
+  const verdict = signatureVerdict(status, stdout);
+  if (verdict.kind === "verified")
+    console.log(`All packages in ${folder}/package-lock.json are signed by the registry.`);
+  else if (verdict.kind === "refused") console.error(`Signatures in ${folder}: ${verdict.why}.`);
+  else console.log(`Skipped: signatures in ${folder} (${verdict.why}).`);
+  if (verdict.kind === "refused" || (verdict.kind === "unknown" && requiredServers().includes("signatures"))) failed++;
+}
 
 process.exitCode = failed === 0 ? 0 : 1;

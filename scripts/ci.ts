@@ -113,6 +113,8 @@ const startedAt = performance.now();
 const results = await runSteps([{ name: "build", command: run("build") }]);
 if (allPassed(results)) {
   results.push(...(await runSteps(part("tests", { name: "npm test", command: ["npm", "test", "--silent"], env }))));
+  // Only now, so that npm test has shown that it installs all that it needs.
+  if (only !== "tests") results.push(...(await runSteps([{ name: "other installs", command: run("install:all") }])));
   const beside = runSteps(background, only === undefined);
   const steps = await runSteps([
     ...part("servers", { name: "servers", command: run("test:servers"), env }),

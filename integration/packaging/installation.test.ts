@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { entryPoints, REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
+import { REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
 import { run } from "./npm.ts";
 
 /** npm installs the development dependencies of the repository for it, which takes minutes on a busy machine. */

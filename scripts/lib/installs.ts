@@ -40,7 +40,8 @@ export function install(names: readonly InstallName[], root = REPOSITORY): void 
 function linkAll(folder: string, modules: string): void {
   for (const name of Object.keys(readJson<Manifest>(join(folder, "package.json")).devDependencies ?? {})) {
     const target = join(folder, "node_modules", name);
-    link(join(modules, name), target);
+    // Windows lets each user make junctions. Other systems ignore the type.
+    link(join(modules, name), target, "junction");
     const { bin = {} } = readJson<{ bin?: string | object }>(join(target, "package.json"));
     for (const command of typeof bin === "string" ? [basename(name)] : Object.keys(bin)) {
       link(join(modules, ".bin", command), join(folder, "node_modules/.bin", command));
@@ -48,12 +49,12 @@ function linkAll(folder: string, modules: string): void {
   }
 }
 
-function link(path: string, target: string): void {
+function link(path: string, target: string, type?: "junction"): void {
   if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory()) {
     throw new Error(`${path} is installed already. Run npm ci; if that does not help, declare it in the root instead.`);
   }
   if (existsSync(path)) return;
   rmSync(path, { force: true });
   mkdirSync(dirname(path), { recursive: true });
-  symlinkSync(relative(dirname(path), target), path);
+  symlinkSync(relative(dirname(path), target), path, type);
 }
