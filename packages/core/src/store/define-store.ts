@@ -1,22 +1,25 @@
 import { failure, requireOption, timedOut, toDiscoveryError } from "../contract/discovery-error.js";
 import { after, type Clock, systemClock } from "../runtime/clock.js";
 import { detached, onAbort } from "../runtime/detached.js";
-import type { DueAlarm, RecordId, Store, StoredRecord, StoreRequest } from "./store.js";
+import type { DueAlarm, LoadRequest, RecordId, Store, StoredRecord, StoreRequest } from "./store.js";
 
 type Method = "claim" | "commit" | "due" | "keys";
-type States = readonly (string | null)[];
+type AnyMethod = Method | "peek" | "read" | "collections";
+type Request = LoadRequest & { readonly signal: AbortSignal };
+type Listed<Entry> = readonly Entry[] | Promise<readonly Entry[]>;
 
 /** What {@link defineStore} needs from a database. The methods are those of {@link Store}, and always get a signal. */
 export type StoreDefinition = {
   readonly [Name in Method]: (
     input: Parameters<Store[Name]>[0],
-    request: { readonly signal: AbortSignal },
+    request: Request,
   ) => Awaited<ReturnType<Store[Name]>> | ReturnType<Store[Name]>;
 } & {
   readonly name: string;
-  readonly peek?:
-    | ((ids: readonly RecordId[], request: { readonly signal: AbortSignal }) => States | Promise<States>)
-    | undefined;
+  /** Default: the states from `read`, if that is given. */
+  readonly peek?: ((ids: readonly RecordId[], request: Request) => Listed<string | null>) | undefined;
+  readonly read?: ((ids: readonly RecordId[], request: Request) => Listed<StoredRecord | null>) | undefined;
+  readonly collections?: ((request: Request) => Listed<string>) | undefined;
   /** Closes connections. Called once, after the requests in flight were aborted. */
   dispose?(): void | Promise<void>;
   /** Timeout for each call of a method, in milliseconds. Default: 4,000. */
@@ -40,13 +43,20 @@ const isRecord = (record: StoredRecord | null) =>
 
 const isDueAlarm = (alarm: DueAlarm | null) => typeof alarm?.key === "string" && Number.isSafeInteger(alarm.at);
 
+function isComplete({ length }: readonly unknown[], input: unknown, { maxBytes }: LoadRequest): boolean {
+  if (!Array.isArray(input)) return true;
+  return length === input.length || (maxBytes !== undefined && length > 0 && length < input.length);
+}
+
 /** What each entry of a result has to be. */
-const RESULTS: Record<Method | "peek", readonly [what: string, holds: (entry: never) => boolean]> = {
+const RESULTS: Record<AnyMethod, readonly [what: string, holds: (entry: never) => boolean]> = {
   claim: ["one { version: number, state: string | null, alarms: { name, at: number }[] } for each id", isRecord],
   commit: ['one "ok" or "fenced" for each write', (entry) => entry === "ok" || entry === "fenced"],
   due: ["{ key: string, at: number }", isDueAlarm],
   keys: ["strings", (entry) => typeof entry === "string"],
   peek: ["one string or null for each id", isState],
+  read: ["one record or null for each id", (entry) => entry === null || isRecord(entry)],
+  collections: ["strings", (entry) => typeof entry === "string"],
 };
 
 /**
@@ -67,15 +77,17 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
   const isDisposed = () => failure(name, "DISPOSED", "it has been disposed. Create a new one.");
   let disposed: Promise<void> | undefined;
 
-  const ask = async (method: Method | "peek", input: unknown, signal: AbortSignal) => {
-    const result: unknown = await definition[method]?.(input as never, { signal });
+  const ask = async (method: AnyMethod, input: unknown, request: Request) => {
+    const result: unknown = await (method === "collections"
+      ? definition.collections?.(request)
+      : definition[method]?.(input as never, request));
     const [what, holds] = RESULTS[method];
-    const isComplete = Array.isArray(result) && (!Array.isArray(input) || input.length === result.length);
-    if (isComplete && result.every((entry) => holds(entry as never))) return result as never;
+    if (Array.isArray(result) && isComplete(result, input, request) && result.every((entry) => holds(entry as never)))
+      return result as never;
     throw failure(name, "INVALID_RESPONSE", `${method} has to return an array of ${what}.`);
   };
 
-  const guarded = (method: Method | "peek") => (input: unknown, request?: StoreRequest) =>
+  const guarded = (method: AnyMethod) => (input: unknown, request?: LoadRequest) =>
     new Promise<never>((resolve, reject) => {
       const parent = request?.signal;
       if (disposed) throw isDisposed();
@@ -95,7 +107,9 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
       };
       inFlight.add(abort);
       // The request leaves first, so that the database works while the rest is set up.
-      detached(() => ask(method, input, controller.signal))
+      const { signal } = controller;
+      const maxBytes = method === "claim" || method === "read" ? request?.maxBytes : undefined;
+      detached(() => ask(method, input, maxBytes === undefined ? { signal } : { signal, maxBytes }))
         .then(resolve, (error) => reject(toDiscoveryError(error, name)))
         .then(end);
       const timeOut = () => abort(timedOut(name, method, timeoutMs));
@@ -108,6 +122,13 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
       leave = parent && onAbort(parent, () => abort(parent.reason));
     });
 
+  const read: Store["read"] = typeof definition.read === "function" ? guarded("read") : undefined;
+  const peek: Store["peek"] =
+    typeof definition.peek === "function"
+      ? guarded("peek")
+      : read && (async (ids, { signal } = {}) => (await read(ids, { signal })).map((record) => record?.state ?? null));
+  const collections = (request?: StoreRequest) => guarded("collections")(undefined, request);
+
   return {
     name,
     timeoutMs,
@@ -115,7 +136,9 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
     commit: guarded("commit"),
     due: guarded("due"),
     keys: guarded("keys"),
-    ...(typeof definition.peek === "function" && { peek: guarded("peek") }),
+    ...(peek && { peek }),
+    ...(read && { read }),
+    ...(typeof definition.collections === "function" && { collections }),
     [Symbol.asyncDispose]() {
       for (const abort of inFlight) abort(isDisposed());
       disposed ??= (async () => definition.dispose?.())();

@@ -8,6 +8,7 @@ export type {
   DueAlarm,
   DueQuery,
   KeysQuery,
+  LoadRequest,
   RecordId,
   RecordWrite,
   Store,

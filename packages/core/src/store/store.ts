@@ -14,9 +14,9 @@ export interface Store extends Partial<AsyncDisposable> {
   /**
    * Gives each record a version that it never had, and reads it in the same atomic step. Creates missing records,
    * without a state. From then on, writes with an earlier version are fenced. Results are in the order of `ids`, which
-   * are distinct.
+   * are distinct. See {@link LoadRequest.maxBytes} for a result that ends early.
    */
-  claim(ids: readonly RecordId[], request?: StoreRequest): Promise<readonly StoredRecord[]>;
+  claim(ids: readonly RecordId[], request?: LoadRequest): Promise<readonly StoredRecord[]>;
   /**
    * Applies each write whole if its record has exactly its version, and adds 1 to that version. Otherwise the write is
    * `fenced` and changes nothing. Resolves only when the writes are durable. Results are in the order of `writes`, whose
@@ -33,11 +33,27 @@ export interface Store extends Partial<AsyncDisposable> {
    * which are distinct. Without this method, nodes use `claim` to see whether another node still renews its tenure.
    */
   peek?(ids: readonly RecordId[], request?: StoreRequest): Promise<readonly (string | null)[]>;
+  /**
+   * Like `peek`, but reads whole records with their present versions, each in one atomic step. Null stands for a missing
+   * record. Without this method, `has()` makes a request for each key, an export restarts the actors that it reads, and
+   * nodes miss some cases of a database that has gone back in time.
+   */
+  read?(ids: readonly RecordId[], request?: LoadRequest): Promise<readonly (StoredRecord | null)[]>;
+  /** Lists the collections that have a record, in any order. Without this method, an export needs the names of the types. */
+  collections?(request?: StoreRequest): Promise<readonly string[]>;
 }
 
 export interface StoreRequest {
   /** Aborts when the result is no longer needed. */
   readonly signal?: AbortSignal | undefined;
+}
+
+export interface LoadRequest extends StoreRequest {
+  /**
+   * The result may end after the record with which its states and the names of its alarms reach this size in UTF-8. The
+   * caller then asks again for the other ids; a claim may have raised their versions. Default: no limit.
+   */
+  readonly maxBytes?: number | undefined;
 }
 
 export interface RecordId {
