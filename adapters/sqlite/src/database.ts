@@ -30,10 +30,11 @@ export class Database {
   }
 
   /** Runs the steps. Those of a write are one transaction. Returns the rows of each run of each step. */
-  async run(mode: Request["mode"], ...steps: readonly Step[]): Promise<Values[][][]> {
+  async run(mode: Request["mode"], steps: readonly Step[], maxBytes?: number): Promise<Values[][][]> {
     const response = await new Promise<Response>((resolve) => {
       this.#worker ??= this.#start();
-      this.#worker.postMessage({ mode, steps, until: process.hrtime.bigint() + this.#waitNs } satisfies Request);
+      const until = process.hrtime.bigint() + this.#waitNs;
+      this.#worker.postMessage({ mode, steps, maxBytes, until } satisfies Request);
       this.#waiting.push(resolve);
       this.#worker.ref();
     }).catch((problem: Problem) => ({ problem }));

@@ -8,7 +8,7 @@ import { type OptionRules, readOptions } from "@rollcall/core";
 import { isText, millisecondsRule } from "@rollcall/core/adapter";
 import { type DefinedStore, defineStore, STORE_DEFAULTS } from "@rollcall/core/store";
 import { Database } from "./database.js";
-import { claim, commit, due, keys, peek } from "./statements.js";
+import { claim, collections, commit, due, keys, read } from "./statements.js";
 
 /** Options of `sqliteStore`. */
 export interface SqliteStoreOptions {
@@ -50,11 +50,12 @@ export function sqliteStore(options: SqliteStoreOptions): DefinedStore {
   return defineStore({
     name,
     timeoutMs,
-    claim: (ids) => claim(database, ids),
+    claim: (ids, { maxBytes }) => claim(database, ids, maxBytes),
     commit: (writes) => commit(database, writes),
     due: (query) => due(database, query),
     keys: (query) => keys(database, query),
-    peek: (ids) => peek(database, ids),
+    read: (ids, { maxBytes }) => read(database, ids, maxBytes),
+    collections: () => collections(database),
     dispose: () => database.close(),
   });
 }

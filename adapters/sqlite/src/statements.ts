@@ -8,6 +8,7 @@ import type {
   WriteResult,
 } from "@rollcall/core/store";
 import type { Database } from "./database.js";
+import type { Step } from "./thread/messages.js";
 
 const ID = "collection = :collection AND key = :key";
 const CURRENT = `${ID} AND version = :version`;
@@ -21,22 +22,40 @@ const CLAIM = `
   RETURNING version, state`;
 const ALARMS = `SELECT name, at FROM rollcall_alarms WHERE ${ID}`;
 
-export async function claim(database: Database, ids: readonly RecordId[]): Promise<StoredRecord[]> {
-  const runs = ids.map(({ collection, key }) => ({ collection, key }));
-  const [records = [], alarms = []] = await database.run("write", [CLAIM, runs], [ALARMS, runs]);
-  return records.map(([record], index) => ({
-    version: record?.version as number,
-    state: record?.state as string | null,
-    alarms: (alarms[index] ?? []).map(({ at, name }) => ({ name: name as string, at: at as number })),
-  }));
+const READ = `SELECT version, state FROM rollcall_states WHERE ${ID}`;
+
+export async function claim(database: Database, ids: readonly RecordId[], maxBytes?: number): Promise<StoredRecord[]> {
+  return (await load(database, "write", ids, maxBytes)) as StoredRecord[];
 }
 
-const PEEK = `SELECT state FROM rollcall_states WHERE ${ID}`;
+export function read(
+  database: Database,
+  ids: readonly RecordId[],
+  maxBytes?: number,
+): Promise<(StoredRecord | null)[]> {
+  return load(database, "read", ids, maxBytes);
+}
 
-export async function peek(database: Database, ids: readonly RecordId[]): Promise<(string | null)[]> {
+async function load(
+  database: Database,
+  mode: "read" | "write",
+  ids: readonly RecordId[],
+  maxBytes: number | undefined,
+): Promise<(StoredRecord | null)[]> {
   const runs = ids.map(({ collection, key }) => ({ collection, key }));
-  const [records = []] = await database.run("read", [PEEK, runs]);
-  return records.map(([record]) => (record?.state ?? null) as string | null);
+  const steps: Step[] = [
+    [mode === "write" ? CLAIM : READ, runs],
+    [ALARMS, runs],
+  ];
+  const [records = [], alarms = []] = await database.run(mode, steps, maxBytes);
+  return records.map(([record], index) => {
+    if (record === undefined) return null;
+    return {
+      version: record.version as number,
+      state: record.state as string | null,
+      alarms: (alarms[index] ?? []).map(({ at, name }) => ({ name: name as string, at: at as number })),
+    };
+  });
 }
 
 const SET_ALARM = `
@@ -67,14 +86,13 @@ export async function commit(database: Database, writes: readonly RecordWrite[])
     write.alarms.flatMap(({ at, name }) => (at === null ? { ...versionOf(write), name } : [])),
   );
   const last = writes.filter(({ isLast }) => isLast);
-  const [, , , removals = [], written = []] = await database.run(
-    "write",
+  const [, , , removals = [], written = []] = await database.run("write", [
     [SET_ALARM, set],
     [DELETE_ALARM, deleted],
     [NOTE_REMOVAL, last.map(versionOf)],
     [REMOVE, last.map(stateOf)],
     [WRITE, writes.map(stateOf)],
-  );
+  ]);
   const removed = new Set(last.filter((_, index) => removals[index]?.length));
   return writes.map((write, index) => (written[index]?.length || removed.has(write) ? "ok" : "fenced"));
 }
@@ -88,7 +106,7 @@ const DUE = `
 export async function due(database: Database, query: DueQuery): Promise<DueAlarm[]> {
   const { after: { at, key } = { at: Number.MIN_SAFE_INTEGER, key: "" }, collection, limit, shards, until } = query;
   const values = { collection, at, key, until, shards: JSON.stringify(shards), limit };
-  const rows = (await database.run("read", [DUE, [values]])).flat(2);
+  const rows = (await database.run("read", [[DUE, [values]]])).flat(2);
   return rows.map((row) => ({ key: row.key as string, at: row.at as number }));
 }
 
@@ -98,6 +116,20 @@ const KEYS = `
   ORDER BY key LIMIT :limit`;
 
 export async function keys(database: Database, { collection, from, limit }: KeysQuery): Promise<string[]> {
-  const rows = (await database.run("read", [KEYS, [{ collection, from, limit }]])).flat(2);
+  const rows = (await database.run("read", [[KEYS, [{ collection, from, limit }]]])).flat(2);
   return rows.map(({ key }) => key as string);
+}
+
+/** Jumps through the index from one collection to the next. `DISTINCT` may read every row. */
+const COLLECTIONS = `
+  WITH RECURSIVE found (name) AS (
+    SELECT min(collection) FROM rollcall_states
+    UNION ALL
+    SELECT (SELECT min(collection) FROM rollcall_states WHERE collection > name) FROM found WHERE name IS NOT NULL
+  )
+  SELECT name FROM found WHERE name IS NOT NULL`;
+
+export async function collections(database: Database): Promise<string[]> {
+  const rows = (await database.run("read", [[COLLECTIONS, [{}]]])).flat(2);
+  return rows.map(({ name }) => name as string);
 }

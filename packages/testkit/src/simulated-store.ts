@@ -5,6 +5,7 @@ import {
   type DueQuery,
   defineStore,
   type KeysQuery,
+  type LoadRequest,
   type RecordId,
   type RecordWrite,
   type StoredRecord,
@@ -22,6 +23,8 @@ export interface SimulatedStoreOptions {
 
 export type StoreOperation = "claim" | "commit" | "due" | "keys";
 
+type Method = StoreOperation | "peek" | "read" | "collections";
+
 interface Row {
   version: number;
   state: string | null;
@@ -37,7 +40,15 @@ const NAME = "simulated";
  */
 export class SimulatedStore {
   /** The number of requests that have arrived, with those for the tenures of nodes. */
-  readonly requests: Record<StoreOperation | "peek", number> = { claim: 0, commit: 0, due: 0, keys: 0, peek: 0 };
+  readonly requests: Record<Method, number> = {
+    claim: 0,
+    commit: 0,
+    due: 0,
+    keys: 0,
+    peek: 0,
+    read: 0,
+    collections: 0,
+  };
   /** Called with each write of an actor or a job at the moment at which it becomes durable. */
   onWrite: ((write: RecordWrite) => void) | undefined;
   readonly #clock: Clock;
@@ -100,13 +111,13 @@ export class SimulatedStore {
    */
   connect(clock: Clock = this.#clock, host = ""): DefinedStore {
     const served =
-      <Input, Result>(operation: StoreOperation | "peek", serve: (input: Input) => Result) =>
-      async (input: Input): Promise<Result> => {
+      <Input, Result>(operation: Method, serve: (input: Input, request: LoadRequest) => Result) =>
+      async (input: Input, request: LoadRequest = {}): Promise<Result> => {
         await sleep(this.#clock, this.#lag(this.#random) / 2);
         if (this.#cutOff.has(host)) await new Promise(() => {});
         this.requests[operation]++;
         await this.#stalled?.promise;
-        const result = this.#isFailing ? undefined : serve(input);
+        const result = this.#isFailing ? undefined : serve(input, request);
         const isLost = this.#random() < this.#lostResponses;
         await sleep(clock, this.#lag(this.#random) / 2);
         if (result !== undefined && !isLost) return result;
@@ -115,11 +126,17 @@ export class SimulatedStore {
     return defineStore({
       name: NAME,
       clock,
-      claim: served("claim", (ids: readonly RecordId[]) => ids.map((id) => this.#claim(id))),
+      claim: served("claim", (ids: readonly RecordId[], { maxBytes }) => load(ids, maxBytes, (id) => this.#claim(id))),
       commit: served("commit", (writes: readonly RecordWrite[]) => writes.map((write) => this.#write(write))),
       due: served("due", (query: DueQuery) => this.#due(query)),
       keys: served("keys", (query: KeysQuery) => this.#keys(query)),
       peek: served("peek", (ids: readonly RecordId[]) => ids.map((id) => this.read(id)?.state ?? null)),
+      read: served("read", (ids: readonly RecordId[], { maxBytes }) =>
+        load(ids, maxBytes, (id) => this.read(id) ?? null),
+      ),
+      collections: served("collections", () =>
+        [...this.#collections].flatMap(([name, rows]) => (rows.size > 0 ? name : [])),
+      ),
     });
   }
 
@@ -166,6 +183,25 @@ export class SimulatedStore {
     const keys = inUse.map(([key]) => key).filter((key) => key >= from);
     return keys.sort().slice(0, limit);
   }
+}
+
+/** Ends after the record with which the result reaches `maxBytes`. */
+function load<Loaded extends StoredRecord | null>(
+  ids: readonly RecordId[],
+  maxBytes: number | undefined,
+  loadOne: (id: RecordId) => Loaded,
+): Loaded[] {
+  if (maxBytes === undefined) return ids.map(loadOne);
+  const records: Loaded[] = [];
+  let bytes = 0;
+  for (const id of ids) {
+    const record = loadOne(id);
+    records.push(record);
+    bytes += Buffer.byteLength(record?.state ?? "");
+    for (const { name } of record?.alarms ?? []) bytes += Buffer.byteLength(name);
+    if (bytes >= maxBytes) break;
+  }
+  return records;
 }
 
 function recordOf({ alarms, state, version }: Row): StoredRecord {

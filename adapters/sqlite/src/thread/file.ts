@@ -1,7 +1,7 @@
 import { mkdirSync, realpathSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import type { Request, Values } from "./messages.js";
+import type { Request, Step, Values } from "./messages.js";
 import { SCHEMA, SCHEMA_VERSION } from "./schema.js";
 
 /** The size of the write-ahead log above which it is copied to the database, in bytes. */
@@ -27,10 +27,10 @@ export class DatabaseFile {
   }
 
   /** @throws the error of SQLite, also if the file is locked */
-  run({ mode, steps }: Request): Values[][][] {
+  run({ maxBytes, mode, steps }: Request): Values[][][] {
     this.log ??= this.#open();
-    const run = () => steps.map(([sql, runs]) => runs.map((values) => this.#all(sql, values)));
-    if (mode === "read") return run();
+    const run = () => (maxBytes === undefined ? this.#inOrder(steps) : this.#inTurns(steps, maxBytes));
+    if (mode === "read") return this.#transaction(run, "DEFERRED");
     const { size } = statSync(this.log, { throwIfNoEntry: false }) ?? fail("DELETED", this.log);
     if (size > LOG_BYTES) this.#transaction(() => this.#checkpointer?.exec("PRAGMA wal_checkpoint(PASSIVE)"));
     return this.#transaction(run);
@@ -63,15 +63,34 @@ export class DatabaseFile {
     return `${realpathSync(path)}-wal`;
   }
 
+  #inOrder(steps: readonly Step[]): Values[][][] {
+    return steps.map(([sql, runs]) => runs.map((values) => this.#all(sql, values)));
+  }
+
+  #inTurns(steps: readonly Step[], maxBytes: number): Values[][][] {
+    const results = steps.map((): Values[][] => []);
+    const turns = steps[0]?.[1].length ?? 0;
+    let bytes = 0;
+    for (let turn = 0; turn < turns; turn++) {
+      steps.forEach(([sql, runs], step) => {
+        const rows = this.#all(sql, runs[turn]);
+        results[step]?.push(rows);
+        for (const row of rows) bytes += bytesOf(row);
+      });
+      if (bytes >= maxBytes) break;
+    }
+    return results;
+  }
+
   #all(sql: string, values: Values = {}): Values[] {
     const statement = this.#statements.get(sql) ?? (this.#database as DatabaseSync).prepare(sql);
     this.#statements.set(sql, statement);
     return statement.all(values) as Values[];
   }
 
-  #transaction<Result>(run: () => Result): Result {
+  #transaction<Result>(run: () => Result, kind: "IMMEDIATE" | "DEFERRED" = "IMMEDIATE"): Result {
     const database = this.#database as DatabaseSync;
-    database.exec("BEGIN IMMEDIATE");
+    database.exec(`BEGIN ${kind}`);
     try {
       const result = run();
       database.exec("COMMIT");
@@ -82,6 +101,12 @@ export class DatabaseFile {
       throw error;
     }
   }
+}
+
+function bytesOf(row: Values): number {
+  let bytes = 0;
+  for (const value of Object.values(row)) if (typeof value === "string") bytes += Buffer.byteLength(value);
+  return bytes;
 }
 
 function fail(code: string, message: string): never {

@@ -13,6 +13,11 @@ export interface ThreadData {
 export interface Request {
   readonly mode: "read" | "write";
   readonly steps: readonly Step[];
+  /**
+   * Makes the steps take turns: first the first run of each step, then the second. They end after the turn with which the
+   * strings in their rows reach this size in UTF-8.
+   */
+  readonly maxBytes?: number | undefined;
   /** A time of `process.hrtime.bigint()`, after which the thread no longer waits for a lock. */
   readonly until: bigint;
 }
