@@ -23,6 +23,7 @@ export type { ActorRuntimeContext, FenceFloor, FenceSource } from "./definition/
 export type { ActorSettings, ReceptionistSettings, SingletonSettings } from "./definition/actor-settings.js";
 export type {
   ActorStorage,
+  AlarmAttempt,
   AlarmsExplanation,
   StorageExplanation,
   StorageOptions,

@@ -35,6 +35,7 @@ export {
   type OwnershipProtocol,
   type SlotType,
   STORAGE_RULES,
+  storageOptionsOf,
 } from "./ownership/slot-type.js";
 export type { LoneTenant } from "./tenure/lone-tenant.js";
 export { sizeOf } from "./values/check-size.js";

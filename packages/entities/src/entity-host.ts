@@ -1,6 +1,6 @@
 import type { ActorClass, ActorServices } from "@rollcall/cluster/extension";
 import type { EntityHostExplanation } from "@rollcall/cluster/internal";
-import { Candidacy, type Ownership, type SlotGroup } from "@rollcall/cluster/internal";
+import { Candidacy, type Ownership, type SlotGroup, storageOptionsOf } from "@rollcall/cluster/internal";
 import { keyOf, nameOf, SHARDS, shardOf } from "./entity-name.js";
 import type { EntitySpec } from "./entity-options.js";
 import type { HostDirectory } from "./host-directory.js";
@@ -39,9 +39,7 @@ export class EntityHost {
       waitForStreamsMs: spec.waitForStreamsMs,
       expireMs: spec.expireMs,
       storage: {
-        store: spec.store,
-        maxStorageBytes: spec.maxStorageBytes,
-        migrations: spec.migrations,
+        ...storageOptionsOf(spec),
         keyOf: (name) => keyOf(type, name),
         nameOf: (key) => nameOf(type, key),
         standAside: (isAside) => candidacy.standAside(isAside),

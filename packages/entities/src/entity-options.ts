@@ -2,6 +2,7 @@ import {
   type ActorClass,
   ActorError,
   type ActorRef,
+  type AlarmAttempt,
   type AnyActor,
   type OwnershipLimits,
   type SpawnOptions,
@@ -26,7 +27,7 @@ export interface EntityHooks<State = unknown> {
    */
   onPassivate?(): State | Promise<State>;
   /** Called at the time of an alarm of `this.context.storage`, like a call. If it throws, it is called again later. */
-  onAlarm?(name: string): void | Promise<void>;
+  onAlarm?(name: string, attempt?: AlarmAttempt): void | Promise<void>;
 }
 
 /** Options of a type, the same on all nodes. */

@@ -39,8 +39,7 @@ class ShardKeys extends DistributedActor.with("has", "page", "stored") {
   async has(name: string): Promise<boolean> {
     const { residents, states } = this.#slot;
     if (residents.has(name) || states.has(name) || states.alarms.of(name) !== undefined) return true;
-    const key = keyOf(this.#group.type.name, name);
-    return (await this.#group.storage?.keys(key, 1))?.[0] === key;
+    return (await this.#group.storage?.has(keyOf(this.#group.type.name, name))) === true;
   }
 
   /** The keys of all shards in the store, from one on. The caller may have no store of its own. */

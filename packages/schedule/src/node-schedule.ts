@@ -105,12 +105,11 @@ export class NodeSchedule {
   #openStore(): StoredJob | undefined {
     const { clock, logger, random, self } = this.#services.node;
     const { name, options } = this.#definition;
-    const { store } = options;
     const tenant = this.#tenant;
-    if (store === undefined || tenant === undefined) return undefined;
+    if (tenant === undefined) return undefined;
     const id = `${self.id}.${Math.floor(random() * 2 ** 32).toString(36)}`;
     const system = self.system;
-    return new StoredJob({ clock, history: this.#history, id, logger, name, options, random, store, system, tenant });
+    return new StoredJob({ clock, history: this.#history, id, logger, name, options, random, system, tenant });
   }
 
   /** @throws ActorError `STORE_UNAVAILABLE` */

@@ -1,6 +1,6 @@
 import type { LoneTenant } from "@rollcall/cluster/internal";
-import { type Clock, detached, type Random, sleep, wallTime } from "@rollcall/core";
-import { defineStore, type RecordId, type Store, type StoredRecord } from "@rollcall/core/store";
+import { detached, type Random, sleep, wallTime } from "@rollcall/core";
+import type { RecordId, Store } from "@rollcall/core/store";
 import {
   type JobRecord,
   latest,
@@ -24,7 +24,6 @@ const MAX_CONFLICTS = 10;
 const FOREIGN_RUN_MS = 3_600_000;
 
 export interface StoredJobContext extends Pick<JobRunnerContext, "clock" | "history" | "logger" | "name" | "options"> {
-  readonly store: Store;
   readonly tenant: LoneTenant;
   readonly system: string;
   /** Unique among all instances of the job, in all clusters. */
@@ -58,7 +57,7 @@ export class StoredJob implements RunClaims {
 
   constructor(context: StoredJobContext) {
     this.#context = context;
-    this.#store = guarded(context.store, context.clock);
+    this.#store = context.tenant.store;
     this.#recordId = { collection: `${context.system}/job`, key: context.name };
   }
 
@@ -184,7 +183,7 @@ export class StoredJob implements RunClaims {
   /** @returns false if the commit was fenced */
   async #step(runner: JobRunner): Promise<boolean> {
     const request = { signal: this.#closed.signal };
-    const [{ state, version }] = (await this.#store.claim([this.#recordId], request)) as [StoredRecord];
+    const { id, state, version } = await this.#context.tenant.claim(this.#recordId, request);
     request.signal.throwIfAborted();
     const stored = state === null ? undefined : parseRecord(state);
     this.#learn(runner, stored);
@@ -192,7 +191,7 @@ export class StoredJob implements RunClaims {
     const record = merge(stored, standing, this.#writer);
     const isGranted = record.runs.some(({ at, by }) => at === standing.wanted?.at && by === this.id);
     if (isGranted) this.#asked = standing.wanted?.at;
-    const write = { ...this.#recordId, version, state: JSON.stringify(record), alarms: [], shard: 0 };
+    const write = { ...id, version, state: JSON.stringify(record), alarms: [], shard: 0 };
     if (write.state !== state && (await this.#store.commit([write], request))[0] === "fenced") return false;
     request.signal.throwIfAborted();
     this.#record = record;
@@ -245,17 +244,4 @@ export class StoredJob implements RunClaims {
 
 function keyOf({ at, by, since }: StoredRun): string {
   return `${at} ${since} ${by}`;
-}
-
-/** A store that `defineStore` has not made may hang, or return anything. */
-function guarded(store: Store, clock: Clock): Store {
-  if ("timeoutMs" in store && typeof store.timeoutMs === "number") return store;
-  return defineStore({
-    name: store.name,
-    clock,
-    claim: (ids, request) => store.claim(ids, request),
-    commit: (writes, request) => store.commit(writes, request),
-    due: (query, request) => store.due(query, request),
-    keys: (query, request) => store.keys(query, request),
-  });
 }

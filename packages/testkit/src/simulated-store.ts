@@ -164,7 +164,7 @@ export class SimulatedStore {
       else row.alarms.set(name, at);
     }
     if (write.isLast) rows.delete(write.key);
-    if (!write.collection.includes("/$/")) this.onWrite?.(write);
+    if (!/\/(\$\/|~)/.test(write.collection)) this.onWrite?.(write);
     return "ok";
   }
 

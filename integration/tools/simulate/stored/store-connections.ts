@@ -23,7 +23,7 @@ export class StoreConnections {
   }
 
   #connect(node: RudeNode): Store {
-    const { peek, ...store } = this.#store.connect(this.#world.cluster.clockOf(node.system), node.host);
+    const { peek, read, ...store } = this.#store.connect(this.#world.cluster.clockOf(node.system), node.host);
     const commit: Store["commit"] = (writes, request) => {
       const committing = store.commit(writes, request);
       if (writes[0]?.collection.endsWith("/tenures")) {
@@ -32,6 +32,6 @@ export class StoreConnections {
       }
       return committing;
     };
-    return { ...store, commit, ...(this.#hasPeek && peek && { peek }) };
+    return { ...store, commit, ...(this.#hasPeek && peek && read && { peek, read }) };
   }
 }

@@ -55,6 +55,14 @@ export interface TypedStorage<Values extends object> extends StorageControl {
   names(): (keyof Values & string)[];
 }
 
+/** The second argument of `onAlarm`. */
+export interface AlarmAttempt {
+  /** 1 at first. With a store, it also counts attempts on other nodes, and those that a crash has interrupted. */
+  readonly attempt: number;
+  /** The time for which the alarm was set, in milliseconds since 1970. */
+  readonly at: number;
+}
+
 /** Where and how a singleton or a type of entities keeps `this.context.storage`. The same on all nodes that host it. */
 export interface StorageOptions {
   /** Such as `postgresStore({ … })`. Without one, an actor can have alarms but no values. The program disposes it. */
@@ -62,10 +70,18 @@ export interface StorageOptions {
   /** Maximum size of the values of one actor as JSON, in bytes. Each commit writes all of them. Default 1 MiB. */
   readonly maxStorageBytes?: number | undefined;
   /**
-   * Functions that bring stored values to today's shape, oldest first. Each runs once for each actor that was stored
-   * before it was added, ahead of `onStart`. Only append to the list.
+   * Functions that bring stored values to today's shape, oldest first. Each runs for each actor that was stored before it
+   * was added, ahead of `onStart`. Its result is stored with the next write of the actor, so it can run again until then,
+   * unless it calls `flush()`. Only append to the list.
    */
   readonly migrations?: readonly ((storage: ActorStorage) => void | Promise<void>)[] | undefined;
+  /**
+   * The program also reads and writes states that a later release has put through this many migrations in all, so that
+   * the later release can be rolled back. Default: the length of `migrations`.
+   */
+  readonly readsUpToMigration?: number | undefined;
+  /** After so many attempts that have thrown or were interrupted, an alarm is deleted and logged. Default: never. */
+  readonly maxAlarmAttempts?: number | undefined;
 }
 
 /** The part `actors.storage` of `explain()`. Counts are since the start of the node. */
@@ -111,6 +127,12 @@ export interface StoreExplanation {
   readonly hasOtherCluster?: boolean;
   /** The types, singletons and jobs that this node has left to other hosts, because only those can use the store. */
   readonly leftToOthers?: readonly string[];
+  /** What tells its database from others. Undefined until the store has responded. */
+  readonly identity?: string | undefined;
+  /** How often this node has found that the store has gone back in time. */
+  readonly rollbacks?: number;
+  /** Why this node does not use it: it has vanished, was replaced, or is not that of the other hosts of a type. */
+  readonly mismatch?: string | undefined;
 }
 
 /** The alarms of one type on one node. */
@@ -120,6 +142,8 @@ export interface AlarmsExplanation {
   /** Number of runs of `onAlarm` that succeeded, and of attempts that failed. */
   readonly fired: number;
   readonly failed: number;
+  /** Number of alarms that were deleted after `maxAlarmAttempts`. */
+  readonly givenUp?: number;
   /** Number of known actors with an alarm whose time was more than 5 s ago, and how late the earliest one is. */
   readonly overdue: number;
   readonly overdueMs: number;

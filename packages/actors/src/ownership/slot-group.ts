@@ -1,6 +1,7 @@
 import { Alarm } from "@rollcall/core";
 import { isLiving, type OwnerGuard } from "@rollcall/membership/internal";
 import type { ActorClass } from "../definition/actor-class.js";
+import { warnOfStoredHosts } from "../identity/store-agreement.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { SlowHooks } from "../lifecycle/slow-hooks.js";
@@ -15,7 +16,7 @@ import { Slot, type SlotHost } from "./slot.js";
 import type { HeldCall } from "./slot-calls.js";
 import { OWNERSHIP_LIMITS, type OwnershipProtocol, type SlotType } from "./slot-type.js";
 import { Takeovers } from "./takeovers.js";
-import { TypeStorage } from "./type-storage.js";
+import { TypeStorage, tenantOf } from "./type-storage.js";
 
 /** A node that leaves lets the next owners take its slots one after the other for so many times `claimRetryMs`. */
 const RETRIES_OF_LEAVING = 4;
@@ -85,6 +86,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
       this.updateAll((machine, now) => machine.wake(now));
     });
     if (hasStore) this.storage = new TypeStorage(services, type, this.slots);
+    else warnOfStoredHosts(services, tenantOf(type), () => !this.isStopped);
   }
 
   /** Whether the program has raised the time limit of hooks. */

@@ -37,7 +37,14 @@ export const STORAGE_RULES = Object.freeze({
     what: "an array of functions",
     holds: (value: unknown) => Array.isArray(value) && value.every((each) => typeof each === "function"),
   },
+  readsUpToMigration: optionRule.atLeast(0),
+  maxAlarmAttempts: optionRule.atLeast(1),
 });
+
+/** The options of storage among those of a type. */
+export function storageOptionsOf(options: StorageOptions): StorageOptions {
+  return Object.fromEntries(Object.keys(STORAGE_RULES).map((name) => [name, options[name as keyof StorageOptions]]));
+}
 
 /** How singletons and entities differ between nodes. Released nodes fix their topics, names and encodings. */
 export interface OwnershipProtocol {

@@ -6,12 +6,13 @@ import type { AlarmsExplanation } from "../definition/actor-storage.js";
 import { inScope } from "../interception/output-scope.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { SlowHooks } from "../lifecycle/slow-hooks.js";
+import type { AttemptRules } from "../storage/alarm-attempts.js";
 import { LAST_RETRY_MS } from "../storage/alarm-backoff.js";
 import { AlarmListing } from "../storage/alarm-listing.js";
 import { AlarmTimers, HORIZON_MS, type Woken } from "../storage/alarm-timers.js";
 import type { SetAlarm } from "../storage/contents.js";
 import type { AlarmHook } from "../storage/instance-alarms.js";
-import type { NodeStorage } from "../storage/node-storage.js";
+import type { NodeStorage, StrayAlarm } from "../storage/node-storage.js";
 import type { StoreQueue } from "../storage/store-queue.js";
 import type { StoredInstance } from "../storage/stored-instance.js";
 import { KeptElsewhere } from "../tenure/slot-hold.js";
@@ -52,6 +53,7 @@ export interface TypeAlarmsContext {
 
 /** Fires the alarms in the slots that this node owns. Lists those that are near, so the others cost nothing. */
 export class TypeAlarms {
+  readonly rules: AttemptRules;
   readonly #context: TypeAlarmsContext;
   readonly #timers: AlarmTimers;
   readonly #listing: Alarm;
@@ -59,7 +61,7 @@ export class TypeAlarms {
   readonly #stored: AlarmListing | undefined;
   readonly #stopping = new AbortController();
   readonly #open = new Set<number>();
-  /** By actor, the alarms whose handlers have thrown. They outlive the instance, which may stop between two attempts. */
+  /** Without a store: by actor, the alarms whose handlers have thrown. The instance may stop between two attempts. */
   readonly #failing = new Map<string, readonly (readonly [name: string, SetAlarm])[]>();
   readonly #slow: SlowHooks<string>;
   #isListing = false;
@@ -67,6 +69,8 @@ export class TypeAlarms {
   #isUsed: boolean;
   #fired = 0;
   #failed = 0;
+  #givenUp = 0;
+  #hasStrays = false;
 
   constructor(context: TypeAlarmsContext) {
     const { clock } = context.services.node;
@@ -86,10 +90,30 @@ export class TypeAlarms {
         signal: this.#stopping.signal,
         isPollDue: (askedAt) => tenancy?.isPollDue(askedAt) === true,
         isFull: () => this.#timers.listed >= MAX_LISTED,
-        found: (key, at) => this.#listKey(key, at),
+        found: (key, at, shards) => this.#listKey(key, at, shards),
       });
+    const { logger, random } = services.node;
+    this.rules = {
+      maxAttempts: type.storage?.maxAlarmAttempts ?? Infinity,
+      random,
+      interrupted: (name, [alarm, { failures: attempt, interruptions }]) => {
+        const details = { ...type.about(name), alarm, attempt };
+        const advice =
+          "Its handler may be what ends the process, so it fires ever later. Set maxAlarmAttempts to end that";
+        // Each crash interrupts the alarms that happen to run.
+        if (interruptions === 1) logger.info(details, "an alarm was interrupted");
+        else logger.error(details, `an alarm was interrupted again. ${advice}`);
+      },
+      gaveUp: (name, [alarm, { at, failures: attempt }]) => {
+        this.#givenUp++;
+        logger.error(
+          { ...type.about(name), alarm, at, attempt },
+          "an alarm has reached maxAlarmAttempts, and is deleted",
+        );
+      },
+    };
     const warn = (name: string, afterMs: number) =>
-      services.node.logger.warn(
+      logger.warn(
         { ...type.about(name), hook: "onAlarm", afterMs },
         "a hook of an actor has not ended, and its calls wait",
       );
@@ -134,9 +158,14 @@ export class TypeAlarms {
     this.#stored?.doubt();
   }
 
+  listed({ at, collection, key }: StrayAlarm): void {
+    if (collection === this.#context.collection && this.#timers.listed < MAX_LISTED) this.#listKey(key, at);
+  }
+
   explain(): AlarmsExplanation | undefined {
     if (!this.#isUsed) return undefined;
-    return { type: this.#context.type.name, fired: this.#fired, failed: this.#failed, ...this.#timers.overdue() };
+    const counts = { fired: this.#fired, failed: this.#failed, givenUp: this.#givenUp };
+    return { type: this.#context.type.name, ...counts, ...this.#timers.overdue() };
   }
 
   stop(): void {
@@ -148,6 +177,7 @@ export class TypeAlarms {
   }
 
   #noteFailing({ contents, name }: StoredInstance): void {
+    if (this.#stored !== undefined) return;
     const failing = [...contents.alarms].filter(([, { failures }]) => failures > 0);
     if (failing.length === 0) this.#failing.delete(name);
     else this.#failing.set(name, failing);
@@ -176,10 +206,22 @@ export class TypeAlarms {
     else if (this.#open.size > 0) this.#listing.ringBy(nextAt);
   }
 
-  #listKey(key: string, at: number): void {
-    const { collection, nameOf, services } = this.#context;
+  #listKey(key: string, at: number, shards?: ReadonlySet<number>): void {
+    const { collection, nameOf, node, services, type } = this.#context;
     try {
-      this.#timers.list(nameOf(key), at);
+      const slot = type.slotOf(nameOf(key));
+      if (shards?.has(slot) !== false || this.#open.has(slot)) {
+        this.#timers.list(nameOf(key), at);
+        return;
+      }
+      // The shard depends on the name of the type, so a rename with SQL leaves the wrong one.
+      const owner = type.choose(slot);
+      if (owner !== undefined) node.tell(owner, { collection, key, at });
+      if (this.#hasStrays) return;
+      this.#hasStrays = true;
+      const what =
+        "the store has alarms under wrong shards, as after a rename with SQL. They are passed to their owners";
+      services.node.logger.warn({ collection, key }, what);
     } catch (err) {
       services.node.logger.error({ collection, key, err }, "the store has an alarm with an invalid key. Delete it");
     }
@@ -204,10 +246,11 @@ export class TypeAlarms {
     const { services, type } = this.#context;
     let instance: StoredInstance | undefined;
     let hasThrown = false;
-    const report = (alarm: string, err: unknown) => {
+    const report = (alarm: string, err: unknown, attempt = 0) => {
       hasThrown = true;
       if (instance !== undefined) this.#noteFailing(instance);
-      services.node.logger.error({ ...type.about(name), alarm, err }, "onAlarm failed, and is called again later");
+      const what = attempt < this.rules.maxAttempts ? "onAlarm failed, and is called again later" : "onAlarm failed";
+      services.node.logger.error({ ...type.about(name), alarm, attempt, err }, what);
     };
     return {
       method: "onAlarm",
@@ -218,7 +261,7 @@ export class TypeAlarms {
         if (instance === undefined) throw new Error(`${name} has an alarm, but no method onAlarm(name).`);
         const running = instance;
         this.#slow.began(name);
-        const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report));
+        const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report, running.attempts));
         const fired = await firing.finally(() => this.#slow.ended(name));
         // The store may have an alarm that this instance does not know.
         if (fired === undefined) running.verify();

@@ -1,10 +1,12 @@
 import { Alarm, type Clock, describeThrown, detached } from "@rollcall/core";
-import type { RecordId } from "@rollcall/core/store";
+import type { RecordId, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
 import type { WireContext } from "../definition/wire-types.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import type { AttemptRules } from "../storage/alarm-attempts.js";
 import type { AlarmHook } from "../storage/instance-alarms.js";
+import { hasEntity, JOB_TYPE, placeOf, sharerOf, spareOf } from "../storage/job-collection.js";
 import { NodeStorage } from "../storage/node-storage.js";
 import type { Loaded } from "../storage/output-gate.js";
 import type { StoreQueue } from "../storage/store-queue.js";
@@ -44,7 +46,9 @@ export class TypeStorage implements StoredType, Tenant {
   readonly maxDepth: number;
   readonly maxBytes: number;
   readonly migrations: StoredType["migrations"];
+  readonly readsUpToMigration: number | undefined;
   readonly alarms: TypeAlarms;
+  readonly attemptRules: AttemptRules;
   /** Why the last instance could not load its state. */
   problem: string | undefined;
   readonly #type: SlotType<never>;
@@ -52,6 +56,7 @@ export class TypeStorage implements StoredType, Tenant {
   readonly #collection: string;
   readonly #tenancy: Tenancy | undefined;
   readonly #halting: Alarm;
+  #hasWarned = false;
 
   constructor(services: ActorServices, type: SlotType<never>, slots: readonly StoredSlot[]) {
     const { maxStorageBytes = MAX_STORAGE_BYTES, migrations = [], store } = type.storage ?? {};
@@ -60,10 +65,10 @@ export class TypeStorage implements StoredType, Tenant {
     const node = NodeStorage.of(services);
     this.node = node;
     const { queue, tenancy } = (store && node.use(store)) ?? {};
-    this.name = `${type.single === undefined ? "" : "singleton/"}${type.name}`;
+    this.name = tenantOf(type);
     this.queue = queue;
     this.#tenancy = tenancy;
-    tenancy?.tenants.add(this);
+    tenancy?.add(this);
     this.#halting = new Alarm(services.node.clock, () => {
       const residents = slots.flatMap(({ number }) => this.#residentsOf(number));
       for (const resident of residents) if (resident.stored?.failure !== undefined) resident.halt();
@@ -73,20 +78,23 @@ export class TypeStorage implements StoredType, Tenant {
     this.maxDepth = settings.maxDepth;
     this.maxBytes = maxStorageBytes;
     this.migrations = [...migrations];
+    this.readsUpToMigration = type.storage?.readsUpToMigration;
     this.#type = type;
     this.#slots = slots;
     this.#collection = `${self.system}/${this.name}`;
     const nameOf = (key: string) => type.storage?.nameOf(fromStoredKey(key)) as string;
     const collection = this.#collection;
     this.alarms = new TypeAlarms({ services, type, slots, nameOf, node, queue, tenancy, collection });
+    this.attemptRules = this.alarms.rules;
   }
 
   /** Claims the record of an instance that starts, and migrates it. @throws ActorError `STORE_UNAVAILABLE` or `UNDECODABLE` */
   async load(cell: ActorCell, actor: AlarmHook): Promise<StoredInstance> {
     const { name } = cell;
     const shard = this.#type.slotOf(name);
-    const id = { collection: this.#collection, key: toStoredKey(this.#type.storage?.keyOf(name) ?? name) };
+    const id = this.#idOf(this.#type.storage?.keyOf(name) ?? name);
     const record = await this.#claim(name, id, shard);
+    if (record.state === null && record.alarms.length > 0) this.#noteUncounted(name);
     let instance: StoredInstance;
     try {
       instance = new StoredInstance(this, cell, actor, record);
@@ -101,19 +109,40 @@ export class TypeStorage implements StoredType, Tenant {
     this.problem = undefined;
     if (cell.hasEnded) instance.end();
     else this.alarms.loaded(instance);
+    if (this.#startsForAlarm(name, actor) && !cell.hasEnded) {
+      // A hook of the start can end the process as well as the handler can.
+      instance.attempts.begin();
+      await instance.flush().catch((error: unknown) => {
+        instance.end();
+        throw error;
+      });
+    }
     return instance;
+  }
+
+  /** Whether the store has a state or an alarm for a key. @throws ActorError `STORE_UNAVAILABLE` */
+  async has(key: string): Promise<boolean> {
+    const id = this.#idOf(key);
+    return (await this.#list((queue) => (this.name === JOB_TYPE ? hasEntity(queue, id) : queue.has(id)))) === true;
   }
 
   /** The stored keys from one on, in the store's order. @throws ActorError `STORE_UNAVAILABLE` */
   async keys(from: string, limit: number): Promise<readonly string[]> {
-    const query = { collection: this.#collection, from: toStoredKey(from), limit };
-    try {
-      return ((await this.queue?.ask((store, request) => store.keys(query, request))) ?? []).map(fromStoredKey);
-    } catch (cause) {
-      this.#tenancy?.suspect();
-      const message = `The keys of ${this.#type.name} cannot be listed: ${describeThrown(cause)}`;
-      throw new Refusal("STORE_UNAVAILABLE", message, { cause });
-    }
+    const keys = await this.#list(async (queue) => {
+      const found: string[] = [];
+      for (let first = toStoredKey(from), skipped = 0; ; skipped = 1) {
+        const query = { collection: this.#collection, from: first, limit };
+        const page = await queue.ask((store, request) => store.keys(query, request));
+        if (this.name !== JOB_TYPE) return page;
+        const areEntities = await Promise.all(
+          page.map((key) => hasEntity(queue, { collection: query.collection, key })),
+        );
+        found.push(...page.filter((_, at) => areEntities[at] && at >= skipped));
+        if (page.length < Math.max(limit, 2) || found.length >= limit) return found.slice(0, limit);
+        first = page.at(-1) as string;
+      }
+    });
+    return keys?.map(fromStoredKey) ?? [];
   }
 
   alarmsChanged(instance: StoredInstance): void {
@@ -183,26 +212,60 @@ export class TypeStorage implements StoredType, Tenant {
     for (const { residents } of this.#slots) for (const { stored } of residents.values()) stored?.end();
   }
 
+  #idOf(key: string): RecordId {
+    return { collection: this.#collection, key: toStoredKey(key) };
+  }
+
+  #startsForAlarm(name: string, actor: object): boolean {
+    return (
+      this.queue !== undefined &&
+      ("onStart" in this.#type.actor.prototype || "onActivate" in actor) &&
+      this.alarms.isWaking(name)
+    );
+  }
+
+  #noteUncounted(name: string): void {
+    if (this.#hasWarned || this.queue === undefined || this.migrations.length === 0) return;
+    this.#hasWarned = true;
+    const what =
+      "an older release has stored alarms without the number of their migrations, so they count as up to date";
+    this.services.node.logger.warn(this.#type.about(name), what);
+  }
+
+  /** Undefined without a store. */
+  async #list<Result>(list: (queue: StoreQueue) => Promise<Result>): Promise<Result | undefined> {
+    try {
+      const mismatch = this.#tenancy?.mismatchOf(this);
+      if (mismatch !== undefined) throw new Error(mismatch);
+      return this.queue && (await list(this.queue));
+    } catch (cause) {
+      this.#tenancy?.suspect();
+      const message = `The keys of ${this.#type.name} cannot be listed: ${describeThrown(cause)}`;
+      throw new Refusal("STORE_UNAVAILABLE", message, { cause });
+    }
+  }
+
   #residentsOf(slot: number) {
     return [...(this.#slots[slot]?.residents.values() ?? [])];
   }
 
   async #claim(name: string, id: RecordId, shard: number): Promise<Loaded> {
     const { queue } = this;
-    const holds = this.#tenancy?.holds;
-    if (queue === undefined || holds === undefined) {
+    const tenancy = this.#tenancy;
+    if (queue === undefined || tenancy === undefined) {
       const alarms = this.#slots[shard]?.states.alarms.of(name) ?? [];
       return { id, shard, version: 0, state: null, alarms, term: undefined };
     }
     const { self, standing } = this.services.node;
+    const { holds } = tenancy;
     let term: Term | undefined;
     try {
       if (standing(self.id) !== "member") throw new Error(`${self} is down, and another node owns it`);
       for (;;) {
-        term = await holds.enter(this, shard);
+        term = await tenancy.enter(this, shard);
         // A claim without tenure would fence the owner, and so would a hook that writes.
-        const record = (await term.settled()) ? await queue.claim(id) : undefined;
-        if (record !== undefined && (await term.settled())) return { ...record, id, shard, term };
+        const record = (await term.settled()) ? await this.#claimOwn(queue, id) : undefined;
+        if (record !== undefined && (await term.settled())) return { id, ...record, shard, term };
         if (!term.isOver || queue.stopped.aborted) throw new Error(queue.problem ?? `${queue.name} does not respond`);
         holds.leave(this, shard);
         term = undefined;
@@ -213,6 +276,19 @@ export class TypeStorage implements StoredType, Tenant {
       throw new Refusal("STORE_UNAVAILABLE", `${name} cannot start: ${this.problem}.`, { actor: name, cause });
     }
   }
+
+  async #claimOwn(queue: StoreQueue, id: RecordId): Promise<StoredRecord & { readonly id?: RecordId }> {
+    if (this.name !== JOB_TYPE) return await queue.claim(id);
+    const place = await placeOf(queue, id, "entity");
+    const record = await queue.claim(place);
+    if (sharerOf(record) !== "job") return { ...record, id: place };
+    return { ...(await queue.claim(spareOf(id, "entity"))), id: spareOf(id, "entity") };
+  }
+}
+
+/** The collection of a type, without the system. */
+export function tenantOf({ name, single }: SlotType<never>): string {
+  return single === undefined ? name : `singleton/${name}`;
 }
 
 /** Databases refuse U+0000. U+FFFF is no character, so other keys stay as they are. */
@@ -223,5 +299,5 @@ function toStoredKey(key: string): string {
 }
 
 function fromStoredKey(key: string): string {
-  return key.replace(/\uffff[01]/g, (found) => (found === "\uffff0" ? "\0" : "\uffff"));
+  return key.replace(/^\uffff2/, "").replace(/\uffff[01]/g, (found) => (found === "\uffff0" ? "\0" : "\uffff"));
 }

@@ -1,5 +1,5 @@
 import type { ActorClass, ArgumentsOf, Sound, SpawnOptions } from "../definition/actor-class.js";
-import type { StorageOptions } from "../definition/actor-storage.js";
+import type { AlarmAttempt, StorageOptions } from "../definition/actor-storage.js";
 import type { ActorRef } from "../definition/distributed-actor.js";
 import type { OwnershipPhase } from "../ownership/machine-context.js";
 import type { OwnershipLimits } from "../ownership/slot-type.js";
@@ -19,7 +19,7 @@ export interface SingletonHooks<State = unknown> {
    */
   onPassivate?(): State | Promise<State>;
   /** Called at the time of an alarm of `this.context.storage`, like a call. If it throws, it is called again later. */
-  onAlarm?(name: string): void | Promise<void>;
+  onAlarm?(name: string, attempt?: AlarmAttempt): void | Promise<void>;
 }
 
 /** An actor class to host, with options. */

@@ -9,6 +9,7 @@ import { whyGuarded } from "../ownership/guard.js";
 import type { Ownership } from "../ownership/ownership.js";
 import type { Slot } from "../ownership/slot.js";
 import type { SlotGroup } from "../ownership/slot-group.js";
+import { storageOptionsOf } from "../ownership/slot-type.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
 import { onLeader, type SingletonAllocation } from "./allocation.js";
 import type { SingletonHostExplanation, SingletonSpec } from "./singleton-api.js";
@@ -37,16 +38,7 @@ export class SingletonHost {
   #problem: string | undefined;
 
   constructor(name: string, spec: SingletonSpec<ActorClass>, args: readonly unknown[], context: SingletonHostContext) {
-    const {
-      actor,
-      allocation = onLeader(),
-      hookTimeoutMs,
-      waitForStreamsMs,
-      store,
-      maxStorageBytes,
-      migrations,
-      ...spawn
-    } = spec;
+    const { actor, allocation = onLeader(), hookTimeoutMs, mailboxSize, reentrant, waitForStreamsMs } = spec;
     const { shape } = methodTable(actor);
     this.#name = name;
     this.#allocation = allocation;
@@ -55,13 +47,11 @@ export class SingletonHost {
       name,
       slots: 1,
       actor,
-      spawn,
+      spawn: { mailboxSize, reentrant },
       hookTimeoutMs,
       waitForStreamsMs,
       storage: {
-        store,
-        maxStorageBytes,
-        migrations,
+        ...storageOptionsOf(spec),
         keyOf: () => name,
         nameOf: () => instanceName(name),
         standAside: (isAside) => this.standAside(isAside),

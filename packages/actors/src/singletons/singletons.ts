@@ -11,7 +11,7 @@ import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { OwnershipMessage } from "../ownership/claim.js";
 import { MovingCalls, MovingTarget } from "../ownership/moving-calls.js";
 import { Ownership } from "../ownership/ownership.js";
-import { LIMIT_RULES, STORAGE_RULES } from "../ownership/slot-type.js";
+import { LIMIT_RULES, STORAGE_RULES, storageOptionsOf } from "../ownership/slot-type.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
 import { NodeStorage } from "../storage/node-storage.js";
 import { LoneTenant, type LoneTenantContext } from "../tenure/lone-tenant.js";
@@ -99,8 +99,8 @@ export class NodeSingletons {
     const known = this.#find(name);
     const ref = this.proxy(name, spec.actor);
     checkOptionNames("singleton.host", spec, SPEC_NAMES, this.#runtime.node.logger);
-    const { hookTimeoutMs, maxStorageBytes, migrations, store, waitForStreamsMs } = spec;
-    const options = { hookTimeoutMs, waitForStreamsMs, store, maxStorageBytes, migrations };
+    const { hookTimeoutMs, waitForStreamsMs } = spec;
+    const options = { hookTimeoutMs, waitForStreamsMs, ...storageOptionsOf(spec) };
     checkValues(options, { ...LIMIT_RULES, ...STORAGE_RULES }, (option, what, shown) => {
       return new ActorError("INVALID_OPTION", `${option} is ${shown}; it has to be ${what}.`);
     });
@@ -177,8 +177,8 @@ export class NodeSingletons {
   /** For a hosted singleton that keeps a record in a store by itself: its slot there, which has to be closed. */
   tenant(singleton: string, store: Store, context: Omit<LoneTenantContext, "standAside">): LoneTenant {
     const standAside = (isAside: boolean) => this.#known.get(singleton)?.host?.standAside(isAside);
-    const { tenancy } = NodeStorage.of(this.#runtime).use(store);
-    return new LoneTenant(tenancy, this.#runtime.node.clock, { ...context, standAside });
+    const { queue, tenancy } = NodeStorage.of(this.#runtime).use(store);
+    return new LoneTenant(tenancy, this.#runtime.node.clock, { ...context, standAside }, queue);
   }
 
   /** Whether another node hosts the singleton, as far as this node knows. */

@@ -17,7 +17,8 @@ export interface AlarmListingContext {
   /** Whether it is time to look for alarms that no node of this cluster has set. */
   readonly isPollDue: (askedAt: number) => boolean;
   readonly isFull: () => boolean;
-  readonly found: (key: string, at: number) => void;
+  /** @param shards those that the request has asked for */
+  readonly found: (key: string, at: number, shards: ReadonlySet<number>) => void;
 }
 
 /** Lists the near alarms of one type in a store. It knows when the first one is due, and makes no request until then. */
@@ -65,9 +66,10 @@ export class AlarmListing {
     const { clock, found, isFull, shards, signal } = this.#context;
     let after: DueAlarm | undefined;
     while (shards.size > 0 && !signal.aborted) {
+      const asked = new Set(shards);
       const page = await this.#page(until, after, PAGE);
       this.#hasFound = after !== undefined || page.length > 0;
-      for (const { at, key } of page) found(key, at);
+      for (const { at, key } of page) found(key, at, asked);
       if (page.length < PAGE) return;
       after = page.at(-1);
       while (isFull() && !signal.aborted) await sleep(clock, FULL_MS, signal);

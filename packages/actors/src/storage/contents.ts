@@ -1,8 +1,8 @@
 import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import type { Stored } from "../values/stored-values.js";
+import { alarmOf, formatAttempts, formatState, parseState, type SetAlarm, type StoredState } from "./stored-state.js";
 
-/** The version of the stored form; see docs/reference/stored-form.md. */
-const FORMAT = 1;
+export { type SetAlarm, setAlarm } from "./stored-state.js";
 
 export interface StoredValue {
   readonly stored: Stored;
@@ -12,22 +12,10 @@ export interface StoredValue {
   json: string | undefined;
 }
 
-/** An alarm. Setting it again creates another object. */
-export interface SetAlarm {
-  readonly at: number;
-  /** When it fires: later than `at` after `onAlarm` has thrown. */
-  nextAt: number;
-  failures: number;
-  /** What takes its place when its handler has not set it again. */
-  successor?: SetAlarm;
-}
-
 export function storedValue(name: string, stored: Stored): StoredValue {
   const json = JSON.stringify(stored);
   return { stored, bytes: Buffer.byteLength(name) + Buffer.byteLength(json), json };
 }
-
-export const setAlarm = (at: number): SetAlarm => ({ at, nextAt: at, failures: 0 });
 
 /** Shared, because most actors have either no alarms or no values, and an empty map takes 184 bytes. */
 const NONE: ReadonlyMap<string, never> = new Map<string, never>();
@@ -83,32 +71,35 @@ export class Contents {
   bytes = 0;
   /** Number of migrations that the values have been through. */
   migrations: number;
+  /** Whether the sealed changes are only those of migrations, which wait for the first write of the actor. */
+  isDeferred = false;
+  readonly #ownMigrations: number;
   readonly #values = new DraftMap<StoredValue>();
   readonly #alarms = new DraftMap<SetAlarm>();
   #sealedBytes = 0;
   #areValuesChanged = false;
   #changedAlarms: Set<string> | undefined;
+  /** The attempts in the state of the record. Undefined while it has no state. */
+  #storedAttempts: string | undefined;
 
   /**
    * @param migrations the number that the program has
+   * @param readable the highest number whose results the program reads
    * @throws Error if the state cannot be read, or a later program has written it
    */
-  constructor({ alarms, state }: Omit<StoredRecord, "version">, migrations: number) {
-    this.migrations = migrations;
-    for (const { at, name } of alarms) this.#alarms.load(name, setAlarm(at));
-    if (state === null) return;
-    const { format, migrations: done, values } = Object(JSON.parse(state)) as Record<string, unknown>;
-    if (typeof format === "number" && format > FORMAT) {
-      throw new Error(`it has the format ${format} of a later release. Upgrade Rollcall on this node`);
+  constructor({ alarms, state }: Omit<StoredRecord, "version">, migrations: number, readable = migrations) {
+    const parsed: StoredState = state === null ? { migrations, values: {} } : parseState(state);
+    const { attempts, migrations: done, values } = parsed;
+    const isEmpty = alarms.length === 0 && Object.keys(values).length === 0;
+    this.migrations = isEmpty ? migrations : done;
+    this.#ownMigrations = migrations;
+    if (this.migrations > Math.max(migrations, readable)) {
+      const advice = `Run the later program, or set readsUpToMigration: ${done} if this one reads that shape`;
+      throw new Error(`it has been through ${done} migrations, and this node has ${migrations}. ${advice}`);
     }
-    const isObject = typeof values === "object" && values !== null && !Array.isArray(values);
-    if (format !== FORMAT || !isObject || !Number.isSafeInteger(done) || (done as number) < 0) {
-      throw new Error('it is not of the form {"format":1,"migrations":0,"values":{…}}');
-    }
-    this.migrations = done as number;
-    if (this.migrations > migrations) {
-      throw new Error(`it has been through ${done} migrations, and this node has ${migrations}. Run the later program`);
-    }
+    for (const alarm of alarms) this.#alarms.load(alarm.name, alarmOf(alarm, attempts));
+    this.#storedAttempts = state === null ? undefined : attempts === undefined ? "" : "unknown";
+    this.#areValuesChanged = isEmpty && state !== null;
     for (const [name, stored] of Object.entries(values)) {
       const value = storedValue(name, stored);
       value.json = undefined;
@@ -168,6 +159,7 @@ export class Contents {
   }
 
   seal(): void {
+    this.isDeferred = false;
     this.#areValuesChanged ||= this.#values.before !== undefined;
     for (const name of this.#alarms.before?.keys() ?? []) {
       this.#changedAlarms ??= new Set();
@@ -175,24 +167,31 @@ export class Contents {
     }
     this.#values.before = this.#alarms.before = undefined;
     this.#sealedBytes = this.bytes;
+    // What the program writes next has its own shape, and not a later one.
+    if (this.values.size === 0 && this.alarms.size === 0) this.migrations = this.#ownMigrations;
   }
 
   /** What was sealed since the last call. */
   takeChanges(): Pick<RecordWrite, "alarms" | "state"> {
-    const state = this.#areValuesChanged ? this.#state() : undefined;
-    const sealed = this.#changedAlarms && this.#alarms.sealed;
-    const alarms = [...(this.#changedAlarms ?? [])].map((name) => ({ name, at: sealed?.get(name)?.at ?? null }));
+    if (this.isDeferred || !(this.#areValuesChanged || this.#changedAlarms)) return { state: undefined, alarms: [] };
+    const sealed = this.#alarms.sealed;
+    // With alarms alone, the state still has to say which migrations have run.
+    const attempts = sealed.size > 0 ? formatAttempts(sealed) : this.#values.sealed.size > 0 ? "" : undefined;
+    const state = this.#areValuesChanged || attempts !== this.#storedAttempts ? this.#state(attempts) : undefined;
+    const alarms = [...(this.#changedAlarms ?? [])].map((name) => ({ name, at: sealed.get(name)?.nextAt ?? null }));
+    this.#storedAttempts = attempts;
     this.#areValuesChanged = false;
     this.#changedAlarms = undefined;
     return { state, alarms };
   }
 
-  #state(): string | null {
+  #state(attempts: string | undefined): string | null {
+    if (attempts === undefined) return null;
     let values = "";
     for (const [name, value] of this.#values.sealed) {
       values += `${values === "" ? "" : ","}${JSON.stringify(name)}:${value.json ?? JSON.stringify(value.stored)}`;
       value.json = undefined;
     }
-    return values === "" ? null : `{"format":${FORMAT},"migrations":${this.migrations},"values":{${values}}}`;
+    return formatState(this.migrations, values, attempts);
   }
 }

@@ -1,33 +1,54 @@
 import { isDiscoveryError } from "@rollcall/core";
 import type { RecordId } from "@rollcall/core/store";
 
+/** Limits of one request. A single state can be larger, and a load has one more entry for the identity of the store. */
+export const BATCH_ENTRIES = 999;
+export const BATCH_BYTES = 8 * 1024 * 1024;
+
 /** What becomes of the entries of a request that has failed. */
 export interface Verdict<Entry> {
   readonly failed: readonly Entry[];
   /** The requests to make instead. */
   readonly again: readonly (readonly Entry[])[];
-  /** Whether the store has changed nothing, and the records of `failed` are the reason. */
+  /** Whether the store has changed nothing, and the records of the request are the reason. */
   readonly areToBlame: boolean;
+  /** Whether it has timed out while other requests succeeded. */
+  readonly isSlow: boolean;
 }
 
-/** Keeps the trouble of one record from the others of its request, as far as the error of the store allows that. */
-export function judge<Entry>(
+/** Like {@link judge}, for a request that began at a time. */
+export type Judge = <Entry>(
   error: unknown,
   entries: readonly Entry[],
   idOf: (entry: Entry) => RecordId,
-): Verdict<Entry> {
+  begunAt: number,
+) => Promise<Verdict<Entry>>;
+
+/**
+ * Keeps the trouble of one record from the others of its request. Repeating a write is safe whatever the error, because
+ * its version lets the store apply it only once.
+ *
+ * @param works whether the store works apart from this request
+ */
+export async function judge<Entry>(
+  error: unknown,
+  entries: readonly Entry[],
+  idOf: (entry: Entry) => RecordId,
+  works: () => boolean | Promise<boolean>,
+): Promise<Verdict<Entry>> {
   // `defineStore` wraps an error that has no code.
   const { isRejected, locked } = { ...Object(Object(error).cause), ...Object(error) } as Record<string, unknown>;
   const names = new Set(Array.isArray(locked) ? locked.map((id) => nameOf(Object(id))) : []);
   const isLocked = (entry: Entry) => names.has(nameOf(idOf(entry)));
+  const verdict = { failed: entries, again: [], areToBlame: isRejected === true, isSlow: false };
   if (entries.some(isLocked)) {
     const free = entries.filter((entry) => !isLocked(entry));
-    return { failed: entries.filter(isLocked), again: free.length > 0 ? [free] : [], areToBlame: true };
+    return { ...verdict, failed: entries.filter(isLocked), again: free.length > 0 ? [free] : [], areToBlame: true };
   }
-  if (isRejected !== true || entries.length === 1)
-    return { failed: entries, again: [], areToBlame: isRejected === true };
+  if (isTimeout(error)) return { ...verdict, isSlow: await works() };
+  if (entries.length === 1 || !(verdict.areToBlame || (await works()))) return verdict;
   const half = entries.length >> 1;
-  return { failed: [], again: [entries.slice(0, half), entries.slice(half)], areToBlame: true };
+  return { ...verdict, failed: [], again: [entries.slice(0, half), entries.slice(half)] };
 }
 
 export function nameOf({ collection, key }: RecordId): string {
@@ -36,12 +57,4 @@ export function nameOf({ collection, key }: RecordId): string {
 
 export function isTimeout(error: unknown): boolean {
   return isDiscoveryError(error) && error.code === "TIMED_OUT";
-}
-
-/** What waits behind a request that has timed out fails with it. Otherwise the waits of a stalled store would add up. */
-export function takeAfter<Entry>(error: unknown, waiting: Set<Entry>): Entry[] {
-  if (!isTimeout(error)) return [];
-  const entries = [...waiting];
-  waiting.clear();
-  return entries;
 }

@@ -1,8 +1,9 @@
 import { types } from "node:util";
 import { type Clock, describeValue, wallTime } from "@rollcall/core";
 import { ActorError } from "../actor-error.js";
+import type { AlarmAttempt } from "../definition/actor-storage.js";
 import { type OutputScope, outputScope } from "../interception/output-scope.js";
-import { afterFailedHandler } from "./alarm-backoff.js";
+import type { AlarmAttempts } from "./alarm-attempts.js";
 import { type SetAlarm, setAlarm } from "./contents.js";
 import type { OutputGate } from "./output-gate.js";
 
@@ -13,11 +14,11 @@ const EARLY_TIME = 1e11;
 const LAST_TIME = 8.64e15;
 
 export interface AlarmHook {
-  onAlarm?(name: string): unknown;
+  onAlarm?(name: string, attempt?: AlarmAttempt): unknown;
 }
 
 export type Writable = Pick<OutputGate, "contents" | "failure" | "confirm" | "write"> &
-  Partial<Pick<OutputGate, "hasEnded" | "readAfterEnd" | "undo">>;
+  Partial<Pick<OutputGate, "flush" | "hasEnded" | "queue" | "readAfterEnd" | "undo">>;
 
 /** The alarm whose handler runs. */
 interface Firing {
@@ -89,25 +90,34 @@ export class InstanceAlarms {
   }
 
   /** Calls `onAlarm` for the first alarm, if that is due. Must run in the scope of a call. @returns its name */
-  async fire(actor: AlarmHook, onFailure: (alarm: string, error: unknown) => void): Promise<string | undefined> {
+  async fire(
+    actor: AlarmHook,
+    onFailure: (alarm: string, error: unknown, attempt?: number) => void,
+    attempts?: AlarmAttempts,
+  ): Promise<string | undefined> {
     const { contents } = this.#gate;
     // Another call of a reentrant actor may have changed alarms. That is sealed now, like all that a call can see.
     this.#gate.write(() => {});
-    const [name, alarm] = contents.nextAlarm ?? [];
-    if (name === undefined || alarm === undefined || alarm.nextAt > wallTime(this.#clock)) return undefined;
+    attempts?.begin();
+    const begun = attempts?.begun;
+    if (attempts === undefined || begun === undefined) return undefined;
+    if (this.#gate.queue !== undefined) await this.#gate.flush?.();
+    attempts.begun = undefined;
+    if (!attempts.isCurrent(begun)) return undefined;
+    const [name, alarm] = begun;
     const firing: Firing = { name, scope: outputScope(), next: alarm, over: alarm };
     this.#firing = firing;
     try {
       if (actor.onAlarm === undefined) throw new Error("the class has no method onAlarm(name)");
-      const result = actor.onAlarm(name);
+      const result = actor.onAlarm(name, { attempt: alarm.failures, at: alarm.at });
       // The deletion has to join the writes of a synchronous handler, whose message can begin their commit.
       if (typeof Object(result).then === "function") await result;
     } catch (error) {
       if (this.#gate.failure !== undefined) throw error;
       // Before a stream or another call can see the writes, which would commit them.
       this.#gate.undo?.();
-      alarm.nextAt = wallTime(this.#clock) + afterFailedHandler(alarm.failures++);
-      onFailure(name, error);
+      onFailure(name, error, alarm.failures);
+      attempts.fail(begun);
       throw error;
     } finally {
       this.#firing = undefined;

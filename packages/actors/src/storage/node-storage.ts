@@ -2,6 +2,7 @@ import { Alarm } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import type { ClusterChange } from "@rollcall/membership";
 import type { AlarmsExplanation, StorageExplanation } from "../definition/actor-storage.js";
+import { Sightings } from "../identity/sightings.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { Tenancy } from "../tenure/tenancy.js";
 import { Witnesses } from "../tenure/witnesses.js";
@@ -14,6 +15,15 @@ const PAUSE_MS = 2_000;
 const QUIET_MS = 1_000;
 /** A process that stands still again and again is quiet only this often, so that its alarms fire. In milliseconds. */
 const QUIET_EVERY_MS = 10_000;
+
+const TOPIC = "$alarms";
+
+/** An alarm that the store has under another shard than that of its key. */
+export interface StrayAlarm {
+  readonly collection: string;
+  readonly key: string;
+  readonly at: number;
+}
 
 const known = new WeakMap<ActorServices, NodeStorage>();
 
@@ -28,6 +38,8 @@ export interface NodeAlarms {
   explain(): AlarmsExplanation | undefined;
   /** A member is down without having left. Its last commits may still arrive, or it may go on behind a partition. */
   doubt(): void;
+  /** Another node has listed an alarm, perhaps of this type. */
+  listed?(alarm: StrayAlarm): void;
 }
 
 /** The stores of one node. */
@@ -37,7 +49,10 @@ export class NodeStorage {
   readonly alarms = new Set<NodeAlarms>();
   readonly #services: ActorServices;
   readonly #uses = new Map<Store, StoreUse>();
+  /** Tells the owner of a key of its alarm. */
+  readonly tell: (nodeId: string, alarm: StrayAlarm) => void;
   readonly #witnesses: Witnesses;
+  readonly #sightings: Sightings;
   readonly #tick: Alarm;
   #tickedAt: number;
   #quietSince = -Infinity;
@@ -61,6 +76,15 @@ export class NodeStorage {
     this.#services = services;
     this.#tickedAt = clock.now();
     this.#witnesses = new Witnesses(services, () => Array.from(this.#uses.values(), ({ tenancy }) => tenancy));
+    this.#sightings = new Sightings(services, (tenant) => {
+      const uses = [...this.#uses.values()];
+      return uses.find(({ tenancy }) => [...tenancy.tenants].some(({ name }) => name === tenant))?.queue;
+    });
+    const receive = (_: string, alarm: unknown) => {
+      for (const alarms of this.alarms) alarms.listed?.(alarm as StrayAlarm);
+    };
+    // The next listing has the alarm again, so a message may be lost.
+    this.tell = services.connect(TOPIC, { receive });
     this.#tick = new Alarm(clock, (now) => {
       this.quietMs();
       this.#tick.ringAt(now + TICK_MS);
@@ -85,7 +109,13 @@ export class NodeStorage {
     const { node } = this.#services;
     if (!this.#uses.has(store)) {
       const queue = new StoreQueue(store, node);
-      this.#uses.set(store, { queue, tenancy: new Tenancy(node, queue, this.#uses.size, this.#witnesses) });
+      const peers = { services: this.#services, sightings: this.#sightings };
+      const tenancy = new Tenancy(peers, queue, this.#uses.size, this.#witnesses);
+      queue.store.onDoubt = (hasGoneBack) => {
+        if (hasGoneBack) tenancy.tenure.restart();
+        for (const alarms of this.alarms) alarms.doubt();
+      };
+      this.#uses.set(store, { queue, tenancy });
     }
     return this.#uses.get(store) as StoreUse;
   }

@@ -7,7 +7,7 @@ import { inScope, type OutputScope, outputScope } from "../interception/output-s
 import type { Term, TermWaiter } from "../tenure/term.js";
 import { snapshot } from "../values/snapshot.js";
 import type { Contents } from "./contents.js";
-import type { StoreQueue, Writer } from "./store-queue.js";
+import { isEmpty, type StoreQueue, type Writer } from "./store-queue.js";
 
 /** Something that leaves the actor when the writes before it are durable. */
 interface Output {
@@ -16,6 +16,8 @@ interface Output {
   /** Set if it follows writes of the draft, and fails if they are undone. */
   isDrafted?: boolean;
 }
+
+type State = RecordWrite["state"];
 
 const NO_END: CallEnd = { succeed() {}, fail() {} };
 
@@ -109,6 +111,8 @@ export abstract class OutputGate implements TermWaiter, Writer {
   readonly shard: number;
   readonly contents: Contents;
   #version: number;
+  /** Whether the record in the store has neither a state nor alarms. */
+  #isStoredEmpty: boolean;
   #failure: Refusal | undefined;
   #isClosed = false;
   /** The call that has written the draft. */
@@ -121,11 +125,13 @@ export abstract class OutputGate implements TermWaiter, Writer {
   #isDropped = false;
   /** What waits for the next write, and for the one in flight. */
   #next: Output[] = [];
-  #inFlight: { readonly outputs: Output[]; readonly hasAlarms: boolean } | undefined;
+  #inFlight: { readonly outputs: Output[]; readonly hasAlarms: boolean; readonly state: State } | undefined;
   /** What waits only for the term. */
   #durable: Output[] | undefined;
 
-  constructor({ id, shard, term, version }: Loaded, contents: Contents, queue: StoreQueue | undefined) {
+  constructor(record: Loaded, contents: Contents, queue: StoreQueue | undefined) {
+    const { id, shard, term, version } = record;
+    this.#isStoredEmpty = isEmpty(record);
     this.queue = queue;
     this.term = term;
     this.id = id;
@@ -147,6 +153,10 @@ export abstract class OutputGate implements TermWaiter, Writer {
       actor: name,
     });
     return this.#failure;
+  }
+
+  get ownsEmptyRecord(): boolean {
+    return this.#isStoredEmpty && !this.#isDropped && !this.hasEnded && this.term?.isTrusted() === true;
   }
 
   /** Number of outputs that wait. */
@@ -263,7 +273,8 @@ export abstract class OutputGate implements TermWaiter, Writer {
     const unlessTold = (error: unknown) => (error === this.failure ? undefined : Promise.reject(error));
     await this.run(hook).catch((error) => (this.#changes > changes ? Promise.reject(error) : unlessTold(error)));
     // While the store is away, the removal would only delay a move.
-    this.#isLast = contents.values.size + contents.alarms.size === 0 && this.queue?.problem === undefined;
+    const isBare = contents.values.size + contents.alarms.size === 0 && !contents.isDeferred;
+    this.#isLast = isBare && this.queue?.problem === undefined;
     if (this.#isLast) this.verify();
     const flushed = this.flush();
     this.#isClosed = true;
@@ -290,7 +301,7 @@ export abstract class OutputGate implements TermWaiter, Writer {
     this.#isDirty = false;
     const { alarms, state } = this.contents.takeChanges();
     const { id, shard } = this;
-    this.#inFlight = { outputs, hasAlarms: alarms.length > 0 };
+    this.#inFlight = { outputs, hasAlarms: alarms.length > 0, state };
     return {
       collection: id.collection,
       key: id.key,
@@ -302,10 +313,11 @@ export abstract class OutputGate implements TermWaiter, Writer {
     };
   }
 
-  written(): void {
+  written(version = this.#version): void {
     const written = this.#inFlight;
     if (written === undefined) return;
-    this.#version++;
+    this.#version = version + 1;
+    if (written.state !== undefined) this.#isStoredEmpty = written.state === null;
     if (written.hasAlarms) this.alarmsChanged();
     this.#inFlight = undefined;
     this.#release(written.outputs);

@@ -6,6 +6,7 @@ import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { Term } from "../tenure/term.js";
 import { snapshot } from "../values/snapshot.js";
+import { AlarmAttempts, type AttemptRules } from "./alarm-attempts.js";
 import type { Waking } from "./alarm-timers.js";
 import { Contents } from "./contents.js";
 import { type AlarmHook, InstanceAlarms } from "./instance-alarms.js";
@@ -22,6 +23,8 @@ const warned = new WeakSet<StoredInstance>();
 export interface StoredType extends StorageRules {
   readonly services: ActorServices;
   readonly migrations: readonly ((storage: ActorStorage) => unknown)[];
+  readonly readsUpToMigration?: number | undefined;
+  readonly attemptRules?: AttemptRules;
   alarmsChanged(instance: StoredInstance): void;
   /** Stops the instance after its current call, without a state for the next one. */
   drop(instance: StoredInstance): void;
@@ -35,10 +38,11 @@ export class StoredInstance extends OutputGate implements CellStorage {
   readonly handle: StorageHandle;
   readonly alarms: InstanceAlarms;
   readonly cell: ActorCell;
+  #attempts: AlarmAttempts | undefined;
 
   /** @throws Error if the state cannot be read */
   constructor(type: StoredType, cell: ActorCell, actor: AlarmHook, record: Loaded) {
-    super(record, new Contents(record, type.migrations.length), type.queue);
+    super(record, new Contents(record, type.migrations.length, type.readsUpToMigration), type.queue);
     this.cell = cell;
     this.#type = type;
     this.alarms = new InstanceAlarms(this, type.clock);
@@ -62,13 +66,26 @@ export class StoredInstance extends OutputGate implements CellStorage {
     return this.contents.nextAlarm?.[1];
   }
 
-  /** Runs the migrations that the values have not been through. All of them are one write. */
+  get attempts(): AlarmAttempts {
+    this.#attempts ??= new AlarmAttempts(this, this.#type.clock, this.#type.attemptRules as AttemptRules, this.name);
+    return this.#attempts;
+  }
+
+  /**
+   * Runs the migrations that the values have not been through. They are stored with the first write of the actor, so that
+   * a release that has only read can be rolled back. That does not wait if the store has to wake the actor at another time.
+   */
   async migrate(): Promise<void> {
     const { contents } = this;
     const pending = this.#type.migrations.slice(contents.migrations);
     if (pending.length === 0) return;
+    const wakesAt = this.nextAlarm?.nextAt;
+    let isFlushed = false;
+    const confirm = async () => {
+      isFlushed = true;
+    };
     // A gate without a store, so that nothing of an unfinished migration can be committed.
-    const drafting = { contents, failure: undefined, write: (change: () => void) => change(), confirm: async () => {} };
+    const drafting = { contents, failure: undefined, write: (change: () => void) => change(), confirm };
     const alarms = new InstanceAlarms(drafting, this.#type.clock);
     // A migration does not run again, so a new time that waited in memory for a due alarm could be lost.
     alarms.isStarting = false;
@@ -76,7 +93,14 @@ export class StoredInstance extends OutputGate implements CellStorage {
       await migration(new StorageHandle(drafting, alarms, this.#type, this.name, true));
       contents.migrated();
     }
-    this.write(() => {});
+    contents.seal();
+    if (isFlushed || this.nextAlarm?.nextAt !== wakesAt) this.write(() => contents.touch());
+    else contents.isDeferred = true;
+  }
+
+  override finish(hook: () => unknown): Promise<void> {
+    this.#attempts?.withdraw();
+    return super.finish(hook);
   }
 
   /** @deprecated Does nothing. */

@@ -1,4 +1,7 @@
 import { Alarm, type Clock } from "@rollcall/core";
+import type { RecordId, Store, StoredRecord, StoreRequest } from "@rollcall/core/store";
+import { placeOf, sharerOf, spareOf } from "../storage/job-collection.js";
+import type { StoreQueue } from "../storage/store-queue.js";
 import type { Tenant } from "./slot-hold.js";
 import type { Tenancy } from "./tenancy.js";
 import type { Term } from "./term.js";
@@ -21,9 +24,12 @@ export class LoneTenant implements Tenant {
   readonly #context: LoneTenantContext;
   readonly #return: Alarm;
   readonly #clock: Clock;
+  readonly #queue: StoreQueue;
+  #place: RecordId | undefined;
   #entered: Promise<Term> | undefined;
 
-  constructor(tenancy: Tenancy, clock: Clock, context: LoneTenantContext) {
+  constructor(tenancy: Tenancy, clock: Clock, context: LoneTenantContext, queue: StoreQueue) {
+    this.#queue = queue;
     this.name = context.name;
     this.#tenancy = tenancy;
     this.#context = context;
@@ -32,14 +38,29 @@ export class LoneTenant implements Tenant {
       else this.#return.ringAt(now + RETURN_EVERY_MS);
     });
     this.#clock = clock;
-    tenancy.tenants.add(this);
+    tenancy.add(this);
+  }
+
+  /** Its requests have timeouts, and fail if the database is another one. */
+  get store(): Store {
+    return this.#queue.store;
+  }
+
+  /** Claims the record of the job. If an entity has its id, the job gets another one. */
+  async claim(id: RecordId, request: StoreRequest): Promise<StoredRecord & { readonly id: RecordId }> {
+    this.#place ??= await placeOf(this.#queue, id, "job");
+    const place = this.#place;
+    const [record] = (await this.store.claim([place], request)) as [StoredRecord];
+    if (place.key !== id.key || sharerOf(record) !== "entity") return { ...record, id: place };
+    this.#place = spareOf(id, "job");
+    return await this.claim(id, request);
   }
 
   /** Resolves when no other node has the slot, at that moment. @throws Error that says why this node cannot have it */
   async hold(): Promise<void> {
-    const { holds, requests } = this.#tenancy;
+    const { requests } = this.#tenancy;
     for (;;) {
-      this.#entered ??= holds.enter(this, 0);
+      this.#entered ??= this.#tenancy.enter(this, 0);
       const entered = this.#entered;
       const term = await entered.catch((error: unknown) => {
         if (this.#entered === entered) this.#entered = undefined;
@@ -56,7 +77,7 @@ export class LoneTenant implements Tenant {
   release(): void {
     const { holds } = this.#tenancy;
     const entered = this.#entered;
-    this.#entered = undefined;
+    this.#entered = this.#place = undefined;
     const leave = () => {
       holds.leave(this, 0);
       if (this.#entered === undefined) holds.release(this, 0);
@@ -72,6 +93,7 @@ export class LoneTenant implements Tenant {
   standAside(isAside: boolean): void {
     this.#return.ringAt(isAside ? Infinity : this.#clock.now());
     if (isAside) this.#context.standAside(true);
+    if (this.#tenancy.isRefused(this)) this.release();
   }
 
   lost(): void {

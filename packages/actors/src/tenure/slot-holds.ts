@@ -1,13 +1,13 @@
 import { Alarm, detached } from "@rollcall/core";
 import type { StoredRecord } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
+import { BATCH_ENTRIES } from "../storage/failed-requests.js";
 import type { OtherTenures, Standing } from "./other-tenures.js";
 import { KeptElsewhere, SlotHold, type Tenant } from "./slot-hold.js";
 import { RENEW_MS, type Tenure } from "./tenure.js";
 import type { Change, Records, SlotRecord } from "./tenure-records.js";
 import type { Term } from "./term.js";
 
-const BATCH = 1_000;
 /** How long actors wait for a slot, which is less than a call does by default. In milliseconds. */
 const WAIT_MS = 4_000;
 /** The first and the longest pause before the record of a slot is read again, in milliseconds. */
@@ -167,7 +167,7 @@ export class SlotHolds {
   #proceed(): void {
     if (this.#pass !== undefined) return;
     const now = this.#now;
-    const due = [...this.#pending].filter(({ dueAt }) => dueAt <= now).slice(0, BATCH);
+    const due = [...this.#pending].filter(({ dueAt }) => dueAt <= now).slice(0, BATCH_ENTRIES);
     for (const hold of due) {
       this.#pending.delete(hold);
       hold.dueAt = Infinity;

@@ -1,10 +1,12 @@
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { StoreExplanation } from "../definition/actor-storage.js";
+import { StoreAgreement, type StoreAgreementContext } from "../identity/store-agreement.js";
 import { OtherTenures } from "./other-tenures.js";
 import type { Tenant } from "./slot-hold.js";
 import { SlotHolds } from "./slot-holds.js";
 import { RENEW_MS, Tenure } from "./tenure.js";
 import { Records, type StoreRequests } from "./tenure-records.js";
+import type { Term } from "./term.js";
 
 /** A cluster that was seen in the store counts as running for this long, in milliseconds. */
 export const RIVAL_MS = 600_000;
@@ -22,6 +24,8 @@ export interface TenancyWitnesses {
   begin(): void;
 }
 
+type TenancyPeers = Pick<StoreAgreementContext, "services" | "sightings">;
+
 /** All that one node holds in one store: its tenure, and the slots of the types that use the store. */
 export class Tenancy {
   readonly requests: StoreRequests;
@@ -34,6 +38,8 @@ export class Tenancy {
   rivalAt = -Infinity;
   readonly #node: ActorRuntimeContext;
   readonly #others: OtherTenures;
+  readonly #agreements = new Map<Tenant, StoreAgreement>();
+  readonly #peers: TenancyPeers;
   readonly #suffix: string;
   #warnedAt = -Infinity;
   #polledAt = -Infinity;
@@ -41,7 +47,10 @@ export class Tenancy {
   #sharedAt = -Infinity;
 
   /** @param place 0 for the first store object of a node. Two of them may be the same database */
-  constructor(node: ActorRuntimeContext, requests: StoreRequests, place: number, witnesses: TenancyWitnesses) {
+  constructor(peers: TenancyPeers, requests: StoreRequests, place: number, witnesses: TenancyWitnesses) {
+    const { node } = peers.services;
+    this.#peers = peers;
+    requests.store.isAwaited = (id) => [...this.#agreements.values()].every((agreement) => agreement.awaits(id));
     const { logger, self } = node;
     const records = Records.tenures(requests, self.system);
     this.requests = requests;
@@ -103,7 +112,32 @@ export class Tenancy {
     this.tenure.probe(RENEW_MS);
   }
 
+  add(tenant: Tenant): void {
+    const onAside = () => tenant.standAside(agreement.isAside || this.aside.has(tenant));
+    const agreement = new StoreAgreement({ ...this.#peers, requests: this.requests, tenant: tenant.name, onAside });
+    this.tenants.add(tenant);
+    this.#agreements.set(tenant, agreement);
+  }
+
+  /** Like {@link SlotHolds.enter}, once the store is known to be that of the other hosts. */
+  async enter(tenant: Tenant, slot: number): Promise<Term> {
+    const agreement = this.#agreements.get(tenant);
+    if (agreement?.isAgreed === false) await agreement.agree();
+    return await this.holds.enter(tenant, slot);
+  }
+
+  /** Why the store is not that of the other hosts of a tenant. */
+  mismatchOf(tenant: Tenant): string | undefined {
+    return this.#agreements.get(tenant)?.problem;
+  }
+
+  isRefused(tenant: Tenant): boolean {
+    return this.mismatchOf(tenant) !== undefined;
+  }
+
   remove(tenant: Tenant): void {
+    this.#agreements.get(tenant)?.stop();
+    this.#agreements.delete(tenant);
     this.tenants.delete(tenant);
     this.aside.delete(tenant);
   }
@@ -118,10 +152,12 @@ export class Tenancy {
     });
   }
 
-  explain(): Pick<StoreExplanation, "hasOtherCluster" | "leftToOthers" | "tenure"> {
+  explain(): Pick<StoreExplanation, "hasOtherCluster" | "leftToOthers" | "mismatch" | "tenure"> {
     const { isUnavailable, term } = this.tenure;
     const trusted = isUnavailable ? "vouched" : "held";
+    const mismatches = Array.from(this.#agreements.values(), ({ problem }) => problem);
     return {
+      mismatch: this.requests.store.refusal?.message ?? mismatches.find((problem) => problem !== undefined),
       tenure: term === undefined ? "none" : term.isTrusted() ? trusted : "late",
       hasOtherCluster: this.#node.clock.now() < this.rivalAt + WARN_EVERY_MS,
       leftToOthers: Array.from(this.aside, ({ name }) => name),
@@ -129,6 +165,7 @@ export class Tenancy {
   }
 
   stop(): void {
+    for (const agreement of this.#agreements.values()) agreement.stop();
     this.holds.stop();
     this.tenure.stop();
   }

@@ -1,4 +1,5 @@
 import type { RecordId, Store, StoredRecord, StoreRequest, WriteResult } from "@rollcall/core/store";
+import type { IdentifiedStore } from "../identity/identified-store.js";
 
 /** The version of both kinds of records; see docs/reference/stored-form.md. */
 const FORMAT = 1;
@@ -36,6 +37,7 @@ export interface StoreRequests {
   /** The error of the last request, until one succeeds. */
   readonly problem: string | undefined;
   readonly canPeek: boolean;
+  readonly store: IdentifiedStore;
   /** Aborts when the system stops. */
   readonly stopped: AbortSignal;
   ask<Result>(request: (store: Store, request: StoreRequest) => Promise<Result>): Promise<Result>;
@@ -75,6 +77,11 @@ export class Records<Content extends TenureRecord | SlotRecord> {
   /** Whether {@link read} disturbs no writer. */
   get canPeek(): boolean {
     return this.#requests.canPeek;
+  }
+
+  /** A record is older than the store has confirmed. */
+  wentBack(key: string): void {
+    this.#requests.store.wentBack(this.#idOf(key));
   }
 
   claim(keys: readonly string[]): Promise<readonly StoredRecord[]> {

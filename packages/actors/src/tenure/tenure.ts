@@ -46,6 +46,9 @@ export class Tenure {
   /** Unknown after a request has failed or was fenced. */
   #version: number | undefined;
   #beat = 0;
+  #confirmedBeat = 0;
+  /** Whether the term has to end with the next attempt, whatever its record says. */
+  #isVoid = false;
   #trustMs: number = TRUST_MS.least;
   /** Number of attempts in a row that have failed, and that were fenced. */
   #failures = 0;
@@ -102,6 +105,13 @@ export class Tenure {
     await this.#attempt;
   }
 
+  /** Ends the term, because the records of its slots and actors may not be what this node has written. */
+  restart(): void {
+    this.#isVoid = true;
+    this.term?.end();
+    if (this.#attempt === undefined) this.#next.ringBy(this.#attemptAt + RETRY_MS);
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#next.stop();
@@ -129,7 +139,7 @@ export class Tenure {
   async #renew(): Promise<number> {
     const { clock, random } = this.#context.node;
     try {
-      const term = await this.#write(this.#version ?? (await this.#claim()));
+      const term = await this.#write((this.#isVoid ? undefined : this.#version) ?? (await this.#claim()));
       this.#failures = 0;
       this.isUnavailable = false;
       if (term === undefined) {
@@ -160,7 +170,10 @@ export class Tenure {
     const { key, onAsked, records } = this.#context;
     const [{ state, version }] = (await this.#watched(records.claim([key]))) as [StoredRecord];
     const record = this.term && records.parse(key, state);
-    if (record?.term !== this.term?.number) this.#end(true);
+    const isSame = record !== undefined && record.term === this.term?.number;
+    if (isSame && record.beat < this.#confirmedBeat && !this.#isVoid) records.wentBack(key);
+    if (this.#isVoid) this.#end(false);
+    else if (record?.term !== this.term?.number) this.#end(true);
     else if (record?.asked !== undefined) onAsked(record.asked);
     return version;
   }
@@ -177,6 +190,7 @@ export class Tenure {
     const [isWritten] = await this.#watched(records.commit([{ key, version, state }]));
     if (!isWritten || this.#isStopped) return undefined;
     this.#version = version + 1;
+    this.#confirmedBeat = this.#beat;
     // With a slow store or a busy process, each renewal would otherwise have expired before the next one is confirmed.
     const enoughMs = Math.ceil(RENEW_MS + 3 * (clock.now() - sentAt));
     this.#trustMs = Math.min(Math.max(enoughMs, TRUST_MS.least), TRUST_MS.most);
@@ -210,6 +224,7 @@ export class Tenure {
   #end(isLost: boolean): void {
     const { term } = this;
     this.term = undefined;
+    this.#isVoid = false;
     term?.end();
     this.#context.onEnd(isLost);
   }

@@ -125,7 +125,7 @@ export class Witnesses {
     }
     for (const tenancy of troubled) {
       this.#extendTrust(tenancy);
-      for (const tenant of tenancy.tenants) this.#review(tenancy, tenant, now);
+      for (const tenant of tenancy.tenants) if (!tenancy.isRefused(tenant)) this.#review(tenancy, tenant, now);
     }
     this.#alarm.ringAt(now + ASK_EVERY_MS);
   }
@@ -164,7 +164,7 @@ export class Witnesses {
       const works = tenure.worksSince < Infinity && this.#now < tenure.workedAt + TRUST_MS.least + RENEW_MS;
       // Its tenure has then expired when it gives its keys up.
       if (works) tenancy.watch(to, WATCH_EVERY_MS);
-      for (const tenant of [...tenants].filter(({ name }) => asked.has(name))) {
+      for (const tenant of [...tenants].filter((each) => asked.has(each.name) && !tenancy.isRefused(each))) {
         tenure.probe(2 * RENEW_MS);
         if (!tenure.isUnavailable) reach.push([tenant.name, works && !aside.has(tenant) ? "works" : "unknown"]);
         else if (!aside.has(tenant)) reach.push([tenant.name, "unavailable"]);

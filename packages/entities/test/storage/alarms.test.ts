@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { nameOf, shardOf } from "../../src/entity-name.js";
 import { entities } from "../../src/index.js";
 import { readAll } from "../support/rude-world.js";
-import { Box, keysUpTo, type StoredNode, StoredWorld } from "../support/stored-world.js";
+import { Box, keysUpTo, type StoredNode, StoredWorld, storeOf } from "../support/stored-world.js";
 
 const DAY_MS = 86_400_000;
 
@@ -33,7 +33,7 @@ describe.each([
     const at = await setAll(world, node, ["a"], inMs);
     await world.clock.advance(inMs + 20_000);
     expectOnce(world, ["a"], at);
-    expect(alarmsOf(node)).toEqual({ type: "box", fired: 1, failed: 0, overdue: 0, overdueMs: 0 });
+    expect(alarmsOf(node)).toEqual({ type: "box", fired: 1, failed: 0, givenUp: 0, overdue: 0, overdueMs: 0 });
     expect([await world.outcome(readAll(node.boxes.keys())), world.logged]).toEqual([[], []]);
   });
 
@@ -276,11 +276,10 @@ describe("stored alarms", () => {
     const first = await world.add();
     await setAll(world, first, keysUpTo(2_000), DAY_MS);
     world.kill(first.system);
-    const { claim } = world.store.requests;
-    const { system } = await world.add();
+    const second = await world.add();
     await world.clock.advance(20_000);
-    expect(world.store.requests.claim).toBe(claim);
-    expect(world.timersOf(system)).toBeLessThan(50);
+    expect(storeOf(second).loads).toBe(0);
+    expect(world.timersOf(second.system)).toBeLessThan(50);
   });
 
   it("fire although thousands of earlier ones hang or cannot be read", async () => {

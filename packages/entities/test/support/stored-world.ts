@@ -2,6 +2,7 @@ import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
 import {
   type ActorRef,
   type ActorStorage,
+  type AlarmAttempt,
   DistributedActor,
   type StoreExplanation,
   type TimedActorContext,
@@ -40,10 +41,10 @@ export class Box extends DistributedActor.with("run", "add", "follow") {
     this.#world.onStop?.(this.context.storage, this.context);
   }
 
-  onAlarm(name: string): unknown {
+  onAlarm(name: string, attempt: AlarmAttempt): unknown {
     const { id, storage } = this.context;
     this.#world.fired.push({ key: this.#key, name, at: this.context.now(), host: id.node.host });
-    return this.#world.onAlarm?.(storage, name, this.#key);
+    return this.#world.onAlarm?.(storage, name, this.#key, attempt);
   }
 
   run(script: number): unknown {
@@ -85,7 +86,7 @@ export class StoredWorld extends Simulation {
   onActivate: Script | undefined;
   onPassivate: Script | undefined;
   onStop: Script | undefined;
-  onAlarm: ((storage: ActorStorage, name: string, key: string) => unknown) | undefined;
+  onAlarm: ((storage: ActorStorage, name: string, key: string, attempt: AlarmAttempt) => unknown) | undefined;
   /** Stands between a node and the store. */
   wrap: (store: Store) => Store = (store) => store;
   readonly #spec: BoxSpec;

@@ -19,7 +19,8 @@ export interface AlarmsSummary extends AlarmsExplanation {
 /** Adds up the entries of one store: those of several nodes, or of several objects with the same name. */
 export function sumStores(name: string, entries: readonly StoreExplanation[]): StoreExplanation {
   const refusals = sums(entries.map(({ refusals }) => refusals));
-  return { ...sums(entries), name, refusals, problem: entries.find(({ problem }) => problem !== undefined)?.problem };
+  const problem = entries.map((entry) => entry.problem ?? entry.mismatch).find((each) => each !== undefined);
+  return { ...sums(entries), name, refusals, problem };
 }
 
 /** Adds up the entries of one type. An entity and a singleton can have the same name. */
@@ -57,7 +58,10 @@ export function findStores({ reports }: ClusterReport): StoreSummary[] {
   );
   const stores = Array.from(
     Map.groupBy(entries, ({ name }) => name),
-    ([name, known]) => ({ ...sumStores(name, known), failsOn: addresses(known.filter(({ problem }) => problem)) }),
+    ([name, known]) => ({
+      ...sumStores(name, known),
+      failsOn: addresses(known.filter(({ mismatch, problem }) => problem && !mismatch)),
+    }),
   );
   return stores.sort((a, b) => b.failsOn.length - a.failsOn.length || (a.name < b.name ? -1 : 1));
 }
@@ -76,12 +80,54 @@ export function findAlarms({ reports }: ClusterReport): AlarmsSummary[] {
 
 export function storageFindings(clusterReport: ClusterReport): Finding[] {
   const stores = findStores(clusterReport);
-  const late = findAlarms(clusterReport).filter(({ overdue }) => overdue > 0);
+  const alarms = findAlarms(clusterReport);
+  const late = alarms.filter(({ overdue }) => overdue > 0);
   return [
+    ...identityFindings(clusterReport),
     ...firstFindings(stores.flatMap(failing), "More stores fail.", "The metric rollcall_store_failing names them."),
     ...tenureFindings(clusterReport),
     ...firstFindings(late.map(overdue), "More alarms are overdue.", "The metric rollcall_alarms_overdue names them."),
+    ...firstFindings(alarms.flatMap(givenUp), "More alarms were given up.", "The logs name them."),
     ...stores.flatMap(unreadable),
+  ];
+}
+
+function identityFindings({ reports }: ClusterReport): Finding[] {
+  const stores = reports.flatMap(({ node, explanation }) =>
+    (explanation?.actors?.storage?.stores ?? []).map((store) => ({ ...store, node })),
+  );
+  const refused = stores.filter(({ mismatch }) => mismatch);
+  const older = stores.filter(({ rollbacks }) => rollbacks);
+  const findings: Finding[] = [];
+  if (refused.length > 0) {
+    findings.push({
+      severity: "warning",
+      what: `The store of ${enumerate(addresses(refused))} is not the database of the cluster, and is refused.`,
+      todo: "Bring the database back, or correct its address there. To change it deliberately, stop all nodes first.",
+      more: excerpt(refused[0]?.mismatch ?? "", MAX_MESSAGE),
+    });
+  }
+  if (older.length > 0) {
+    findings.push({
+      severity: "warning",
+      what: `The store ${excerpt(older[0]?.name ?? "")} has gone back in time, so confirmed writes may be lost.`,
+      todo: "Look for a restore, or a failover to a replica that lags. This is reported until the nodes restart.",
+      more: `The logs of ${enumerate(addresses(older))} say when.`,
+    });
+  }
+  return findings;
+}
+
+/** A notice, because the count stays. */
+function givenUp({ givenUp = 0, type }: AlarmsSummary): Finding[] {
+  if (givenUp === 0) return [];
+  return [
+    {
+      severity: "notice",
+      what: `Alarms of ${excerpt(type)} have reached maxAlarmAttempts, and were deleted.`,
+      todo: "The logs name their keys. Correct onAlarm, and set them again if they are still needed.",
+      more: `${count(givenUp, "alarm")} since the nodes started.`,
+    },
   ];
 }
 

@@ -49,9 +49,16 @@ export const STORAGE_METRICS: readonly MetricDefinition[] = [
   {
     name: "rollcall_store_failing",
     type: "gauge",
-    help: "1 if the last request of this node to the store has failed, else 0.",
+    help: "1 if the last request of this node to the store has failed, or the node refuses the store, else 0.",
     labels: ["store"],
     read: byStore(({ problem }) => single(problem !== undefined)),
+  },
+  {
+    name: "rollcall_store_rollbacks_total",
+    type: "counter",
+    help: "Times that this node has found the store older than what it had confirmed.",
+    labels: ["store"],
+    read: byStore(({ rollbacks = 0 }) => single(rollbacks)),
   },
   {
     name: "rollcall_store_refusals_total",

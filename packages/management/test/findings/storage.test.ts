@@ -2,7 +2,7 @@ import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { clusterMetrics } from "@rollcall/management";
 import { schedule } from "@rollcall/schedule";
-import { SimulatedCluster } from "@rollcall/testkit";
+import { SimulatedCluster, SimulatedStore } from "@rollcall/testkit";
 import { Registry } from "prom-client";
 import { expect, it } from "vitest";
 import { findAll } from "../../src/findings/find-all.js";
@@ -135,5 +135,18 @@ it("reports another cluster that uses the same keys", async () => {
   await world.clock.advance(120_000);
   expect(findAll(pictureFrom(world, nodes[1])).map(({ what }) => what)).toContainEqual(
     expect.stringContaining("Another cluster uses the same stored keys as 10.0.0.2:7337"),
+  );
+});
+
+it("reports a node whose store is another database than that of the other hosts", async () => {
+  await using world = new SimulatedCluster({ discovery: true });
+  const nodes = [await world.start(), await world.start()] as const;
+  const other = new SimulatedStore({ clock: world.clock }).connect();
+  for (const [at, node] of nodes.entries()) {
+    node.singleton.host("memo", { actor: Memo, store: at === 0 ? world.storeOf(node) : other }, { isOn: false });
+    await world.clock.advance(5_000);
+  }
+  expect(findAll(pictureFrom(world, nodes[1])).map(({ what }) => what)).toContainEqual(
+    "The store of 10.0.0.2:7337 is not the database of the cluster, and is refused.",
   );
 });

@@ -1,0 +1,48 @@
+/**
+ * Scheduled jobs and the entities of a type named `job` share a collection, because released nodes do. If both want one
+ * key, the later one gets that key with a prefix, which no other stored key has.
+ */
+import type { RecordId, StoredRecord } from "@rollcall/core/store";
+import type { StoreQueue } from "./store-queue.js";
+
+export const JOB_TYPE = "job";
+
+export type Sharer = "entity" | "job";
+type Content = Omit<StoredRecord, "version">;
+
+const PREFIXES: Record<Sharer, string> = { entity: "\uffff2", job: "\uffff3" };
+
+export const spareOf = ({ collection, key }: RecordId, sharer: Sharer): RecordId => ({
+  collection,
+  key: PREFIXES[sharer] + key,
+});
+
+/** Undefined if the record is empty or damaged. */
+export function sharerOf({ alarms, state }: Content): Sharer | undefined {
+  if (state === null) return alarms.length > 0 ? "entity" : undefined;
+  try {
+    const { after, values } = Object(JSON.parse(state)) as Record<string, unknown>;
+    return values !== undefined ? "entity" : after !== undefined ? "job" : undefined;
+  } catch {
+    // The one that loads it reports that.
+    return undefined;
+  }
+}
+
+/** The record to claim. If that turns out to belong to the other one, {@link spareOf} is the right one. */
+export async function placeOf(queue: StoreQueue, id: RecordId, sharer: Sharer): Promise<RecordId> {
+  const spare = spareOf(id, sharer);
+  const [hasSpare, found] = await Promise.all([queue.has(spare), sharerAt(queue, id)]);
+  return hasSpare || (found ?? sharer) !== sharer ? spare : id;
+}
+
+/** Whether an entity with this key is stored. */
+export async function hasEntity(queue: StoreQueue, id: RecordId): Promise<boolean> {
+  return !/^\uffff[23]/.test(id.key) && (await queue.has(await placeOf(queue, id, "entity")));
+}
+
+/** Undefined, too, if the store cannot read without a claim, which would fence the owner. */
+async function sharerAt(queue: StoreQueue, id: RecordId): Promise<Sharer | undefined> {
+  const record = await queue.read(id);
+  return record == null ? undefined : sharerOf(record);
+}

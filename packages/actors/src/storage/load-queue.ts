@@ -1,0 +1,146 @@
+import type { Clock, Timer } from "@rollcall/core";
+import type { RecordId, StoredRecord } from "@rollcall/core/store";
+import { BATCH_BYTES, BATCH_ENTRIES, isTimeout, type Judge, nameOf } from "./failed-requests.js";
+
+/** The sizes of states are unknown before they are loaded, so a collection begins with so many, and follows its sizes. */
+const FIRST_LOADS = 32;
+/** After timeouts, a request shrinks down to this size. */
+const LEAST_BYTES = BATCH_BYTES / 16;
+
+export interface LoadQueueContext<Found> {
+  readonly clock: Clock;
+  readonly judge: Judge;
+  /** The result may end early. */
+  readonly load: (ids: readonly RecordId[], maxBytes: number) => Promise<readonly Found[]>;
+}
+
+interface Load<Found> extends PromiseWithResolvers<Found> {
+  readonly id: RecordId;
+  hasTimedOut?: boolean;
+}
+
+/** The loads of one collection. */
+interface Lane<Found> {
+  waiting: Set<Load<Found>>;
+  /** So many fill a request. */
+  atOnce: number;
+}
+
+/** Gathers loads into requests, one at a time. The collections take turns, so that large states delay only their own type. */
+export class LoadQueue<Found extends StoredRecord | null> {
+  readonly #context: LoadQueueContext<Found>;
+  readonly #lanes = new Map<string, Lane<Found>>();
+  /** Set from when a request is scheduled until it has ended. */
+  #loading: Timer | undefined;
+  #maxBytes = BATCH_BYTES;
+  #stopped: Error | undefined;
+
+  constructor(context: LoadQueueContext<Found>) {
+    this.#context = context;
+  }
+
+  load(id: RecordId): Promise<Found> {
+    if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
+    const load = { ...Promise.withResolvers<Found>(), id };
+    this.#laneOf(id).waiting.add(load);
+    this.#loadSoon();
+    return load.promise;
+  }
+
+  stop(reason: Error): void {
+    this.#stopped = reason;
+    this.#loading?.cancel();
+    this.#rejectWaiting(reason);
+  }
+
+  #laneOf({ collection }: RecordId): Lane<Found> {
+    if (!this.#lanes.has(collection)) this.#lanes.set(collection, { waiting: new Set(), atOnce: FIRST_LOADS });
+    return this.#lanes.get(collection) as Lane<Found>;
+  }
+
+  /** At the end of the turn, so that the calls of one turn share a request. */
+  #loadSoon(): void {
+    this.#loading ??= this.#context.clock.schedule(0, async () => {
+      await this.#load(this.#take());
+      this.#loading = undefined;
+      if ([...this.#lanes.values()].some(({ waiting }) => waiting.size > 0)) this.#loadSoon();
+    });
+  }
+
+  #take(): Load<Found>[] {
+    const batch = new Map<string, Load<Found>>();
+    let room = 1;
+    for (const [collection, lane] of [...this.#lanes]) {
+      if (lane.waiting.size === 0) continue;
+      const fitting = Math.floor(room * lane.atOnce);
+      if (fitting === 0) break;
+      const before = batch.size;
+      for (const load of lane.waiting) {
+        // An instance that was given up may still wait for the same record.
+        const name = nameOf(load.id);
+        if (batch.has(name)) continue;
+        lane.waiting.delete(load);
+        if (batch.set(name, load).size - before >= fitting) break;
+      }
+      room -= (batch.size - before) / lane.atOnce;
+      this.#lanes.delete(collection);
+      this.#lanes.set(collection, lane);
+    }
+    return [...batch.values()];
+  }
+
+  async #load(loads: readonly Load<Found>[]): Promise<void> {
+    if (loads.length === 0) return;
+    const { clock, judge, load } = this.#context;
+    const begunAt = clock.now();
+    const ids = loads.map(({ id }) => id);
+    try {
+      const records = await load(ids, this.#maxBytes);
+      if (records.length === 0) throw new Error("the store has ended its result before maxBytes");
+      this.#maxBytes = Math.min(this.#maxBytes + LEAST_BYTES, BATCH_BYTES);
+      this.#follow(ids, records);
+      for (const [at, record] of records.entries()) loads[at]?.resolve(record);
+      this.#putBack(loads.slice(records.length));
+    } catch (error) {
+      const verdict = await judge(error, loads, ({ id }) => id, begunAt);
+      if (isTimeout(error)) this.#shrink(ids);
+      // The request may have been too large for the link, through no fault of most of its records.
+      const isRepeated = (each: Load<Found>) => verdict.isSlow && loads.length > 1 && !each.hasTimedOut;
+      for (const each of verdict.failed) if (!isRepeated(each)) each.reject(error);
+      this.#putBack(verdict.failed.filter(isRepeated).map((each) => ({ ...each, hasTimedOut: true })));
+      // Otherwise the waits of a stalled store would add up.
+      if (isTimeout(error) && !verdict.isSlow) this.#rejectWaiting(error);
+      for (const part of verdict.again) await this.#load(part);
+    }
+  }
+
+  #follow(ids: readonly RecordId[], records: readonly Found[]): void {
+    for (const [lane, own] of Map.groupBy(records, (_, at) => this.#laneOf(ids[at] as RecordId))) {
+      const fitting = Math.ceil((this.#maxBytes * own.length) / own.reduce((sum, each) => sum + sizeOf(each), 1));
+      lane.atOnce = Math.min(fitting, Math.max(FIRST_LOADS, 4 * own.length), BATCH_ENTRIES);
+    }
+  }
+
+  #shrink(ids: readonly RecordId[]): void {
+    this.#maxBytes = Math.max(this.#maxBytes / 4, LEAST_BYTES);
+    for (const [lane, own] of Map.groupBy(ids, (id) => this.#laneOf(id))) lane.atOnce = Math.ceil(own.length / 4);
+  }
+
+  #putBack(loads: readonly Load<Found>[]): void {
+    for (const [lane, own] of Map.groupBy(loads, ({ id }) => this.#laneOf(id))) {
+      lane.waiting = new Set([...own, ...lane.waiting]);
+    }
+    if (this.#stopped !== undefined) this.#rejectWaiting(this.#stopped);
+  }
+
+  #rejectWaiting(error: unknown): void {
+    for (const { waiting } of this.#lanes.values()) {
+      for (const { reject } of waiting) reject(error);
+      waiting.clear();
+    }
+  }
+}
+
+function sizeOf(record: StoredRecord | null): number {
+  return record?.alarms.reduce((sum, { name }) => sum + name.length, record.state?.length ?? 0) ?? 0;
+}
