@@ -13,6 +13,36 @@ const { hostCarts } = (await import(exampleModule("storage", "class Cart extends
   readonly hostCarts: (system: ClusterSystem, store: Store) => { get(key: string): Cart };
 };
 
+type Release = (system: ClusterSystem, store: Store) => { get(key: string): Pick<Cart, "add"> };
+const { firstRelease, secondRelease } = (await import(exampleModule("storage", "class PreparedCart"))) as {
+  readonly firstRelease: Release;
+  readonly secondRelease: Release;
+};
+
+it("the releases of the guide roll forwards and back on three nodes, and lose no item", async () => {
+  await using world = new SimulatedCluster({ discovery: true });
+  const { clock } = world;
+  const nodes: { system: ClusterSystem; carts: ReturnType<Release> }[] = [];
+  /** By key, the number of its items. Each step adds a key, so that each release also creates some. */
+  const counts: number[] = [];
+  const start = async (release: Release) => {
+    const system = await world.start();
+    nodes.push({ system, carts: release(system, world.storeOf(system)) });
+    await clock.advance(3_000);
+  };
+  while (nodes.length < 3) await start(hostCarts);
+  for (const release of [firstRelease, hostCarts, firstRelease, secondRelease, firstRelease, secondRelease]) {
+    for (let replaced = 0; replaced < 3; replaced++) {
+      await clock.settle(nodes.shift()?.system.shutdown() as Promise<unknown>);
+      await start(release);
+      counts.push(0, 0, 0);
+      const added = counts.map((_, key) => nodes[0]?.carts.get(`cart${key}`).add("apples"));
+      for (const key of counts.keys()) counts[key] = (counts[key] ?? 0) + 1;
+      expect(await clock.settle(Promise.all(added))).toEqual(counts);
+    }
+  }
+});
+
 it("the cart of the guide survives a crash, and expires a day after its last item", async () => {
   await using world = new SimulatedCluster({
     configure: ({ leadership }) => void Object.assign(leadership, { minimumMembers: 1 }),

@@ -11,6 +11,12 @@ export interface Values {
   pending: Record<string, number>;
 }
 
+/** See docs/reference/stored-form.md. */
+interface State {
+  readonly values?: Partial<Values>;
+  readonly attempts?: readonly { readonly name: string; readonly at: number; readonly nextAt: number }[];
+}
+
 /** An alarm that is this late at the end is lost, in milliseconds. */
 const ALARM_LATE_MS = 60_000;
 
@@ -91,7 +97,7 @@ export class WriteHistory {
     const id = `${write.collection}/${write.key}`;
     const { alarms = [], state = null } = this.#store.read(write) ?? {};
     this.writes.add(world.now, write.collection, write.key, Buffer.from(JSON.stringify(write)));
-    const stored = state === null ? {} : (JSON.parse(state) as { values: Partial<Values> }).values;
+    const { attempts = [], values: stored = {} } = JSON.parse(state ?? "{}") as State;
     const values = { entries: stored.entries ?? [], pending: stored.pending ?? {} };
     world.tell(`the store writes ${id}: …${values.entries.slice(-4)} ${JSON.stringify([values.pending, alarms])}`);
     for (const entry of this.#records.get(id)?.entries ?? []) this.#isDurable.delete(entry);
@@ -103,7 +109,8 @@ export class WriteHistory {
       if (this.#thrown.has(entry)) world.violate(STORE_RULES.undone, `the store has ${this.#name(entry)}`);
     }
     for (const [name, at] of Object.entries(values.pending)) {
-      if (alarms.some((alarm) => alarm.name === name && alarm.at === at)) continue;
+      const listedAt = attempts.find((tried) => tried.name === name && tried.at === at)?.nextAt ?? at;
+      if (alarms.some((alarm) => alarm.name === name && alarm.at === listedAt)) continue;
       world.violate(STORE_RULES.alarmKept, `${id} has set ${name} and not handled it, but the store does not have it`);
     }
   }
