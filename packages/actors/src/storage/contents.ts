@@ -2,8 +2,6 @@ import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/stor
 import type { Stored } from "../values/stored-values.js";
 import { alarmOf, formatAttempts, formatState, parseState, type SetAlarm, type StoredState } from "./stored-state.js";
 
-export { type SetAlarm, setAlarm } from "./stored-state.js";
-
 export interface StoredValue {
   readonly stored: Stored;
   /** Its size as JSON, with its name. */

@@ -4,8 +4,8 @@ import { ActorError } from "../actor-error.js";
 import type { AlarmAttempt } from "../definition/actor-storage.js";
 import { type OutputScope, outputScope } from "../interception/output-scope.js";
 import type { AlarmAttempts } from "./alarm-attempts.js";
-import { type SetAlarm, setAlarm } from "./contents.js";
 import type { OutputGate } from "./output-gate.js";
+import { type SetAlarm, setAlarm } from "./stored-state.js";
 
 const MAX_NAME = 256;
 /** A time in 1973. Smaller numbers are meant as durations, or as seconds. */

@@ -6,8 +6,9 @@ import { CallerContext } from "../interception/call-context.js";
 import { inScope, type OutputScope, outputScope } from "../interception/output-scope.js";
 import type { Term, TermWaiter } from "../tenure/term.js";
 import { snapshot } from "../values/snapshot.js";
+import type { Writer } from "./commit-queue.js";
 import type { Contents } from "./contents.js";
-import { isEmpty, type StoreQueue, type Writer } from "./store-queue.js";
+import { isEmpty, type StoreQueue } from "./store-queue.js";
 
 /** Something that leaves the actor when the writes before it are durable. */
 interface Output {

@@ -16,8 +16,6 @@ import { CommitQueue, type TakenWrite, unknownOutcome, type Writer } from "./com
 import { isTimeout, type Judge, judge } from "./failed-requests.js";
 import { LoadQueue } from "./load-queue.js";
 
-export type { Writer };
-
 /** Minimum time between two warnings of one kind, in milliseconds. */
 const WARN_EVERY_MS = 60_000;
 /** Writes that are fenced within this time after the store went back are put down to that, in milliseconds. */
