@@ -1,13 +1,28 @@
 import { DiscoveryError, type DiscoveryErrorCode, isDiscoveryError } from "@rollcall/core";
 import type { Server } from "./server/server.js";
 
-/** The classes of errors about data: invalid, against a constraint, too large, or refused by a trigger. */
-export const REJECTED = /^(22|23|54|P0)[0-9A-Z]{3}\b/;
+/** Errors about data: invalid, against a constraint or a view's check, too large, refused by a trigger, or damaged. */
+export const REJECTED = /^((2[237]|44|54|P0)[0-9A-Z]{3}|XX001)\b/;
 
 type Rule = readonly [pattern: RegExp, code: DiscoveryErrorCode, advice: string];
 
 /** For codes of PostgreSQL and Node.js, and for messages of `pg` without a code. The first one that matches counts. */
 const RULES: readonly Rule[] = [
+  [
+    /^(\w+ )?A record was rejected/,
+    "UNAVAILABLE",
+    "The log of the server has the reason. Look for an index, a constraint or a trigger that was added to the table",
+  ],
+  [
+    /^The wait for a synchronous standby/,
+    "UNAVAILABLE",
+    "The primary has the change, but a failover may lose it. Check the standbys in pg_stat_replication",
+  ],
+  [
+    /^The table has vanished/,
+    "MISCONFIGURED",
+    "Its leases may still be held. Restore it, or wait for ttlMs and create it: $TABLE",
+  ],
   [
     /row-level security|ExecWithCheckOptions/,
     "FORBIDDEN",

@@ -11,7 +11,7 @@ import { endSessions } from "./connections/sessions.js";
 import { toPostgresError } from "./failures.js";
 import { notifications } from "./notifications.js";
 import { checkOptions, type PostgresDiscoveryOptions } from "./options.js";
-import { statementsOn } from "./statements.js";
+import { statementsOn, type Value } from "./statements.js";
 
 export { POSTGRES_LEASE_DEFAULTS, type PostgresLeaseOptions, postgresLease } from "./lease.js";
 export { POSTGRES_DEFAULTS, type PostgresDiscoveryOptions } from "./options.js";
@@ -36,7 +36,7 @@ export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDis
   const listening = client ? sessions : sessionsTo(checked, Number.POSITIVE_INFINITY);
   const run = statementsOn(sessions, checked);
   /** Runs a change, and notifies the subscribers if it has found a row. */
-  const change = (signal: AbortSignal, text: string, ...values: unknown[]) =>
+  const change = (signal: AbortSignal, text: string, ...values: Value[]) =>
     run(signal, `WITH changed AS (${text} RETURNING 1) SELECT pg_notify($2, $1) FROM changed`, channel, ...values);
 
   return defineDiscovery({
@@ -69,18 +69,23 @@ export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDis
       renewMs,
       async register({ host, port, id, metadata }, { signal }) {
         const text = `INSERT INTO ${table} (service, host, port, id, metadata, expires_at)
-          VALUES ($1, $3, $4, $5, $6, now() + make_interval(secs => $7)) ON CONFLICT (service, host, port)
+          VALUES ($1, $3, $4::integer, $5, $6::jsonb, now() + make_interval(secs => $7::float8)) ON CONFLICT (service, host, port)
           DO UPDATE SET id = excluded.id, metadata = excluded.metadata, expires_at = excluded.expires_at`;
         await change(signal, text, host, port, id, metadata && JSON.stringify(metadata), ttlMs / 1000);
         await run(signal, `DELETE FROM ${table} WHERE service = $1 AND expires_at < now() - interval '1 hour'`);
       },
       async renew({ host, port }, { signal }) {
-        const text = `UPDATE ${table} SET expires_at = now() + make_interval(secs => $4)
-          WHERE service = $1 AND host = $2 AND port = $3 AND expires_at > now() RETURNING port`;
+        const text = `UPDATE ${table} SET expires_at = now() + make_interval(secs => $4::float8)
+          WHERE service = $1 AND host = $2 AND port = $3::integer AND expires_at > now() RETURNING port`;
         return (await run(signal, text, host, port, ttlMs / 1000)).length > 0;
       },
       async unregister({ host, port }, { signal }) {
-        await change(signal, `DELETE FROM ${table} WHERE service = $1 AND host = $3 AND port = $4`, host, port);
+        await change(
+          signal,
+          `DELETE FROM ${table} WHERE service = $1 AND host = $3 AND port = $4::integer`,
+          host,
+          port,
+        );
       },
     },
     async dispose() {

@@ -66,7 +66,7 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
   const sessions = client ? sessionsOf(client, server) : sessionsTo(server, 2);
   const run = statementsOn(sessions, server);
   const changes = new LastChanges(clock);
-  const held = "service = $1 AND key = $2 AND acquisition = $3";
+  const held = "service = $1 AND key = $2 AND acquisition = $3::uuid";
   // `xmin` is the transaction that has written this version of the row.
   const select = `SELECT owner, ttl_ms, held.xmin::text AS version, 1000 * extract(epoch FROM clock_timestamp()) AS time_ms,
       1000 * extract(epoch FROM renewed_at) AS renewed_ms
@@ -74,13 +74,13 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
   /** The later of two clocks, so that one that is behind does not make a holder look older than it is. */
   const later = (nodeMs: string) => `greatest(clock_timestamp(), to_timestamp(${nodeMs}::float8 / 1000))`;
   const take = `INSERT INTO ${table.sql} AS held (service, key, owner, acquisition, token, ttl_ms, renewed_at)
-    VALUES ($1, $2, $4, $3, $7, $5, ${later("$8")})
+    VALUES ($1, $2, $4, $3::uuid, $7::bigint, $5::integer, ${later("$8")})
     ON CONFLICT (service, key) DO UPDATE SET owner = excluded.owner, acquisition = excluded.acquisition,
       token = greatest(excluded.token, held.token + 1), ttl_ms = excluded.ttl_ms, renewed_at = excluded.renewed_at
     WHERE held.xmin::text = $6 RETURNING token`;
   const renew = groupedRenewals(async (renewals, signal) => {
     const text = `UPDATE ${table.sql} AS held SET renewed_at = ${later("$3")}
-      FROM json_to_recordset($2::text::json) AS asked (key text, acquisition uuid)
+      FROM json_to_recordset($2::json) AS asked (key text, acquisition uuid)
       WHERE service = $1 AND held.key = asked.key AND held.acquisition = asked.acquisition RETURNING held.acquisition`;
     // The server refuses all of the JSON if one key has a lone surrogate.
     const asked = renewals.map(({ key, acquisition }) => ({ key: Buffer.from(key).toString(), acquisition }));

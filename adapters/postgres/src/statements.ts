@@ -1,5 +1,7 @@
+import { carrierOf, setting, value } from "./connections/requests.js";
 import { type Ask, type Row, type Sessions, withSession } from "./connections/sessions.js";
 import { toPostgresError } from "./failures.js";
+import { exposedTo, warnIfOpen } from "./server/exposure.js";
 import type { Server } from "./server/server.js";
 import { literal, quoted } from "./server/table.js";
 
@@ -13,32 +15,50 @@ export const LOCK = "SELECT pg_advisory_xact_lock(hashtext('@rollcall/postgres')
 export const CONFLICTS = ["40001", "40P01"];
 const MAX_RETRIES = 8;
 
-/** Runs a statement whose first parameter is the service. Returns the rows. */
-export type Run = (signal: AbortSignal, text: string, ...values: unknown[]) => Promise<Row[]>;
+/** Runs a statement whose first parameter is the service. All parameters have the type text. Returns the rows. */
+export type Run = (signal: AbortSignal, text: string, ...values: Value[]) => Promise<Row[]>;
+export type Value = string | number | undefined;
 
-/** Creates the table if it is missing, unless the options forbid that. Errors are DiscoveryErrors. */
+/**
+ * Creates the table if it is missing, unless the options forbid that. A table of leases that has vanished is not created
+ * again, because that would free keys that are held. Errors are DiscoveryErrors.
+ */
 export function statementsOn(sessions: Sessions, server: Server): Run {
   const { service, table, createTable } = server;
   const settings = settingsOf(server);
+  const name = `${literal(table.sql)}::text`;
+  let hasSeenTable = false;
   const attempt = <T>(signal: AbortSignal, act: (ask: Ask) => Promise<T>, retries = MAX_RETRIES): Promise<T> =>
     withSession(sessions, server, signal, act).catch((error) => {
       if (retries === 0 || !CONFLICTS.includes(error?.code)) throw error;
       return attempt(signal, act, retries - 1);
     });
-  return (signal, text, ...values) => {
+  /** Resolves with the rows of each statement. */
+  const rowsOf = async (ask: Ask, text: string, given: readonly Value[]) => {
+    const values = given.map((each) => each ?? "");
+    return (await ask({ carrier: carrierOf(settings, values), values, text })).slice(0, -1).map(({ rows }) => rows);
+  };
+  return (signal, text, ...more) => {
+    const values = [service, ...more];
     const run = async (ask: Ask) => {
-      const probe = `SELECT 1 WHERE row_security_active(${literal(table.sql)}::text);`;
-      const results = await ask(`${settings} ${probe} ${withValues(text, [service, ...values])}`);
-      const [secured = [], rows = []] = results.slice(-2).map((result) => result.rows);
-      if (secured.length > 0 && rows.length === 0) {
-        await checkPolicies(async (check) => (await ask(`${settings} ${check}`)).at(-1)?.rows ?? [], server, text);
+      const probe = `SELECT row_security_active(${name})::text AS secured,
+        ${hasSeenTable ? "NULL" : exposedTo(`to_regclass(${name})`)} AS exposed`;
+      const [[found] = [], rows = []] = await rowsOf(ask, `${probe}; ${withValues(text, values)}`, values);
+      if (!hasSeenTable) warnIfOpen(server.name, [{ ...found, name: table.sql }]);
+      hasSeenTable = true;
+      if (found?.secured === "true" && rows.length === 0) {
+        await checkPolicies(async (check) => (await rowsOf(ask, check, [service]))[0] ?? [], server, text);
       }
       return rows;
     };
+    // A request that overlaps the creation may miss the table, although another one has seen it since.
+    const wasSeen = hasSeenTable;
     return attempt(signal, run)
       .catch(async (error) => {
-        if (!createTable || error?.code !== "42P01") throw error;
-        await attempt(signal, (ask) => ask(`${settings} ${LOCK} ${table.createSql}`));
+        if (error?.code !== "42P01") throw error;
+        if (wasSeen && !table.isListing) throw new Error(`The table has vanished: ${table.sql}`);
+        if (!createTable) throw error;
+        await attempt(signal, (ask) => rowsOf(ask, `${LOCK} ${table.createSql}`, []));
         return attempt(signal, run);
       })
       .catch((error) => {
@@ -47,40 +67,37 @@ export function statementsOn(sessions: Sessions, server: Server): Run {
   };
 }
 
-/** They last for the transaction of one message, so they work through poolers and do not affect the application. */
-export function settingsOf(
-  { timeoutMs, table, destination, client }: Server,
-  scope: "LOCAL" | "SESSION" = "LOCAL",
-): string {
+/** The settings of each transaction. */
+export function settingsOf({ timeoutMs, table, destination, client }: Server): string[] {
   // A single client may be inside a transaction of the application, whose commit has to stay as safe as it is.
   const isShared = client !== undefined && !("totalCount" in client);
   const first = destination?.schema && literal(`${quoted(destination.schema)},`);
   return [
     // Ends the statement even if the process has crashed, or a proxy drops the request to cancel.
-    `SET ${scope} statement_timeout = ${Math.ceil(timeoutMs)};`,
+    setting("statement_timeout", Math.ceil(timeoutMs)),
+    // Only a warning tells that no standby has a commit.
+    ...(table.isListing ? [] : [setting("client_min_messages", "warning")]),
     // A row that a failover loses is written again, so discovery need not wait for a standby.
-    table.isListing && !isShared ? "SET LOCAL synchronous_commit = local;" : "",
+    ...(table.isListing && !isShared ? [setting("synchronous_commit", "local")] : []),
     // The rest of the path stays, so that all nodes use a table that exists there.
-    first ? `SELECT set_config('search_path', ${first} || current_setting('search_path'), ${scope === "LOCAL"});` : "",
-  ].join(" ");
+    ...(first ? [`set_config('search_path', ${first} || current_setting('search_path'), true)`] : []),
+  ];
 }
 
-/** A message with several statements cannot have parameters. Quoted names and strings stay as they are. */
-function withValues(text: string, values: readonly unknown[]): string {
-  return text.replace(/"[^"]*"|'[^']*'|\$(\d+)/g, (all, number) => (number ? literal(values[number - 1]) : all));
+/** Replaces `$1` and so on. Quoted names and strings stay as they are. */
+function withValues(text: string, values: readonly Value[]): string {
+  const read = (number: number) => (values[number - 1] == null ? "NULL" : value(number));
+  return text.replace(/"[^"]*"|'[^']*'|\$(\d+)/g, (all, number) => (number ? read(Number(number)) : all));
 }
 
 /**
  * Row security hides rows without an error. So this applies the policies of the user to a sample row of the service.
  *
+ * @param ask has the service as its first value
  * @param text the statement that has found no rows
  * @throws Error if they do not let one of its commands through
  */
-async function checkPolicies(
-  ask: (text: string) => Promise<Row[]>,
-  { service, table }: Server,
-  text: string,
-): Promise<void> {
+async function checkPolicies(ask: (text: string) => Promise<Row[]>, { table }: Server, text: string): Promise<void> {
   const words = text.replace(/"[^"]*"/g, "").split(/\W+/);
   const commands = Object.entries(LETTERS).filter(([command]) => command === "SELECT" || words.includes(command));
   const policies = await ask(`SELECT polcmd::text AS letter, polpermissive::text AS permissive,
@@ -103,7 +120,7 @@ async function checkPolicies(
     const allowed = [`(${["false", ...conditions("true")].join(" OR ")})`, ...conditions("false")].join(" AND ");
     return `CASE WHEN ${allowed} THEN NULL ELSE '${command}' END`;
   });
-  const sample = `json_build_object('service', ${literal(service)}::text, 'expires_at', now() + interval '1 second')`;
+  const sample = `json_build_object('service', ${value(1)}, 'expires_at', now() + interval '1 second')`;
   const [{ refused } = {}] = await ask(`SELECT concat_ws(', ', ${refusals.join(", ")}) AS refused
     FROM json_populate_record(NULL::${table.sql}, ${sample}) AS ${table.alias}`);
   if (refused) throw new Error(`No row-level security policy allows ${refused} on the rows of this service`);

@@ -17,6 +17,13 @@ import { checkOptions } from "../src/options.js";
 
 const SERVICE = { service: "orders" };
 
+/** The tables and indexes in SQL, as an administrator would type them. */
+const definitionsIn = (sql: string) =>
+  sql
+    .replaceAll("CREATE TABLE", "CREATE TABLE IF NOT EXISTS")
+    .match(/CREATE [^;]+;/g)
+    ?.join("\n") ?? sql;
+
 describe("the options of postgresDiscovery", () => {
   it.each([
     ["postgres://10.0.0.4", "10.0.0.4"],
@@ -108,11 +115,11 @@ describe("the options of postgresLease", () => {
 
 it("the README has the SQL for the table of leases", async () => {
   const readme = await readFile(new URL("../README.md", import.meta.url), "utf8");
-  expect(readme).toContain(createLeaseTableSql());
+  expect(readme).toContain(definitionsIn(createLeaseTableSql()));
 });
 
 it("the SQL for the table quotes its name", () => {
-  expect(createTableSql({ schema: `a"b`, table: "c; d" })).toMatch(/^CREATE TABLE IF NOT EXISTS "a""b"\."c; d" \(/);
+  expect(createTableSql({ schema: `a"b`, table: "c; d" })).toMatch(/CREATE TABLE "a""b"\."c; d" \(/);
 });
 
 describe("an error of PostgreSQL", () => {
@@ -158,7 +165,9 @@ describe("the options of postgresStore", () => {
   });
 
   it("have by default the tables that the README shows", async () => {
-    expect(await readFile(new URL("../README.md", import.meta.url), "utf8")).toContain(createStoreTablesSql());
+    expect(await readFile(new URL("../README.md", import.meta.url), "utf8")).toContain(
+      definitionsIn(createStoreTablesSql()),
+    );
   });
 });
 

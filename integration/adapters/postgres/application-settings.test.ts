@@ -2,7 +2,7 @@ import pg from "pg";
 import { afterAll, describe, expect, it } from "vitest";
 import { PostgresServer } from "../../harness/servers/postgres.ts";
 import { postgres } from "./programs.ts";
-import { clientOf, discoveryWith, leaseWith, SELF } from "./support.ts";
+import { cart, clientOf, discoveryWith, leaseWith, poolWith, SELF, storeWith, writesTo } from "./support.ts";
 
 describe.skipIf(!postgres)("PostgreSQL with the settings of an application", async () => {
   if (!postgres) return;
@@ -27,6 +27,21 @@ describe.skipIf(!postgres)("PostgreSQL with the settings of an application", asy
     await discovery.announce(SELF);
     expect(await discovery.lookup()).toEqual([SELF]);
     expect((await leaseWith({ client }).acquire("billing", { owner: "a" }))?.token).toBeGreaterThan(0);
+  });
+
+  it("leaves a shared client usable after the server has refused a parameter", async () => {
+    const client = await clientOf(url);
+    await expect(discoveryWith({ client }).announce({ ...SELF, id: "zero\0" })).rejects.toThrow(/0x00/);
+    expect((await client.query("SELECT 1 AS one")).rows).toEqual([{ one: 1 }]);
+  });
+
+  it.each(["pipeline mode", "no access to the protocol"])("stores with a pool that has %s", async (kind) => {
+    // As the client of pg-native, this one gives the adapter no class for queries that it could use.
+    const Client = Object.assign(class extends pg.Client {}, { Query: undefined });
+    const pool = poolWith({ connectionString: url, ...(kind === "pipeline mode" ? { pipeline: true } : { Client }) });
+    const store = storeWith({ pool });
+    for (const state of ["first", kind]) await store.commit(await writesTo(store, [cart(1)], { state }));
+    expect(await store.claim([cart(1)])).toMatchObject([{ state: kind }]);
   });
 
   it("leaves the commit of a transaction on a shared client synchronous", async () => {

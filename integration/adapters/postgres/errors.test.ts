@@ -47,7 +47,7 @@ describe.skipIf(!postgres)("the error of a discovery in PostgreSQL", async () =>
 
   it("has the SQL if the user may not create the table, or must not", async () => {
     const url = await urlOf("guest");
-    const sql = createTableSql().slice(0, 40).replaceAll("(", "\\(");
+    const sql = 'CREATE TABLE "rollcall"';
     expect(await outcomes({ url })).toEqual(both(new RegExp(`^FORBIDDEN: .*${sql}`)));
     expect(await outcomes({ url, createTable: false })).toEqual(both(new RegExp(`^MISCONFIGURED: .*${sql}`)));
     expect(await outcomes({ url, schema: "missing" })).toEqual(both(/^MISCONFIGURED: .*schema "missing"/));

@@ -110,8 +110,18 @@ describe.skipIf(!postgres)("a lease in PostgreSQL", async () => {
     expect(await errorsOf({ url: replica })).toEqual([primary, primary]);
   });
 
+  it("does not free held keys by creating a table that has vanished", async () => {
+    const [a, b] = [opened({ url: server.url(), table: "moved" }), opened({ url: server.url(), table: "moved" })];
+    await a.acquire("billing", { owner: "a" });
+    await b.check?.();
+    await admin.query("ALTER TABLE moved RENAME TO away");
+    await expect(b.acquire("billing", { owner: "b" })).rejects.toThrow(/vanished: "moved"/);
+    await admin.query("ALTER TABLE away RENAME TO moved");
+    expect(await b.acquire("billing", { owner: "b" })).toBeUndefined();
+  });
+
   it("names the SQL if the table is missing and must not be created", async () => {
-    const sql = expect.stringMatching(/^MISCONFIGURED: .*CREATE TABLE IF NOT EXISTS "elsewhere"/);
+    const sql = expect.stringMatching(/^MISCONFIGURED: .*CREATE TABLE "elsewhere"/);
     expect(await errorsOf({ url: server.url(), table: "elsewhere", createTable: false })).toEqual([sql, sql]);
   });
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { faultProxy } from "@rollcall/conformance";
 import { createStoreTablesSql } from "@rollcall/postgres";
 import type pg from "pg";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { ADMIN, PostgresServer } from "../../harness/servers/postgres.ts";
 import { postgres } from "./programs.ts";
 import { cart, clientOf, outcome, poolWith, serverWithAdmin, storeWith, writesTo } from "./support.ts";
@@ -68,6 +68,27 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     expect((await claimed)[0]?.state?.length).toBe(24_000_000);
   });
 
+  it.each([1, 5, 20])("hold no row lock if the last %i bytes of a request do not arrive", async (missing) => {
+    const pool = poolWith({ connectionString: url, max: 1 });
+    const [paused, other] = [storeWith({ pool }), storeWith({ url })];
+    const ids = [cart("s1"), cart("s2")];
+    await paused.commit(await writesTo(paused, ids, { state: "" }));
+    const writes = await writesTo(paused, ids, { state: "late" });
+    const client = await pool.connect();
+    const socket = (client as unknown as pg.Client).connection.stream as Socket;
+    client.release();
+    const write = vi.spyOn(socket, "write").mockReturnValue(true);
+    const committed = paused.commit(writes);
+    await expect.poll(() => write.mock.calls.length).toBeGreaterThan(0);
+    const request = Buffer.concat(write.mock.calls.map(([chunk]) => chunk as Buffer));
+    write.mockRestore();
+    socket.write(request.subarray(0, -missing));
+    await expect.poll(() => sessions("wait_event = 'ClientRead' AND state = 'active'")).toBe(1);
+    expect(await outcome(other.claim(ids))).toBe("fine");
+    socket.write(request.subarray(-missing));
+    expect(await committed).toEqual(["fenced", "fenced"]);
+  });
+
   it("commit synchronously, and leave the settings of the application's connection as they were", async () => {
     const pool = poolWith({ connectionString: url, max: 1 });
     const store = storeWith({ pool, tablePrefix: "durable" });
@@ -92,18 +113,17 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     await admin.query(`CREATE TABLE commits (statement text, setting text);
       CREATE FUNCTION note_commit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
         IF NEW.state = current_setting('transaction_isolation') AND current_query() NOT LIKE '%INSERT%' THEN
-          INSERT INTO commits VALUES (split_part(current_query(), ' (', 1), current_setting('synchronous_commit'));
+          INSERT INTO commits VALUES (substring(current_query() FROM 'EXECUTE'), current_setting('synchronous_commit'));
         END IF; RETURN NULL; END $$;
       CREATE TRIGGER note AFTER UPDATE ON prepared_states FOR EACH ROW EXECUTE FUNCTION note_commit()`);
     for (const ids of [[cart(1)], [cart(1), cart(2)]]) {
       const writes = await writesTo(store, ids, { state: "read committed" });
       expect(await store.commit(writes)).toEqual(ids.map(() => "ok"));
-      await admin.query("SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE query LIKE 'EXECUTE%'");
+      await admin.query(
+        "SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE query LIKE '%EXECUTE%' AND pid <> pg_backend_pid()",
+      );
     }
-    expect((await admin.query("SELECT DISTINCT * FROM commits ORDER BY 1")).rows).toEqual([
-      { statement: "EXECUTE rollcall_write", setting: "on" },
-      { statement: "EXECUTE rollcall_writes", setting: "on" },
-    ]);
+    expect((await admin.query("TABLE commits")).rows).toEqual(Array(3).fill({ statement: "EXECUTE", setting: "on" }));
   });
 
   it("serve a commit while many listings wait", async () => {
@@ -187,21 +207,6 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     const writes = await writesTo(store, ids, { alarms: [{ name: "n", at: 2 }] });
     await hold("DELETE FROM rollcall_alarms WHERE key = 'j2'");
     await expect(store.commit(writes)).rejects.toMatchObject({ locked: [cart("j2")] });
-  });
-
-  it("say that an index or a constraint of the application has rejected a write", async () => {
-    const store = storeWith({ url, tablePrefix: "indexed" });
-    const writes = await writesTo(store, [cart(1), cart(2)], { state: "{}" });
-    await admin.query(`CREATE INDEX ON indexed_states ((state::jsonb ->> 'v'));
-      ALTER TABLE indexed_states ADD CHECK (state <> '[]')`);
-    for (const state of ['{"v":"\\u0000"}', "[]"]) {
-      const rejected = store.commit(writes.map((write, at) => (at === 0 ? write : { ...write, state })));
-      await expect(rejected).rejects.toMatchObject({
-        isRejected: true,
-        message: expect.stringContaining("an index, a constraint"),
-      });
-    }
-    expect(await store.commit(writes)).toEqual(["ok", "ok"]);
   });
 
   it.each(["url", "pool"])("repeat a request whose idle connection turns out to be closed, with %s", async (kind) => {

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createStoreTablesSql } from "@rollcall/postgres";
 import { describe, expect, it } from "vitest";
@@ -56,6 +57,46 @@ describe.skipIf(!postgres)("the tables of postgresStore", async () => {
     const store = storeWith(options);
     const writes = await writesTo(store, [cart(1)], { alarms: [{ name: "a", at: null }], isLast: true });
     expect(await store.commit(writes)).toEqual(["ok"]);
+  });
+
+  it("are not created again after they have vanished, and work when they are back", async () => {
+    const store = storeWith({ url, tablePrefix: "moved" });
+    const writes = await writesTo(store, [cart(1)], { state: "kept" });
+    const move = (from: string, to: string) =>
+      admin.query(
+        `ALTER TABLE ${from}.moved_states SET SCHEMA ${to}; ALTER TABLE ${from}.moved_alarms SET SCHEMA ${to}`,
+      );
+    await admin.query("CREATE SCHEMA archive");
+    await move("public", "archive");
+    for (const request of [() => store.commit(writes), () => store.claim([cart(1)])]) {
+      expect(await outcome(request())).toMatch(/^MISCONFIGURED.*"moved_states" and "moved_alarms" have vanished/);
+    }
+    await move("archive", "public");
+    expect(await store.commit(writes)).toEqual(["ok"]);
+  });
+
+  it.each(["states", "alarms"])("are refused by a new node if that of the %s is missing", async (kind) => {
+    await admin.query(`${createStoreTablesSql({ tablePrefix: kind })} DROP TABLE ${kind}_${kind}`);
+    const store = storeWith({ url, tablePrefix: kind });
+    expect(await outcome(store.claim([cart(1)]))).toContain(`"${kind}_${kind}" has vanished`);
+  });
+
+  it.each(["claim", "read"] as const)("are not read beyond maxBytes by %s", async (method) => {
+    const pool = poolWith({ connectionString: url, max: 1 });
+    const store = storeWith({ pool, tablePrefix: method });
+    const ids = [cart("z"), cart("y"), cart("a"), cart("b")];
+    await store.commit(await writesTo(store, ids.slice(0, 2), { state: "ä", alarms: [{ name: "ö", at: 1 }] }));
+    await store.commit(await writesTo(store, ids.slice(2), { state: randomBytes(50_000).toString("hex") }));
+    const lengthWith = async (maxBytes?: number) => (await store[method]?.(ids, { maxBytes }))?.length;
+    const largeReads = async () => {
+      await pool.query("SELECT pg_stat_force_next_flush()");
+      const text = "SELECT toast_blks_hit + toast_blks_read AS blocks FROM pg_statio_user_tables WHERE relname = $1";
+      return (await pool.query(text, [`${method}_states`])).rows;
+    };
+    const before = await largeReads();
+    expect(await Promise.all([0, 4, 5, 8].map(lengthWith))).toEqual([1, 1, 2, 2]);
+    expect(await largeReads()).toEqual(before);
+    expect(await Promise.all([9, undefined].map(lengthWith))).toEqual([3, 4]);
   });
 
   it("are refused while row security would hide the alarms", async () => {
@@ -149,6 +190,8 @@ describe.skipIf(!postgres)("the tables of postgresStore", async () => {
     await store.claim([cart("0")]);
     expect(await store.peek?.([cart(2), ...ids])).toEqual(["[]", ...ids.map(() => null)]);
     await store.keys({ collection: "shop/cart", from: "", limit: 20 });
+    expect(await store.read?.([cart(2), cart("none")])).toMatchObject([{ state: "[]" }, null]);
+    expect(await store.collections?.()).toEqual(["shop/cart"]);
     expect((await rowsRead()) - before).toBeLessThan(1_000);
   });
 

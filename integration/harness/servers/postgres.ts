@@ -115,6 +115,8 @@ export class PostgresServer implements AsyncDisposable {
     return `postgres://${name}:${encodeURIComponent(secret)}@127.0.0.1:${port}/postgres`;
   }
 
+  /** The output since the last start. */
+  log = () => this.#process.lines.join("\n");
   kill = () => this.#process.kill();
   /** The shutdown mode `immediate`: all processes end without a checkpoint. */
   stopImmediately = () => this.#process.quit();

@@ -1,9 +1,10 @@
 import type { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
-import type { Client, Pool, PoolClient, QueryConfig } from "pg";
+import type { Client, Pool, PoolClient } from "pg";
 import type { PostgresClient } from "../server/server.js";
 import { Cancellations } from "./cancellations.js";
 import type { Route } from "./dial.js";
+import { send } from "./requests.js";
 import { hangUp, limited, type Session, type Sessions, type Timing } from "./sessions.js";
 
 /** Uses the pool or client of the application, which stays open. */
@@ -30,10 +31,10 @@ function ofPool(pool: Pool, timing: Timing): Sessions {
   };
   const lend = (client: PoolClient): Session => ({
     client,
-    query(text) {
-      // A shorter `query_timeout` of the pool would hide that the statement still runs. `pg` copies options slowly.
+    query(request) {
+      // A shorter `query_timeout` of the pool would hide that the statement still runs.
       const hasNone = Reflect.get(client, "connectionParameters")?.query_timeout === false;
-      return client.query(hasNone ? text : ({ text, query_timeout: 2 * timeoutMs + 1_000 } as QueryConfig));
+      return send(client, request, hasNone ? undefined : 2 * timeoutMs + 1_000);
     },
     release: () => client.release(),
     discard(running) {
@@ -55,11 +56,11 @@ function ofPool(pool: Pool, timing: Timing): Sessions {
 /** Only `statement_timeout` ends its statements, because a request to cancel could hit one of the application. */
 function ofClient(client: Client & Session["client"], { timeoutMs }: Timing): Sessions {
   let last: Promise<unknown> = Promise.resolve();
-  const query: Session["query"] = (text, { signal }) => {
+  const query: Session["query"] = (request, { signal }) => {
     // The queue of the client itself is deprecated. `query_timeout` removes a statement from there.
     const response = last.then(() => {
       signal.throwIfAborted();
-      return client.query({ text, query_timeout: timeoutMs } as QueryConfig);
+      return send(client, request, timeoutMs);
     });
     last = response.catch(() => {});
     return response;

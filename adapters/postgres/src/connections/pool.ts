@@ -4,6 +4,7 @@ import { Cancellations } from "./cancellations.js";
 import { Sockets } from "./dial.js";
 import { failover } from "./failover.js";
 import type { Connection } from "./login.js";
+import { send } from "./requests.js";
 import { hangUp, limited, type Session, type Sessions } from "./sessions.js";
 
 /** An unused connection is closed after this time, before a firewall forgets it. */
@@ -64,7 +65,7 @@ export function sessionsTo(server: Server, max: number): Sessions {
   };
   const lend = (connection: Connection): Session => ({
     client: connection.client,
-    query: (text) => connection.client.query(text),
+    query: (request) => send(connection.client, request),
     release() {
       connection.socket.unref().setTimeout(IDLE_MS);
       idle.add(connection);

@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import type { Clock } from "@rollcall/core";
 import type { Client } from "pg";
+import type { Request } from "./requests.js";
 
 export type Row = Record<string, unknown>;
 
@@ -16,7 +17,7 @@ export interface Session {
   /** Whether the application uses the connection at the same time. It is never closed. */
   readonly isShared?: boolean;
   /** Resolves with one result, or with one for each of several statements. */
-  query(text: string, use: Pick<AbortController, "signal">): Promise<unknown>;
+  query(request: string | Request, use: Pick<AbortController, "signal">): Promise<unknown>;
   /** Gives the connection back for further use. */
   release(): void;
   /** Closes the connection. A statement that is still `running` is cancelled first. */
@@ -35,8 +36,8 @@ export interface Sessions {
   end(): Promise<void>;
 }
 
-/** Runs statements with a timeout. Resolves with the result of each one. */
-export type Ask = (text: string) => Promise<Result[]>;
+/** Runs statements with a timeout. Resolves with the result of each one, and for a request with one more for its commit. */
+export type Ask = (request: string | Request) => Promise<Result[]>;
 
 /** The timeout for each response. */
 export interface Timing {
@@ -46,7 +47,7 @@ export interface Timing {
 
 /**
  * Lends a connection to a function. It is closed after an error, and when the signal aborts. A response after that is
- * ignored: a commit that is cancelled while it waits for a standby reports success, but has not been replicated.
+ * ignored. A commit that is cancelled while it waits for a standby reports success with a warning, and fails here.
  */
 export async function withSession<T>(
   sessions: Sessions,
@@ -72,10 +73,14 @@ export async function withSession<T>(
     discard();
     interrupt?.(reason);
   };
-  const ask = (session: Session, text: string) =>
+  // The warning has only the general code 01000, as those of triggers do, and its message is translated.
+  const onNotice = ({ routine }: { readonly routine?: string | undefined }) => {
+    if (routine === "SyncRepWaitForLSN") interrupt?.(new Error("The wait for a synchronous standby was cancelled"));
+  };
+  const ask = (session: Session, request: string | Request) =>
     new Promise<Result[]>((resolve, reject) => {
       if (isGivenUp) throw use.signal.reason;
-      running = session.query(text, use);
+      running = session.query(request, use);
       const timer = clock.schedule(timeoutMs, () => giveUp(new Error("Statement timeout")));
       const end = () => {
         running = interrupt = undefined;
@@ -99,14 +104,16 @@ export async function withSession<T>(
     lent = session;
     // Queries have the error, too. Without a listener, it would end the process.
     session.client.on("error", discard);
+    session.client.on("notice", onNotice);
     try {
-      const result = await act((text) => ask(session, text), session);
+      const result = await act((request) => ask(session, request), session);
       lent?.release();
       lent = undefined;
       return result;
     } finally {
       discard();
       session.client.off("error", discard);
+      session.client.off("notice", onNotice);
     }
   };
   // The statement leaves first, so that the server works while the rest is set up.

@@ -1,3 +1,5 @@
+import { openRights } from "./exposure.js";
+
 /** The name of the table. */
 export interface PostgresTable {
   /** Schema of the table. Default: the first one in the `search_path` of the user, usually `public`. */
@@ -24,21 +26,37 @@ export interface Table {
 
 export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
-/** A value in SQL, whose type the server infers. It is safe with any setting of `standard_conforming_strings`. */
-export function literal(value: unknown): string {
-  if (value === undefined || value === null) return "NULL";
-  // The server refuses an escaped zero byte. A plain one would end the message.
-  return `E'${String(value).replace(/['\\]/g, "$&$&").replaceAll("\0", "\\000")}'`;
+/** A constant in SQL, for names and settings. It is safe with any setting of `standard_conforming_strings`. */
+export function literal(value: string | number): string {
+  return `E'${String(value).replace(/['\\]/g, "$&$&")}'`;
 }
 
-export function tableOf(schema: string | undefined, table: string, rights: string, columns: string): Table {
+/** @param options follow the columns */
+export function tableOf(
+  schema: string | undefined,
+  table: string,
+  rights: string,
+  columns: string,
+  options = "",
+): Table {
   const sql = [schema, table].flatMap((name) => (name === undefined ? [] : quoted(name))).join(".");
   return {
     sql,
     alias: quoted(table),
-    createSql: `CREATE TABLE IF NOT EXISTS ${sql} (\n  ${columns.trim()}\n);`,
+    createSql: privately(sql, `CREATE TABLE ${sql} (\n  ${columns.trim()}\n)${options};`),
     grantSql: `GRANT ${rights} ON ${sql}`,
   };
+}
+
+/** Creates a table without the rights that default privileges give to anonymous roles. One that exists stays as it is. */
+function privately(table: string, create: string): string {
+  const body = `DECLARE given record; BEGIN ${create}
+  FOR given IN ${openRights(`to_regclass(${literal(table)})`)}
+  LOOP EXECUTE ${literal(`REVOKE ALL ON ${table} FROM `)} || given.role; END LOOP;
+EXCEPTION WHEN duplicate_table THEN NULL; END`;
+  let tag = "$sql$";
+  while (body.includes(tag)) tag = `$_${tag.slice(1)}`;
+  return `DO ${tag} ${body} ${tag};`;
 }
 
 /** Instances of services. */

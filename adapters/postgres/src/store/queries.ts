@@ -1,9 +1,10 @@
 /**
- * The SQL of a store. Each request is one message with its whole transaction, and the server sends at most a few
- * kilobytes before the commit. So a client that is paused or cut off never holds a row lock.
+ * The SQL of a store. The text of a query has no data. It is one message with the commit, and the server sends at most a
+ * few kilobytes while it has rows locked. So a client that is paused or cut off never holds a row lock.
  */
 import { hash } from "node:crypto";
 import type { DueQuery, KeysQuery, RecordId, RecordWrite } from "@rollcall/core/store";
+import { type Request, setting, value } from "../connections/requests.js";
 import type { StoreTables } from "./tables.js";
 
 /** Versions follow this clock, so that they also grow after a row was deleted or restored from a backup. */
@@ -14,59 +15,68 @@ const MICROSECONDS = "(1000000 * extract(epoch FROM clock_timestamp()))::bigint"
  * given row, whatever the statistics say. So the rows are also locked in the given order.
  */
 const SAME_ID = "stored.collection = ANY (ARRAY[given.collection]) AND stored.key = given.key";
-export const BY_INDEX = "SET LOCAL enable_seqscan = off;";
-/** Reads a range of an index in its order. Wrong estimates could also start the slow JIT compiler. */
-const IN_ORDER = `${BY_INDEX} SET LOCAL enable_sort = off; SET LOCAL jit = off;`;
-/** The application or the administrator may have turned it off. */
-export const DURABLE = "SET LOCAL synchronous_commit = on;";
+/** Wrong estimates could also start the slow JIT compiler. */
+const BY_INDEX = [setting("enable_seqscan", "off"), setting("jit", "off")];
+/** Reads a range of an index in its order. */
+const IN_ORDER = [...BY_INDEX, setting("enable_sort", "off")];
+/** The application or the administrator may have weakened `synchronous_commit`. Only one value is stricter than `on`. */
+const DURABLE = [
+  ...BY_INDEX,
+  "set_config('synchronous_commit', CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true)",
+];
 
-const PLACES = "SELECT string_agg(place::text, ',') AS places FROM written";
-
-/** Statements for a transaction that has begun. They end it. */
-export interface Query {
-  readonly text: string;
-  /** The number of statements after the one whose result counts. */
-  readonly trailing: number;
-  /** The same as one statement, for a connection that has run {@link preparation}. */
-  readonly prepared?: string | undefined;
-  /** The values for {@link loneWriteOf}, if that does the same. */
-  readonly loneWrite?: string | undefined;
+export interface Query extends Pick<Request, "text" | "values"> {
+  readonly settings: readonly string[];
+  /** The number of statements after the one whose result counts. Default 0. */
+  readonly trailing?: number;
+  readonly locksRows?: boolean;
+  /** Whether a replica, whose states may be old, has to refuse it. */
+  readonly needsPrimary?: boolean;
+  /** Whether it is one statement whose plan is worth keeping. */
+  readonly isFrequent?: boolean;
 }
 
-/** What follows the name in `PREPARE`. */
-export function loneWriteOf({ states }: StoreTables): string {
-  return `(text, text, bigint, text) AS UPDATE ${states} SET version = version + 1, state = $4
-    WHERE collection = $1 AND key = $2 AND version = $3`;
+/** Rows: as {@link loadQuery}. Its commit waits for the standbys, and so for all earlier commits. */
+export function claimQuery(tables: StoreTables, ids: readonly RecordId[], maxBytes: number | undefined): Query {
+  const claim = `INSERT INTO ${tables.states} AS stored (collection, key, version)
+    SELECT collection, key, ${MICROSECONDS} FROM ${recordset(1)}
+    ON CONFLICT (collection, key) DO UPDATE SET version = greatest(stored.version + 1, excluded.version)`;
+  return { ...loadQuery(tables, ids, maxBytes, claim), locksRows: true };
 }
 
-/** Settings and plans for the most frequent commits, which then need neither. Not for connections that others share. */
-export function preparation(tables: StoreTables): string {
-  const arrays = ["text[]", "text[]", "text[]", "text[]", "bigint[]", "integer[]"];
-  const update = updateOf(
-    tables.states,
-    arrays.map((_, at) => `$${at + 1}`),
-  );
-  return `${`${DURABLE} ${BY_INDEX}`.replaceAll("LOCAL", "SESSION")} SET jit = off; SET plan_cache_mode = force_generic_plan;
-    SET default_transaction_isolation = 'read committed';
-    PREPARE rollcall_write ${loneWriteOf(tables)};
-    PREPARE rollcall_writes (${arrays}) AS WITH written AS (${update}) ${PLACES};`;
+/** Rows: as {@link loadQuery}. */
+export function readQuery(tables: StoreTables, ids: readonly RecordId[], maxBytes: number | undefined): Query {
+  // A commit whose wait was cancelled is visible, although no standby may have it. Only a transaction that has written
+  // to the WAL waits for the standbys. The weakest lock on any row does that, and blocks no update.
+  const wait = `SELECT FROM ${tables.states} WHERE current_setting('synchronous_standby_names') <> ''
+    LIMIT 1 FOR KEY SHARE SKIP LOCKED`;
+  return { ...loadQuery(tables, ids, maxBytes, wait), needsPrimary: true };
 }
 
-/** Rows: `place` in `ids`, `version`, `state`, and `alarms` as JSON or null. */
-export function claimQuery({ alarms, states }: StoreTables, ids: readonly RecordId[]): Query {
+/** Rows, for a prefix of `ids`: `version` or null for a missing record, `state`, and `alarms` as JSON or null. */
+function loadQuery(
+  { alarms, states }: StoreTables,
+  ids: readonly RecordId[],
+  maxBytes: number | undefined,
+  first: string,
+): Query {
   const rows = ids.map(({ collection, key }, place) => ({ collection, key, place })).sort(byId);
-  const given = recordset(rows, "place text");
+  const ofRecord = "WHERE collection = given.collection AND key = given.key";
+  // `octet_length` needs only the header of a large value.
+  const bytes = `coalesce(octet_length(state), 0) + (SELECT coalesce(sum(octet_length(name)), 0) FROM ${alarms} ${ofRecord})`;
+  const measured = `SELECT given.*, version, state,
+      sum(${bytes}) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING EXCLUDE CURRENT ROW) AS earlier_bytes
+    FROM ${recordset(1, "place integer")}
+    LEFT JOIN LATERAL (SELECT version, state FROM ${states} ${ofRecord} LIMIT 1) AS stored ON true`;
   // Only a second statement sees the alarms of a commit for which the first one has waited. The cursor keeps the
   // result on the server until the locks are released. After an error, the chain makes a pooler close the connection.
-  const text = `${DURABLE} ${BY_INDEX} SET LOCAL jit = off;
-    INSERT INTO ${states} AS stored (collection, key, version) SELECT collection, key, ${MICROSECONDS} FROM ${given}
-      ON CONFLICT (collection, key) DO UPDATE SET version = greatest(stored.version + 1, excluded.version);
-    DECLARE rollcall_claimed NO SCROLL CURSOR WITH HOLD FOR SELECT place, version::text, state,
-      (SELECT json_agg(json_build_object('name', name, 'at', at))::text FROM ${alarms}
-        WHERE collection = stored.collection AND key = stored.key) AS alarms
-      FROM ${given} JOIN ${states} AS stored ON ${SAME_ID};
-    COMMIT AND CHAIN; FETCH ALL rollcall_claimed; CLOSE rollcall_claimed; COMMIT`;
-  return { text, trailing: 2 };
+  const text = `${first};
+    DECLARE rollcall_loaded NO SCROLL CURSOR WITH HOLD FOR SELECT version::text, state,
+      (SELECT json_agg(json_build_object('name', name, 'at', at))::text FROM ${alarms} ${ofRecord}) AS alarms
+      FROM (${measured}) AS given WHERE place = 0 OR earlier_bytes < ${value(2)}::bigint ORDER BY place;
+    COMMIT AND CHAIN; FETCH ALL rollcall_loaded; CLOSE rollcall_loaded`;
+  const values = [JSON.stringify(rows), integer(Math.ceil(maxBytes ?? Number.POSITIVE_INFINITY))];
+  return { settings: DURABLE, text, values, trailing: 1 };
 }
 
 /**
@@ -75,55 +85,48 @@ export function claimQuery({ alarms, states }: StoreTables, ids: readonly Record
  */
 export function commitQuery(tables: StoreTables, writes: readonly RecordWrite[]): Query {
   const [first] = writes;
-  if (first && writes.length === 1 && first.alarms.length === 0 && !first.isLast) return singleQuery(tables, first);
+  if (writes.length === 1 && typeof first?.state === "string" && first.alarms.length === 0 && !first.isLast) {
+    const text = `UPDATE ${tables.states} SET version = version + 1, state = ${value(4)}
+      WHERE collection = ${value(1)} AND key = ${value(2)} AND version = ${value(3)}::bigint`;
+    const values = [first.collection, first.key, integer(first.version), first.state];
+    return { settings: DURABLE, text, values, locksRows: true, isFrequent: true };
+  }
   const rows = writes
     .map(({ collection, key, state, version }, place) => ({ collection, key, version, state, place }))
     .sort(byId);
   // Columns, because both sides would spend a fifth of their time on the states as strings inside JSON.
-  const columns = [
-    textArray(rows.map(({ collection }) => collection)),
-    textArray(rows.map(({ key }) => key)),
-    textArray(rows.map(({ state }) => state ?? "")),
-    `'{${rows.map(({ state }) => (state === undefined ? "keep" : state === null ? "delete" : "set"))}}'::text[]`,
-    `'{${rows.map(({ version }) => integer(version))}}'::bigint[]`,
-    `'{${rows.map(({ place }) => place)}}'::integer[]`,
-  ];
-  const steps = [`written AS (${updateOf(tables.states, columns)})`, ...alarmSteps(tables, writes)];
-  const removal = removalOf(tables, writes);
-  const text = `${DURABLE} ${BY_INDEX} WITH ${listOf(steps)} ${PLACES}; ${removal} COMMIT`;
-  const prepared = steps.length === 1 && !removal ? `EXECUTE rollcall_writes (${listOf(columns)})` : undefined;
-  return { text, trailing: removal ? 2 : 1, prepared };
-}
-
-function updateOf(states: string, columns: readonly string[]): string {
-  return `UPDATE ${states} AS stored SET version = stored.version + 1,
-      state = CASE change WHEN 'set' THEN given.state WHEN 'keep' THEN stored.state END
-    FROM unnest(${listOf(columns)}) AS given (collection, key, state, change, version, place)
-    WHERE ${SAME_ID} AND stored.version = given.version RETURNING place`;
-}
-
-/** Unlike `join`, this copies nothing until the result is used. Only one form of each query is. */
-function listOf(parts: readonly string[]): string {
-  return parts.reduce((all, part) => `${all}, ${part}`);
-}
-
-/** A node with little load commits its writes one by one, and planning a join would take longer than the write. */
-function singleQuery({ states }: StoreTables, { collection, key, state, version }: RecordWrite): Query {
   const values = [
-    constant(collection),
-    constant(key),
-    String(integer(version)),
-    state == null ? "NULL" : constant(state),
+    ...joined([
+      rows.map(({ collection }) => collection),
+      rows.map(({ key }) => key),
+      rows.map(({ state }) => state ?? ""),
+    ]),
+    `{${rows.map(({ state }) => (state === undefined ? "keep" : state === null ? "delete" : "set"))}}`,
+    `{${rows.map(({ version }) => integer(version))}}`,
+    `{${rows.map(({ place }) => place)}}`,
   ];
-  const text = `${DURABLE} UPDATE ${states} SET version = version + 1${state === undefined ? "" : `, state = ${values[3]}`}
-    WHERE collection = ${values[0]} AND key = ${values[1]} AND version = ${values[2]}; COMMIT`;
-  if (state === undefined) return { text, trailing: 1 };
-  const loneWrite = listOf(values);
-  return { text, trailing: 1, prepared: `EXECUTE rollcall_write (${loneWrite})`, loneWrite };
+  const columns = [
+    ...[2, 3, 4].map((number) => `string_to_array(${value(number)}, ${value(1)})`),
+    ...["text", "bigint", "integer"].map((type, at) => `${value(5 + at)}::${type}[]`),
+  ];
+  // The planner does not look into subqueries, so the plan does not depend on the size of a batch.
+  const update = `UPDATE ${tables.states} AS stored SET version = stored.version + 1,
+      state = CASE change WHEN 'set' THEN given.state WHEN 'keep' THEN stored.state END
+    FROM unnest((SELECT ${columns.join("), (SELECT ")})) AS given (collection, key, state, change, version, place)
+    WHERE ${SAME_ID} AND stored.version = given.version RETURNING place`;
+  const given: Given = (rows, columns) => recordset(values.push(JSON.stringify(rows)), columns);
+  const steps = [`written AS (${update})`, ...alarmSteps(tables, writes, given)];
+  const removal = removalOf(tables, writes, given);
+  const text = `WITH ${steps.join(", ")} SELECT string_agg(place::text, ',') AS places FROM written${removal}`;
+  const isFrequent = steps.length === 1 && !removal;
+  return { settings: DURABLE, text, values, trailing: removal ? 1 : 0, locksRows: true, isFrequent };
 }
+
+/** Adds rows to the values of a query, and returns their {@link recordset}. */
+type Given = (rows: readonly RecordId[], columns?: string) => string;
 
 /** The lock on the row of a record also protects its alarms. */
-function alarmSteps({ alarms: table }: StoreTables, writes: readonly RecordWrite[]): string[] {
+function alarmSteps({ alarms: table }: StoreTables, writes: readonly RecordWrite[], given: Given): string[] {
   const changes = writes.flatMap(({ alarms, collection, key, shard }, place) =>
     alarms.map(({ at, name }) => ({ collection, key, name, at, shard, place })),
   );
@@ -133,63 +136,70 @@ function alarmSteps({ alarms: table }: StoreTables, writes: readonly RecordWrite
   const steps: string[] = [];
   if (set.length > 0) {
     steps.push(`inserted AS (INSERT INTO ${table} (collection, key, name, at, shard)
-      SELECT collection, key, name, at, shard FROM ${recordset(set, columns)} WHERE ${isWritten}
+      SELECT collection, key, name, at, shard FROM ${given(set, columns)} WHERE ${isWritten}
       ON CONFLICT (collection, key, name) DO UPDATE SET at = excluded.at, shard = excluded.shard)`);
   }
   if (deleted.length > 0) {
-    steps.push(`deleted AS (DELETE FROM ${table} AS stored USING ${recordset(deleted, columns)}
+    steps.push(`deleted AS (DELETE FROM ${table} AS stored USING ${given(deleted, columns)}
       WHERE ${SAME_ID} AND stored.name = given.name AND ${isWritten})`);
   }
   return steps;
 }
 
 /** Removes rows that this transaction has written. One that is ahead of the clock stays, or its version would return. */
-function removalOf({ states }: StoreTables, writes: readonly RecordWrite[]): string {
+function removalOf({ states }: StoreTables, writes: readonly RecordWrite[], given: Given): string {
   const rows = writes.filter(({ isLast }) => isLast).map(({ collection, key }) => ({ collection, key }));
   if (rows.length === 0) return "";
-  return `DELETE FROM ${states} AS stored USING ${recordset(rows)}
-    WHERE ${SAME_ID} AND stored.xmin = pg_current_xact_id()::xid AND version < ${MICROSECONDS};`;
+  return `; DELETE FROM ${states} AS stored USING ${given(rows)}
+    WHERE ${SAME_ID} AND stored.xmin = pg_current_xact_id()::xid AND version < ${MICROSECONDS}`;
 }
 
 /** One row: `places` in `ids` of the records that another transaction has locked, with commas, or null. */
 export function lockedQuery({ alarms, states }: StoreTables, ids: readonly RecordId[]): Query {
-  const rows = ids.map(({ collection, key }, place) => ({ collection, key, place }));
   const hasLockedRow = (table: string) => {
     const all = `SELECT FROM ${table} WHERE collection = given.collection AND key = given.key`;
     return `(SELECT count(*) FROM (${all}) AS visible) > (SELECT count(*) FROM (${all} FOR UPDATE SKIP LOCKED) AS free)`;
   };
-  const text = `${BY_INDEX} SET LOCAL jit = off; SELECT string_agg(place, ',') AS places FROM ${recordset(rows, "place text")}
-    WHERE ${hasLockedRow(states)} OR ${hasLockedRow(alarms)}; COMMIT`;
-  return { text, trailing: 1 };
+  const text = `SELECT string_agg(place, ',') AS places FROM ${recordset(1, "place text")}
+    WHERE ${hasLockedRow(states)} OR ${hasLockedRow(alarms)}`;
+  return { settings: BY_INDEX, text, values: [withPlaces(ids)] };
 }
 
 /** Rows: `place` in `ids` and `state`, of the records that exist. */
 export function peekQuery({ states }: StoreTables, ids: readonly RecordId[]): Query {
-  const rows = ids.map(({ collection, key }, place) => ({ collection, key, place }));
-  // A replica, whose states may be old, refuses the first statement.
-  const text = `SET TRANSACTION READ WRITE; ${BY_INDEX} SET LOCAL jit = off;
-    SELECT place, state FROM ${recordset(rows, "place text")} JOIN ${states} AS stored ON ${SAME_ID}; COMMIT`;
-  return { text, trailing: 1 };
+  const text = `SELECT place, state FROM ${recordset(1, "place text")} JOIN ${states} AS stored ON ${SAME_ID}`;
+  return { settings: BY_INDEX, text, values: [withPlaces(ids)], needsPrimary: true };
 }
 
 /** Rows: `key` and `time`. */
 export function dueQuery({ alarms }: StoreTables, { after, collection, limit, shards, until }: DueQuery): Query {
-  const later = after ? `AND (at, key) > (${integer(after.at)}, ${constant(after.key)})` : "";
-  const text = `${IN_ORDER} SELECT key, at::text AS time FROM ${alarms}
-    WHERE collection = ${constant(collection)} AND at <= ${integer(until)} ${later}
-      AND shard = ANY ('{${shards.map(integer).join()}}'::integer[])
-    ORDER BY at, key LIMIT ${integer(limit)}; COMMIT`;
-  return { text, trailing: 1 };
+  const later = after ? `AND (at, key) > (${value(5)}::bigint, ${value(6)})` : "";
+  // The subquery parses the array once, not for each row.
+  const text = `SELECT key, at::text AS time FROM ${alarms}
+    WHERE collection = ${value(1)} AND at <= ${value(2)}::bigint ${later}
+      AND shard = ANY ((SELECT ${value(3)}::integer[])::integer[])
+    ORDER BY at, key LIMIT ${value(4)}::bigint`;
+  const values = [collection, integer(until), `{${shards.map(integer)}}`, integer(limit)];
+  return { settings: IN_ORDER, text, values: after ? [...values, integer(after.at), after.key] : values };
 }
 
 /** Rows: `key`. */
 export function keysQuery({ alarms, states }: StoreTables, { collection, from, limit }: KeysQuery): Query {
   // For `EXISTS`, the planner may read all alarms into a hash table.
   const hasAlarm = `(SELECT true FROM ${alarms} WHERE collection = stored.collection AND key = stored.key LIMIT 1)`;
-  const text = `${IN_ORDER} SELECT key FROM ${states} AS stored
-    WHERE collection = ${constant(collection)} AND key >= ${constant(from)} AND (state IS NOT NULL OR ${hasAlarm})
-    ORDER BY key LIMIT ${integer(limit)}; COMMIT`;
-  return { text, trailing: 1 };
+  const text = `SELECT key FROM ${states} AS stored
+    WHERE collection = ${value(1)} AND key >= ${value(2)} AND (state IS NOT NULL OR ${hasAlarm})
+    ORDER BY key LIMIT ${value(3)}::bigint`;
+  return { settings: IN_ORDER, text, values: [collection, from, integer(limit)] };
+}
+
+/** Rows: `name`. It searches the primary key once for each collection, while `DISTINCT` would read all rows. */
+export function collectionsQuery({ states }: StoreTables): Query {
+  const first = (condition: string) => `(SELECT collection FROM ${states} ${condition} ORDER BY collection LIMIT 1)`;
+  const text = `WITH RECURSIVE found (name) AS (SELECT ${first("")}
+      UNION ALL SELECT ${first("WHERE collection > found.name")} FROM found WHERE name IS NOT NULL)
+    SELECT name FROM found WHERE name IS NOT NULL`;
+  return { settings: IN_ORDER, text, values: [] };
 }
 
 /** All nodes lock rows in this order, so that their batches cannot deadlock. */
@@ -198,31 +208,24 @@ function byId(one: RecordId, other: RecordId): number {
   return one.key < other.key ? -1 : 1;
 }
 
-/** The table `given`. As one constant, it gives batches of all sizes the same entry in `pg_stat_statements`. */
-function recordset(rows: readonly RecordId[], columns?: string): string {
+function withPlaces(ids: readonly RecordId[]): string {
+  return JSON.stringify(ids.map(({ collection, key }, place) => ({ collection, key, place })));
+}
+
+/** The table `given`, from the JSON in the value with this number. */
+function recordset(number: number, columns?: string): string {
   const all = `collection text, key text${columns ? `, ${columns}` : ""}`;
-  return `json_to_recordset(${constant(JSON.stringify(rows))}) AS given (${all})`;
+  return `json_to_recordset(${value(number)}::json) AS given (${all})`;
 }
 
-/** The strings, and an empty one at the end. Without that, a single empty string would give no element. */
-function textArray(values: readonly string[]): string {
-  const separator = values.some((value) => value.includes("\x01")) ? `\x01${absentFrom(values.join())}` : "\x01";
-  return `string_to_array(${constant(values.join(separator) + separator)}, '${separator}')`;
+/** A separator, and each column as one string. That ends with the separator, or a single empty string would give no element. */
+function joined(columns: readonly (readonly string[])[]): string[] {
+  const isTaken = columns.some((column) => column.some((text) => text.includes("\x01")));
+  // A string cannot contain its own hash.
+  const separator = isTaken ? `\x01${hash("sha256", columns.join()).slice(0, 32)}` : "\x01";
+  return [separator, ...columns.map((column) => column.join(separator) + separator)];
 }
 
-/** A string in dollar quotes, which need no escapes. The tag does not occur in the string. */
-function constant(value: string): string {
-  // A zero byte would end the message.
-  if (value.includes("\0")) throw new TypeError("A string for the store contains U+0000");
-  const tag = value.includes("$r") ? `$r${absentFrom(value)}` : "$r";
-  return `${tag}$${value}${tag}$`;
-}
-
-/** A string cannot contain its own hash. */
-function absentFrom(value: string): string {
-  return hash("sha256", value).slice(0, 32);
-}
-
-function integer(value: number): number {
-  return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Math.floor(value), Number.MAX_SAFE_INTEGER));
+function integer(number: number): number {
+  return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Math.floor(number), Number.MAX_SAFE_INTEGER));
 }

@@ -10,12 +10,21 @@ import {
 import { sessionsOf } from "../connections/borrowed.js";
 import { sessionsTo } from "../connections/pool.js";
 import { endSessions, type Result, type Row } from "../connections/sessions.js";
-import { REJECTED } from "../failures.js";
+import { toPostgresError } from "../failures.js";
 import { type PostgresDiscoveryOptions, RULES } from "../options.js";
 import { type PostgresClient, serverOf } from "../server/server.js";
-import { claimQuery, commitQuery, dueQuery, keysQuery, lockedQuery, peekQuery, type Query } from "./queries.js";
+import {
+  claimQuery,
+  collectionsQuery,
+  commitQuery,
+  dueQuery,
+  keysQuery,
+  lockedQuery,
+  peekQuery,
+  readQuery,
+} from "./queries.js";
 import { type PostgresStoreTables, storeTables } from "./tables.js";
-import { LOCK_TIMEOUT, lockTimeoutOf, type Transact, transactionsOn } from "./transactions.js";
+import { LOCK_TIMEOUT, type Transact, transactionsOn } from "./transactions.js";
 
 type Shared = "clock" | "password" | "random" | "tls" | "url";
 
@@ -28,7 +37,7 @@ export interface PostgresStoreOptions extends PostgresStoreTables, Pick<Postgres
   readonly pool?: PostgresClient;
   /** Another name of `pool`. */
   readonly client?: PostgresClient;
-  /** Whether to create the tables if they are missing. Default `true`. */
+  /** Whether to create the tables if both are missing at the first request. Default `true`. */
   readonly createTable?: boolean;
   /** Timeout for connecting to each host and for each response. A request may take a third longer. Default 3,000. */
   readonly timeoutMs?: number;
@@ -88,17 +97,14 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
   const sessions = pool ? sessionsOf(pool, server) : sessionsTo(server, CONNECTIONS);
   const transact = transactionsOn(sessions, server, tables);
 
-  const lockTimeout = lockTimeoutOf(server, "LOCAL");
   /** Names the records that stay locked, so that one open transaction of a person does not fail all actors of a node. */
-  const change = async (ids: readonly RecordId[], ...[signal, query, isProof]: Parameters<Transact>) => {
+  const change = async (ids: readonly RecordId[], ...[request, query, isProof]: Parameters<Transact>) => {
     try {
-      return await transact(signal, { ...query, text: `${lockTimeout} ${query.text}` }, isProof);
+      return await transact(request, query, isProof);
     } catch (error) {
       const { cause } = error as DiscoveryError;
-      const { code = "" } = Object(cause) as { code?: string };
-      if (REJECTED.test(code)) throw Object.assign(error as DiscoveryError, { isRejected: true });
-      if (code !== LOCK_TIMEOUT) throw error;
-      const locked = placesIn(await transact(signal, lockedQuery(tables, ids))).map((place) => {
+      if (Object(cause).code !== LOCK_TIMEOUT || Object(error).isRejected) throw error;
+      const locked = placesIn(await transact(request, lockedQuery(tables, ids))).map((place) => {
         const { collection, key } = ids[place] as RecordId;
         return { collection, key };
       });
@@ -112,8 +118,8 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
 
   let lastListing: Promise<unknown> = Promise.resolve();
   /** Listings take turns, so that they leave connections for claims and commits. */
-  const list = (signal: AbortSignal, query: Query) => {
-    const rows = lastListing.then(async () => (await transact(signal, query)).rows);
+  const list = (...[request, query]: Parameters<Transact>) => {
+    const rows = lastListing.then(async () => (await transact(request, query)).rows);
     // The caller has the error.
     lastListing = rows.catch(() => {});
     return rows;
@@ -124,28 +130,31 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
     clock: server.clock,
     // Longer than that of the client, whose error names the server.
     timeoutMs: Math.max(timeoutMs, server.connectTimeoutMs * (server.destination?.hosts.length ?? 1)) + timeoutMs / 3,
-    async claim(ids, { signal }) {
-      const records: StoredRecord[] = [];
-      const { rows } = await change(ids, signal, claimQuery(tables, ids));
-      for (const row of rows) records[Number(row.place)] = recordOf(row);
-      // Without holes, so that a missing row is noticed.
-      return [...records];
+    async claim(ids, request) {
+      const records = (await change(ids, request, claimQuery(tables, ids, request.maxBytes))).rows.map(recordOf);
+      if (records.every((record) => record !== null)) return records;
+      // A claim can be repeated, although it has changed the other records.
+      const skipped = new Error("A record was rejected without an error");
+      throw Object.assign(toPostgresError(skipped, server), { isRejected: true });
     },
-    async commit(writes, { signal }) {
+    read: async (ids, request) =>
+      (await transact(request, readQuery(tables, ids, request.maxBytes))).rows.map(recordOf),
+    async commit(writes, request) {
       // A commit is one transaction. So if a repeated one applies a write, the interrupted one has applied none.
-      const applied = await change(writes, signal, commitQuery(tables, writes), (again) => placesIn(again).length > 0);
+      const applied = await change(writes, request, commitQuery(tables, writes), (again) => placesIn(again).length > 0);
       const results = writes.map((): WriteResult => "fenced");
       for (const place of placesIn(applied)) results[place] = "ok";
       return results;
     },
-    async due(query, { signal }) {
-      const rows = await list(signal, dueQuery(tables, query));
+    async due(query, request) {
+      const rows = await list(request, dueQuery(tables, query));
       return rows.map(({ key, time }) => ({ key: key as string, at: Number(time) }));
     },
-    keys: async (query, { signal }) => (await list(signal, keysQuery(tables, query))).map(({ key }) => key as string),
-    async peek(ids, { signal }) {
+    keys: async (query, request) => (await list(request, keysQuery(tables, query))).map(({ key }) => key as string),
+    collections: async (request) => (await list(request, collectionsQuery(tables))).map(({ name }) => name as string),
+    async peek(ids, request) {
       const states = ids.map((): string | null => null);
-      const { rows } = await transact(signal, peekQuery(tables, ids));
+      const { rows } = await transact(request, peekQuery(tables, ids));
       for (const { place, state } of rows) states[Number(place)] = state as string | null;
       return states;
     },
@@ -154,7 +163,8 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
 }
 
 /** All columns are text, because the application may have replaced the parsers of `pg` for other types. */
-function recordOf({ alarms, state, version }: Row): StoredRecord {
+function recordOf({ alarms, state, version }: Row): StoredRecord | null {
+  if (version === null) return null;
   return { version: Number(version), state: state as string | null, alarms: JSON.parse(String(alarms ?? "[]")) };
 }
 

@@ -28,6 +28,8 @@ export function storeTables({ schema, tablePrefix = "rollcall" }: PostgresStoreT
   version bigint NOT NULL,
   state text,
   PRIMARY KEY (collection, key)`,
+    // With room on its page, a new version of a row needs no new entry in the index (a HOT update).
+    " WITH (fillfactor = 70)",
   );
   const alarms = tableOf(
     schema,
@@ -42,8 +44,7 @@ export function storeTables({ schema, tablePrefix = "rollcall" }: PostgresStoreT
   PRIMARY KEY (collection, key, name)`,
   );
   const statements = [
-    // With room on its page, a new version of a row needs no new entry in the index (a HOT update).
-    states.createSql.replace(/;$/, " WITH (fillfactor = 70);"),
+    states.createSql,
     alarms.createSql,
     // The condition keeps a planner without statistics from searching this index for a key.
     `CREATE INDEX IF NOT EXISTS ${quoted(`${tablePrefix}_alarms_due`)} ON ${alarms.sql} (collection, at, key, shard)`,

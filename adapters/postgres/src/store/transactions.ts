@@ -1,10 +1,15 @@
-import { type Ask, type Result, type Session, type Sessions, withSession } from "../connections/sessions.js";
+import { DiscoveryError } from "@rollcall/core";
+import type { StoreRequest } from "@rollcall/core/store";
+import { carrierOf, type Request, setting } from "../connections/requests.js";
+import { type Ask, type Result, type Row, type Sessions, withSession } from "../connections/sessions.js";
 import { toPostgresError } from "../failures.js";
+import { exposedTo, warnIfOpen } from "../server/exposure.js";
 import type { Server } from "../server/server.js";
 import { literal } from "../server/table.js";
 import { CONFLICTS, LOCK, settingsOf } from "../statements.js";
-import { borrowedPlans } from "./borrowed-plans.js";
-import { preparation, type Query } from "./queries.js";
+import { keptPlans } from "./plans.js";
+import type { Query } from "./queries.js";
+import { rejectionOf } from "./rejections.js";
 import type { StoreTables } from "./tables.js";
 
 /** Errors of a connection that a restart, a timeout of the server or a proxy has closed. */
@@ -15,66 +20,91 @@ export const LOCK_TIMEOUT = "55P03";
 const MAX_RETRIES = 32;
 /** Others cannot hold all strings, so one key would fail the batch of many. `SQL_ASCII` keeps the bytes as they are. */
 const ENCODINGS = ["UTF8", "SQL_ASCII"];
+/** At a stricter level, a statement would not see the transaction for which it has waited. */
+const BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED";
 
 /**
- * Runs a query as one transaction, and returns its result. Errors are DiscoveryErrors.
+ * Runs a query as one transaction, and returns its result. Errors are DiscoveryErrors, with `isRejected` if the server
+ * has refused some of the records.
  *
  * @param isProof says whether the result of a repeated query proves that the interrupted one had no effect
  */
-export type Transact = (signal: AbortSignal, query: Query, isProof?: (result: Result) => boolean) => Promise<Result>;
+export type Transact = (
+  request: StoreRequest & { readonly signal: AbortSignal },
+  query: Query,
+  isProof?: (result: Result) => boolean,
+) => Promise<Result>;
 
-/** Checks the database before the first query, and creates missing tables unless the options forbid that. */
+/** Checks the database before the first query. Creates the tables if it has never seen one, unless the options forbid that. */
 export function transactionsOn(sessions: Sessions, server: Server, tables: StoreTables): Transact {
-  // At a stricter level, a statement would not see the transaction for which it has waited.
-  const begin = `BEGIN ISOLATION LEVEL READ COMMITTED; ${settingsOf(server)}`;
+  const shared = settingsOf(server);
+  // A row that stays locked fails the statement early, so that there is time to repeat it without that row.
+  const lockTimeout = setting("lock_timeout", Math.ceil(server.timeoutMs / 3));
+  const planned = keptPlans();
   let isChecked = false;
-  const isDirect = new WeakMap<object, boolean>();
-  const plannedWrite = server.client && borrowedPlans(tables, `${begin} ${lockTimeoutOf(server, "LOCAL")}`);
+  let hasSeenTables = false;
 
-  /** Only a connection of its own keeps settings and plans. A pooler gives its clients process ids that it makes up. */
-  const prepare = async (ask: Ask, { client }: Session) => {
-    const [result] = await ask("SELECT pg_backend_pid()::text AS id");
-    const holds = result?.rows[0]?.id === String(client.processID);
-    if (holds) await ask(`${settingsOf(server, "SESSION")} ${lockTimeoutOf(server, "SESSION")} ${preparation(tables)}`);
-    isDirect.set(client, holds);
-  };
+  const requestOf = ({ locksRows, needsPrimary, settings, text, values }: Query): Request => ({
+    // A replica refuses this.
+    begin: needsPrimary ? `${BEGIN} READ WRITE` : BEGIN,
+    carrier: carrierOf([...shared, ...settings, ...(locksRows ? [lockTimeout] : [])], values),
+    values,
+    text,
+  });
 
-  const check = async (ask: Ask) => {
-    const results = await ask(`${begin} ${inspection(tables)}; COMMIT`);
-    const rows = results.at(-2)?.rows ?? [];
+  const check = async (ask: Ask, { logger }: StoreRequest) => {
+    const inspect = async (before = "") => {
+      const query = { settings: [], values: [], text: `${before} ${inspection(tables)}` };
+      return (await ask(requestOf(query))).at(-2)?.rows ?? [];
+    };
+    const having = (rows: Row[], wanted: string) =>
+      rows.filter(({ problem }) => problem === wanted).map(({ name }) => name);
+    let rows = await inspect();
     const encoding = String(rows[0]?.encoding);
     if (!ENCODINGS.includes(encoding)) throw new Error(`The encoding of the database is ${encoding}`);
-    const hidden = rows.find(({ problem }) => problem === "hidden")?.name;
+    // Another node may have created both between the two rows.
+    if (having(rows, "missing").length === 1) rows = await inspect();
+    if (having(rows, "missing").length === 2 && !hasSeenTables) {
+      if (!server.createTable) throw Object.assign(new Error(`${tables.states} does not exist`), { code: "42P01" });
+      rows = await inspect(`${LOCK} ${tables.createSql}`);
+    }
+    const missing = having(rows, "missing");
+    if (missing.length > 0) {
+      const what = `${missing.join(" and ")} ${missing.length > 1 ? "have" : "has"} vanished`;
+      const message = `${server.name}: ${server.address}: ${what}. Restore the data, or correct the database, the search_path or the option schema. To start without the data, stop all nodes and drop both tables.`;
+      throw new DiscoveryError("MISCONFIGURED", message, { adapter: server.name, retryable: true });
+    }
+    if (!hasSeenTables) warnIfOpen(server.name, rows, logger);
+    hasSeenTables = true;
+    const [hidden] = having(rows, "hidden");
     if (hidden) {
       const error = new Error(`No row-level security policy allows all commands on ${hidden}`);
       throw toPostgresError(error, { ...server, table: { ...tables, sql: String(hidden) } });
     }
-    const missing = rows.find(({ problem }) => problem === "missing")?.name;
-    if (missing && !server.createTable) throw Object.assign(new Error(`${missing} does not exist`), { code: "42P01" });
-    if (missing) await ask(`${begin} ${LOCK} ${tables.createSql} COMMIT`);
     isChecked = true;
   };
 
-  return async (signal, { loneWrite, prepared, text, trailing }, isProof) => {
+  return async (storeRequest, query, isProof) => {
+    const request = requestOf(query);
     let interruption: unknown;
     for (let retries = 0; ; retries++) {
       let isConnected = false;
+      let isSent = false;
       let result: Result;
       try {
-        result = await withSession(sessions, server, signal, async (ask, session) => {
+        result = await withSession(sessions, server, storeRequest.signal, async (ask, session) => {
           isConnected = true;
-          if (!isChecked) await check(ask);
-          if (prepared !== undefined && server.client === undefined) {
-            if (!isDirect.has(session.client)) await prepare(ask, session);
-            if (isDirect.get(session.client)) return (await ask(prepared))[0] as Result;
-          }
-          const written = loneWrite === undefined ? undefined : await plannedWrite?.(ask, session, loneWrite);
-          return written ?? ((await ask(`${begin} ${text}`)).at(-1 - trailing) as Result);
+          if (!isChecked) await check(ask, storeRequest);
+          isSent = true;
+          const results = await (query.isFrequent ? planned(ask, session, request) : ask(request));
+          return results.at(-2 - (query.trailing ?? 0)) as Result;
         });
       } catch (error) {
+        const rejection = isSent && rejectionOf(error);
+        if (rejection) throw Object.assign(toPostgresError(rejection, server), { isRejected: true });
         const { code = "", message } = Object(error) as { code?: string; message?: string };
         const isClosed = isConnected && CLOSED.test(`${code} ${message}`);
-        const isDropped = isChecked && code === "42P01";
+        const isDropped = isSent && code === "42P01";
         if (isClosed) interruption = error;
         if (isDropped) isChecked = false;
         if (retries < MAX_RETRIES && (isClosed || isDropped || CONFLICTS.includes(code))) continue;
@@ -87,16 +117,12 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
   };
 }
 
-/** A row that stays locked fails the statement early, so that there is time to repeat it without that row. */
-export function lockTimeoutOf({ timeoutMs }: Server, scope: "LOCAL" | "SESSION"): string {
-  return `SET ${scope} lock_timeout = ${Math.ceil(timeoutMs / 3)};`;
-}
-
 /** One row for each table. Row security without a policy would hide alarms, without an error. */
 function inspection({ alarms, states }: StoreTables): string {
   const policy = `SELECT FROM pg_policy, unnest(polroles) AS role WHERE polrelid = to_regclass(name)
     AND polpermissive AND polcmd = '*' AND CASE role WHEN 0 THEN true ELSE pg_has_role(role, 'USAGE') END`;
   return `SELECT name, current_setting('server_encoding') AS encoding, CASE WHEN to_regclass(name) IS NULL THEN 'missing'
-      WHEN row_security_active(to_regclass(name)) AND NOT EXISTS (${policy}) THEN 'hidden' END AS problem
+      WHEN row_security_active(to_regclass(name)) AND NOT EXISTS (${policy}) THEN 'hidden' END AS problem,
+      ${exposedTo("to_regclass(name)")} AS exposed
     FROM unnest(ARRAY[${literal(states)}, ${literal(alarms)}]) AS name`;
 }

@@ -109,7 +109,10 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
       // The request leaves first, so that the database works while the rest is set up.
       const { signal } = controller;
       const maxBytes = method === "claim" || method === "read" ? request?.maxBytes : undefined;
-      detached(() => ask(method, input, maxBytes === undefined ? { signal } : { signal, maxBytes }))
+      const logger = request?.logger;
+      detached(() =>
+        ask(method, input, { signal, ...(maxBytes !== undefined && { maxBytes }), ...(logger && { logger }) }),
+      )
         .then(resolve, (error) => reject(toDiscoveryError(error, name)))
         .then(end);
       const timeOut = () => abort(timedOut(name, method, timeoutMs));
@@ -126,7 +129,9 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
   const peek: Store["peek"] =
     typeof definition.peek === "function"
       ? guarded("peek")
-      : read && (async (ids, { signal } = {}) => (await read(ids, { signal })).map((record) => record?.state ?? null));
+      : read &&
+        (async (ids, { logger, signal } = {}) =>
+          (await read(ids, { logger, signal })).map((record) => record?.state ?? null));
   const collections = (request?: StoreRequest) => guarded("collections")(undefined, request);
 
   return {

@@ -46,6 +46,8 @@ export interface Store extends Partial<AsyncDisposable> {
 export interface StoreRequest {
   /** Aborts when the result is no longer needed. */
   readonly signal?: AbortSignal | undefined;
+  /** The logger of the node, for warnings about the database. */
+  readonly logger?: { warn(details: object, message: string): void } | undefined;
 }
 
 export interface LoadRequest extends StoreRequest {
