@@ -56,6 +56,17 @@ describe.skipIf(!postgres)("a lone write with the pool of the application", asyn
     expect(await backend()).toEqual(before);
   });
 
+  it("is committed, also after DISCARD ALL, on a connection that needs no BEGIN", async () => {
+    const { pool, write } = start(
+      `${server.url()}?options=${encodeURIComponent("-c default_transaction_isolation=read\\ committed")}`,
+    );
+    for (const _ of [1, 2]) await write("implicit");
+    expect(await seen("implicit")).toEqual(Array(2).fill([true, SETTINGS]));
+    await pool.query("DISCARD ALL");
+    await write("discarded");
+    expect(await seen("discarded")).toEqual([[false, SETTINGS]]);
+  });
+
   it.skipIf(!pgbouncer)("prepares nothing through PgBouncer in transaction mode", async () => {
     if (!pgbouncer) return;
     const pooler = await startPgBouncer(pgbouncer, server);

@@ -15,7 +15,7 @@ const raise = (code: string) => `RAISE 'bad: %', NEW.state USING ERRCODE = '${co
 const REFUSALS = {
   "a constraint": "ALTER TABLE $T ADD CHECK (state = '1')",
   "a cast in an index": "CREATE INDEX ON $T ((state::integer))",
-  "the size of an index row": "CREATE INDEX ON $T ((array_fill(1, ARRAY[length(state) * 100000])))",
+  "the size of an index row": "CREATE INDEX ON $T ((array_fill(1, ARRAY[coalesce(length(state), 1) ^ 5]::integer[])))",
   "row security":
     "ALTER TABLE $T ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON $T USING (true) WITH CHECK (state = '1' OR state IS NULL)",
   "a deferred trigger": trigger(raise("U0001"), "CONSTRAINT TRIGGER refuse AFTER UPDATE ON $T INITIALLY DEFERRED"),

@@ -63,7 +63,7 @@ export function send(client: Pick<Client, "query">, request: string | Request, t
       .then(() => plain(`${request.text}; COMMIT`));
   }
   // After other statements, PostgreSQL 18 commits a message by itself only if that has at least two.
-  const text = `${request.text}; ${begin ? "COMMIT" : "SELECT"}`;
+  const text = `${request.text}; ${begin ? "COMMIT" : "RESET rollcall.p1"}`;
   return new Promise((resolve, reject) => {
     const query = new Query(text, (error, results) => (error ? reject(error) : resolve(results)));
     const { handleCommandComplete, handleError } = Query.prototype as Query;

@@ -13,23 +13,28 @@ export function keptPlans(): Planned {
   const names = new Map<string, string>();
   /** Null for a connection that keeps none. */
   const plans = new WeakMap<object, Set<string> | null>();
+  /** These need no `BEGIN`. If their default changes, a commit is still right, but may have to be repeated. */
+  const readsCommitted = new WeakSet<object>();
 
   return async (ask, { client }, request) => {
-    const { carrier, text } = request;
+    const { carrier, text, values } = request;
     const kept = plans.get(client);
     if (kept === null) return ask(request);
     // Stores with other tables or options, and other versions of this package, may share a pool.
     const name = names.get(text) ?? `rollcall_${hash("sha256", carrier + text).slice(0, 16)}`;
     names.set(text, name);
     const carrierName = `${name}_values`;
-    let planned: Request = { ...request, carrierName, text: `EXECUTE ${name}` };
+    const begin = readsCommitted.has(client) ? undefined : request.begin;
+    let planned: Request = { begin, carrier, carrierName, values, text: `EXECUTE ${name}` };
     if (!kept?.has(name)) {
-      const [result] = await ask(`SELECT pg_backend_pid()::text AS id,
+      const [result] =
+        await ask(`SELECT pg_backend_pid()::text AS id, current_setting('transaction_isolation') AS isolation,
         (SELECT name FROM pg_prepared_statements WHERE name = '${name}') AS known`);
       // A pooler gives its clients process ids that it makes up.
       const isDirect = result?.rows[0]?.id === String(client.processID);
       plans.set(client, isDirect ? (kept ?? new Set<string>()).add(name) : null);
       if (!isDirect) return ask(request);
+      if (result?.rows[0]?.isolation === "read committed") readsCommitted.add(client);
       if (!result?.rows[0]?.known) {
         planned = {
           ...request,
@@ -43,7 +48,7 @@ export function keptPlans(): Planned {
       if (!NOT_AS_LEFT.includes(Object(error).code) || Object(error).where) throw error;
       // An application that has run `DISCARD ALL` may do so after each use, and the server logs each failure.
       plans.set(client, null);
-      await ask("ROLLBACK");
+      if (planned.begin) await ask("ROLLBACK");
       return ask(request);
     }
   };

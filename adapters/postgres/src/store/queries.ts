@@ -15,15 +15,15 @@ const MICROSECONDS = "(1000000 * extract(epoch FROM clock_timestamp()))::bigint"
  * given row, whatever the statistics say. So the rows are also locked in the given order.
  */
 const SAME_ID = "stored.collection = ANY (ARRAY[given.collection]) AND stored.key = given.key";
+const NO_SCAN = setting("enable_seqscan", "off");
 /** Wrong estimates could also start the slow JIT compiler. */
-const BY_INDEX = [setting("enable_seqscan", "off"), setting("jit", "off")];
+const BY_INDEX = [NO_SCAN, setting("jit", "off")];
 /** Reads a range of an index in its order. */
 const IN_ORDER = [...BY_INDEX, setting("enable_sort", "off")];
 /** The application or the administrator may have weakened `synchronous_commit`. Only one value is stricter than `on`. */
-const DURABLE = [
-  ...BY_INDEX,
-  "set_config('synchronous_commit', CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true)",
-];
+const SYNCHRONOUS = `set_config('synchronous_commit',
+  CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true)`;
+const DURABLE = [...BY_INDEX, SYNCHRONOUS];
 
 export interface Query extends Pick<Request, "text" | "values"> {
   readonly settings: readonly string[];
@@ -65,7 +65,7 @@ function loadQuery(
   // `octet_length` needs only the header of a large value.
   const bytes = `coalesce(octet_length(state), 0) + (SELECT coalesce(sum(octet_length(name)), 0) FROM ${alarms} ${ofRecord})`;
   const measured = `SELECT given.*, version, state,
-      sum(${bytes}) OVER (ORDER BY place ROWS UNBOUNDED PRECEDING EXCLUDE CURRENT ROW) AS earlier_bytes
+      sum(${bytes}) OVER (ORDER BY place ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS earlier_bytes
     FROM ${recordset(1, "place integer")}
     LEFT JOIN LATERAL (SELECT version, state FROM ${states} ${ofRecord} LIMIT 1) AS stored ON true`;
   // Only a second statement sees the alarms of a commit for which the first one has waited. The cursor keeps the
@@ -89,7 +89,7 @@ export function commitQuery(tables: StoreTables, writes: readonly RecordWrite[])
     const text = `UPDATE ${tables.states} SET version = version + 1, state = ${value(4)}
       WHERE collection = ${value(1)} AND key = ${value(2)} AND version = ${value(3)}::bigint`;
     const values = [first.collection, first.key, integer(first.version), first.state];
-    return { settings: DURABLE, text, values, locksRows: true, isFrequent: true };
+    return { settings: [NO_SCAN, SYNCHRONOUS], text, values, locksRows: true, isFrequent: true };
   }
   const rows = writes
     .map(({ collection, key, state, version }, place) => ({ collection, key, version, state, place }))

@@ -44,13 +44,15 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
   let isChecked = false;
   let hasSeenTables = false;
 
-  const requestOf = ({ locksRows, needsPrimary, settings, text, values }: Query): Request => ({
-    // A replica refuses this.
-    begin: needsPrimary ? `${BEGIN} READ WRITE` : BEGIN,
-    carrier: carrierOf([...shared, ...settings, ...(locksRows ? [lockTimeout] : [])], values),
-    values,
-    text,
-  });
+  /** There are only a few dozen texts. */
+  const carriers = new Map<string, string>();
+  const requestOf = ({ locksRows, needsPrimary, settings, text, values }: Query): Request => {
+    const carrier =
+      carriers.get(text) ?? carrierOf([...shared, ...settings, ...(locksRows ? [lockTimeout] : [])], values);
+    carriers.set(text, carrier);
+    // A replica refuses to write.
+    return { begin: needsPrimary ? `${BEGIN} READ WRITE` : BEGIN, carrier, values, text };
+  };
 
   const check = async (ask: Ask, { logger }: StoreRequest) => {
     const inspect = async (before = "") => {
