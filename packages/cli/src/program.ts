@@ -7,9 +7,10 @@ import { commandUsage, programUsage } from "./command-line/usage.js";
 import { demoCommand } from "./demo/demo-command.js";
 import { discoverCommand } from "./discover/discover-command.js";
 import { LIVE_COMMANDS } from "./live/live-commands.js";
+import { STORE_COMMANDS } from "./store/store-commands.js";
 import type { Terminal } from "./terminal/terminal.js";
 
-const COMMANDS: readonly Command[] = [demoCommand, discoverCommand, ...LIVE_COMMANDS, certsCommand];
+const COMMANDS: readonly Command[] = [demoCommand, discoverCommand, ...LIVE_COMMANDS, ...STORE_COMMANDS, certsCommand];
 
 /**
  * Runs the `rollcall` command.
@@ -24,8 +25,8 @@ export async function runProgram(
   commands: readonly Command[] = COMMANDS,
 ): Promise<number> {
   const { stdout, stderr } = terminal;
-  const [name, ...rest] = args;
-  if (name === "--help" || name === "-h" || name === "help") {
+  const [name] = args;
+  if (asksForHelp(name)) {
     stdout.write(programUsage(commands));
     return 0;
   }
@@ -33,12 +34,20 @@ export async function runProgram(
     stdout.write(`${version()}\n`);
     return 0;
   }
-  const command = commands.find((each) => each.name === name);
+  const command = commands.find((each) => each.name.split(" ").every((word, at) => word === args[at]));
   if (command === undefined) {
-    const problem = name === undefined ? "" : `rollcall: ${unknown(name, commands)}\n\n`;
-    stderr.write(`${problem}${programUsage(commands)}`);
+    const group = commands.filter((each) => each.name.startsWith(`${name} `));
+    const [typed, choices] = group.length > 0 ? [args[1], group] : [name, commands];
+    if (asksForHelp(typed)) {
+      stdout.write(programUsage(choices));
+      return 0;
+    }
+    const words = choices.map((each) => each.name.split(" ")[group.length > 0 ? 1 : 0] as string);
+    const problem = typed === undefined ? "" : `rollcall: ${unknown(typed, words)}\n\n`;
+    stderr.write(`${problem}${programUsage(choices)}`);
     return 2;
   }
+  const rest = args.slice(command.name.split(" ").length);
   try {
     const values = readOptions(rest, command.options, command.argument);
     if (values.help === true) {
@@ -56,12 +65,13 @@ export async function runProgram(
   }
 }
 
-function unknown(name: string, commands: readonly Command[]): string {
+function asksForHelp(argument: string | undefined): boolean {
+  return argument === "--help" || argument === "-h" || argument === "help";
+}
+
+function unknown(name: string, names: readonly string[]): string {
   if (name.startsWith("-")) return `unknown option ${name}`;
-  const [nearest] = nearestNames(
-    name,
-    commands.map((command) => command.name),
-  );
+  const [nearest] = nearestNames(name, names);
   return `unknown command ${quoted(name)}${nearest === undefined ? "" : `; did you mean ${nearest}?`}`;
 }
 

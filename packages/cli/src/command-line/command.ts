@@ -16,6 +16,7 @@ export type OptionSpecs = Readonly<Record<string, OptionSpec>>;
 export type OptionValues = Readonly<Record<string, string | boolean | undefined>>;
 
 export interface Command {
+  /** One word, or two for a command of a group, such as `store export`. */
   readonly name: string;
   /** One line, for the list of commands. */
   readonly summary: string;

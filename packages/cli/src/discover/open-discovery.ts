@@ -1,7 +1,6 @@
-import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
-import { canAnnounce, defineDiscovery, describeThrown, isDiscoveryError, nearestNames } from "@rollcall/core";
+import { canAnnounce, defineDiscovery, isDiscoveryError, nearestNames } from "@rollcall/core";
 import { UsageError } from "../command-line/command.js";
+import { loadExport } from "../command-line/user-module.js";
 import { type Locator, parseLocator } from "./locator.js";
 import { type Located, MECHANISMS, type Mechanism, type OpenedDiscovery } from "./mechanisms.js";
 
@@ -70,20 +69,11 @@ function limited(given: OpenedDiscovery): OpenedDiscovery {
 
 /** Loads a discovery of the user: the default export or `discovery`, or what such a function returns. */
 async function fromModule(path: string): Promise<OpenedDiscovery> {
-  const fail = (why: string) => new Error(`${path}: ${why}`);
-  let found: unknown;
-  try {
-    const { discovery, default: byDefault } = await import(pathToFileURL(resolve(path)).href);
-    // CommonJS modules have their exports in the default one.
-    found = discovery ?? byDefault?.discovery ?? byDefault?.default ?? byDefault;
-    if (typeof found === "function") found = await found();
-  } catch (error) {
-    throw fail(describeThrown(error));
-  }
+  const found = await loadExport(path, "discovery");
   const { name, lookup, subscribe } = Object(found) as Partial<OpenedDiscovery>;
   if (typeof name === "string" && typeof lookup === "function" && typeof subscribe === "function") {
     return found as OpenedDiscovery;
   }
   const what = "a ServiceDiscovery (with name, lookup and subscribe), or a function that returns one";
-  throw fail(`its default export or its export "discovery" has to be ${what}`);
+  throw new Error(`${path}: its default export or its export "discovery" has to be ${what}`);
 }

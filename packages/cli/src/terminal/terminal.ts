@@ -26,6 +26,8 @@ export interface Input {
   off(event: "data", listener: (data: Buffer | string) => void): unknown;
   resume(): unknown;
   pause(): unknown;
+  /** For commands that read a file from their input. */
+  [Symbol.asyncIterator]?(): AsyncIterator<Buffer | string>;
 }
 
 /** The streams and environment that a command uses. */

@@ -1,0 +1,91 @@
+import type { RecordId } from "@rollcall/core/store";
+import { BATCH } from "../records.js";
+import { describeId, type Entry } from "../stored-form.js";
+import { addTo, checkTrailer, LineError, noTotals, parseLine, readHeader, readRecord } from "./export-format.js";
+import type { ExportInput } from "./export-input.js";
+import { IdSet } from "./id-set.js";
+import { linesOf } from "./lines.js";
+
+/** An export that is complete and valid. */
+export class ExportFile {
+  /** The system to import into. */
+  system = "";
+  types: ReadonlySet<string> = new Set();
+  isWhole = false;
+  records = 0;
+  readonly #input: ExportInput;
+  readonly #ids = new IdSet();
+
+  private constructor(input: ExportInput) {
+    this.#input = input;
+  }
+
+  /**
+   * Reads the whole file.
+   *
+   * @param system default: that of the header
+   * @throws Error with the number of the line
+   */
+  static async check(input: ExportInput, system: string | undefined, advance: (records: number) => void) {
+    const file = new ExportFile(input);
+    file.system = system ?? "";
+    const checkIsNew = (entry: Entry) => {
+      if (!file.#ids.add(entry)) throw new LineError(`repeats ${describeId(entry)}. Delete one of the two lines`);
+    };
+    for await (const { length } of file.#read(checkIsNew)) {
+      file.records += length;
+      advance(length);
+    }
+    return file;
+  }
+
+  has(id: RecordId): boolean {
+    return this.#ids.has(id);
+  }
+
+  /** Reads the records again. */
+  batches(): AsyncGenerator<Entry[]> {
+    return this.#read(() => {});
+  }
+
+  async *#read(check: (entry: Entry) => void): AsyncGenerator<Entry[]> {
+    const { name } = this.#input;
+    const totals = noTotals();
+    let part: "header" | "records" | "end" = "header";
+    let batch: Entry[] = [];
+    let bytesBefore = 0;
+    let number = 1;
+    try {
+      for await (const text of linesOf(this.#input.chunks())) {
+        if (text !== "") {
+          if (part === "end") throw new LineError("follows the trailer. Import one export at a time");
+          const fields = parseLine(text);
+          if (part === "header") {
+            const { isWhole, system, types } = readHeader(fields);
+            [this.system, this.types, this.isWhole] = [this.system || system, new Set(types), isWhole];
+            part = "records";
+          } else if ("end" in fields) {
+            checkTrailer(fields, totals);
+            part = "end";
+          } else {
+            const entry = readRecord(fields, this.types, this.system);
+            check(entry);
+            addTo(totals, entry);
+            batch.push(entry);
+          }
+        }
+        number++;
+        if (batch.length < BATCH.rows && totals.bytes - bytesBefore < BATCH.bytes) continue;
+        yield batch;
+        [batch, bytesBefore] = [[], totals.bytes];
+      }
+    } catch (error) {
+      throw error instanceof LineError ? new Error(`${name}: line ${number} ${error.message}`) : error;
+    }
+    if (part === "header") throw new Error(`${name} is empty. Check that the export has succeeded.`);
+    if (part === "records") {
+      throw new Error(`${name} is truncated: it ends after line ${number - 1}, without a trailer. Export it again.`);
+    }
+    if (batch.length > 0) yield batch;
+  }
+}

@@ -1,0 +1,59 @@
+import { isUtf8 } from "node:buffer";
+import { LineError } from "./export-format.js";
+
+/** A state of 64 MiB has at most six times that size as a JSON string. */
+const MAX_LINE_BYTES = 400 * 2 ** 20;
+const LINE_FEED = 0x0a;
+
+/**
+ * Splits a text in UTF-8 or UTF-16 into lines, without byte order marks and surrounding white space.
+ *
+ * @throws LineError for the line after the last one that it has yielded
+ */
+export async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
+  let parts: Buffer[] = [];
+  let size = 0;
+  const take = () => {
+    const bytes = parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
+    [parts, size] = [[], 0];
+    if (!isUtf8(bytes))
+      throw new LineError("is not valid UTF-8. The file is truncated, or was saved in another encoding");
+    return bytes.toString().trim();
+  };
+  for await (const chunk of inUtf8(chunks)) {
+    let from = 0;
+    for (let end = chunk.indexOf(LINE_FEED); end >= 0; end = chunk.indexOf(LINE_FEED, from)) {
+      parts.push(chunk.subarray(from, end));
+      from = end + 1;
+      yield take();
+    }
+    parts.push(chunk.subarray(from));
+    size += chunk.length - from;
+    if (size > MAX_LINE_BYTES) throw new LineError("is longer than any record. Check the name of the file");
+  }
+  if (size > 0) yield take();
+}
+
+async function* inUtf8(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let convert: ((chunk: Buffer) => Buffer) | undefined;
+  for await (const chunk of chunks) {
+    convert ??= converterFor(chunk);
+    yield convert(chunk);
+  }
+}
+
+function converterFor(start: Buffer): (chunk: Buffer) => Buffer {
+  const head = start.toString("hex", 0, 2);
+  if (head === "1f8b") throw new LineError("is compressed. Pipe the output of gunzip -c to the command");
+  // A byte order mark, or a character of ASCII.
+  const encoding = /^(fffe|..00)$/.test(head) ? "utf-16le" : /^(feff|00..)$/.test(head) ? "utf-16be" : undefined;
+  if (encoding === undefined) return (chunk) => chunk;
+  const decoder = new TextDecoder(encoding, { fatal: true });
+  return (chunk) => {
+    try {
+      return Buffer.from(decoder.decode(chunk, { stream: true }));
+    } catch {
+      throw new LineError("or a later one is not valid UTF-16. Export the file again");
+    }
+  };
+}

@@ -1,0 +1,109 @@
+import type { RecordId } from "@rollcall/core/store";
+import { type OptionValues, UsageError } from "../command-line/command.js";
+import type { Records } from "./records.js";
+import {
+  ENTITY_TYPE,
+  type Entry,
+  isEmpty,
+  isJob,
+  JOBS,
+  readSystem,
+  SHARED_KEY_PREFIX,
+  SINGLETON_TYPE,
+  typeIn,
+  withoutPrefix,
+} from "./stored-form.js";
+
+const KINDS = { entity: ENTITY_TYPE, singleton: SINGLETON_TYPE, job: /^job\/[\w.-]{1,100}$/ };
+type Kind = keyof typeof KINDS;
+
+export interface Renaming {
+  readonly system: string;
+  readonly toSystem: string;
+  /** Undefined for all types of the system. */
+  readonly type: { readonly kind: Kind; readonly from: string; readonly to: string } | undefined;
+}
+
+/** Which records of one collection a rename takes, and where it puts them. */
+export interface Move {
+  ids(): AsyncIterable<RecordId[]> | Iterable<RecordId[]>;
+  takes(entry: Entry): boolean;
+  targetOf(id: RecordId): RecordId;
+}
+
+interface Plan {
+  readonly moves: readonly Move[];
+  /** Whether the new name has records. */
+  readonly isTargetUsed: boolean;
+}
+
+/** @throws UsageError */
+export function readRenaming(values: OptionValues): Renaming {
+  const system = readSystem("system", values.system);
+  const toSystem = readSystem("to-system", values["to-system"] ?? system);
+  if (values.from === undefined && values.to === undefined && toSystem !== system) {
+    return { system, toSystem, type: undefined };
+  }
+  if (values.from === undefined || values.to === undefined) {
+    throw new UsageError("give --from TYPE and --to TYPE, or another name of the system with --to-system");
+  }
+  const [from, to] = [String(values.from), String(values.to)];
+  const kind = (Object.keys(KINDS) as Kind[]).find((each) => KINDS[each].test(from) && KINDS[each].test(to));
+  if (kind === undefined) {
+    const kinds = "cart for entities, singleton/billing for a singleton, or job/report for a job";
+    throw new UsageError(`--from and --to have to be names of one kind, without the system: ${kinds}`);
+  }
+  if (from === to && toSystem === system) throw new UsageError("--from and --to are the same");
+  if (to === JOBS && from !== to)
+    throw new UsageError("--to: entities called job would share a collection with jobs; choose another name");
+  return { system, toSystem, type: { kind, from, to } };
+}
+
+export async function movesOf(records: Records, { system, toSystem, type }: Renaming): Promise<Plan> {
+  if (type === undefined) return movesOfSystem(records, system, toSystem);
+  const { from, kind, to } = type;
+  if (kind === "job") return movesOfJob(records, jobIds(system, typeIn(from)), jobIds(toSystem, typeIn(to)));
+  const collection = `${toSystem}/${to}`;
+  const isTargetUsed = await records.has(collection);
+  if (from === to) return { moves: [unchanged(records, `${system}/${from}`, collection)], isTargetUsed };
+  const move: Move = {
+    ids: () => records.ids(`${system}/${from}`),
+    takes: (entry) => !isJob(entry),
+    // The key of a singleton is its name.
+    targetOf: ({ key }) => ({
+      collection,
+      key: kind === "singleton" && key === typeIn(from) ? typeIn(to) : withoutPrefix(key),
+    }),
+  };
+  return { moves: [move], isTargetUsed };
+}
+
+/** Takes all records to the same type of another system. */
+function unchanged(records: Records, from: string, collection: string): Move {
+  return { ids: () => records.ids(from), takes: () => true, targetOf: ({ key }) => ({ collection, key }) };
+}
+
+async function movesOfSystem(records: Records, system: string, toSystem: string): Promise<Plan> {
+  const types = await records.types(system);
+  if (types === undefined) {
+    throw new UsageError(`${records.name} cannot list its types. Move each one with --from, --to and --to-system`);
+  }
+  let isTargetUsed = false;
+  for (const type of (await records.types(toSystem)) ?? []) isTargetUsed ||= await records.has(`${toSystem}/${type}`);
+  const moves = types.map((type) => unchanged(records, `${system}/${type}`, `${toSystem}/${type}`));
+  return { moves, isTargetUsed };
+}
+
+/** The two places that the record of a job can have. */
+function jobIds(system: string, name: string): RecordId[] {
+  return [name, SHARED_KEY_PREFIX.job + name].map((key) => ({ collection: `${system}/${JOBS}`, key }));
+}
+
+async function movesOfJob(records: Records, from: RecordId[], to: RecordId[]): Promise<Plan> {
+  const places: Entry[] = [];
+  for await (const batch of records.read(to)) places.push(...batch);
+  const used = places.findLast((entry) => !isEmpty(entry) && isJob(entry));
+  const { collection, key } = used ?? (places.find(isEmpty) as Entry);
+  const move: Move = { ids: () => [from], takes: isJob, targetOf: () => ({ collection, key }) };
+  return { moves: [move], isTargetUsed: used !== undefined };
+}

@@ -1,0 +1,164 @@
+import { describeThrown } from "@rollcall/core";
+import { enumerate } from "@rollcall/core/internal";
+import type { RecordId, RecordWrite, Store } from "@rollcall/core/store";
+import {
+  bytesOf,
+  type Contents,
+  describeId,
+  type Entry,
+  isDataType,
+  isEmpty,
+  shardOfEntry,
+  systemIn,
+  typeIn,
+} from "./stored-form.js";
+
+/** A batch ends with the record that reaches one of these limits. */
+export const BATCH = { rows: 1_000, bytes: 4 * 2 ** 20 };
+
+export const NOTHING: Contents = { state: null, alarms: [] };
+
+export interface Loaded extends Entry {
+  readonly version: number;
+}
+
+/** What a claimed record is to hold. */
+export type Change = readonly [claimed: Loaded, contents: Contents];
+
+/** Reads and writes any number of records in bounded requests, with the methods that a store has. */
+export class Records {
+  readonly #store: Store;
+  readonly #signal: AbortSignal;
+  /** The number of ids in the next load. It follows the sizes so far, because a store may ignore `maxBytes`. */
+  #rows = 1;
+
+  constructor(store: Store, signal: AbortSignal) {
+    this.#store = store;
+    this.#signal = signal;
+  }
+
+  get name(): string {
+    return this.#store.name;
+  }
+
+  /** Whether {@link read} leaves running actors alone. */
+  get canRead(): boolean {
+    return this.#store.read !== undefined;
+  }
+
+  /** The types of a system. Undefined if the store cannot list them. */
+  async types(system: string): Promise<string[] | undefined> {
+    const own = (await this.#collections())?.filter((collection) => systemIn(collection) === system);
+    return own?.map(typeIn).filter(isDataType).sort();
+  }
+
+  /** A sentence about what the store has, for the message about a name without records. */
+  async overview(): Promise<string> {
+    const all = (await this.#collections())?.filter((collection) => isDataType(typeIn(collection)));
+    if (all === undefined) return "Check the names.";
+    return all.length === 0 ? "It is empty." : `It has ${enumerate(all.toSorted(), 10)}.`;
+  }
+
+  async has(collection: string): Promise<boolean> {
+    return (await this.#store.keys({ collection, from: "", limit: 1 }, { signal: this.#signal })).length > 0;
+  }
+
+  /** Lists a collection in pages. Records may be deleted meanwhile. */
+  async *ids(collection: string): AsyncGenerator<RecordId[]> {
+    for (let last: string | undefined; ; ) {
+      const query = { collection, from: last ?? "", limit: BATCH.rows };
+      const keys = await this.#store.keys(query, { signal: this.#signal });
+      const next = keys.filter((key) => key !== last);
+      if (next.length > 0) yield next.map((key) => ({ collection, key }));
+      if (keys.length < query.limit) return;
+      last = keys.at(-1);
+    }
+  }
+
+  /** The records of a collection that have contents, in batches. */
+  async *all(collection: string): AsyncGenerator<Entry[]> {
+    for await (const ids of this.ids(collection)) {
+      for await (const batch of this.read(ids)) yield batch.filter((entry) => !isEmpty(entry));
+    }
+  }
+
+  /** One entry for each id, in batches. A missing record is empty. */
+  async *read(ids: readonly RecordId[]): AsyncGenerator<Entry[]> {
+    for await (const batch of this.#load(ids, this.canRead ? "read" : "claim")) {
+      // A claim has created these. If a node has claimed one since, it stays.
+      if (!this.canRead) await this.#commit(batch.filter(isEmpty).map((created) => writeOf([created, NOTHING])));
+      yield batch;
+    }
+  }
+
+  /** For a few small records. */
+  async states(ids: readonly RecordId[]): Promise<readonly (string | null)[]> {
+    if (this.#store.peek !== undefined) return this.#store.peek(ids, { signal: this.#signal });
+    const states: (string | null)[] = [];
+    for await (const batch of this.read(ids)) states.push(...batch.map(({ state }) => state));
+    return states;
+  }
+
+  /** One record for each id, in batches. */
+  claim(ids: readonly RecordId[]): AsyncGenerator<Loaded[]> {
+    return this.#load(ids, "claim");
+  }
+
+  /** @throws Error if a record has changed since its claim */
+  async write(changes: readonly Change[]): Promise<void> {
+    const [fenced] = await this.#commit(changes.map(writeOf));
+    if (fenced === undefined) return;
+    throw new Error(`a node or another command has loaded ${describeId(fenced)} meanwhile. Stop it.`);
+  }
+
+  /** Writes or deletes records, whatever they hold. */
+  async overwrite(ids: readonly RecordId[], contents: Contents): Promise<void> {
+    for await (const batch of this.claim(ids)) await this.write(batch.map((claimed) => [claimed, contents]));
+  }
+
+  async #collections(): Promise<readonly string[] | undefined> {
+    return this.#store.collections?.({ signal: this.#signal });
+  }
+
+  async *#load(ids: readonly RecordId[], method: "claim" | "read"): AsyncGenerator<Loaded[]> {
+    for (let done = 0; done < ids.length; ) {
+      const asked = ids.slice(done, done + this.#rows).map(({ collection, key }) => ({ collection, key }));
+      const found = (await this.#store[method]?.(asked, { signal: this.#signal, maxBytes: BATCH.bytes })) ?? [];
+      const batch = found.map((record, at): Loaded => {
+        const { collection, key } = asked[at] as RecordId;
+        const { alarms, state, version } = record ?? { ...NOTHING, version: 0 };
+        return { collection, key, version, state, alarms };
+      });
+      const bytes = batch.reduce((sum, entry) => sum + bytesOf(entry), 1);
+      this.#rows = Math.min(BATCH.rows, 2 * this.#rows, Math.ceil((batch.length * BATCH.bytes) / bytes));
+      done += batch.length;
+      yield batch;
+    }
+  }
+
+  /** @returns the writes that were fenced */
+  async #commit(writes: readonly RecordWrite[]): Promise<RecordWrite[]> {
+    const [first] = writes;
+    if (first === undefined) return [];
+    try {
+      const results = await this.#store.commit(writes, { signal: this.#signal });
+      return writes.filter((_, at) => results[at] === "fenced");
+    } catch (cause) {
+      if (Object(cause).isRejected !== true) throw cause;
+      if (writes.length === 1) throw new Error(`${describeId(first)} was rejected: ${describeThrown(cause)}`);
+      // Halves, to name the record.
+      const half = writes.length >> 1;
+      return [...(await this.#commit(writes.slice(0, half))), ...(await this.#commit(writes.slice(half)))];
+    }
+  }
+}
+
+function writeOf([claimed, contents]: Change): RecordWrite {
+  const { collection, key, version } = claimed;
+  const { alarms, state } = contents;
+  const kept = new Set(alarms.map(({ name }) => name));
+  const deleted = claimed.alarms.filter(({ name }) => !kept.has(name)).map(({ name }) => ({ name, at: null }));
+  const isLast = isEmpty(contents);
+  const shard = shardOfEntry(isLast ? claimed : { collection, key, state, alarms });
+  return { collection, key, version, state, alarms: [...alarms, ...deleted], shard, isLast };
+}

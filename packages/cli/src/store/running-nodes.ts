@@ -1,0 +1,68 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { addressOf, excerpt } from "@rollcall/core/internal";
+import type { Session } from "./session.js";
+
+const LOOK_EVERY_MS = 1_000;
+/** How long an unchanged tenure is watched: longer than its node trusts it, within these limits. */
+const WATCH_MS = { least: 2_000, most: 16_000 };
+
+/** Notices nodes that use the store by their tenures. A node without running stored actors has none. */
+export class RunningNodes {
+  readonly #session: Session;
+  readonly #systems: readonly string[];
+  /** The states that were there at first. They may be left from a crash, or come from a backup. */
+  #known = new Set<string>();
+  #lookedAt = 0;
+
+  private constructor(session: Session, systems: readonly string[]) {
+    this.#session = session;
+    this.#systems = systems;
+  }
+
+  /** @throws Error if a node of one of these systems renews its tenure */
+  static async requireNone(session: Session, systems: readonly string[]): Promise<RunningNodes> {
+    const nodes = new RunningNodes(session, systems);
+    nodes.#known = new Set(await nodes.#tenures());
+    if (nodes.#known.size === 0) return nodes;
+    const trustMs = Math.max(...[...nodes.#known].map((state) => Number(fieldsOf(state).trustMs) || 0));
+    const watchMs = Math.min(WATCH_MS.most, Math.max(WATCH_MS.least, trustMs * 1.05));
+    session.progress.say("Checking that the nodes have stopped.");
+    for (let waitedMs = 0; waitedMs < watchMs; waitedMs += LOOK_EVERY_MS) {
+      await sleep(LOOK_EVERY_MS, undefined, { signal: session.signal });
+      await nodes.check();
+    }
+    return nodes;
+  }
+
+  /** Like {@link check}, but looks at most once a second. */
+  async checkIfDue(): Promise<void> {
+    if (performance.now() - this.#lookedAt >= LOOK_EVERY_MS) await this.check();
+  }
+
+  /** @throws Error if a node has begun or renewed a tenure */
+  async check(): Promise<void> {
+    const renewed = (await this.#tenures()).find((state) => !this.#known.has(state));
+    if (renewed === undefined) return;
+    const node = excerpt(addressOf(String(fieldsOf(renewed).node)));
+    throw new Error(`the node ${node} uses ${this.#session.records.name}. Stop all nodes that host stored types.`);
+  }
+
+  async #tenures(): Promise<string[]> {
+    const { records } = this.#session;
+    const states: (string | null)[] = [];
+    for (const system of this.#systems) {
+      for await (const ids of records.ids(`${system}/$/tenures`)) states.push(...(await records.states(ids)));
+    }
+    this.#lookedAt = performance.now();
+    return states.filter((state) => state !== null);
+  }
+}
+
+function fieldsOf(state: string): { readonly node?: unknown; readonly trustMs?: unknown } {
+  try {
+    return Object(JSON.parse(state));
+  } catch {
+    // A damaged tenure is watched like any other.
+    return {};
+  }
+}

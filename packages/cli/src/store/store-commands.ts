@@ -1,0 +1,85 @@
+import { type Command, type OptionSpecs, type OptionValues, UsageError } from "../command-line/command.js";
+import type { Terminal } from "../terminal/terminal.js";
+import type { Session } from "./session.js";
+
+const SYSTEM = { type: "string", short: "s", value: "NAME", help: "The name of the system. Required." } as const;
+
+export const STORE_OPTIONS = {
+  export: {
+    system: SYSTEM,
+    file: { type: "string", short: "f", value: "FILE", help: "Write this file instead of the standard output." },
+    types: { type: "string", short: "t", value: "LIST", help: "Only these types, such as cart,singleton/billing,job." },
+  },
+  import: {
+    system: { ...SYSTEM, help: "Import into this system instead of the one that was exported." },
+    file: { type: "string", short: "f", value: "FILE", help: "Read this file instead of the standard input." },
+    create: { type: "boolean", help: "Create the SQLite file or the tables if they are missing." },
+    replace: { type: "boolean", help: "Overwrite records that differ, and delete those that are not in the file." },
+    merge: { type: "boolean", help: "Keep records that are not in the file." },
+  },
+  rename: {
+    system: SYSTEM,
+    from: { type: "string", value: "TYPE", help: "The old name: cart, singleton/billing or job/report." },
+    to: { type: "string", value: "TYPE", help: "The new name, of the same kind." },
+    "to-system": { type: "string", value: "NAME", help: "The new system; without --from and --to, for all types." },
+    merge: { type: "boolean", help: "Continue although the new name has records with other keys." },
+  },
+} satisfies Record<string, OptionSpecs>;
+
+const WHERE = `[where] is the store. Its default is the variable ROLLCALL_STORE, which keeps a password out of the arguments:
+
+  postgres://app@10.0.0.7/shop?schema=actors&tablePrefix=rollcall
+  data/shop.db
+  ./my-store.js
+
+Exits with code 0 when it is done, with code 1 if it has failed or refused, and with code 2 for invalid arguments.`;
+
+type Run = (session: Session) => Promise<void>;
+
+/** @param prepare checks the options. It loads its code on demand, which other commands do not need */
+function storeCommand(
+  name: keyof typeof STORE_OPTIONS,
+  summary: string,
+  description: string,
+  prepare: (values: OptionValues, terminal: Terminal) => Promise<Run>,
+): Command {
+  return {
+    name: `store ${name}`,
+    summary,
+    description: `${description}\n\n${WHERE}`,
+    argument: "where",
+    isArgumentOptional: true,
+    options: STORE_OPTIONS[name],
+    async run(values, terminal) {
+      const where = String(values.where ?? terminal.env.ROLLCALL_STORE ?? "");
+      if (where === "") throw new UsageError("the store is missing; give it as the argument, or in ROLLCALL_STORE");
+      const run = await prepare(values, terminal);
+      const { runSession } = await import("./session.js");
+      return runSession({ command: name, where, canCreate: values.create === true, terminal }, run);
+    },
+  };
+}
+
+export const STORE_COMMANDS: readonly Command[] = [
+  storeCommand(
+    "export",
+    "Write the states and alarms of a system as JSON Lines.",
+    `Exports entities, singletons and jobs with their alarms. Nodes may run meanwhile; each record is then consistent, but
+two records can be from different moments. --file replaces an earlier export only when the new one is complete.`,
+    async (values) => (await import("./run-export.js")).prepareExport(values),
+  ),
+  storeCommand(
+    "import",
+    "Write an export to a store.",
+    `Stop all nodes that host stored types first. The command checks the whole file before it writes. It skips equal
+records, and refuses if the store has different or further ones. After an interruption, run it again.`,
+    async (values, terminal) => (await import("./run-import.js")).prepareImport(values, terminal),
+  ),
+  storeCommand(
+    "rename",
+    "Move the states and alarms of a type to a new name.",
+    `Stop all nodes that host stored types first. The command deletes a record only when its copy is durable, and never
+overwrites a different one. After an interruption, run it again.`,
+    async (values) => (await import("./run-rename.js")).prepareRename(values),
+  ),
+];
