@@ -88,6 +88,18 @@ describe("the program", () => {
     expect(err).toContain(why);
   });
 
+  it.each([
+    [["store", "--help"], 0, /Commands:\n {2}store export .*\n {2}store import .*\n {2}store rename .*\n\n/],
+    [["store", "rename", "--help"], 0, /^Usage: rollcall store rename \[where\]/],
+    [["store"], 2, /^Usage: .*Commands:\n {2}store export/s],
+    [["store", "exprot"], 2, /did you mean export\?/],
+    [["stor", "export"], 2, /did you mean store\?/],
+  ])("leads from %j to the commands of the group", async (args, code, text) => {
+    const terminal = new MemoryTerminal();
+    expect(await runProgram(args, terminal)).toBe(code);
+    expect(code === 0 ? terminal.out : terminal.err).toMatch(text);
+  });
+
   it("does not report a bug in a command as invalid arguments", async () => {
     await expect(call("greet", "--whom", "crash")).rejects.toThrow("a bug");
   });

@@ -7,6 +7,7 @@ import { DISCOVER_OPTIONS } from "../src/discover/discover-command.js";
 import { LIVE_COMMANDS, OWN_OPTIONS } from "../src/live/live-commands.js";
 import { LIVE_OPTIONS } from "../src/live/live-options.js";
 import { runProgram } from "../src/program.js";
+import { STORE_OPTIONS } from "../src/store/store-commands.js";
 import { MemoryTerminal } from "./support/memory-terminal.js";
 
 const LIVE = /^the state of running nodes/;
@@ -15,6 +16,7 @@ const TOPICS: Readonly<Record<string, RegExp>> = {
   demo: /^a demo /,
   discover: /^listings /,
   ...Object.fromEntries(LIVE_COMMANDS.map(({ name }) => [name, LIVE])),
+  store: /^exports of stores/,
   certs: /^certificates/,
 };
 
@@ -24,7 +26,7 @@ describe("the description in package.json", () => {
   it("covers exactly the existing commands", async () => {
     const terminal = new MemoryTerminal();
     await runProgram(["--help"], terminal);
-    const commands = [...terminal.out.matchAll(/^ {2}([a-z]+) {2}/gm)].map(([, name]) => name);
+    const commands = [...terminal.out.matchAll(/^ {2}([a-z]+)(?: [a-z]+)? {2}/gm)].map(([, name]) => name);
     const { description } = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8"));
     const topics = description.replace("The rollcall command: ", "").split(/, (?:and )?/);
     const wanted = new Set(commands.map((name) => TOPICS[String(name)] ?? /^$/));
@@ -37,6 +39,7 @@ describe("the README", () => {
     ["demo", DEMO_OPTIONS],
     ["discover", DISCOVER_OPTIONS],
     ["members", Object.assign({}, LIVE_OPTIONS, ...Object.values(OWN_OPTIONS))],
+    ["store", Object.assign({}, ...Object.values(STORE_OPTIONS))],
     ["certs", CERTS_OPTIONS],
   ])("documents every option of rollcall %s as the command line accepts it", (command, specs) => {
     const section = readme.split(/^## /m).find((text) => text.startsWith(`\`rollcall ${command}\``)) ?? "";

@@ -144,7 +144,8 @@ export class Records {
       const results = await this.#store.commit(writes, { signal: this.#signal });
       return writes.filter((_, at) => results[at] === "fenced");
     } catch (cause) {
-      if (Object(cause).isRejected !== true) throw cause;
+      // `defineStore` wraps an error that has no code.
+      if (![cause, Object(cause).cause].some((error) => Object(error).isRejected === true)) throw cause;
       if (writes.length === 1) throw new Error(`${describeId(first)} was rejected: ${describeThrown(cause)}`);
       // Halves, to name the record.
       const half = writes.length >> 1;

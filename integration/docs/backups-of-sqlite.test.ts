@@ -1,16 +1,14 @@
-import { execFile } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { promisify } from "node:util";
 import { sqliteStore } from "@rollcall/sqlite";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
-import { temporaryFolder } from "../../harness/cleanup.ts";
-import type { NodeProcess } from "../../harness/processes/node-process.ts";
-import { startProgram } from "../../harness/processes/start-program.ts";
+import { temporaryFolder } from "../harness/cleanup.ts";
+import type { NodeProcess } from "../harness/processes/node-process.ts";
+import { startProgram } from "../harness/processes/start-program.ts";
+import { follow } from "./support/backup-steps.ts";
 
-const README = readFileSync(new URL("../../../adapters/sqlite/README.md", import.meta.url), "utf8");
-const WRITER = join(import.meta.dirname, "programs/writer.ts");
+const WRITER = join(import.meta.dirname, "../adapters/sqlite/programs/writer.ts");
 /** With 2 KB each, a copy takes much longer than the pause between two commits. */
 const CARTS = 20_000;
 
@@ -20,14 +18,6 @@ beforeEach(() => {
   folder = temporaryFolder("sqlite", onTestFinished);
   path = join(folder, "data/shop.db");
 });
-
-/** Runs the commands below a heading of the README. */
-async function follow(heading: "Backup" | "Restore", signal: AbortSignal): Promise<void> {
-  const commands = README.split(`\n## ${heading}\n`)[1]?.match(/```sh\n(.*?)```/s)?.[1];
-  if (commands === undefined) throw new Error(`The README has no commands below "${heading}".`);
-  const env = { ...process.env, PATH: `${dirname(process.execPath)}${delimiter}${process.env.PATH}` };
-  await promisify(execFile)("sh", ["-c", commands], { cwd: folder, env, signal });
-}
 
 async function storeCarts(count: number): Promise<void> {
   await using store = sqliteStore({ path, timeoutMs: 100_000 });
@@ -55,15 +45,15 @@ function contentOf(file: string) {
   };
 }
 
-it("the backup of the README ends under continuous writes, and has all that was confirmed before", async ({
+it("the backup of the guide ends under continuous writes, and has all that was confirmed before", async ({
   signal,
 }) => {
   await storeCarts(CARTS);
   const writer = await startWriter();
   // The second backup replaces the first.
-  await follow("Backup", signal);
+  await follow("Back up SQLite", { cwd: folder, signal });
   const before = confirmedBy(writer);
-  await follow("Backup", signal);
+  await follow("Back up SQLite", { cwd: folder, signal });
   await expect.poll(() => confirmedBy(writer)).toBeGreaterThan(before);
 
   const { alarms, integrity, states } = contentOf(join(folder, "backup.db"));
@@ -73,26 +63,24 @@ it("the backup of the README ends under continuous writes, and has all that was 
   expect(alarms).toEqual([{ key: "visits", at: count }]);
 });
 
-it("the restore of the README gives exactly the states of the backup after a process was killed", async ({
-  signal,
-}) => {
+it("the restore of the guide gives exactly the states of the backup after a process was killed", async ({ signal }) => {
   await storeCarts(200);
   const writer = await startWriter();
-  await follow("Backup", signal);
+  await follow("Back up SQLite", { cwd: folder, signal });
   const backup = contentOf(join(folder, "backup.db"));
   const count = Number(backup.states.at(-1)?.state);
   await expect.poll(() => confirmedBy(writer)).toBeGreaterThan(count + 20);
   await writer.kill();
   expect(existsSync(`${path}-wal`)).toBe(true);
 
-  await follow("Restore", signal);
+  await follow("Restore SQLite", { cwd: folder, signal });
   expect(contentOf(path)).toEqual(backup);
   expect(Number((await startWriter()).stdout.split("\n")[0])).toBe(count + 1);
 });
 
-it("the restore of the README keeps the database and its log if the backup is missing", async ({ signal }) => {
+it("the restore of the guide keeps the database and its log if the backup is missing", async ({ signal }) => {
   const writer = await startWriter();
   await writer.kill();
-  await expect(follow("Restore", signal)).rejects.toThrow("backup.db");
+  await expect(follow("Restore SQLite", { cwd: folder, signal })).rejects.toThrow("backup.db");
   expect(Number(contentOf(path).states[0]?.state)).toBeGreaterThanOrEqual(confirmedBy(writer));
 });
