@@ -1,7 +1,6 @@
 /** A node with stored carts, a stored singleton and a stored job. */
 import { ClusterSystem, noDowning } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
-import { formatEndpoint } from "@rollcall/core";
 import { entities } from "@rollcall/entities";
 import { postgresStore } from "@rollcall/postgres";
 import { schedule } from "@rollcall/schedule";
@@ -48,7 +47,7 @@ const report = schedule(system, "report", "0 0 29 2 *", () => {}, { store });
 const counterOf = (key: string) => (key === "billing" ? billing : carts.get(key));
 
 const handlers = {
-  address: () => formatEndpoint(system.cluster.self.address),
+  address: () => system.cluster.self.address,
   async join(address: string) {
     await system.cluster.join(address);
     await system.cluster.waitFor({ atLeast: 2 });
