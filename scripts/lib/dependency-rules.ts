@@ -88,7 +88,7 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
   },
   demo: { packages: ["core", "cluster", "entities", ...ADAPTERS], builtins: EVERYWHERE, nondeterminism: EVERYWHERE },
   cli: {
-    packages: ["core", "cluster", "management", "demo", ...ADAPTERS],
+    packages: ["core", "cluster", "entities", "management", "demo", ...ADAPTERS],
     // Only `rollcall certs` loads these.
     external: { "@peculiar/x509": ["certs/authority.ts"], "reflect-metadata": ["certs/authority.ts"] },
     builtins: EVERYWHERE,

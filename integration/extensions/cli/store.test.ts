@@ -8,7 +8,7 @@ import { temporaryFolder } from "../../harness/cleanup.ts";
 import { startProgram } from "../../harness/processes/start-program.ts";
 
 const PROGRAM = join(REPOSITORY, "packages/cli/dist/bin.js");
-const STALLING = join(import.meta.dirname, "support/stalling-store.ts");
+const STALLING = join(import.meta.dirname, "programs/stalling-store.ts");
 const KEYS = Array.from({ length: 50 }, (_, at) => String(100 + at));
 
 let cwd: string;

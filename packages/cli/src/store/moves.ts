@@ -1,6 +1,6 @@
 import type { RecordId } from "@rollcall/core/store";
 import { type OptionValues, UsageError } from "../command-line/command.js";
-import type { Records } from "./records.js";
+import type { Records } from "./records/records.js";
 import {
   ENTITY_TYPE,
   type Entry,
@@ -12,7 +12,7 @@ import {
   SINGLETON_TYPE,
   typeIn,
   withoutPrefix,
-} from "./stored-form.js";
+} from "./records/stored-form.js";
 
 const KINDS = { entity: ENTITY_TYPE, singleton: SINGLETON_TYPE, job: /^job\/[\w.-]{1,100}$/ };
 type Kind = keyof typeof KINDS;

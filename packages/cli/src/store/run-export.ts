@@ -2,8 +2,8 @@ import { count, enumerate } from "@rollcall/core/internal";
 import { type OptionValues, UsageError } from "../command-line/command.js";
 import { addTo, headerLine, noTotals, recordLine, trailerLine } from "./file/export-format.js";
 import { openOutput } from "./file/export-output.js";
+import { ENTITY_TYPE, readSystem, SINGLETON_TYPE } from "./records/stored-form.js";
 import type { Session } from "./session.js";
-import { ENTITY_TYPE, readSystem, SINGLETON_TYPE } from "./stored-form.js";
 
 interface ExportOptions {
   readonly system: string;

@@ -2,13 +2,13 @@ import { count, grouped } from "@rollcall/core/internal";
 import type { RecordId } from "@rollcall/core/store";
 import { type OptionValues, UsageError } from "../command-line/command.js";
 import type { Terminal } from "../terminal/terminal.js";
-import { copy, Findings, findDiffering } from "./copy.js";
 import { ExportFile } from "./file/export-file.js";
 import { openInput } from "./file/export-input.js";
-import { NOTHING, type Records } from "./records.js";
+import { copy, Findings, findDiffering } from "./records/copy.js";
+import { NOTHING, type Records } from "./records/records.js";
+import { readSystem } from "./records/stored-form.js";
 import { RunningNodes } from "./running-nodes.js";
 import type { Session } from "./session.js";
-import { readSystem } from "./stored-form.js";
 
 interface ImportOptions {
   readonly system: string | undefined;

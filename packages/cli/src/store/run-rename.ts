@@ -1,11 +1,11 @@
 import { count } from "@rollcall/core/internal";
 import type { OptionValues } from "../command-line/command.js";
-import { copy, Findings, findDiffering } from "./copy.js";
 import { type Move, movesOf, type Renaming, readRenaming } from "./moves.js";
-import { NOTHING, type Records } from "./records.js";
+import { copy, Findings, findDiffering } from "./records/copy.js";
+import { NOTHING, type Records } from "./records/records.js";
+import { type Entry, isEmpty } from "./records/stored-form.js";
 import { RunningNodes } from "./running-nodes.js";
 import type { Session } from "./session.js";
-import { type Entry, isEmpty } from "./stored-form.js";
 
 /** @throws UsageError */
 export function prepareRename(values: OptionValues): (session: Session) => Promise<void> {

@@ -5,7 +5,7 @@ import { Interruption } from "../terminal/interruption.js";
 import type { Terminal } from "../terminal/terminal.js";
 import { openStore } from "./open-store.js";
 import { Progress } from "./progress.js";
-import { Records } from "./records.js";
+import { Records } from "./records/records.js";
 
 /** What a command on a store works with. */
 export interface Session {
@@ -46,7 +46,7 @@ export async function runSession(options: SessionOptions, run: (session: Session
     if (isMissing) progress.say("Check the URL. Only rollcall store import --create creates the tables.");
     if (command === "export") progress.say("The export is not complete, and has replaced no file.");
     else if (session?.hasWritten) progress.say(`The ${command} is not complete. Repeat it before you start a node.`);
-    else progress.say("No record was changed.");
+    else progress.say("This run has changed no record.");
     return signal.aborted ? interruption.exitCode : 1;
   } finally {
     clearInterval(alive);

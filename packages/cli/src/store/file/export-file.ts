@@ -1,6 +1,6 @@
 import type { RecordId } from "@rollcall/core/store";
-import { BATCH } from "../records.js";
-import { describeId, type Entry } from "../stored-form.js";
+import { BATCH } from "../records/records.js";
+import { describeId, type Entry } from "../records/stored-form.js";
 import { addTo, checkTrailer, LineError, noTotals, parseLine, readHeader, readRecord } from "./export-format.js";
 import type { ExportInput } from "./export-input.js";
 import { IdSet } from "./id-set.js";

@@ -1,6 +1,6 @@
 /** The lines of an export: a header, one line for each record, and a trailer. The README describes them. */
 import type { StoredAlarm } from "@rollcall/core/store";
-import { bytesOf, type Entry, isDataType, isEmpty, SYSTEM, typeIn } from "../stored-form.js";
+import { bytesOf, type Entry, isDataType, isEmpty, SYSTEM, typeIn } from "../records/stored-form.js";
 
 /** The value of `export` in a header. */
 export const MARK = "rollcall-store";

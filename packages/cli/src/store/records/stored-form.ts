@@ -2,7 +2,7 @@
 import { excerpt } from "@rollcall/core/internal";
 import type { RecordId, StoredAlarm } from "@rollcall/core/store";
 import { nameOf, shardOf } from "@rollcall/entities/internal";
-import { UsageError } from "../command-line/command.js";
+import { UsageError } from "../../command-line/command.js";
 
 /** What a record holds. */
 export interface Contents {
