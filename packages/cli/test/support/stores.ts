@@ -69,7 +69,7 @@ export class TestStore {
   }
 
   /** The path of a module that exports this store with other methods. */
-  module(changes: Partial<Record<keyof Store, undefined>> | Partial<Store>): string {
+  module(changes: { readonly [Name in keyof Store]?: Store[Name] | undefined }): string {
     const path = join(this.folder, `store-${this.#modules++}.mjs`);
     const name = Symbol.for(path);
     Reflect.set(globalThis, name, { ...this.store, [Symbol.asyncDispose]: undefined, ...changes });
@@ -81,7 +81,7 @@ export class TestStore {
   /** With only the four required methods, and without `maxBytes`. */
   minimalModule(): string {
     const claim: Store["claim"] = (ids) => this.store.claim(ids);
-    return this.module({ claim, peek: undefined, read: undefined, collections: undefined } as Partial<Store>);
+    return this.module({ claim, peek: undefined, read: undefined, collections: undefined });
   }
 
   /** Its commit of this number fails, before or after it has taken effect. */
