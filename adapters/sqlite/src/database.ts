@@ -1,14 +1,6 @@
 import { Worker } from "node:worker_threads";
-import { toError, warnOfSecondCopy } from "./errors.js";
-import {
-  type Problem,
-  type Request,
-  type Response,
-  SECOND_COPY,
-  type Step,
-  type ThreadData,
-  type Values,
-} from "./thread/messages.js";
+import { toError, warn } from "./errors.js";
+import type { Problem, Request, Response, Step, ThreadData, Values, Warning } from "./thread/messages.js";
 import { threadText } from "./thread/text.js";
 
 /** The thread gives up before the request times out, so that its error can name the lock. */
@@ -61,8 +53,8 @@ export class Database {
     const execArgv = ["--no-warnings", ...(process.version.startsWith("v22.12.") ? ["--experimental-sqlite"] : [])];
     const worker = new Worker(threadText(), { eval: true, workerData: this.#data, execArgv, env: {} });
     let problem: Problem = { message: "its thread has ended" };
-    worker.on("message", (response: Response | typeof SECOND_COPY) => {
-      if (response === SECOND_COPY) return warnOfSecondCopy(this.#name, this.#data.path);
+    worker.on("message", (response: Response | Warning) => {
+      if (typeof response === "string") return warn(this.#name, this.#data.path, response);
       this.#waiting.shift()?.(response);
       if (this.#waiting.length === 0) worker.unref();
     });

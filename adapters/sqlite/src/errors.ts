@@ -1,5 +1,5 @@
 import { DiscoveryError, type DiscoveryErrorCode } from "@rollcall/core";
-import type { Problem } from "./thread/messages.js";
+import type { Problem, Warning } from "./thread/messages.js";
 import { SCHEMA_VERSION } from "./thread/schema.js";
 
 /** The primary result codes of SQLite, under the names that Node.js has for the same problems of a folder. */
@@ -18,20 +18,30 @@ const NAMES: Readonly<Record<number, string>> = {
 /** Says what a problem of the thread means for the file, and what to try. */
 export function toError(name: string, path: string, problem: Problem): DiscoveryError {
   const [code, what] = explain(path, problem);
-  return new DiscoveryError(code, `${name}: ${what}`, { adapter: name, cause: problem });
+  const error = new DiscoveryError(code, `${name}: ${what}`, { adapter: name, cause: problem });
+  return problem.isRejected ? Object.assign(error, { isRejected: true }) : error;
 }
 
-/** Not an error, because a copy that only reads and never closes the file may do no harm. */
-export function warnOfSecondCopy(name: string, path: string): void {
-  process.emitWarning(
-    `${name}: another copy of SQLite in this process, such as better-sqlite3, has ${path} open. The copies do not see ` +
-      "each other's locks, which loses writes and damages the file. Give your tables a file of their own, and open this " +
-      "one only with node:sqlite or from another process.",
-    { code: "ROLLCALL_SQLITE_SECOND_COPY" },
-  );
+const WARNINGS: Readonly<Record<Warning, (path: string) => string>> = {
+  // Not an error, because a copy that only reads and never closes the file may do no harm.
+  SECOND_COPY: (path) =>
+    `another copy of SQLite in this process, such as better-sqlite3, has ${path} open. The copies do not see ` +
+    "each other's locks, which loses writes and damages the file. Give your tables a file of their own, and open this " +
+    "one only with node:sqlite or from another process.",
+  OPEN_FILE: (path) => `all users may write to ${path}. Run chmod o-rw on it, and on its -wal and -shm files.`,
+};
+
+export function warn(name: string, path: string, warning: Warning): void {
+  process.emitWarning(`${name}: ${WARNINGS[warning](path)}`, { code: `ROLLCALL_SQLITE_${warning}` });
 }
 
-function explain(path: string, { code, errcode = 0, message }: Problem): [DiscoveryErrorCode, string] {
+function explain(path: string, { code, errcode = 0, isRejected, message }: Problem): [DiscoveryErrorCode, string] {
+  if (isRejected) {
+    return [
+      "UNAVAILABLE",
+      `${path} refused a record (${message}). Check the constraints, indexes and triggers of its tables.`,
+    ];
+  }
   switch (NAMES[errcode & 255] ?? code) {
     case "LOCKED":
       return [
@@ -68,9 +78,15 @@ function explain(path: string, { code, errcode = 0, message }: Problem): [Discov
         `${path} is damaged (${message}). Stop all processes, delete its -wal and -shm files, and restore a backup.`,
       ];
     case "DELETED":
+    case "REPLACED":
       return [
         "UNAVAILABLE",
-        `${message} was deleted or moved while in use, perhaps by another driver such as better-sqlite3 in a node's process. Restart all processes that use the file.`,
+        `${message} was ${code === "DELETED" ? "deleted or moved" : "replaced"} while in use, by a command or by another driver such as better-sqlite3 in a node's process. Move it back, or restart all processes that use the file.`,
+      ];
+    case "NO_TABLES":
+      return [
+        "UNAVAILABLE",
+        `a table in ${path} was dropped or renamed (${message}). Rename it back, or restore a backup.`,
       ];
     case "NO_WAL":
       return ["MISCONFIGURED", `the file system of ${path} does not support a write-ahead log. Use a local disk.`];

@@ -15,10 +15,11 @@ const CURRENT = `${ID} AND version = :version`;
 const IS_CURRENT = `EXISTS (SELECT 1 FROM rollcall_states WHERE ${CURRENT})`;
 const HAS_ALARM = "EXISTS (SELECT 1 FROM rollcall_alarms a WHERE a.collection = s.collection AND a.key = s.key)";
 
+// Without its columns, ON CONFLICT would also answer a unique index of the application, by changing another record.
 const CLAIM = `
   INSERT INTO rollcall_states (collection, key, version)
   VALUES (:collection, :key, (SELECT value + 1 FROM rollcall_meta WHERE name = 'removed'))
-  ON CONFLICT DO UPDATE SET version = version + 1
+  ON CONFLICT (collection, key) DO UPDATE SET version = version + 1
   RETURNING version, state`;
 const ALARMS = `SELECT name, at FROM rollcall_alarms WHERE ${ID}`;
 
@@ -61,7 +62,7 @@ async function load(
 const SET_ALARM = `
   INSERT INTO rollcall_alarms (collection, key, name, at, shard)
   SELECT :collection, :key, :name, :at, :shard WHERE ${IS_CURRENT}
-  ON CONFLICT DO UPDATE SET at = :at, shard = :shard`;
+  ON CONFLICT (collection, key, name) DO UPDATE SET at = :at, shard = :shard`;
 const DELETE_ALARM = `DELETE FROM rollcall_alarms WHERE ${ID} AND name = :name AND ${IS_CURRENT}`;
 const WRITE = `
   UPDATE rollcall_states SET version = version + 1, state = iif(:keepsState, state, :state)

@@ -1,10 +1,11 @@
 import {
+  chmodSync,
   closeSync,
-  existsSync,
   mkdtempSync,
   openSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -55,6 +56,12 @@ async function createFile(): Promise<void> {
 }
 
 const failure = (code: string, says: string) => ({ code, message: expect.stringContaining(says) });
+
+function watchWarnings(): () => string[] {
+  const emit = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => emit.mockRestore());
+  return () => emit.mock.calls.map(([message, options]) => `${Object(options).code}: ${message}`);
+}
 
 describe("the file", () => {
   it("is created with its folder by the first request, and is the only one left after dispose", async () => {
@@ -111,12 +118,6 @@ describe("the file", () => {
 });
 
 describe.skipIf(process.platform === "win32")("a second copy of SQLite in the process", () => {
-  function watchWarnings(): () => string[] {
-    const emit = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => emit.mockRestore());
-    return () => emit.mock.calls.map(([message, options]) => `${Object(options).code}: ${message}`);
-  }
-
   /** Opens the shared memory of the database, as each copy does once. */
   function openAsAnotherCopy(): void {
     const descriptor = openSync(`${path}-shm`, "r");
@@ -146,6 +147,146 @@ describe.skipIf(process.platform === "win32")("a second copy of SQLite in the pr
     connect().exec("PRAGMA journal_mode = WAL; CREATE TABLE orders (id)");
     for (const store of [open(), open()]) await put(store, "state");
     expect(warnings()).toEqual([]);
+  });
+});
+
+describe.skipIf(process.platform === "win32")("the mode of the file", () => {
+  const modes = () => readdirSync(folder).map((file) => statSync(join(folder, file)).mode & 0o777);
+
+  it("is private, also for the log and the shared memory", async () => {
+    await Promise.all([open().keys(ALL), open().keys(ALL)]);
+    expect(modes()).toEqual([0o600, 0o600, 0o600]);
+  });
+
+  it.each([
+    [0o660, []],
+    [0o666, [expect.stringMatching(/^ROLLCALL_SQLITE_OPEN_FILE: .*shop\.db/)]],
+  ])("stays %d if the file exists, with a warning if all users may write", async (mode, expected) => {
+    const warnings = watchWarnings();
+    writeFileSync(path, "");
+    chmodSync(path, mode);
+    await put(open(), "state");
+    expect(modes()).toEqual([mode, mode, mode]);
+    expect(warnings()).toEqual(expected);
+  });
+});
+
+describe("under a running store", () => {
+  async function expectRefusal(store: Store, says: string): Promise<void> {
+    const write = { ...alice, version: 2, state: "lost", alarms: [], shard: 0 };
+    for (const request of [store.commit([write]), store.claim([alice]), store.keys(ALL), store.commit([write])].map(
+      (each) => each.catch((error) => error),
+    )) {
+      const error = await request;
+      expect(error).toMatchObject(failure("UNAVAILABLE", says));
+      expect(error).toMatchObject({ message: expect.stringContaining(path) });
+      expect(error).not.toHaveProperty("isRejected");
+    }
+  }
+
+  async function running(): Promise<Store> {
+    const store = open();
+    await put(store, "first");
+    return store;
+  }
+
+  describe.skipIf(process.platform === "win32")("a file", () => {
+    it("that is deleted is refused, and not created again", async () => {
+      const store = await running();
+      for (const file of readdirSync(folder)) rmSync(join(folder, file));
+      await expectRefusal(store, "was deleted or moved");
+      expect(readdirSync(folder)).toEqual([]);
+    });
+
+    it("that another store creates in its place is refused", async () => {
+      const store = await running();
+      for (const file of readdirSync(folder)) rmSync(join(folder, file));
+      await running();
+      await expectRefusal(store, "was replaced");
+    });
+
+    it.each([[[""]], [["-wal"]], [["-shm"]], [["", "-wal", "-shm"]]])(
+      "%j that is moved is refused until it returns",
+      async (endings) => {
+        const store = await running();
+        for (const ending of endings) renameSync(path + ending, `${path}.away${ending}`);
+        await expectRefusal(store, "was deleted or moved");
+        for (const ending of endings) renameSync(`${path}.away${ending}`, path + ending);
+        expect(await store.claim([alice])).toEqual([{ version: 3, state: "first", alarms: [] }]);
+      },
+    );
+
+    it("that is deleted after an error has closed it is not created again", async () => {
+      const store = await running();
+      const database = new DatabaseSync(path);
+      database.exec("DROP TABLE rollcall_meta");
+      database.close();
+      await expectRefusal(store, "was dropped");
+      for (const file of readdirSync(folder)) rmSync(join(folder, file));
+      await expectRefusal(store, "was deleted or moved");
+      expect(readdirSync(folder)).toEqual([]);
+    });
+  });
+
+  it.each([[["meta"]], [["states"]], [["alarms"]], [["meta", "states", "alarms"]]])(
+    "the tables %j are refused while they have other names",
+    async (tables) => {
+      const store = await running();
+      const database = connect();
+      for (const table of tables) database.exec(`ALTER TABLE rollcall_${table} RENAME TO old_${table}`);
+      await expectRefusal(store, "was dropped or renamed");
+      for (const table of tables) database.exec(`ALTER TABLE old_${table} RENAME TO rollcall_${table}`);
+      expect(await store.claim([alice])).toEqual([{ version: 3, state: "first", alarms: [] }]);
+    },
+  );
+});
+
+describe("a record", () => {
+  const bob = { collection, key: "bob" };
+  const trigger = (action: string) =>
+    `CREATE TRIGGER rule AFTER UPDATE ON rollcall_states WHEN new.state = 'bad' BEGIN ${action}; END`;
+  const writes = [
+    { ...alice, version: 1, state: "{}", alarms: [{ name: "expire", at: 1 }], shard: 0 },
+    { ...bob, version: 1, state: "bad", alarms: [{ name: "expire", at: 1 }], shard: 0 },
+  ];
+
+  async function withRule(rule: string): Promise<Store> {
+    const store = open();
+    await store.claim([alice, bob]);
+    connect().exec(rule);
+    return store;
+  }
+
+  it.each([
+    ["a unique index of states", "CREATE UNIQUE INDEX rule ON rollcall_states (state IS NULL) WHERE state NOT NULL"],
+    ["a unique index of alarms", "CREATE UNIQUE INDEX rule ON rollcall_alarms (at)"],
+    ["an expression of an index", "CREATE INDEX rule ON rollcall_states (state ->> '$.name')"],
+    ["a check", "ALTER TABLE rollcall_states ADD COLUMN rule INTEGER CHECK (state <> 'bad')"],
+    ...["ABORT", "FAIL", "ROLLBACK"].map((how) => [`RAISE(${how})`, trigger(`SELECT RAISE(${how}, 'no')`)]),
+    ["the limit of sizes", trigger("SELECT zeroblob(3e9)")],
+    ["the type of a column", `CREATE TABLE log (id INTEGER PRIMARY KEY); ${trigger("INSERT INTO log VALUES ('a')")}`],
+    [
+      "a deferred foreign key",
+      `CREATE TABLE log (id PRIMARY KEY, other REFERENCES log DEFERRABLE INITIALLY DEFERRED); ${trigger("INSERT INTO log VALUES (1, 2)")}`,
+    ],
+  ])("that %s refuses is rejected, and its commit changes nothing", async (_, rule) => {
+    const store = await withRule(rule);
+    await expect(store.commit(writes)).rejects.toMatchObject({ isRejected: true });
+    expect(await store.keys(ALL)).toEqual([]);
+    expect(await store.commit(writes.slice(0, 1))).toEqual(["ok"]);
+  });
+
+  it("that a unique index refuses in a claim is not confused with the other record", async () => {
+    const store = await withRule("CREATE UNIQUE INDEX rule ON rollcall_states (lower(key))");
+    await expect(store.claim([{ collection, key: "Alice" }])).rejects.toMatchObject({ isRejected: true });
+  });
+
+  it("is not blamed for a trigger that fails with all records", async () => {
+    const store = await withRule(trigger("INSERT INTO missing VALUES (1)"));
+    expect(await store.commit(writes).catch((error) => [error.code, error.isRejected])).toEqual([
+      "UNAVAILABLE",
+      undefined,
+    ]);
   });
 });
 
@@ -225,14 +366,6 @@ describe("an error", () => {
     // Permissions do not stop root. SQLite does not write to a file with an unknown write version in its header.
     writeFileSync(path, readFileSync(path).fill(3, 18, 19));
     await expect(open().claim([alice])).rejects.toMatchObject(failure("FORBIDDEN", "is read-only"));
-  });
-
-  it("says that the file was deleted, instead of confirming a write to it", async () => {
-    const store = open();
-    await put(store, "first");
-    for (const file of readdirSync(folder)) rmSync(join(folder, file));
-    await expect(store.claim([alice])).rejects.toMatchObject(failure("UNAVAILABLE", "was deleted or moved"));
-    expect(existsSync(path)).toBe(false);
   });
 
   it("in the middle of a commit undoes all of it", async () => {

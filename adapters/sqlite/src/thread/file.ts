@@ -1,15 +1,21 @@
-import { mkdirSync, realpathSync, statSync } from "node:fs";
-import { dirname } from "node:path";
+import { statSync } from "node:fs";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import type { Request, Step, Values } from "./messages.js";
+import { FileIdentity } from "./file-identity.js";
+import { fail, isLocked, type Problem, type Request, type Step, type Values } from "./messages.js";
+import { createPrivately } from "./permissions.js";
 import { SCHEMA, SCHEMA_VERSION } from "./schema.js";
 
 /** The size of the write-ahead log above which it is copied to the database, in bytes. */
 const LOG_BYTES = 4 * 2 ** 20;
 const DURABLE = "PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; PRAGMA wal_autocheckpoint = 0";
+const ALL_TABLES = "SELECT 1 FROM rollcall_meta, rollcall_states, rollcall_alarms LIMIT 0";
+const SQLITE_ERROR = 1;
+/** The result codes that values can cause: `SQLITE_ERROR`, as in an expression, `TOOBIG`, `CONSTRAINT` and `MISMATCH`. */
+const OF_VALUES = [SQLITE_ERROR, 18, 19, 20];
 
 /**
- * The connections to one database. The first request opens them.
+ * The connections to one database. The first request opens them. Only until that has succeeded, missing files and tables
+ * are created.
  *
  * It makes checkpoints while it holds the write lock. Before SQLite 3.51.3, which older versions of Node.js lack, a
  * checkpoint that races with a commit can lose data: https://sqlite.org/wal.html#the_wal_reset_bug
@@ -21,19 +27,30 @@ export class DatabaseFile {
   readonly #statements = new Map<string, StatementSync>();
   #database: DatabaseSync | undefined;
   #checkpointer: DatabaseSync | undefined;
+  /** Undefined until the file was open once. */
+  #identity: FileIdentity | undefined;
 
   constructor(path: string) {
     this.#path = path;
   }
 
   /** @throws the error of SQLite, also if the file is locked */
-  run({ maxBytes, mode, steps }: Request): Values[][][] {
-    this.log ??= this.#open();
-    const run = () => (maxBytes === undefined ? this.#inOrder(steps) : this.#inTurns(steps, maxBytes));
-    if (mode === "read") return this.#transaction(run, "DEFERRED");
-    const { size } = statSync(this.log, { throwIfNoEntry: false }) ?? fail("DELETED", this.log);
-    if (size > LOG_BYTES) this.#transaction(() => this.#checkpointer?.exec("PRAGMA wal_checkpoint(PASSIVE)"));
-    return this.#transaction(run);
+  run(request: Request): Values[][][] {
+    // The file stays open while it is away. So no other file gets its inode, and it works again when it returns.
+    this.#identity?.check(this.log !== undefined);
+    let rows: Values[][][];
+    try {
+      this.log ??= this.#open();
+      rows = this.#run(request, this.log);
+    } catch (error) {
+      const problem = error as Problem;
+      const isRejected = this.log !== undefined && request.mode === "write" && this.#isOfValues(problem, request.steps);
+      // The next request opens the file again, which may have been repaired.
+      if (this.log === undefined || !(isLocked(problem) || isRejected)) this.close();
+      throw Object.assign(problem, { isRejected });
+    }
+    if (request.mode === "write") this.#identity?.check(true);
+    return rows;
   }
 
   close(): void {
@@ -43,24 +60,59 @@ export class DatabaseFile {
     this.#database = this.#checkpointer = this.log = undefined;
   }
 
+  #run({ maxBytes, mode, steps }: Request, log: string): Values[][][] {
+    if (mode === "write" && statSync(log).size > LOG_BYTES) {
+      this.#transaction(() => this.#checkpointer?.exec("PRAGMA wal_checkpoint(PASSIVE)"));
+    }
+    const run = () => {
+      this.#checkTables();
+      return maxBytes === undefined ? this.#inOrder(steps) : this.#inTurns(steps, maxBytes);
+    };
+    return this.#transaction(run, mode === "write" ? "IMMEDIATE" : "DEFERRED");
+  }
+
   /** @returns the path of the log */
   #open(): string {
     const path = this.#path;
     const sqlite = process.getBuiltinModule("node:sqlite") ?? fail("NO_SQLITE", process.version);
-    mkdirSync(dirname(path), { recursive: true });
+    const isFirst = this.#identity === undefined;
+    if (isFirst) createPrivately(path);
     const database = new sqlite.DatabaseSync(path);
     this.#database = database;
     database.exec(`${DURABLE}; PRAGMA journal_size_limit = ${LOG_BYTES}`);
     const hasTables = this.#all("SELECT 1 FROM sqlite_schema WHERE name = 'rollcall_meta'").length > 0;
     const [schema] = hasTables ? this.#all("SELECT value FROM rollcall_meta WHERE name = 'schema'") : [];
     if (Number(schema?.value) > SCHEMA_VERSION) fail("NEWER_SCHEMA", String(schema?.value));
+    if (!isFirst) this.#checkTables();
     const mode = this.#all("PRAGMA journal_mode = WAL")[0]?.journal_mode;
     if (mode !== "wal") fail("NO_WAL", String(mode));
-    if (schema === undefined) this.#transaction(() => database.exec(SCHEMA));
+    if (isFirst && schema === undefined) this.#transaction(() => database.exec(SCHEMA));
     this.#checkpointer = new sqlite.DatabaseSync(path);
     this.#checkpointer.exec(DURABLE);
     this.#all("SELECT 1 FROM rollcall_meta");
-    return `${realpathSync(path)}-wal`;
+    this.#identity = new FileIdentity(path);
+    return this.#identity.log;
+  }
+
+  #checkTables(): void {
+    try {
+      this.#all(ALL_TABLES);
+    } catch (error) {
+      const { errcode, message } = error as Problem;
+      if (errcode === SQLITE_ERROR) fail("NO_TABLES", message);
+      throw error;
+    }
+  }
+
+  /** Whether the values of a run have caused an error. A statement that does not compile fails with all values. */
+  #isOfValues({ errcode = 0 }: Problem, steps: readonly Step[]): boolean {
+    if (!OF_VALUES.includes(errcode & 255)) return false;
+    try {
+      for (const [sql, runs] of steps) if (runs.length > 0) this.#database?.prepare(sql);
+      return this.#database !== undefined;
+    } catch {
+      return false;
+    }
   }
 
   #inOrder(steps: readonly Step[]): Values[][][] {
@@ -96,8 +148,11 @@ export class DatabaseFile {
       database.exec("COMMIT");
       return result;
     } catch (error) {
-      // Rolls back, unless SQLite already has.
-      this.close();
+      try {
+        database.exec("ROLLBACK");
+      } catch {
+        // SQLite has rolled back already, or does so when the caller closes the file.
+      }
       throw error;
     }
   }
@@ -107,8 +162,4 @@ function bytesOf(row: Values): number {
   let bytes = 0;
   for (const value of Object.values(row)) if (typeof value === "string") bytes += Buffer.byteLength(value);
   return bytes;
-}
-
-function fail(code: string, message: string): never {
-  throw Object.assign(new Error(message), { code });
 }

@@ -1,17 +1,17 @@
 /** The worker thread. It only runs transactions, each without a pause, so a busy event loop never prolongs a lock. */
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { DatabaseFile } from "./file.js";
-import { type Problem, type Request, type Response, SECOND_COPY, type ThreadData } from "./messages.js";
+import { isLocked, type Problem, type Request, type Response, type ThreadData, type Warning } from "./messages.js";
+import { isWritableByAll } from "./permissions.js";
 import { hasSecondCopy } from "./second-copy.js";
 
-/** `SQLITE_BUSY` and `SQLITE_PROTOCOL`. */
-const LOCKED = [5, 15];
 /** The range of the backoff between two searches for a second copy, in milliseconds. A search reads all descriptors. */
 const SEARCH_MS = { least: 1_000, most: 60_000 };
 
 const { closing, path } = workerData as ThreadData;
 const port = parentPort as MessagePort;
 const file = new DatabaseFile(path);
+let isModeChecked = false;
 let searchAt = 0;
 let searchMs = SEARCH_MS.least;
 
@@ -22,6 +22,7 @@ port.on("message", (request: Request | null) => {
     return;
   }
   const response = respond(request);
+  checkMode();
   searchSecondCopy();
   port.postMessage(response);
 });
@@ -36,16 +37,19 @@ function respond(request: Request): Response {
     try {
       return { rows: file.run(request) };
     } catch (error) {
-      const { code, errcode, message } = error as Problem;
-      problem = { code, errcode, message };
-      const isLocked = LOCKED.includes((errcode ?? 0) & 255);
-      // The next request opens the file again, which may have been repaired.
-      if (!isLocked || file.log === undefined) file.close();
-      if (!isLocked) break;
+      const { code, errcode, isRejected, message } = error as Problem;
+      problem = { code, errcode, isRejected, message };
+      if (!isLocked(problem)) break;
       Atomics.wait(closing, 0, 0, Math.random() * (tries < 200 ? 1 : 10));
     }
   }
   return { problem };
+}
+
+function checkMode(): void {
+  if (file.log === undefined || isModeChecked) return;
+  isModeChecked = true;
+  if (isWritableByAll(path)) port.postMessage("OPEN_FILE" satisfies Warning);
 }
 
 function searchSecondCopy(): void {
@@ -54,5 +58,5 @@ function searchSecondCopy(): void {
   searchMs = Math.min(2 * searchMs, SEARCH_MS.most);
   if (!hasSecondCopy(file.log)) return;
   searchAt = Infinity;
-  port.postMessage(SECOND_COPY);
+  port.postMessage("SECOND_COPY" satisfies Warning);
 }

@@ -29,10 +29,22 @@ export interface Problem {
   readonly code?: string | undefined;
   /** The extended result code of SQLite. */
   readonly errcode?: number | undefined;
+  /** SQLite has refused the values of a run, and the transaction has changed nothing. */
+  readonly isRejected?: boolean | undefined;
+}
+
+/** `SQLITE_BUSY` and `SQLITE_PROTOCOL`. */
+export function isLocked({ errcode = 0 }: Problem): boolean {
+  return [5, 15].includes(errcode & 255);
+}
+
+/** Throws a problem with a code of the thread's own. */
+export function fail(code: string, message: string): never {
+  throw Object.assign(new Error(message), { code });
 }
 
 /** The rows of each run of each step. Responses have the order of the requests. */
 export type Response = { readonly rows: Values[][][] } | { readonly problem: Problem };
 
-/** The thread sends this once, between responses, if another copy of SQLite in the process has the file open. */
-export const SECOND_COPY = "second copy";
+/** The thread sends each once, between responses: another copy of SQLite has the file open; all users may write to it. */
+export type Warning = "SECOND_COPY" | "OPEN_FILE";
