@@ -1,6 +1,7 @@
 import { systemClock } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { STORE_CONFORMANCE_GROUPS, type StoreHarness, storeConformance } from "../src/index.js";
+import { brokenOperations } from "./broken/store-operations.js";
 import { brokenPeeks } from "./broken/store-peeks.js";
 import { brokenRecords } from "./broken/store-records.js";
 import { brokenRequests } from "./broken/store-requests.js";
@@ -9,7 +10,7 @@ import { MapStore, mapHarness } from "./support/map-store.js";
 import { inVirtualTime } from "./support/virtual-time.js";
 
 const HANDLES = "a disposed store leaves no handles open";
-const broken = [...brokenRecords, ...brokenRequests, ...brokenPeeks];
+const broken = [...brokenRecords, ...brokenRequests, ...brokenPeeks, ...brokenOperations];
 const names = STORE_CONFORMANCE_GROUPS.flatMap(({ cases }) => cases.map(({ name }) => name));
 
 describe("the suite for stores", () => {
@@ -48,6 +49,23 @@ describe("the suite for stores", () => {
     const { failed, printed, results } = await inVirtualTime(run);
     expect(failed).toEqual([]);
     expect(printed).toEqual(results.map(() => expect.stringContaining("(peek: the store has no peek())")));
+  });
+
+  it("demands none of the later capabilities from a harness and a store without them", async () => {
+    class Earlier extends MapStore {
+      override read = undefined as never;
+      override collections = undefined as never;
+    }
+    const harness = mapHarness(Earlier);
+    const open = async () => {
+      const { create, restart } = await harness.open();
+      return { create, restart: () => restart?.() };
+    };
+    const { failed, printed } = await inVirtualTime(() =>
+      runStoreSuite({ ...harness, open }, (name) => name !== HANDLES),
+    );
+    expect(failed).toEqual([]);
+    expect(printed).toContainEqual(expect.stringContaining("(vanish: the backend has no vanish())"));
   });
 
   it("has a broken store for each case", () => {

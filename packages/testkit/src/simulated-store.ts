@@ -89,6 +89,17 @@ export class SimulatedStore {
     this.#lostResponses = share;
   }
 
+  /** Copies all records. The result restores them with their versions, like a failover to a replica that lags. */
+  backUp(): () => void {
+    const copy = structuredClone(this.#collections);
+    const version = this.#version;
+    return () => {
+      this.#collections.clear();
+      for (const [name, rows] of structuredClone(copy)) this.#collections.set(name, rows);
+      this.#version = version;
+    };
+  }
+
   /** Ends all faults. */
   recover(): void {
     this.#isFailing = false;

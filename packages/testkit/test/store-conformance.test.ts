@@ -10,7 +10,7 @@ storeConformance(
     without: { door: "its faults affect all connections", restart: "it has no disk" },
     open() {
       const database = new SimulatedStore({ clock: systemClock, lagMs: [0, 2] });
-      return { create: () => ({ store: database.connect() }) };
+      return { create: () => ({ store: database.connect() }), backUp: () => database.backUp() };
     },
   },
   { print: () => {} },

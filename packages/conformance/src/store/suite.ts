@@ -4,6 +4,8 @@ import { batches, races } from "./cases/batches.js";
 import { contents } from "./cases/contents.js";
 import { durability, failures } from "./cases/failures.js";
 import { due, keys } from "./cases/listings.js";
+import { loads } from "./cases/loads.js";
+import { operations } from "./cases/operations.js";
 import { peek } from "./cases/peek.js";
 import { versions } from "./cases/versions.js";
 import { StoreContext, type StoreGroup } from "./context/context.js";
@@ -17,9 +19,11 @@ export const STORE_CONFORMANCE_GROUPS: readonly StoreGroup[] = Object.freeze([
   due,
   keys,
   peek,
+  loads,
   races,
   durability,
   failures,
+  operations,
 ]);
 
 /** A skipped case with the missing capability. */
@@ -49,7 +53,10 @@ export function storeConformance(
     async run(one, skip) {
       const context = new StoreContext(await harness.open(), timing);
       try {
-        if (one.needs.includes("peek") && !(await context.canPeek())) return skip("peek", "the store has no peek()");
+        for (const need of one.needs) {
+          const reason = await context.lack(need);
+          if (reason !== undefined) return skip(need, reason);
+        }
         const late = "the case did not finish: a promise of the store or harness never settles";
         await within(one.run(context), limitMs, late);
       } finally {

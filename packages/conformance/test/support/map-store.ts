@@ -2,6 +2,7 @@ import type {
   DueAlarm,
   DueQuery,
   KeysQuery,
+  LoadRequest,
   RecordId,
   RecordWrite,
   Store,
@@ -21,6 +22,21 @@ export const wait = (ms: number) => new Promise<void>((resolve) => setTimeout(re
 export const order = (one: string, other: string) => Number(one > other) - Number(one < other);
 const byTime = (one: DueAlarm, other: DueAlarm) => one.at - other.at || order(one.key, other.key);
 
+/** What operators do to the database of some rows, and what they see of it. */
+class Server {
+  refused: string | undefined;
+  hasTables = true;
+  isDurable = true;
+  isPublic = false;
+  log = "";
+}
+const servers = new WeakMap<object, Server>();
+
+function serverOf(rows: Map<string, Row>): Server {
+  if (!servers.has(rows)) servers.set(rows, new Server());
+  return servers.get(rows) as Server;
+}
+
 /** A correct store in small steps, so that a subclass can break one. It is also the door of its connection. */
 export class MapStore implements Store {
   readonly name = "map";
@@ -32,14 +48,48 @@ export class MapStore implements Store {
     this.rows = rows;
   }
 
-  async claim(ids: readonly RecordId[]): Promise<readonly StoredRecord[]> {
+  get server(): Server {
+    return serverOf(this.rows);
+  }
+
+  async claim(ids: readonly RecordId[], _request?: LoadRequest): Promise<readonly StoredRecord[]> {
     await this.travel();
     return ids.map((id) => this.load(this.raise(this.row(id))));
   }
 
   async commit(writes: readonly RecordWrite[]): Promise<readonly WriteResult[]> {
     await this.travel();
+    this.checkWrites(writes);
     return writes.map((write) => this.write(write));
+  }
+
+  checkWrites(writes: readonly RecordWrite[]): void {
+    const { isDurable, refused } = this.server;
+    if (!isDurable) throw new Error("no standby");
+    if (refused !== undefined && writes.some(({ state }) => state === refused)) {
+      throw Object.assign(new Error("against a constraint"), { isRejected: true });
+    }
+  }
+
+  async read(
+    ids: readonly RecordId[],
+    { maxBytes = Infinity }: LoadRequest = {},
+  ): Promise<readonly (StoredRecord | null)[]> {
+    await this.travel();
+    const records: (StoredRecord | null)[] = [];
+    let bytes = 0;
+    for (const id of ids) {
+      const row = this.rows.get(this.idOf(id));
+      records.push(row ? this.load(row) : null);
+      bytes += row?.state?.length ?? 0;
+      if (bytes >= maxBytes) break;
+    }
+    return records;
+  }
+
+  async collections(): Promise<readonly string[]> {
+    await this.travel();
+    return [...new Set([...this.rows.values()].map(({ collection }) => collection))];
   }
 
   async due({ after, collection, limit, shards, until }: DueQuery): Promise<readonly DueAlarm[]> {
@@ -125,6 +175,7 @@ export class MapStore implements Store {
   async travel(): Promise<void> {
     await Promise.resolve();
     if (this.#isRefused) throw new Error("refused");
+    if (!this.server.hasTables) throw new Error("no such table");
     if (this.#stalled) await Promise.race([this.#stalled.promise, this.timeout()]);
   }
 
@@ -153,12 +204,33 @@ export function mapHarness(Kind: typeof MapStore = MapStore): StoreHarness {
     name: "map",
     open() {
       const rows = new Map<string, Row>();
+      const server = serverOf(rows);
       return {
         create() {
           const store = new Kind(rows);
           return { store, door: store.door };
         },
         restart: () => new Kind(rows).crash(),
+        refuse(state) {
+          server.refused = state;
+        },
+        vanish() {
+          rows.clear();
+          server.hasTables = false;
+        },
+        backUp() {
+          const copy = structuredClone(rows);
+          return () => {
+            rows.clear();
+            for (const [id, row] of copy) rows.set(id, row);
+          };
+        },
+        log: () => server.log,
+        isPublic: () => server.isPublic,
+        async withoutDurability(during) {
+          server.isDurable = false;
+          await during();
+        },
       };
     },
   };

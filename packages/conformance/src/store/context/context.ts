@@ -38,8 +38,13 @@ export class StoreContext {
     return { store, door };
   }
 
-  async canPeek(): Promise<boolean> {
-    return typeof (await this.create()).peek === "function";
+  /** Why a case cannot run, for the capabilities that a harness need not declare. Undefined if it can. */
+  async lack(need: StoreCapability): Promise<string | undefined> {
+    if (need === "door" || need === "restart" || need === "handles") return undefined;
+    if (need === "peek" || need === "read" || need === "collections") {
+      return typeof (await this.create())[need] === "function" ? undefined : `the store has no ${need}()`;
+    }
+    return typeof this.backend[need] === "function" ? undefined : `the backend has no ${need}()`;
   }
 
   async restart(): Promise<void> {

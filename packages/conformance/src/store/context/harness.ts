@@ -9,6 +9,14 @@ export const STORE_CAPABILITIES = Object.freeze({
   door: "each store reaches the database through a door of its own, such as a faultProxy()",
   restart: "the backend has restart()",
   peek: "the store has peek(). The suite finds that out itself",
+  read: "the store has read(). The suite finds out this and the next seven itself",
+  collections: "the store has collections()",
+  refuse: "the backend has refuse(state)",
+  vanish: "the backend has vanish()",
+  backUp: "the backend has backUp()",
+  log: "the backend has log()",
+  isPublic: "the backend has isPublic()",
+  withoutDurability: "the backend has withoutDurability(during)",
   handles: "the suite can count the open handles of the process",
 } as const);
 
@@ -32,6 +40,18 @@ export interface StoreBackend {
   create(): Awaitable<TestedStore>;
   /** Kills the database without warning, and starts it with its data. Resolves when it responds. Needs `restart`. */
   restart?(): Awaitable<void>;
+  /** Makes the database refuse each write of this state, as a constraint does. */
+  refuse?(state: string): Awaitable<void>;
+  /** Drops or moves the tables, or deletes the file, while stores are connected. */
+  vanish?(): Awaitable<void>;
+  /** Copies all records. The result restores them with their versions, while stores are connected. */
+  backUp?(): Awaitable<() => Awaitable<void>>;
+  /** All that the database has logged of this case, with the statements that it keeps for statistics. */
+  log?(): Awaitable<string>;
+  /** Whether a user of the database or the machine without special rights can read or change the records. */
+  isPublic?(): Awaitable<boolean>;
+  /** Runs `during` while the database responds but can make no commit durable, as without its synchronous standby. */
+  withoutDurability?(during: () => Promise<void>): Awaitable<void>;
   /** Removes this part of the database. Called once, also after a failed case. */
   dispose?(): Awaitable<void>;
 }
