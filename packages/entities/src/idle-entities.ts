@@ -26,7 +26,8 @@ export class IdleEntities {
   /** An entity starts. */
   starts(resident: Resident): void {
     resident.seenAt = this.#check;
-    if (this.#group.running >= this.#maxLive && !this.#passivateOldest()) this.#trimLater();
+    // A search that finds no idle entity reads all of them, so it is not repeated for each start.
+    if (this.#group.running >= this.#maxLive && !this.#isTrimDue && !this.#passivateOldest()) this.#trimLater();
   }
 
   /** Passivates an entity that has been idle for long, of a few. @returns false if all are busy */

@@ -15,6 +15,8 @@ const MAX_STALLS = 2 * STALLS_OF_HANDOVER;
 const STALLS_OF_RECIPIENTS = 4;
 /** While other actors make progress, the busy ones are noted this often, in milliseconds. */
 const NOTE_EVERY_MS = 500;
+/** A note reads all actors. So the pause after it grows with their number, or the node would do little else. */
+const PAUSE_FOR_ACTOR_MS = 0.05;
 /** With a deadline, a call or a hook hangs if it lasts for this part of the time. */
 const HANGS = { from: 0.4, until: 0.75 };
 
@@ -38,6 +40,7 @@ export class Drain {
   /** The calls and hooks of singletons and entities that were seen in progress: since when, and in how many stalls. */
   #busy = new Map<ActorCell, { readonly work: string; readonly since: number; stalls: number }>();
   #notedAt = Number.NEGATIVE_INFINITY;
+  #nextNoteAt = Number.NEGATIVE_INFINITY;
   /** When the time limit of the step last began. */
   #waitsSince = 0;
 
@@ -48,7 +51,7 @@ export class Drain {
   /** A part of the handover is done. */
   readonly progressed = (): void => {
     this.#waitsSince = this.#context.node.clock.now();
-    if (this.#waitsSince >= this.#notedAt + NOTE_EVERY_MS) this.#noteBusy();
+    if (this.#waitsSince >= this.#nextNoteAt) this.#noteBusy();
     this.#context.onProgress();
   };
 
@@ -125,6 +128,7 @@ export class Drain {
       const seen = before.get(cell);
       this.#busy.set(cell, seen?.work === work ? seen : { work, since: this.#notedAt, stalls: 0 });
     }
+    this.#nextNoteAt = node.clock.now() + Math.max(NOTE_EVERY_MS, actors.size * PAUSE_FOR_ACTOR_MS);
   }
 
   async #step(work: Promise<void>, onStall: (skip: () => void) => void): Promise<void> {
