@@ -17,6 +17,11 @@ export interface ActorSettings {
   /** Maximum depth of nested arrays, maps and objects in a message. Default 256. */
   maxDepth: number;
   /**
+   * Size of the stored values of all entities that run on this node, as JSON. Near it, idle entities are passivated; at it,
+   * starts and alarms wait. Entities that call others can double it. Default: 1/16 of the heap limit.
+   */
+  maxLiveBytes?: number | undefined;
+  /**
    * Whether calls within a node copy arguments, results and errors, and refuse unsupported values, as calls between nodes
    * do. Otherwise such calls pass them by reference. Turn it on in development; `@rollcall/testkit` does so in tests.
    * Default `false`.

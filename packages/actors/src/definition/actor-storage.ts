@@ -73,6 +73,8 @@ export interface StorageExplanation {
   readonly stores: readonly StoreExplanation[];
   /** One entry for each hosted type with `onAlarm`. */
   readonly alarms: readonly AlarmsExplanation[];
+  /** The size of the values of the entities that run, and `settings.actors.maxLiveBytes`. */
+  readonly live?: { readonly bytes: number; readonly maxBytes: number };
 }
 
 /** What one node has done with one store. */

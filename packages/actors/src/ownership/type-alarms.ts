@@ -73,7 +73,9 @@ export class TypeAlarms {
     this.#context = context;
     this.#isUsed = "onAlarm" in context.type.actor.prototype;
     const quietMs = () => context.node.quietMs();
-    this.#timers = new AlarmTimers({ clock, quietMs, wake: (name, done) => this.#wake(name, done) });
+    const isCrowded = () => context.node.live.isCrowded;
+    const runs = (name: string) => context.slots[context.type.slotOf(name)]?.residents.get(name)?.stored !== undefined;
+    this.#timers = new AlarmTimers({ clock, quietMs, isCrowded, runs, wake: (name, done) => this.#wake(name, done) });
     this.#listing = new Alarm(clock, () => void this.#list());
     const { collection, queue, services, tenancy, type } = context;
     this.#stored =

@@ -5,6 +5,7 @@ import type { WireContext } from "../definition/wire-types.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { AlarmHook } from "../storage/instance-alarms.js";
+import type { LiveBytes } from "../storage/live-bytes.js";
 import { NodeStorage } from "../storage/node-storage.js";
 import type { Loaded } from "../storage/output-gate.js";
 import type { StoreQueue } from "../storage/store-queue.js";
@@ -29,6 +30,7 @@ interface StoredSlot extends AlarmedSlot {
 interface StoredResident {
   readonly stored: StoredInstance | undefined;
   readonly cell: { readonly waiting: number };
+  readonly isIdle: boolean;
   passivate(): void;
   halt(): void;
 }
@@ -38,6 +40,7 @@ export class TypeStorage implements StoredType, Tenant {
   readonly name: string;
   readonly services: ActorServices;
   readonly node: NodeStorage;
+  readonly live: LiveBytes;
   readonly queue: StoreQueue | undefined;
   readonly clock: Clock;
   readonly wire: WireContext;
@@ -59,6 +62,7 @@ export class TypeStorage implements StoredType, Tenant {
     this.services = services;
     const node = NodeStorage.of(services);
     this.node = node;
+    this.live = node.live;
     const { queue, tenancy } = (store && node.use(store)) ?? {};
     this.name = `${type.single === undefined ? "" : "singleton/"}${type.name}`;
     this.queue = queue;
@@ -86,12 +90,15 @@ export class TypeStorage implements StoredType, Tenant {
     const { name } = cell;
     const shard = this.#type.slotOf(name);
     const id = { collection: this.#collection, key: toStoredKey(this.#type.storage?.keyOf(name) ?? name) };
-    const record = await this.#claim(name, id, shard);
-    let instance: StoredInstance;
+    const record = await this.#claim(cell, id, shard);
+    let instance: StoredInstance | undefined;
     try {
       instance = new StoredInstance(this, cell, actor, record);
+      const entity = this.#type.single === undefined ? this.#slots[shard]?.residents.get(name) : undefined;
+      if (entity !== undefined && this.queue !== undefined) this.live.add(instance, entity);
       await instance.migrate();
     } catch (cause) {
+      if (instance !== undefined) this.live.remove(instance);
       this.ended(record);
       if (this.queue !== undefined) this.queue.refusals.unreadable++;
       const what = `the state of ${JSON.stringify(id.key)} in ${id.collection} of ${this.queue?.name}`;
@@ -187,7 +194,8 @@ export class TypeStorage implements StoredType, Tenant {
     return [...(this.#slots[slot]?.residents.values() ?? [])];
   }
 
-  async #claim(name: string, id: RecordId, shard: number): Promise<Loaded> {
+  async #claim(cell: ActorCell, id: RecordId, shard: number): Promise<Loaded> {
+    const { name } = cell;
     const { queue } = this;
     const holds = this.#tenancy?.holds;
     if (queue === undefined || holds === undefined) {
@@ -201,7 +209,7 @@ export class TypeStorage implements StoredType, Tenant {
       for (;;) {
         term = await holds.enter(this, shard);
         // A claim without tenure would fence the owner, and so would a hook that writes.
-        const record = (await term.settled()) ? await queue.claim(id) : undefined;
+        const record = (await term.settled()) ? await queue.claim(id, cell) : undefined;
         if (record !== undefined && (await term.settled())) return { ...record, id, shard, term };
         if (!term.isOver || queue.stopped.aborted) throw new Error(queue.problem ?? `${queue.name} does not respond`);
         holds.leave(this, shard);

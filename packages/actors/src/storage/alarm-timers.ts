@@ -9,6 +9,9 @@ const OVERDUE_MS = 5_000;
 /** Maximum number of actors that are woken at the same time, and how long a slow one counts, in milliseconds. */
 const AT_ONCE = 2_000;
 const COUNTS_FOR_MS = 1_000;
+/** The same for actors that have to start while the node is crowded. */
+const CROWDED_AT_ONCE = 64;
+
 /** When an actor has to be woken, in milliseconds since 1970. */
 export interface Waking {
   /** The time of its alarm. */
@@ -24,6 +27,10 @@ export interface AlarmTimersContext {
   readonly clock: Clock;
   /** See `NodeStorage.quietMs`. */
   readonly quietMs: () => number;
+  /** See `LiveBytes.isCrowded`. */
+  readonly isCrowded: () => boolean;
+  /** Whether an actor has loaded its state. */
+  readonly runs: (name: string) => boolean;
   /** Fires the first alarm of an actor. Calls `done` once. */
   readonly wake: (name: string, done: (woken: Woken) => void) => void;
 }
@@ -45,6 +52,8 @@ export class AlarmTimers {
   readonly #context: AlarmTimersContext;
   readonly #entries = new Map<string, Entry>();
   readonly #due = new Queue<Entry>();
+  /** Due actors that run. They need no room, so they do not wait behind those that do. */
+  readonly #dueRunning = new Queue<Entry>();
   /** The actors that are being woken, and count against the limit. */
   #waking = new Set<Entry>();
   #pause: Timer | undefined;
@@ -100,7 +109,7 @@ export class AlarmTimers {
       // Timers do not follow the calendar exactly.
       entry.timer = wallTime(clock) < nextAt ? schedule() : undefined;
       if (entry.timer !== undefined) return;
-      this.#due.push(entry);
+      (this.#context.isCrowded() && this.#context.runs(name) ? this.#dueRunning : this.#due).push(entry);
       this.#proceed();
     };
     const entry: Entry = { name, at, timer: schedule(), failures, isListed };
@@ -123,13 +132,16 @@ export class AlarmTimers {
     if (this.#isProceeding || this.#isStopped) return;
     this.#isProceeding = true;
     const quietMs = this.#context.quietMs();
-    while (quietMs === 0 && this.#due.length > 0 && this.#waking.size < AT_ONCE) this.#wake(this.#due.shift() as Entry);
+    const atOnce = this.#context.isCrowded() ? CROWDED_AT_ONCE : AT_ONCE;
+    while (quietMs === 0 && this.#dueRunning.length > 0) this.#wake(this.#dueRunning.shift() as Entry);
+    while (quietMs === 0 && this.#due.length > 0 && this.#waking.size < atOnce) this.#wake(this.#due.shift() as Entry);
     this.#isProceeding = false;
-    if (this.#due.length === 0) return;
+    if (this.#due.length + this.#dueRunning.length === 0) return;
     this.#pause ??= this.#context.clock.schedule(quietMs || COUNTS_FOR_MS, () => {
       this.#pause = undefined;
-      // Handlers that hang must not keep the alarms of other actors from firing.
-      this.#waking = new Set();
+      // Handlers that hang must not keep the alarms of other actors from firing. Starts that wait for room still count.
+      const { isCrowded, runs } = this.#context;
+      this.#waking = new Set(isCrowded() ? [...this.#waking].filter(({ name }) => !runs(name)) : []);
       this.#proceed();
     });
   }

@@ -1,3 +1,4 @@
+import { getHeapStatistics } from "node:v8";
 import { Alarm } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import type { ClusterChange } from "@rollcall/membership";
@@ -5,6 +6,7 @@ import type { AlarmsExplanation, StorageExplanation } from "../definition/actor-
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { Tenancy } from "../tenure/tenancy.js";
 import { Witnesses } from "../tenure/witnesses.js";
+import { LiveBytes } from "./live-bytes.js";
 import { StoreQueue } from "./store-queue.js";
 
 /** How often the node checks whether its process has stood still, and for how long that counts. In milliseconds. */
@@ -14,6 +16,9 @@ const PAUSE_MS = 2_000;
 const QUIET_MS = 1_000;
 /** A process that stands still again and again is quiet only this often, so that its alarms fire. In milliseconds. */
 const QUIET_EVERY_MS = 10_000;
+
+/** Default of `maxLiveBytes`. Objects take several times the size of their JSON, and a commit copies them. */
+const MAX_LIVE_BYTES = Math.floor(getHeapStatistics().heap_size_limit / 16);
 
 const known = new WeakMap<ActorServices, NodeStorage>();
 
@@ -35,6 +40,7 @@ export class NodeStorage {
   /** @deprecated Always 0. */
   doubts = 0;
   readonly alarms = new Set<NodeAlarms>();
+  readonly live: LiveBytes;
   readonly #services: ActorServices;
   readonly #uses = new Map<Store, StoreUse>();
   readonly #witnesses: Witnesses;
@@ -53,12 +59,14 @@ export class NodeStorage {
     return {
       stores: [...storage.#uses.values()].map(({ queue, tenancy }) => ({ ...queue.explain(), ...tenancy.explain() })),
       alarms: [...storage.alarms].flatMap((alarms) => alarms.explain() ?? []),
+      live: { bytes: storage.live.bytes, maxBytes: storage.live.limit },
     };
   }
 
   private constructor(services: ActorServices) {
     const { clock } = services.node;
     this.#services = services;
+    this.live = new LiveBytes(services.node, services.node.settings.maxLiveBytes ?? MAX_LIVE_BYTES);
     this.#tickedAt = clock.now();
     this.#witnesses = new Witnesses(services, () => Array.from(this.#uses.values(), ({ tenancy }) => tenancy));
     this.#tick = new Alarm(clock, (now) => {
@@ -69,6 +77,7 @@ export class NodeStorage {
     services.onChange((change) => this.#changed(change));
     services.onStop(() => {
       this.#tick.stop();
+      this.live.stop();
       for (const { queue, tenancy } of this.#uses.values()) {
         queue.stop();
         tenancy.stop();
@@ -84,7 +93,7 @@ export class NodeStorage {
   use(store: Store): StoreUse {
     const { node } = this.#services;
     if (!this.#uses.has(store)) {
-      const queue = new StoreQueue(store, node);
+      const queue = new StoreQueue(store, node, this.live);
       this.#uses.set(store, { queue, tenancy: new Tenancy(node, queue, this.#uses.size, this.#witnesses) });
     }
     return this.#uses.get(store) as StoreUse;

@@ -11,6 +11,7 @@ import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js
 import type { StoreExplanation } from "../definition/actor-storage.js";
 import type { StoreRequests } from "../tenure/tenure-records.js";
 import { isTimeout, judge, nameOf, takeAfter, type Verdict } from "./failed-requests.js";
+import type { Demand, LiveBytes, Starter } from "./live-bytes.js";
 
 /** Limits of one request. A single state can be larger. */
 const BATCH_ENTRIES = 1_000;
@@ -39,6 +40,7 @@ interface TakenWrite {
 
 interface Claim extends PromiseWithResolvers<StoredRecord> {
   readonly id: RecordId;
+  readonly demand: Demand;
 }
 
 /**
@@ -54,6 +56,7 @@ export class StoreQueue implements StoreRequests {
   readonly #totals = { loads: 0, commits: 0, writes: 0, bytes: 0, commitMs: 0, failures: 0 };
   readonly #store: Store;
   readonly #node: Pick<ActorRuntimeContext, "clock" | "logger">;
+  readonly #live: LiveBytes;
   readonly #stopping = new AbortController();
   readonly #claims = new Set<Claim>();
   readonly #writers = new Set<Writer>();
@@ -66,7 +69,8 @@ export class StoreQueue implements StoreRequests {
   readonly #warnedAt = new Map<string, number>();
   #hasWarned = false;
 
-  constructor(store: Store, node: Pick<ActorRuntimeContext, "clock" | "logger">) {
+  constructor(store: Store, node: Pick<ActorRuntimeContext, "clock" | "logger">, live: LiveBytes) {
+    this.#live = live;
     this.#node = node;
     // The result of `defineStore` has its timeouts and checks already.
     this.#store =
@@ -96,8 +100,8 @@ export class StoreQueue implements StoreRequests {
     return this.#stopping.signal;
   }
 
-  claim(id: RecordId): Promise<StoredRecord> {
-    const claim = { ...Promise.withResolvers<StoredRecord>(), id };
+  claim(id: RecordId, starter?: Starter): Promise<StoredRecord> {
+    const claim = { ...Promise.withResolvers<StoredRecord>(), id, demand: this.#live.demand(starter) };
     if (this.#isStopped) claim.reject(this.#stopping.signal.reason);
     else this.#claims.add(claim);
     this.#claimSoon();
@@ -167,14 +171,14 @@ export class StoreQueue implements StoreRequests {
 
   async #claim(): Promise<void> {
     const batch = new Map<string, Claim>();
-    for (const claim of this.#claims) {
+    for (const claim of await this.#live.admit(this.#claims)) {
       // An instance that was given up may still wait for the same record.
       const name = nameOf(claim.id);
       if (batch.has(name)) continue;
       this.#claims.delete(claim);
       if (batch.set(name, claim).size >= this.#claimsAtOnce) break;
     }
-    await this.#load([...batch.values()]);
+    if (batch.size > 0) await this.#load([...batch.values()]);
     this.#claiming = undefined;
     this.#claimSoon();
   }

@@ -9,6 +9,7 @@ import { snapshot } from "../values/snapshot.js";
 import type { Waking } from "./alarm-timers.js";
 import { Contents } from "./contents.js";
 import { type AlarmHook, InstanceAlarms } from "./instance-alarms.js";
+import type { LiveBytes } from "./live-bytes.js";
 import { type Loaded, OutputGate, Turn } from "./output-gate.js";
 import { StorageHandle, type StorageRules } from "./storage-handle.js";
 
@@ -21,6 +22,7 @@ const warned = new WeakSet<StoredInstance>();
 /** What the instances of one type share. */
 export interface StoredType extends StorageRules {
   readonly services: ActorServices;
+  readonly live: LiveBytes;
   readonly migrations: readonly ((storage: ActorStorage) => unknown)[];
   alarmsChanged(instance: StoredInstance): void;
   /** Stops the instance after its current call, without a state for the next one. */
@@ -82,7 +84,13 @@ export class StoredInstance extends OutputGate implements CellStorage {
   /** @deprecated Does nothing. */
   arrives(): void {}
 
+  override write(change: () => void): void {
+    super.write(change);
+    this.#type.live.written(this);
+  }
+
   holdsCalls(): boolean {
+    if (this.#type.live.holds(this)) return true;
     const { term } = this;
     if (term === undefined || term.isTrusted() || term.isOverdue) return false;
     term.wait(this);
@@ -107,6 +115,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
   override end(): void {
     if (this.hasEnded) return;
     super.end();
+    this.#type.live.remove(this);
     this.handle.ended();
     this.#type.ended(this);
   }
