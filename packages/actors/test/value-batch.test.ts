@@ -36,7 +36,7 @@ const many = <T>(make: (index: number) => T) => Array.from({ length: MANY }, (_,
 
 const LIMITS = [0, 32, 64, 128, 256, 2 ** 15, 2 ** 16, 2 ** 31, 2 ** 32].flatMap((at) => [at - 1, at, -at, -at - 1]);
 const leaf = fc.oneof(
-  fc.constantFrom(...LIMITS, true, false, null, undefined, "\ufeffa", "\ud800", "é".repeat(16), "x".repeat(256)),
+  fc.constantFrom(...LIMITS, true, false, null, undefined, "\ufeffa", "\ufffd", "é".repeat(16), "x".repeat(256)),
   fc.double(),
   fc.string({ maxLength: 70, size: "max" }),
   fc.string({ unit: "binary" }),

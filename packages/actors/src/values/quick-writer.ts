@@ -1,3 +1,4 @@
+/// <reference lib="es2024.string" />
 import type { RecordWriter } from "./bytes.js";
 
 /** The first bytes of MessagePack's types. Short strings, short arrays and shapes add a number to theirs. */
@@ -161,7 +162,7 @@ function writeString(string: string, start: number): number {
     }
     if (all < 128) return writeToken(TOKEN.shortString + length, start) + length;
   }
-  if (start + length > MAX_BYTES) return UNFIT;
+  if (start + length > MAX_BYTES || !string.isWellFormed()) return UNFIT;
   const size = Buffer.byteLength(string);
   let at: number;
   if (size < 32) at = writeToken(TOKEN.shortString + size, start);

@@ -20,6 +20,18 @@ function classMatching(test: (value: object, context: WireContext) => boolean): 
   return { [Symbol.hasInstance]: isInstance } as unknown as new () => object;
 }
 
+/**
+ * The content of the extension for registered types. `[null, string, UTF-16]` is a string with a lone surrogate: released
+ * nodes take the second entry, in which it is U+FFFD.
+ */
+export class Tagged {
+  readonly data: readonly unknown[];
+
+  constructor(data: readonly unknown[]) {
+    this.data = data;
+  }
+}
+
 /** The replacement for the object that was tested last. */
 let replacement: unknown;
 
@@ -59,13 +71,15 @@ addExtension({
 });
 
 addExtension({
-  Class: classMatching((value, { types }) => types.of(value) !== undefined),
+  Class: classMatching((value, { types }) => value instanceof Tagged || types.of(value) !== undefined),
   type: REGISTERED_TYPE,
   write: (value: object) => {
+    if (value instanceof Tagged) return value.data;
     const type = current.context?.types.of(value) as WireType;
     return [type.name, type.encode(value)];
   },
   read: (data: unknown) => {
+    if (Array.isArray(data) && data[0] === null && Buffer.isBuffer(data[2])) return data[2].toString("utf16le");
     if (current.context === undefined) return data;
     // Version 0.1 sent this for objects whose class was registered only in another system of the same process.
     if (Array.isArray(data) && data[0] === null) return data[1];

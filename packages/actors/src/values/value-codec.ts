@@ -4,6 +4,7 @@ import { ActorError, isActorError } from "../actor-error.js";
 import type { WireContext } from "../definition/wire-types.js";
 import { builtInTypeOf } from "./built-in-types.js";
 import { findObstacle } from "./find-obstacle.js";
+import { hasReplacement, withExactStrings } from "./lone-surrogates.js";
 import { current } from "./special-values.js";
 
 /** Options of msgpackr: reuse one buffer from its start. The caller must copy the result at once. */
@@ -78,6 +79,13 @@ export class ValueWriter {
 
   /** @throws Error if a value cannot be sent */
   pack(value: unknown): Packed {
+    const packed = this.#pack(value);
+    if (!hasReplacement(packed.bytes, packed.start, packed.end)) return packed;
+    // The search runs getters, which may encode other values into the same buffer. So it is always encoded again.
+    return this.#pack(withExactStrings(value, this.#context));
+  }
+
+  #pack(value: unknown): Packed {
     const before = current.context;
     current.context = this.#context;
     this.#until = 1;
@@ -114,7 +122,7 @@ export class ValueWriter {
     if (obstacle !== undefined || cause !== SUSPECTED) throw new Error(obstacle ?? describeThrown(cause), { cause });
     this.#start = NO_CYCLE;
     this.#noted = undefined;
-    return this.pack(value);
+    return this.#pack(value);
   }
 
   /**
