@@ -7,7 +7,7 @@ import {
   type ActorStorage,
   DistributedActor,
 } from "@rollcall/cluster/actors";
-import type { RecordWrite, Store } from "@rollcall/core/store";
+import type { RecordId, RecordWrite, Store } from "@rollcall/core/store";
 import type { EntityRefs } from "@rollcall/entities";
 import { ActorErrorFilter, provideSingleton, singletonToken } from "@rollcall/nestjs";
 import { entitiesToken, provideEntities } from "@rollcall/nestjs/entities";
@@ -27,14 +27,19 @@ class Note extends DistributedActor.with("append") {
   }
 }
 
-/** The other records are the tenure of the node and its slots. */
-const isOfActor = ({ collection }: { collection: string }) => !collection.includes("/$/");
+/** The other records are the identity of the store, the tenure of the node and its slots. */
+const isOfActor = ({ collection }: { collection: string }) => !/\/[$~]/.test(collection);
 
 async function storeIn({ writes }: Database): Promise<Store> {
   const state = JSON.stringify({ format: 1, migrations: 0, values: { text: "old" } });
+  const stateOf = (id: RecordId) => {
+    const last = writes.filter(({ collection, key }) => collection === id.collection && key === id.key).pop();
+    return last?.state ?? (isOfActor(id) ? state : null);
+  };
+  let claims = 0;
   return {
     name: "test",
-    claim: async (ids) => ids.map((id) => ({ version: 1, state: isOfActor(id) ? state : null, alarms: [] })),
+    claim: async (ids) => ids.map((id) => ({ version: 1_000 * ++claims, state: stateOf(id), alarms: [] })),
     commit: async (given) => given.map((write) => (writes.push(write) > 0 ? "ok" : "fenced")),
     due: async () => [],
     keys: async () => [],

@@ -7,6 +7,7 @@ import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { AttemptRules } from "../storage/alarm-attempts.js";
 import type { AlarmHook } from "../storage/instance-alarms.js";
 import { hasEntity, JOB_TYPE, placeOf, sharerOf, spareOf } from "../storage/job-collection.js";
+import type { LiveBytes } from "../storage/live-bytes.js";
 import { NodeStorage } from "../storage/node-storage.js";
 import type { Loaded } from "../storage/output-gate.js";
 import type { StoreQueue } from "../storage/store-queue.js";
@@ -31,6 +32,7 @@ interface StoredSlot extends AlarmedSlot {
 interface StoredResident {
   readonly stored: StoredInstance | undefined;
   readonly cell: { readonly waiting: number };
+  readonly isIdle: boolean;
   passivate(): void;
   halt(): void;
 }
@@ -40,6 +42,7 @@ export class TypeStorage implements StoredType, Tenant {
   readonly name: string;
   readonly services: ActorServices;
   readonly node: NodeStorage;
+  readonly live: LiveBytes;
   readonly queue: StoreQueue | undefined;
   readonly clock: Clock;
   readonly wire: WireContext;
@@ -64,6 +67,7 @@ export class TypeStorage implements StoredType, Tenant {
     this.services = services;
     const node = NodeStorage.of(services);
     this.node = node;
+    this.live = node.live;
     const { queue, tenancy } = (store && node.use(store)) ?? {};
     this.name = tenantOf(type);
     this.queue = queue;
@@ -93,13 +97,16 @@ export class TypeStorage implements StoredType, Tenant {
     const { name } = cell;
     const shard = this.#type.slotOf(name);
     const id = this.#idOf(this.#type.storage?.keyOf(name) ?? name);
-    const record = await this.#claim(name, id, shard);
+    const record = await this.#claim(cell, id, shard);
     if (record.state === null && record.alarms.length > 0) this.#noteUncounted(name);
-    let instance: StoredInstance;
+    let instance: StoredInstance | undefined;
     try {
       instance = new StoredInstance(this, cell, actor, record);
+      const entity = this.#type.single === undefined ? this.#slots[shard]?.residents.get(name) : undefined;
+      if (entity !== undefined && this.queue !== undefined) this.live.add(instance, entity);
       await instance.migrate();
     } catch (cause) {
+      if (instance !== undefined) this.live.remove(instance);
       this.ended(record);
       if (this.queue !== undefined) this.queue.refusals.unreadable++;
       const what = `the state of ${JSON.stringify(id.key)} in ${id.collection} of ${this.queue?.name}`;
@@ -112,10 +119,12 @@ export class TypeStorage implements StoredType, Tenant {
     if (this.#startsForAlarm(name, actor) && !cell.hasEnded) {
       // A hook of the start can end the process as well as the handler can.
       instance.attempts.begin();
-      await instance.flush().catch((error: unknown) => {
+      try {
+        await instance.flush();
+      } catch (error) {
         instance.end();
         throw error;
-      });
+      }
     }
     return instance;
   }
@@ -249,7 +258,8 @@ export class TypeStorage implements StoredType, Tenant {
     return [...(this.#slots[slot]?.residents.values() ?? [])];
   }
 
-  async #claim(name: string, id: RecordId, shard: number): Promise<Loaded> {
+  async #claim(cell: ActorCell, id: RecordId, shard: number): Promise<Loaded> {
+    const { name } = cell;
     const { queue } = this;
     const tenancy = this.#tenancy;
     if (queue === undefined || tenancy === undefined) {
@@ -264,7 +274,7 @@ export class TypeStorage implements StoredType, Tenant {
       for (;;) {
         term = await tenancy.enter(this, shard);
         // A claim without tenure would fence the owner, and so would a hook that writes.
-        const record = (await term.settled()) ? await this.#claimOwn(queue, id) : undefined;
+        const record = (await term.settled()) ? await this.#claimOwn(queue, id, cell) : undefined;
         if (record !== undefined && (await term.settled())) return { id, ...record, shard, term };
         if (!term.isOver || queue.stopped.aborted) throw new Error(queue.problem ?? `${queue.name} does not respond`);
         holds.leave(this, shard);
@@ -277,12 +287,16 @@ export class TypeStorage implements StoredType, Tenant {
     }
   }
 
-  async #claimOwn(queue: StoreQueue, id: RecordId): Promise<StoredRecord & { readonly id?: RecordId }> {
-    if (this.name !== JOB_TYPE) return await queue.claim(id);
+  async #claimOwn(
+    queue: StoreQueue,
+    id: RecordId,
+    cell: ActorCell,
+  ): Promise<StoredRecord & { readonly id?: RecordId }> {
+    if (this.name !== JOB_TYPE) return await queue.claim(id, cell);
     const place = await placeOf(queue, id, "entity");
-    const record = await queue.claim(place);
+    const record = await queue.claim(place, cell);
     if (sharerOf(record) !== "job") return { ...record, id: place };
-    return { ...(await queue.claim(spareOf(id, "entity"))), id: spareOf(id, "entity") };
+    return { ...(await queue.claim(spareOf(id, "entity"), cell)), id: spareOf(id, "entity") };
   }
 }
 

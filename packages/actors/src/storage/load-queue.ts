@@ -1,6 +1,7 @@
 import type { Clock, Timer } from "@rollcall/core";
 import type { RecordId, StoredRecord } from "@rollcall/core/store";
 import { BATCH_BYTES, BATCH_ENTRIES, isTimeout, type Judge, nameOf } from "./failed-requests.js";
+import type { Demand, LiveBytes, Starter } from "./live-bytes.js";
 
 /** The sizes of states are unknown before they are loaded, so a collection begins with so many, and follows its sizes. */
 const FIRST_LOADS = 32;
@@ -10,12 +11,15 @@ const LEAST_BYTES = BATCH_BYTES / 16;
 export interface LoadQueueContext<Found> {
   readonly clock: Clock;
   readonly judge: Judge;
+  /** Set if the records become running actors. */
+  readonly live?: LiveBytes | undefined;
   /** The result may end early. */
   readonly load: (ids: readonly RecordId[], maxBytes: number) => Promise<readonly Found[]>;
 }
 
 interface Load<Found> extends PromiseWithResolvers<Found> {
   readonly id: RecordId;
+  readonly demand: Demand | undefined;
   hasTimedOut?: boolean;
 }
 
@@ -39,9 +43,9 @@ export class LoadQueue<Found extends StoredRecord | null> {
     this.#context = context;
   }
 
-  load(id: RecordId): Promise<Found> {
+  load(id: RecordId, starter?: Starter): Promise<Found> {
     if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
-    const load = { ...Promise.withResolvers<Found>(), id };
+    const load = { ...Promise.withResolvers<Found>(), id, demand: this.#context.live?.demand(starter) };
     this.#laneOf(id).waiting.add(load);
     this.#loadSoon();
     return load.promise;
@@ -61,10 +65,16 @@ export class LoadQueue<Found extends StoredRecord | null> {
   /** At the end of the turn, so that the calls of one turn share a request. */
   #loadSoon(): void {
     this.#loading ??= this.#context.clock.schedule(0, async () => {
-      await this.#load(this.#take());
+      const { live } = this.#context;
+      const only = live?.isFull() ? await live.admit(() => this.#waiting()) : undefined;
+      await this.#load(only === undefined ? this.#take() : [only]);
       this.#loading = undefined;
-      if ([...this.#lanes.values()].some(({ waiting }) => waiting.size > 0)) this.#loadSoon();
+      if (this.#waiting().length > 0) this.#loadSoon();
     });
+  }
+
+  #waiting(): Set<Load<Found>>[] {
+    return Array.from(this.#lanes.values(), ({ waiting }) => waiting).filter(({ size }) => size > 0);
   }
 
   #take(): Load<Found>[] {

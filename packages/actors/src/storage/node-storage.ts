@@ -1,3 +1,4 @@
+import { getHeapStatistics } from "node:v8";
 import { Alarm } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import type { ClusterChange } from "@rollcall/membership";
@@ -6,6 +7,7 @@ import { Sightings } from "../identity/sightings.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { Tenancy } from "../tenure/tenancy.js";
 import { Witnesses } from "../tenure/witnesses.js";
+import { LiveBytes } from "./live-bytes.js";
 import { StoreQueue } from "./store-queue.js";
 
 /** How often the node checks whether its process has stood still, and for how long that counts. In milliseconds. */
@@ -15,6 +17,9 @@ const PAUSE_MS = 2_000;
 const QUIET_MS = 1_000;
 /** A process that stands still again and again is quiet only this often, so that its alarms fire. In milliseconds. */
 const QUIET_EVERY_MS = 10_000;
+
+/** Default of `maxLiveBytes`. Objects take several times the size of their JSON, and a commit copies them. */
+const MAX_LIVE_BYTES = Math.floor(getHeapStatistics().heap_size_limit / 16);
 
 const TOPIC = "$alarms";
 
@@ -47,6 +52,7 @@ export class NodeStorage {
   /** @deprecated Always 0. */
   doubts = 0;
   readonly alarms = new Set<NodeAlarms>();
+  readonly live: LiveBytes;
   readonly #services: ActorServices;
   readonly #uses = new Map<Store, StoreUse>();
   /** Tells the owner of a key of its alarm. */
@@ -68,12 +74,14 @@ export class NodeStorage {
     return {
       stores: [...storage.#uses.values()].map(({ queue, tenancy }) => ({ ...queue.explain(), ...tenancy.explain() })),
       alarms: [...storage.alarms].flatMap((alarms) => alarms.explain() ?? []),
+      live: { bytes: storage.live.bytes, maxBytes: storage.live.limit },
     };
   }
 
   private constructor(services: ActorServices) {
     const { clock } = services.node;
     this.#services = services;
+    this.live = new LiveBytes(services.node, services.node.settings.maxLiveBytes ?? MAX_LIVE_BYTES);
     this.#tickedAt = clock.now();
     this.#witnesses = new Witnesses(services, () => Array.from(this.#uses.values(), ({ tenancy }) => tenancy));
     this.#sightings = new Sightings(services, (tenant) => {
@@ -93,6 +101,7 @@ export class NodeStorage {
     services.onChange((change) => this.#changed(change));
     services.onStop(() => {
       this.#tick.stop();
+      this.live.stop();
       for (const { queue, tenancy } of this.#uses.values()) {
         queue.stop();
         tenancy.stop();
@@ -108,7 +117,7 @@ export class NodeStorage {
   use(store: Store): StoreUse {
     const { node } = this.#services;
     if (!this.#uses.has(store)) {
-      const queue = new StoreQueue(store, node);
+      const queue = new StoreQueue(store, node, this.live);
       const peers = { services: this.#services, sightings: this.#sightings };
       const tenancy = new Tenancy(peers, queue, this.#uses.size, this.#witnesses);
       queue.store.onDoubt = (hasGoneBack) => {

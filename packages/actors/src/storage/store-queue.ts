@@ -14,6 +14,7 @@ import { IdentifiedStore } from "../identity/identified-store.js";
 import type { StoreRequests } from "../tenure/tenure-records.js";
 import { CommitQueue, type TakenWrite, unknownOutcome, type Writer } from "./commit-queue.js";
 import { isTimeout, type Judge, judge } from "./failed-requests.js";
+import type { LiveBytes, Starter } from "./live-bytes.js";
 import { LoadQueue } from "./load-queue.js";
 
 /** Minimum time between two warnings of one kind, in milliseconds. */
@@ -46,11 +47,11 @@ export class StoreQueue implements StoreRequests {
   #hasWarned = false;
   #workedAt = -Infinity;
 
-  constructor(store: Store, node: Pick<ActorRuntimeContext, "clock" | "logger" | "random" | "self">) {
-    const { clock } = node;
+  constructor(store: Store, node: Pick<ActorRuntimeContext, "clock" | "logger" | "random" | "self">, live?: LiveBytes) {
+    const { clock, logger } = node;
     const judge = this.#judge;
     this.#node = node;
-    this.#request = { signal: this.#stopping.signal };
+    this.#request = { signal: this.#stopping.signal, logger };
     this.store = new IdentifiedStore(guarded(store, node), node);
     const { read } = this.store;
     const claim = async (ids: readonly RecordId[], maxBytes: number) => {
@@ -58,7 +59,7 @@ export class StoreQueue implements StoreRequests {
       this.#totals.loads += records.length;
       return records;
     };
-    this.#claims = new LoadQueue({ clock, judge, load: claim });
+    this.#claims = new LoadQueue({ clock, judge, live, load: claim });
     this.#reads =
       read &&
       new LoadQueue({ clock, judge, load: (ids, maxBytes) => this.ask((_, more) => read(ids, { ...more, maxBytes })) });
@@ -83,8 +84,8 @@ export class StoreQueue implements StoreRequests {
     return this.#stopping.signal;
   }
 
-  claim(id: RecordId): Promise<StoredRecord> {
-    return this.#claims.load(id);
+  claim(id: RecordId, starter?: Starter): Promise<StoredRecord> {
+    return this.#claims.load(id, starter);
   }
 
   /** Changes nothing. Undefined if the store cannot do that. */
