@@ -42,5 +42,5 @@ it("a lone surrogate arrives unchanged in a state that is handed over, and in th
   second.host("note", Note);
   await world.outcome(first.stop("note"));
   const line = note.lines()[Symbol.asyncIterator]().next();
-  expect((await world.outcome(line)).value).toBe(CUT);
+  expect(await world.outcome(line)).toEqual({ done: false, value: CUT });
 });

@@ -150,7 +150,7 @@ describe.each([
     const nodes = [first, ...others].flatMap((system) =>
       system ? { system, boxes: world.host(system, main.connect()) } : [],
     );
-    await world.join(others, first);
+    await world.join(others, first as NonNullable<typeof first>);
     await world.clock.advance(5_000);
     expect([await distinct(world, nodes[5] as StoredNode, 1), world.logged]).toEqual([[1], []]);
     expect(new Set(nodes.map((node) => storeOf(node).identity)).size).toBe(1);
