@@ -1,5 +1,4 @@
 import type { StoreRequest } from "@rollcall/core/store";
-import type { Row } from "../connections/sessions.js";
 
 /** The roles of requests to an HTTP API, as PostgREST, Supabase, Neon and PostGraphile name them. */
 const API_ROLES = "(^|_)(anon|anonymous|authenticated|authenticator)(_|$)";
@@ -31,7 +30,11 @@ export function exposedTo(table: string): string {
  *
  * @param tables rows with `name`, and with `exposed` from {@link exposedTo}
  */
-export function warnIfOpen(adapter: string, tables: readonly Row[], logger?: StoreRequest["logger"]): void {
+export function warnIfOpen(
+  adapter: string,
+  tables: readonly Record<string, unknown>[],
+  logger?: StoreRequest["logger"],
+): void {
   const open = tables.filter(({ exposed }) => exposed);
   if (open.length === 0) return;
   const names = open.map(({ name }) => name).join(" and ");

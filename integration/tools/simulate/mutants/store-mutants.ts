@@ -7,13 +7,13 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: STORE_RULES.kept,
     fault: "a fenced write counts as written",
-    file: `${STORAGE}/commit-queue.ts`,
+    file: "packages/actors/src/requests/commit-queue.ts",
     edits: [['if (results[at] === "ok") writer.written(', "if (results[at]) writer.written("]],
   },
   {
     invariant: STORE_RULES.kept,
     fault: "a commit that has failed counts as written",
-    file: `${STORAGE}/commit-queue.ts`,
+    file: "packages/actors/src/requests/commit-queue.ts",
     edits: [["const isKnown = areToBlame && doubt === undefined;", "const isKnown = writer.written();"]],
   },
   {

@@ -34,6 +34,8 @@ export interface FenceSource {
 export interface ActorRuntimeContext {
   readonly self: UniqueNode;
   readonly settings: ActorSettings;
+  /** The limit of the heap of this process. */
+  readonly heapBytes?: () => number;
   readonly receptionist: ReceptionistSettings;
   readonly singletons: SingletonSettings;
   /** Undefined without `settings.lease`. */

@@ -1,7 +1,7 @@
 import type { RecordId } from "@rollcall/core/store";
 import type { ActorServices } from "../lifecycle/actor-services.js";
-import type { StoreRequests } from "../tenure/tenure-records.js";
-import { originalOf } from "./identity-record.js";
+import { originalOf } from "../requests/identity-record.js";
+import type { StoreRequests } from "../requests/store-requests.js";
 
 const TOPIC = "$stores";
 /** How long a node waits for a response, in milliseconds. */

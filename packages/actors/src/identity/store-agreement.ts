@@ -1,6 +1,6 @@
 import { Alarm, detached } from "@rollcall/core";
 import type { ActorServices } from "../lifecycle/actor-services.js";
-import type { StoreRequests } from "../tenure/tenure-records.js";
+import type { StoreRequests } from "../requests/store-requests.js";
 import type { Sightings } from "./sightings.js";
 import { choose, formatOffer, type Offer, offersKey, parseOffer, storeIdOf, type Tag, tagOf } from "./store-offers.js";
 

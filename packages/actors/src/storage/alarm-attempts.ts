@@ -1,7 +1,7 @@
 import { type Clock, type Random, wallTime } from "@rollcall/core";
 import { inScope } from "../interception/output-scope.js";
 import { afterFailedHandler, afterInterruption } from "./alarm-backoff.js";
-import type { Writable } from "./instance-alarms.js";
+import type { Writable } from "./output-gate.js";
 import type { SetAlarm } from "./stored-state.js";
 
 export type NamedAlarm = readonly [name: string, alarm: SetAlarm];

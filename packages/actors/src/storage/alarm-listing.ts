@@ -1,6 +1,6 @@
 import { type Clock, sleep } from "@rollcall/core";
 import type { DueAlarm } from "@rollcall/core/store";
-import type { StoreQueue } from "./store-queue.js";
+import type { StoreQueue } from "../requests/store-queue.js";
 
 const PAGE = 1_000;
 /** The pause while too many listed alarms wait in memory, in milliseconds. */

@@ -4,7 +4,7 @@ import { ActorError } from "../actor-error.js";
 import type { AlarmAttempt } from "../definition/actor-storage.js";
 import { type OutputScope, outputScope } from "../interception/output-scope.js";
 import type { AlarmAttempts } from "./alarm-attempts.js";
-import type { OutputGate } from "./output-gate.js";
+import type { Writable } from "./output-gate.js";
 import { type SetAlarm, setAlarm } from "./stored-state.js";
 
 const MAX_NAME = 256;
@@ -16,9 +16,6 @@ const LAST_TIME = 8.64e15;
 export interface AlarmHook {
   onAlarm?(name: string, attempt?: AlarmAttempt): unknown;
 }
-
-export type Writable = Pick<OutputGate, "contents" | "failure" | "confirm" | "write"> &
-  Partial<Pick<OutputGate, "flush" | "hasEnded" | "queue" | "readAfterEnd" | "undo">>;
 
 /** The alarm whose handler runs. */
 interface Firing {

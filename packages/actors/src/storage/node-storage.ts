@@ -1,14 +1,13 @@
-import { getHeapStatistics } from "node:v8";
 import { Alarm } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import type { ClusterChange } from "@rollcall/membership";
 import type { AlarmsExplanation, StorageExplanation } from "../definition/actor-storage.js";
 import { Sightings } from "../identity/sightings.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import { LiveBytes } from "../requests/live-bytes.js";
+import { StoreQueue } from "../requests/store-queue.js";
 import { Tenancy } from "../tenure/tenancy.js";
 import { Witnesses } from "../tenure/witnesses.js";
-import { LiveBytes } from "./live-bytes.js";
-import { StoreQueue } from "./store-queue.js";
 
 /** How often the node checks whether its process has stood still, and for how long that counts. In milliseconds. */
 const TICK_MS = 1_000;
@@ -19,7 +18,7 @@ const QUIET_MS = 1_000;
 const QUIET_EVERY_MS = 10_000;
 
 /** Default of `maxLiveBytes`. Objects take several times the size of their JSON, and a commit copies them. */
-const MAX_LIVE_BYTES = Math.floor(getHeapStatistics().heap_size_limit / 16);
+const SHARE_OF_HEAP = 1 / 16;
 
 const TOPIC = "$alarms";
 
@@ -79,9 +78,12 @@ export class NodeStorage {
   }
 
   private constructor(services: ActorServices) {
-    const { clock } = services.node;
+    const { clock, heapBytes, settings } = services.node;
     this.#services = services;
-    this.live = new LiveBytes(services.node, services.node.settings.maxLiveBytes ?? MAX_LIVE_BYTES);
+    this.live = new LiveBytes(
+      services.node,
+      settings.maxLiveBytes ?? Math.floor((heapBytes?.() ?? Infinity) * SHARE_OF_HEAP),
+    );
     this.#tickedAt = clock.now();
     this.#witnesses = new Witnesses(services, () => Array.from(this.#uses.values(), ({ tenancy }) => tenancy));
     this.#sightings = new Sightings(services, (tenant) => {

@@ -4,11 +4,11 @@ import { Refusal } from "../actor-error.js";
 import type { CallEnd } from "../calls/delivery.js";
 import { CallerContext } from "../interception/call-context.js";
 import { inScope, type OutputScope, outputScope } from "../interception/output-scope.js";
+import type { Writer } from "../requests/commit-queue.js";
+import { isEmpty, type StoreQueue } from "../requests/store-queue.js";
 import type { Term, TermWaiter } from "../tenure/term.js";
 import { snapshot } from "../values/snapshot.js";
-import type { Writer } from "./commit-queue.js";
 import type { Contents } from "./contents.js";
-import { isEmpty, type StoreQueue } from "./store-queue.js";
 
 /** Something that leaves the actor when the writes before it are durable. */
 interface Output {
@@ -400,3 +400,7 @@ export abstract class OutputGate implements TermWaiter, Writer {
     }
   }
 }
+
+/** What writes need of a gate. A migration has one without a store. */
+export type Writable = Pick<OutputGate, "contents" | "failure" | "confirm" | "write"> &
+  Partial<Pick<OutputGate, "flush" | "hasEnded" | "queue" | "readAfterEnd" | "undo">>;

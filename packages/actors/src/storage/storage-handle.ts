@@ -2,10 +2,11 @@ import { type Clock, describeThrown, describeValue } from "@rollcall/core";
 import { ActorError, Refusal } from "../actor-error.js";
 import type { ActorStorage, TypedStorage } from "../definition/actor-storage.js";
 import type { WireContext } from "../definition/wire-types.js";
+import type { StoreQueue } from "../requests/store-queue.js";
 import { fromStored, type Stored, toStored } from "../values/stored-values.js";
 import { storedValue } from "./contents.js";
-import type { InstanceAlarms, Writable } from "./instance-alarms.js";
-import type { StoreQueue } from "./store-queue.js";
+import type { InstanceAlarms } from "./instance-alarms.js";
+import type { Writable } from "./output-gate.js";
 
 /** Maximum number of alarms of one actor, which are loaded together. */
 const MAX_ALARMS = 1_000;

@@ -4,13 +4,13 @@ import type { CallEnd, CellStorage } from "../calls/delivery.js";
 import type { ActorStorage } from "../definition/actor-storage.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import type { LiveBytes } from "../requests/live-bytes.js";
 import type { Term } from "../tenure/term.js";
 import { snapshot } from "../values/snapshot.js";
 import { AlarmAttempts, type AttemptRules } from "./alarm-attempts.js";
 import type { Waking } from "./alarm-timers.js";
 import { Contents } from "./contents.js";
 import { type AlarmHook, InstanceAlarms } from "./instance-alarms.js";
-import type { LiveBytes } from "./live-bytes.js";
 import { type Loaded, OutputGate, Turn } from "./output-gate.js";
 import { StorageHandle, type StorageRules } from "./storage-handle.js";
 

@@ -1,7 +1,7 @@
 import { Alarm, type Clock } from "@rollcall/core";
 import type { RecordId, Store, StoredRecord, StoreRequest } from "@rollcall/core/store";
-import { placeOf, sharerOf, spareOf } from "../storage/job-collection.js";
-import type { StoreQueue } from "../storage/store-queue.js";
+import { placeOf, sharerOf, spareOf } from "../requests/job-collection.js";
+import type { StoreQueue } from "../requests/store-queue.js";
 import type { Tenant } from "./slot-hold.js";
 import type { Tenancy } from "./tenancy.js";
 import type { Term } from "./term.js";

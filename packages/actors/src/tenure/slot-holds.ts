@@ -1,7 +1,7 @@
 import { Alarm, detached } from "@rollcall/core";
 import type { StoredRecord } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
-import { BATCH_ENTRIES } from "../storage/failed-requests.js";
+import { BATCH_ENTRIES } from "../requests/failed-requests.js";
 import type { OtherTenures, Standing } from "./other-tenures.js";
 import { KeptElsewhere, SlotHold, type Tenant } from "./slot-hold.js";
 import { RENEW_MS, type Tenure } from "./tenure.js";

@@ -1,11 +1,12 @@
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { StoreExplanation } from "../definition/actor-storage.js";
 import { StoreAgreement, type StoreAgreementContext } from "../identity/store-agreement.js";
+import type { StoreRequests } from "../requests/store-requests.js";
 import { OtherTenures } from "./other-tenures.js";
 import type { Tenant } from "./slot-hold.js";
 import { SlotHolds } from "./slot-holds.js";
 import { RENEW_MS, Tenure } from "./tenure.js";
-import { Records, type StoreRequests } from "./tenure-records.js";
+import { Records } from "./tenure-records.js";
 import type { Term } from "./term.js";
 
 /** A cluster that was seen in the store counts as running for this long, in milliseconds. */

@@ -1,5 +1,5 @@
-import type { RecordId, Store, StoredRecord, StoreRequest, WriteResult } from "@rollcall/core/store";
-import type { IdentifiedStore } from "../identity/identified-store.js";
+import type { RecordId, StoredRecord, WriteResult } from "@rollcall/core/store";
+import type { StoreRequests } from "../requests/store-requests.js";
 
 /** The version of both kinds of records; see docs/reference/stored-form.md. */
 const FORMAT = 1;
@@ -29,18 +29,6 @@ export interface TenureRecord {
 export interface SlotRecord extends Holder {
   /** The holder has asked another cluster for it. Only a larger one can ask for it back. */
   readonly isTaken?: true;
-}
-
-/** The requests of one node to one store. */
-export interface StoreRequests {
-  readonly name: string;
-  /** The error of the last request, until one succeeds. */
-  readonly problem: string | undefined;
-  readonly canPeek: boolean;
-  readonly store: IdentifiedStore;
-  /** Aborts when the system stops. */
-  readonly stopped: AbortSignal;
-  ask<Result>(request: (store: Store, request: StoreRequest) => Promise<Result>): Promise<Result>;
 }
 
 export interface Change {

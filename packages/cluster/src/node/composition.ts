@@ -79,6 +79,10 @@ export async function compose(settings: ClusterSettings): Promise<Composition> {
   };
 }
 
+export function heapBytes(): number {
+  return process.getBuiltinModule("node:v8").getHeapStatistics().heap_size_limit;
+}
+
 function randomBytes(count: number): Buffer {
   return process.getBuiltinModule("node:crypto").randomBytes(count);
 }

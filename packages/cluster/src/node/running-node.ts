@@ -25,7 +25,7 @@ import { noLease } from "../lease/lease.js";
 import type { NodeLeases } from "../lease/node-leases.js";
 import type { ClusterSettings } from "../settings.js";
 import { ClusterEvents } from "./cluster-events.js";
-import { type Composition, compose } from "./composition.js";
+import { type Composition, compose, heapBytes } from "./composition.js";
 import { RecentChanges } from "./recent-changes.js";
 
 /** Time after which a node that is still joining logs why, in milliseconds. */
@@ -148,6 +148,7 @@ export class RunningNode {
     this.actors = new ActorHost({
       self,
       settings: settings.actors,
+      heapBytes,
       receptionist: settings.receptionist,
       singletons: settings.singletons,
       frameKind: PORT_FRAME,

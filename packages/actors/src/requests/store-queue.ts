@@ -10,12 +10,12 @@ import {
 } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { StoreExplanation } from "../definition/actor-storage.js";
-import { IdentifiedStore } from "../identity/identified-store.js";
-import type { StoreRequests } from "../tenure/tenure-records.js";
 import { CommitQueue, type TakenWrite, unknownOutcome, type Writer } from "./commit-queue.js";
 import { isTimeout, type Judge, judge } from "./failed-requests.js";
+import { IdentifiedStore } from "./identified-store.js";
 import type { LiveBytes, Starter } from "./live-bytes.js";
 import { LoadQueue } from "./load-queue.js";
+import type { StoreRequests } from "./store-requests.js";
 
 /** Minimum time between two warnings of one kind, in milliseconds. */
 const WARN_EVERY_MS = 60_000;
