@@ -73,6 +73,23 @@ describe.skipIf(release === TODAY)(`nodes of release ${THIRD_RELEASE} and of tod
     }
   });
 
+  it("fire an alarm once after a rollback, whose attempts have failed today", async () => {
+    await using world = new CounterWorld(1, "timeoutDowning");
+    const { clock } = world.simulated;
+    const [today, other] = [await world.add(TODAY, "10.0.0.1"), await world.add(TODAY, "10.0.0.2")];
+    await clock.advance(10_000);
+    world.alarms.fail = true;
+    await clock.settle(Promise.all(KEYS.map((key) => today.counter(key).remind(1_000))));
+    await clock.advance(10_000);
+    const released = await world.add(release, "10.0.0.3");
+    await clock.advance(10_000);
+    for (const { system } of [today, other]) await clock.settle(system.shutdown());
+    world.alarms.fail = false;
+    await clock.advance(120_000);
+    const counts = await clock.settle(Promise.all(KEYS.map((key) => released.counter(key).add(0))));
+    expect(counts).toEqual(KEYS.map(() => 1_000_000));
+  });
+
   it("take turns on a SQLite file, and today's nodes work with the adapter of that release", async () => {
     const folder = temporaryFolder("released", onTestFinished);
     const path = join(folder, "orders.db");

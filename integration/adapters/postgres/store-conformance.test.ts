@@ -40,8 +40,25 @@ for (const [name, connect, isPooled] of [
     vitest.it.skip(`${name}: store conformance`);
     continue;
   }
-  const server = await PostgresServer.start(postgres);
+  const server = await PostgresServer.start(postgres, { shared_preload_libraries: "pg_stat_statements" });
   let places = 0;
+  const run = async (sql: string) => {
+    const admin = new pg.Client(server.url());
+    await admin.connect();
+    return await admin.query(sql).finally(() => admin.end());
+  };
+  const awaitStandby = async (name: string) => {
+    await run(`ALTER SYSTEM SET synchronous_standby_names = '${name}'`);
+    await run("SELECT pg_reload_conf()");
+    // The checkpointer passes the setting on. It reloads before it takes a request: CheckpointerMain in checkpointer.c.
+    await vitest.expect
+      .poll(async () => (await run("SHOW synchronous_standby_names")).rows)
+      .toEqual([{ synchronous_standby_names: name }]);
+    await run("CHECKPOINT");
+  };
+  await run(
+    "CREATE EXTENSION pg_stat_statements; CREATE ROLE anon; ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO anon",
+  );
 
   storeConformance(vitest, {
     name,
@@ -49,7 +66,24 @@ for (const [name, connect, isPooled] of [
       // One for each case, because PgBouncer 1.18 can crash if a door cuts off a request to cancel.
       const pooler = isPooled && pgbouncer ? await startPgBouncer(pgbouncer, server) : undefined;
       const tablePrefix = `c${++places}`;
+      const forTables = async (sql: (table: string) => string) =>
+        void (await run([`${tablePrefix}_states`, `${tablePrefix}_alarms`].map(sql).join("; ")));
       return {
+        refuse: async (state) => void (await run(`ALTER TABLE ${tablePrefix}_states ADD CHECK (state <> '${state}')`)),
+        vanish: () => forTables((table) => `DROP TABLE ${table} CASCADE`),
+        async backUp() {
+          await forTables((table) => `CREATE TABLE old_${table} AS SELECT * FROM ${table}`);
+          return () => forTables((table) => `DELETE FROM ${table}; INSERT INTO ${table} SELECT * FROM old_${table}`);
+        },
+        log: async () => server.log() + JSON.stringify((await run("SELECT query FROM pg_stat_statements")).rows),
+        async isPublic() {
+          const { rows } = await run(`SELECT has_table_privilege('anon', '${tablePrefix}_states', 'SELECT, UPDATE')`);
+          return rows[0].has_table_privilege;
+        },
+        async withoutDurability(during) {
+          await awaitStandby("away");
+          await during().finally(() => awaitStandby(""));
+        },
         async create() {
           const door = await faultProxy({ port: pooler?.port ?? server.port });
           return { store: connect(server.url(ADMIN, door.port), tablePrefix), door };
