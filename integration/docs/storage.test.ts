@@ -43,6 +43,26 @@ it("the releases of the guide roll forwards and back on three nodes, and lose no
   }
 });
 
+it("the first release keeps the shape of a record that the second has stored with only an alarm", async () => {
+  await using world = new SimulatedCluster({
+    configure: ({ leadership }) => void Object.assign(leadership, { minimumMembers: 1 }),
+  });
+  const record = { state: '{"format":1,"migrations":1,"values":{}}', alarms: [{ name: "expire", at: 4e12 }], shard: 0 };
+  const id = { collection: "simulated/cart", key: "ada" };
+  const counts: number[] = [];
+  for (const release of [firstRelease, secondRelease]) {
+    const system = await world.start();
+    const store = world.storeOf(system);
+    if (release === firstRelease) {
+      const [found] = await world.clock.settle(store.claim([id]));
+      await world.clock.settle(store.commit([{ ...id, ...record, version: found?.version ?? 0 }]));
+    }
+    counts.push(await world.clock.settle(release(system, store).get("ada").add("apples")));
+    await world.clock.settle(system.shutdown());
+  }
+  expect(counts).toEqual([1, 2]);
+});
+
 it("the cart of the guide survives a crash, and expires a day after its last item", async () => {
   await using world = new SimulatedCluster({
     configure: ({ leadership }) => void Object.assign(leadership, { minimumMembers: 1 }),

@@ -43,6 +43,8 @@ export interface ActorStorage extends StorageControl {
   delete(name: string): boolean;
   /** The names of all values, sorted. */
   names(): string[];
+  /** The number of migrations that this state has been through. With `readsUpToMigration`, it tells the shape to keep. */
+  readonly migrations?: number;
   /** The same object, with the names and types of its values checked by the compiler. */
   as<Values extends object>(): TypedStorage<Values>;
 }

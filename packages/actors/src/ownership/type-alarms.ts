@@ -95,13 +95,15 @@ export class TypeAlarms {
         found: (key, at, shards) => this.#listKey(key, at, shards),
       });
     const { logger, random } = services.node;
+    const maxAttempts = type.storage?.maxAlarmAttempts ?? Infinity;
     this.rules = {
-      maxAttempts: type.storage?.maxAlarmAttempts ?? Infinity,
+      maxAttempts,
       random,
+      lone: context.node.lone,
       interrupted: (name, [alarm, { failures: attempt, interruptions }]) => {
         const details = { ...type.about(name), alarm, attempt };
-        const advice =
-          "Its handler may be what ends the process, so it fires ever later. Set maxAlarmAttempts to end that";
+        const remedy = maxAttempts === Infinity ? ". Set maxAlarmAttempts to end that" : "";
+        const advice = `Its handler may be what ends the process, so it fires ever later${remedy}`;
         // Each crash interrupts the alarms that happen to run.
         if (interruptions === 1) logger.info(details, "an alarm was interrupted");
         else logger.error(details, `an alarm was interrupted again. ${advice}`);
@@ -266,14 +268,16 @@ export class TypeAlarms {
         const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report, running.attempts));
         const fired = await firing.finally(() => this.#slow.ended(name));
         // The store may have an alarm that this instance does not know.
-        if (fired === undefined) running.verify();
+        if (fired === undefined && !running.attempts.isWaiting) running.verify();
         return fired;
       },
       succeed: (fired) => {
         if (fired !== undefined) this.#fired++;
-        done({ next: instance?.nextAlarm });
+        this.rules.lone.release(name);
+        done(instance?.attempts.isWaiting ? { retryWithinMs: LIST_SOON_MS } : { next: instance?.nextAlarm });
       },
       fail: (error) => {
+        this.rules.lone.release(name);
         const code = isActorError(error) ? error.code : undefined;
         // The constructor has thrown, whose error otherwise only a caller gets.
         if (!hasThrown && code === undefined)

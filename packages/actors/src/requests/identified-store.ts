@@ -19,6 +19,8 @@ const ATTEMPTS = 10;
 const RETRY_MS = 10;
 /** For so long after a request that has shown the identity, others need no further check. In milliseconds. */
 const FRESH_MS = 2_000;
+/** A failover holds up commits for at least so long, in milliseconds. */
+const FAILOVER_MS = 50;
 
 /** A record that had at least this version. */
 interface Mark extends RecordId {
@@ -52,6 +54,9 @@ export class IdentifiedStore implements Store {
   #copy: Mark | undefined;
   /** The last confirmed writes, for actors and for the tenure. */
   #written: { actor?: Mark; own?: Mark } = {};
+  /** Of the writes of actors since the last renewal of the tenure: those that a failover may have followed. */
+  #unchecked: Mark[] = [];
+  #actorWrittenAt = -Infinity;
   #signing: Promise<RecordId> | undefined;
   /** Whether a request has failed, as in a failover, since the marks were compared. */
   #isSuspect = false;
@@ -82,13 +87,15 @@ export class IdentifiedStore implements Store {
   async commit(writes: readonly RecordWrite[], request?: StoreRequest): Promise<readonly WriteResult[]> {
     if (this.refusal !== undefined) throw this.refusal;
     const { rollbacks } = this;
+    const isRenewal = writes[0]?.collection.endsWith("/$/tenures") === true;
+    const unchecked = isRenewal ? [...this.#unchecked] : [];
     const results = await this.#watched(this.#store.commit(writes, request));
     const write = writes[results.lastIndexOf("ok")];
     if (results.includes("fenced")) this.#isSuspect = true;
     if (write === undefined || rollbacks !== this.rollbacks) return results;
     const { collection, key, version } = write;
-    this.#written[collection.includes("/$/") ? "own" : "actor"] = { collection, key, version: version + 1 };
-    this.#shownAt = this.#node.clock.now();
+    this.#note({ collection, key, version: version + 1 });
+    if (unchecked.length > 0) void this.#check(unchecked, request);
     return results;
   }
 
@@ -148,11 +155,35 @@ export class IdentifiedStore implements Store {
     this.wentBackAt = this.#node.clock.now();
     this.#copy &&= { ...this.#copy, version: 0 };
     this.#written = {};
+    this.#unchecked = [];
     this.onDoubt(true);
   }
 
   get #isFresh(): boolean {
     return this.refusal === undefined && this.#node.clock.now() < this.#shownAt + FRESH_MS;
+  }
+
+  #note(mark: Mark): void {
+    const now = this.#node.clock.now();
+    this.#shownAt = now;
+    if (mark.collection.includes("/$/")) {
+      this.#written.own = mark;
+      return;
+    }
+    this.#written.actor = mark;
+    if (now < this.#actorWrittenAt + FAILOVER_MS) this.#unchecked.pop();
+    if (this.#store.read !== undefined) this.#unchecked.push(mark);
+    this.#actorWrittenAt = now;
+  }
+
+  /** A loss that includes a renewal fences the next one. This finds the loss of writes between two renewals. */
+  async #check(marks: readonly Mark[], request: StoreRequest | undefined): Promise<void> {
+    try {
+      await this.compare(request, ...marks);
+      this.#unchecked = this.#unchecked.filter((mark) => !marks.includes(mark));
+    } catch {
+      // The marks stay for the next renewal.
+    }
   }
 
   async #show(request: StoreRequest | undefined): Promise<void> {
@@ -181,7 +212,7 @@ export class IdentifiedStore implements Store {
   }
 
   async #sign(request: StoreRequest | undefined): Promise<RecordId> {
-    const { clock, random, self } = this.#node;
+    const { clock, logger, random, self } = this.#node;
     const store = this.#store;
     const write = async (record: RecordId, { version }: StoredRecord, state: string) =>
       (await store.commit([{ ...record, version, state, alarms: [], shard: 0 }], request))[0] === "ok";
@@ -190,9 +221,12 @@ export class IdentifiedStore implements Store {
       if (attempt > 0) await sleep(clock, random() * RETRY_MS * 2 ** attempt, request?.signal);
       // A claim would fence the node that is creating it, and leave rows in a database that is refused.
       let [state = null] = (await store.peek?.([original], request)) ?? [];
-      if (state === null && (store.peek === undefined || this.id === undefined)) {
+      if (this.id === undefined ? parseIdentity(state) === undefined : store.peek === undefined) {
         const [record] = (await store.claim([original], request)) as [StoredRecord];
-        const isNew = record.state === null && this.id === undefined;
+        // A node that starts has nothing to compare it with, so a damaged identity is worth no more than none.
+        const isNew = parseIdentity(record.state) === undefined && this.id === undefined;
+        if (isNew && record.state !== null)
+          logger.warn({ store: this.name, ...original }, "the identity of the store is damaged, and is replaced");
         state = isNew ? formatIdentity({ id: newId(clock, random) }) : record.state;
         if (isNew && !(await write(original, record, state as string))) continue;
       }
@@ -216,6 +250,7 @@ export class IdentifiedStore implements Store {
       this.id = found;
       this.#copy = undefined;
       this.#written = {};
+      this.#unchecked = [];
     }
     const wasRefused = this.refusal !== undefined;
     if (found === undefined || found !== this.id) {
@@ -223,7 +258,7 @@ export class IdentifiedStore implements Store {
       let why = `it is another database than before: its identity is ${found}, and was ${this.id}. ${back}`;
       if (state === null) why = `its records have vanished, and its identity ${this.id} with them. ${back}`;
       else if (found === undefined)
-        why = `the record "id" in ${originalOf(self.system).collection} is damaged. Restore it, or delete it while no node runs`;
+        why = `the record "id" in ${originalOf(self.system).collection} is damaged. Restore it, or stop all nodes and start them again`;
       this.refusal = this.#error(why);
       if (!wasRefused) logger.error({ store: this.name, err: this.refusal }, "this node refuses its store");
       throw this.refusal;

@@ -101,11 +101,11 @@ export class LoadQueue<Found extends StoredRecord | null> {
 
   async #load(loads: readonly Load<Found>[]): Promise<void> {
     if (loads.length === 0) return;
-    const { clock, judge, load } = this.#context;
+    const { clock, judge, live, load } = this.#context;
     const begunAt = clock.now();
     const ids = loads.map(({ id }) => id);
     try {
-      const records = await load(ids, this.#maxBytes);
+      const records = await load(ids, Math.min(this.#maxBytes, Math.ceil((live?.limit ?? Infinity) / 2)));
       if (records.length === 0) throw new Error("the store has ended its result before maxBytes");
       this.#maxBytes = Math.min(this.#maxBytes + LEAST_BYTES, BATCH_BYTES);
       this.#follow(ids, records);

@@ -1,6 +1,7 @@
 import { type Clock, type Random, wallTime } from "@rollcall/core";
 import { inScope } from "../interception/output-scope.js";
 import { afterFailedHandler, afterInterruption } from "./alarm-backoff.js";
+import type { LoneAttempt } from "./lone-attempt.js";
 import type { Writable } from "./output-gate.js";
 import type { SetAlarm } from "./stored-state.js";
 
@@ -10,6 +11,7 @@ export type NamedAlarm = readonly [name: string, alarm: SetAlarm];
 export interface AttemptRules {
   readonly maxAttempts: number;
   readonly random: Random;
+  readonly lone: LoneAttempt;
   /** The last attempt of an alarm has not ended. */
   interrupted(actor: string, alarm: NamedAlarm): void;
   gaveUp(actor: string, alarm: NamedAlarm): void;
@@ -22,6 +24,8 @@ export interface AttemptRules {
 export class AlarmAttempts {
   /** The attempt that is counted, and whose handler has not been called. */
   begun: NamedAlarm | undefined;
+  /** Whether the first alarm is due, and waits for its turn to run alone. */
+  isWaiting = false;
   #before: Pick<SetAlarm, "failures" | "interruptions" | "nextAt"> | undefined;
   readonly #gate: Writable;
   readonly #clock: Clock;
@@ -41,12 +45,18 @@ export class AlarmAttempts {
     const now = wallTime(this.#clock);
     if (this.isCurrent(this.begun)) return;
     this.begun = undefined;
+    this.isWaiting = false;
     const next = contents.nextAlarm;
     if (next === undefined || next[1].nextAt > now) return;
     const [name, alarm] = next;
     const { failures, interruptions = 0, nextAt } = alarm;
+    const { lone, maxAttempts } = this.#rules;
+    // A first interruption is no reason to give up, because any handler of the node may have caused it.
+    const isSpent = failures >= maxAttempts && interruptions !== 1;
+    this.isWaiting = !isSpent && interruptions > 0 && failures + 1 >= maxAttempts && !lone.take(this.#actor);
+    if (this.isWaiting) return;
     if (interruptions > 0) this.#rules.interrupted(this.#actor, next);
-    if (failures >= this.#rules.maxAttempts) {
+    if (isSpent) {
       this.#giveUp(next);
       return;
     }

@@ -8,6 +8,7 @@ import { LiveBytes } from "../requests/live-bytes.js";
 import { StoreQueue } from "../requests/store-queue.js";
 import { Tenancy } from "../tenure/tenancy.js";
 import { Witnesses } from "../tenure/witnesses.js";
+import { LoneAttempt } from "./lone-attempt.js";
 
 /** How often the node checks whether its process has stood still, and for how long that counts. In milliseconds. */
 const TICK_MS = 1_000;
@@ -52,6 +53,7 @@ export class NodeStorage {
   doubts = 0;
   readonly alarms = new Set<NodeAlarms>();
   readonly live: LiveBytes;
+  readonly lone: LoneAttempt;
   readonly #services: ActorServices;
   readonly #uses = new Map<Store, StoreUse>();
   /** Tells the owner of a key of its alarm. */
@@ -84,6 +86,7 @@ export class NodeStorage {
       services.node,
       settings.maxLiveBytes ?? Math.floor((heapBytes?.() ?? Infinity) * SHARE_OF_HEAP),
     );
+    this.lone = new LoneAttempt(clock);
     this.#tickedAt = clock.now();
     this.#witnesses = new Witnesses(services, () => Array.from(this.#uses.values(), ({ tenancy }) => tenancy));
     this.#sightings = new Sightings(services, (tenant) => {

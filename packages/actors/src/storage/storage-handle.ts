@@ -79,6 +79,10 @@ export class StorageHandle implements ActorStorage {
     return isSet;
   }
 
+  get migrations(): number {
+    return this.#gate.contents.migrations;
+  }
+
   names(): string[] {
     this.#noteRead();
     return [...this.#gate.contents.values.keys()].sort();

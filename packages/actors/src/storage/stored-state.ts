@@ -27,7 +27,13 @@ export interface StoredState {
 
 /** @throws Error if the state is damaged, or a later release has written it */
 export function parseState(state: string): StoredState {
-  const parsed = Object(JSON.parse(state)) as Record<string, unknown>;
+  let parsed: Record<string, unknown>;
+  try {
+    parsed = Object(JSON.parse(state));
+  } catch {
+    // The error of the parser quotes the state.
+    throw new Error("it is not valid JSON");
+  }
   const { format, migrations, values } = parsed;
   if (typeof format === "number" && format > FORMAT) {
     throw new Error(`it has the format ${format} of a later release. Upgrade Rollcall on this node`);

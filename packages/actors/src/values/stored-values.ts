@@ -1,5 +1,5 @@
 import { types } from "node:util";
-import { describeThrown, describeValue } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core";
 import { ActorError } from "../actor-error.js";
 import { isActorRef, shapeOf } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
@@ -20,7 +20,7 @@ const isString = (value: unknown): value is string => typeof value === "string";
 /** Checks for the types whose constructors would accept a damaged value. */
 const IS_VALUE_OF = new Map<string, (value: unknown) => boolean>([
   ["Number", (value) => isString(value) && /^(NaN|-?Infinity|-0)$/.test(value)],
-  ["BigInt", (value) => isString(value) && value !== ""],
+  ["BigInt", (value) => isString(value) && /^\s*[+-]?\d+\s*$/.test(value)],
   ["Object", (value) => typeof value === "object" && value !== null],
   ...BUILT_IN_TYPES.map(({ Class, isStored }) => [Class.name, isStored] as const),
 ]);
@@ -113,8 +113,8 @@ function fromTagged(context: WireContext, stored: object): unknown {
     name,
     value,
   } = stored as Record<"$" | "flags" | "methods" | "name" | "value", never>;
-  if (IS_VALUE_OF.get(type)?.(value) === false)
-    throw new Error(`${describeValue(value)} is not the value of a ${type}`);
+  // The value is not quoted, because callers and the log get this error.
+  if (IS_VALUE_OF.get(type)?.(value) === false) throw new Error(`it is not the value of a ${type}`);
   switch (type as string) {
     case "undefined":
       return undefined;

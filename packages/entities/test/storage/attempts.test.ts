@@ -1,6 +1,7 @@
 import type { ActorStorage } from "@rollcall/cluster/actors";
+import { sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
-import { type StoredNode, StoredWorld } from "../support/stored-world.js";
+import { keysUpTo, type StoredNode, StoredWorld } from "../support/stored-world.js";
 
 const ring = (world: StoredWorld, { boxes }: StoredNode) =>
   world.run(boxes.get("poison"), (storage: ActorStorage) => storage.setAlarm("ring", Math.ceil(world.now) + 3_000));
@@ -48,6 +49,29 @@ describe("an alarm that ends its process", () => {
     expect([attempts, world.stored("poison")]).toEqual([[1, 2, 3], undefined]);
     expect(world.logged.at(-1)).toMatchObject({ message: expect.stringContaining("maxAlarmAttempts"), key: "poison" });
   });
+});
+
+it.each([1, 2, 3])("an alarm that ends its process gets no other one deleted, with %i attempts", async (most) => {
+  await using world = new StoredWorld({ maxAlarmAttempts: most });
+  let node = await world.add();
+  const at = Math.ceil(world.now) + 3_000;
+  const keys = keysUpTo(20);
+  for (const key of keys.toSpliced(10, 0, "poison"))
+    await world.run(node.boxes.get(key), (storage) => storage.setAlarm("ring", at));
+  world.onAlarm = async (storage, _name, key) => {
+    const { system } = node;
+    await sleep(world.clock, key === "poison" ? 500 : 1_000);
+    if (key === "poison") world.kill(system);
+    if (!world.running.includes(system)) await new Promise(() => {});
+    storage.set("rang", true);
+  };
+  for (const until = world.now + 150_000; world.now < until; await world.clock.advance(500)) {
+    if (world.running.length > 0) continue;
+    const system = await world.start();
+    node = { system, boxes: world.host(system) };
+  }
+  expect([...keys, "poison"].map((key) => world.stored(key))).toEqual([...keys.map(() => ({ rang: true })), undefined]);
+  expect(world.fired.filter(({ key }) => key === "poison")).toHaveLength(Math.max(most, 2));
 });
 
 describe.each([

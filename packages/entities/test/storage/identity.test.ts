@@ -128,6 +128,33 @@ describe.each([
     expect(world.logged.map(({ message }) => message)).toEqual([expect.stringContaining("gone back in time")]);
   });
 
+  it.skipIf(isMinimal).each([0, 1])("that loses one write, followed by %i more, is reported", async (more) => {
+    await using world = new StoredWorld();
+    const main = address();
+    const node = await world.add(main.connect());
+    await distinct(world, node, 1);
+    await world.clock.advance(2_000);
+    const lost = { collection: "simulated/box", key: "k1" };
+    const before = structuredClone(main.database.in(lost.collection).find(({ key }) => key === lost.key));
+    await world.outcome(node.boxes.get("k1").add(1));
+    Object.assign(main.database.in(lost.collection).find(({ key }) => key === lost.key) as object, before);
+    await world.clock.advance(100);
+    if (more > 0) await world.outcome(node.boxes.get("k2").add(1));
+    await world.clock.advance(1_500);
+    expect([await world.outcome(node.boxes.get("k1").add(0)), storeOf(node).rollbacks]).toEqual([1, 1]);
+  });
+
+  it("whose identity SQL has overwritten works after a restart, with a warning", async () => {
+    await using world = new StoredWorld();
+    const main = address();
+    const first = await world.add(main.connect());
+    await distinct(world, first, 1);
+    await world.clock.settle(first.system.shutdown());
+    for (const row of main.database.in("simulated/~identity")) row.state = "{}";
+    expect(await distinct(world, await world.add(main.connect()), 1)).toEqual([2]);
+    expect(logged(world, "is damaged")).toHaveLength(1);
+  });
+
   it("that was restored while the node ran no actor is reported with the next call", async () => {
     await using world = new StoredWorld({ idleMs: 1_000 });
     const main = address();
