@@ -57,8 +57,12 @@ async function prepare(signal: AbortSignal) {
   const env = {
     ...clients.env,
     PATH: `${dirname(clients.programs.pg_dump)}${delimiter}${process.env.PATH}`,
-    ...{ PGHOST: "127.0.0.1", PGPORT: String(server.port), PGDATABASE: "postgres" },
-    ...{ PGUSER: ADMIN.name, PGPASSWORD: ADMIN.secret, ROLLCALL_STORE: server.url() },
+    PGHOST: "127.0.0.1",
+    PGPORT: String(server.port),
+    PGDATABASE: "postgres",
+    PGUSER: ADMIN.name,
+    PGPASSWORD: ADMIN.secret,
+    ROLLCALL_STORE: server.url(),
   };
   return {
     url: server.url(),

@@ -21,6 +21,8 @@ const RETRY_MS = 10;
 const FRESH_MS = 2_000;
 /** A failover holds up commits for at least so long, in milliseconds. */
 const FAILOVER_MS = 50;
+/** While checks fail, only so many writes wait for the next one. */
+const MAX_UNCHECKED = 500;
 
 /** A record that had at least this version. */
 interface Mark extends RecordId {
@@ -172,7 +174,7 @@ export class IdentifiedStore implements Store {
     }
     this.#written.actor = mark;
     if (now < this.#actorWrittenAt + FAILOVER_MS) this.#unchecked.pop();
-    if (this.#store.read !== undefined) this.#unchecked.push(mark);
+    if (this.#store.read !== undefined && this.#unchecked.length < MAX_UNCHECKED) this.#unchecked.push(mark);
     this.#actorWrittenAt = now;
   }
 
@@ -182,7 +184,7 @@ export class IdentifiedStore implements Store {
       await this.compare(request, ...marks);
       this.#unchecked = this.#unchecked.filter((mark) => !marks.includes(mark));
     } catch {
-      // The marks stay for the next renewal.
+      // The marks stay for the next renewal. The next load compares, too, and reports the error.
     }
   }
 
