@@ -1,15 +1,16 @@
-/** Measures entities with `postgresStore`: writes against SQL by hand, reads against entities without a store, alarms, and tenure. */
+/** Measures entities with `postgresStore`: writes against SQL by hand, reads against entities without a store, alarms, many keys, and tenure. */
 import { findPostgres, PostgresServer } from "../harness/servers/postgres.ts";
 import { benchmark } from "./lib/benchmark.ts";
 import { flag, number, oneOf } from "./lib/options.ts";
 import { measureAlarms } from "./store/alarms.ts";
 import { measureReads, measureReadsAgainstRelease, measureWrites } from "./store/calls.ts";
+import { measureKeys } from "./store/keys.ts";
 import { measureTenure } from "./store/tenure.ts";
 
 const OPTIONS = {
   rounds: number("measurements of each candidate", { usual: 15, quick: 3 }),
-  only: oneOf("measure one part", ["writes", "reads", "alarms", "tenure"]),
-  quick: flag("100,000 alarms of which 3,000 fire; tenure with 3 nodes"),
+  only: oneOf("measure one part", ["writes", "reads", "alarms", "keys", "tenure"]),
+  quick: flag("100,000 alarms of which 3,000 fire; 200,000 keys; tenure with 3 nodes"),
 };
 
 await benchmark(OPTIONS, async ({ only, quick, rounds }) => {
@@ -27,5 +28,6 @@ await benchmark(OPTIONS, async ({ only, quick, rounds }) => {
     const [stored, firing] = quick ? [100_000, 3_000] : [1_000_000, 30_000];
     await measureAlarms(server.url(), { stored, firing, rounds });
   }
+  if (has("keys")) await measureKeys(server.url(), quick ? 200_000 : 1_000_000);
   if (has("tenure")) await measureTenure(quick ? [3] : [3, 12], quick ? 1 : 5);
 });
