@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { sqliteStore } from "@rollcall/sqlite";
@@ -74,6 +74,7 @@ it("the restore of the guide gives exactly the states of the backup after a proc
   expect(existsSync(`${path}-wal`)).toBe(true);
 
   await follow("Restore SQLite", { cwd: folder, signal });
+  expect([path, join(folder, "backup.db")].map((file) => statSync(file).mode & 0o777)).toEqual([0o600, 0o600]);
   expect(contentOf(path)).toEqual(backup);
   expect(Number((await startWriter()).stdout.split("\n")[0])).toBe(count + 1);
 });

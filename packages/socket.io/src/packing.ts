@@ -75,7 +75,7 @@ export function packMessage(services: ActorServices, message: Message): Uint8Arr
   return services.pack({ ...copy, isEscaped: true });
 }
 
-/** The codec of nodes replaces a lone surrogate, so that the name would select other clients there. */
+/** Nodes of older releases replace a lone surrogate, so that the name would select other clients there. */
 function hasCutRoom(message: Message): boolean {
   const data = message.kind === "do" ? Object(Reflect.get(message.message, "data")) : message;
   const lists: unknown[] = [data.rooms, data.except, data.opts?.rooms, data.opts?.except];

@@ -86,7 +86,14 @@ export const BUILT_IN_TYPES: readonly BuiltInType[] = [
     ofRealm: (value) => (types.isRegExp(value) ? new RegExp(value) : undefined),
     toStored: ({ flags, source }) => ({ value: source, flags }),
     isStored: (value) => typeof value === "string",
-    fromStored: ({ flags, value }) => new RegExp(value, flags),
+    fromStored: ({ flags, value }) => {
+      try {
+        return new RegExp(value, flags);
+      } catch {
+        // The error of the constructor quotes the value.
+        throw new Error("it is not the value of a RegExp");
+      }
+    },
   }),
   define<Error & { readonly errors?: unknown }>({
     Class: Error,

@@ -145,17 +145,17 @@ describe("a state that cannot be read (orleans 713)", () => {
     expect([world.starts, storeOf(node).refusals.unreadable]).toEqual([["good"], 1]);
   });
 
-  it.each(['{"values":private}', ...["Date", "BigInt"].map(($) => stateOf({ count: { $, value: "private" } }))])(
-    "%s is not quoted to callers or in the log",
-    async (state) => {
-      await using world = new StoredWorld();
-      const box = (await world.add()).boxes.get("a");
-      await world.plant("a", state);
-      const error = await world.clock.settle(box.add().catch((thrown: unknown) => thrown));
-      expect(`${error}`).toContain("cannot be read");
-      expect(inspect([error, world.logged], { depth: 9 })).not.toContain("private");
-    },
-  );
+  it.each([
+    '{"values":private}',
+    ...["Date", "BigInt", "RegExp"].map(($) => stateOf({ count: { $, value: "(private" } })),
+  ])("%s is not quoted to callers or in the log", async (state) => {
+    await using world = new StoredWorld();
+    const box = (await world.add()).boxes.get("a");
+    await world.plant("a", state);
+    const error = await world.clock.settle(box.add().catch((thrown: unknown) => thrown));
+    expect(`${error}`).toContain("cannot be read");
+    expect(inspect([error, world.logged], { depth: 9 })).not.toContain("private");
+  });
 
   it("a value of an unknown type fails when it is read, and stays when others are written", async () => {
     await using world = new StoredWorld();

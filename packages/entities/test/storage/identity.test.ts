@@ -144,6 +144,21 @@ describe.each([
     expect([await world.outcome(node.boxes.get("k1").add(0)), storeOf(node).rollbacks]).toEqual([1, 1]);
   });
 
+  it.skipIf(isMinimal)("whose larger reads keep failing is asked for a bounded number of the last writes", async () => {
+    await using world = new StoredWorld();
+    const { store } = address().connect();
+    let most = 0;
+    const read: typeof store.read = async (ids) => {
+      most = Math.max(most, ids.length);
+      if (ids.length > 4) throw new Error("statement timeout");
+      return (await store.read?.(ids)) ?? [];
+    };
+    const { boxes } = await world.add({ store: { ...store, read } });
+    for (const key of keysUpTo(800)) await world.outcome(boxes.get(key).add()).then(() => world.clock.advance(100));
+    expect(most).toBeGreaterThan(400);
+    expect(most).toBeLessThan(600);
+  });
+
   it("whose identity SQL has overwritten works after a restart, with a warning", async () => {
     await using world = new StoredWorld();
     const main = address();

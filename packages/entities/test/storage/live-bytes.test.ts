@@ -9,12 +9,12 @@ const MOST = 2 * LIMIT + 10_000_000;
 const KEYS = keysUpTo(120);
 
 /** One node. `peak` is the most that its entities held together. */
-async function crowded(prepare: Script = () => {}) {
+async function crowded(prepare: Script = () => {}, limit = LIMIT) {
   const world = new StoredWorld(
     { idleMs: 60_000 },
     {
       configure(settings) {
-        settings.actors.maxLiveBytes = LIMIT;
+        settings.actors.maxLiveBytes = limit;
       },
     },
   );
@@ -45,6 +45,12 @@ describe("entities whose states exceed maxLiveBytes together", () => {
     );
     expect(results).toEqual(KEYS.map(() => ["text"]));
     expect(seen.peak).toBeLessThan(MOST);
+  });
+
+  it("are loaded in small requests if the limit is small", async () => {
+    const { all, seen } = await crowded(fill, 2_000_000);
+    expect(await all(KEYS, () => (storage) => storage.names())).toEqual(KEYS.map(() => ["text"]));
+    expect(seen.peak).toBeLessThan(8_000_000);
   });
 
   it("fire alarms that are due at once", async () => {
