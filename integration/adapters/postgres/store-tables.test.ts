@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import type { Socket } from "node:net";
 import { createStoreTablesSql } from "@rollcall/postgres";
 import { describe, expect, it } from "vitest";
 import { postgres } from "./programs.ts";
@@ -43,6 +44,20 @@ describe.skipIf(!postgres)("the tables of postgresStore", async () => {
     await claims;
     await admin.query(createStoreTablesSql({ tablePrefix: 'many "nodes"' }));
     expect((await admin.query('SELECT FROM "many ""nodes""_states"')).rowCount).toBe(8);
+  });
+
+  it("have not vanished if another connection creates them while a response is under way", async () => {
+    const pool = poolWith({ connectionString: url });
+    const store = storeWith({ pool, tablePrefix: "overtaken" });
+    const slow = await pool.connect();
+    const socket = slow.connection.stream as Socket;
+    slow.release();
+    socket.pause();
+    const listing = store.keys({ collection: "shop/cart", from: "", limit: 1 });
+    await expect.poll(() => socket.readableLength).toBeGreaterThan(0);
+    await store.claim([]);
+    socket.resume();
+    expect(await listing).toEqual([]);
   });
 
   it("can be created by an administrator, with the SQL and the rights that the errors name", async () => {

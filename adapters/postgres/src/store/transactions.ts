@@ -61,12 +61,14 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
     };
     const having = (rows: Row[], wanted: string) =>
       rows.filter(({ problem }) => problem === wanted).map(({ name }) => name);
+    // Another connection may create the tables, and see them, while the response to this one is under way.
+    const hadSeenTables = hasSeenTables;
     let rows = await inspect();
     const encoding = String(rows[0]?.encoding);
     if (!ENCODINGS.includes(encoding)) throw new Error(`The encoding of the database is ${encoding}`);
     // Another node may have created both between the two rows.
     if (having(rows, "missing").length === 1) rows = await inspect();
-    if (having(rows, "missing").length === 2 && !hasSeenTables) {
+    if (having(rows, "missing").length === 2 && !hadSeenTables) {
       if (!server.createTable) throw Object.assign(new Error(`${tables.states} does not exist`), { code: "42P01" });
       rows = await inspect(`${LOCK} ${tables.createSql}`);
     }
