@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { addressOf, excerpt } from "@rollcall/core/internal";
+import { NOTHING } from "./records/records.js";
 import type { Session } from "./session.js";
 
 const LOOK_EVERY_MS = 1_000;
@@ -31,6 +32,7 @@ export class RunningNodes {
       await sleep(LOOK_EVERY_MS, undefined, { signal: session.signal });
       await nodes.check();
     }
+    await nodes.#revoke();
     return nodes;
   }
 
@@ -41,18 +43,34 @@ export class RunningNodes {
 
   /** @throws Error if a node has begun or renewed a tenure */
   async check(): Promise<void> {
-    const renewed = (await this.#tenures()).find((state) => !this.#known.has(state));
+    this.#requireKnown(await this.#tenures());
+  }
+
+  /** A node that was only paused then drops its actors, instead of answering from states that the command replaces. */
+  async #revoke(): Promise<void> {
+    const { records } = this.#session;
+    for await (const ids of this.#ids()) {
+      for await (const batch of records.claim(ids)) {
+        this.#requireKnown(batch.flatMap(({ state }) => state ?? []));
+        await records.write(batch.map((claimed) => [claimed, NOTHING]));
+      }
+    }
+  }
+
+  #requireKnown(states: readonly string[]): void {
+    const renewed = states.find((state) => !this.#known.has(state));
     if (renewed === undefined) return;
     const node = excerpt(addressOf(String(fieldsOf(renewed).node)));
     throw new Error(`the node ${node} uses ${this.#session.records.name}. Stop all nodes that host stored types.`);
   }
 
+  async *#ids() {
+    for (const system of this.#systems) yield* this.#session.records.ids(`${system}/$/tenures`);
+  }
+
   async #tenures(): Promise<string[]> {
-    const { records } = this.#session;
     const states: (string | null)[] = [];
-    for (const system of this.#systems) {
-      for await (const ids of records.ids(`${system}/$/tenures`)) states.push(...(await records.states(ids)));
-    }
+    for await (const ids of this.#ids()) states.push(...(await this.#session.records.states(ids)));
     this.#lookedAt = performance.now();
     return states.filter((state) => state !== null);
   }

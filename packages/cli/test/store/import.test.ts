@@ -106,6 +106,12 @@ describe("rollcall store import", () => {
     expect(await rollcallStore("import", target.path, input)).toMatchObject({ code: 0 });
   });
 
+  it("revokes the tenure of a node that is paused, so that it drops its actors when it goes on", async () => {
+    const target = await TestStore.with(tenure(1));
+    const { code } = await rollcallStore("import", target.path, await exportOf(carts(1)));
+    expect([code, await target.store.peek?.([{ collection: "shop/$/tenures", key: "a" }])]).toEqual([0, [null]]);
+  });
+
   it("fails if a node begins a tenure during the import", async () => {
     const target = await TestStore.with();
     const commit: Store["commit"] = (writes) => target.put(tenure(1)).then(() => target.store.commit(writes));
