@@ -99,33 +99,24 @@ export class TypeStorage implements StoredType, Tenant {
     const id = this.#idOf(this.#type.storage?.keyOf(name) ?? name);
     const record = await this.#claim(cell, id, shard);
     if (record.state === null && record.alarms.length > 0) this.#noteUncounted(name);
-    let instance: StoredInstance | undefined;
+    let instance: StoredInstance;
     try {
       instance = new StoredInstance(this, cell, actor, record);
-      const entity = this.#type.single === undefined ? this.#slots[shard]?.residents.get(name) : undefined;
-      if (entity !== undefined && this.queue !== undefined) this.live.add(instance, entity);
-      await instance.migrate();
     } catch (cause) {
-      if (instance !== undefined) this.live.remove(instance);
       this.ended(record);
-      if (this.queue !== undefined) this.queue.refusals.unreadable++;
-      const what = `the state of ${JSON.stringify(id.key)} in ${id.collection} of ${this.queue?.name}`;
-      this.problem = `${what} cannot be read or migrated, and stays unchanged: ${describeThrown(cause)}`;
-      throw new Refusal("UNDECODABLE", `${name} cannot start: ${this.problem}.`, { actor: name, cause });
+      throw this.#unreadable(name, id, cause);
+    }
+    const entity = this.#type.single === undefined ? this.#slots[shard]?.residents.get(name) : undefined;
+    if (entity !== undefined && this.queue !== undefined) this.live.add(instance, entity);
+    try {
+      await this.#prepare(instance, actor);
+    } catch (error) {
+      instance.end();
+      throw error;
     }
     this.problem = undefined;
     if (cell.hasEnded) instance.end();
     else this.alarms.loaded(instance);
-    if (this.#startsForAlarm(name, actor) && !cell.hasEnded) {
-      // A hook of the start can end the process as well as the handler can.
-      instance.attempts.begin();
-      try {
-        await instance.flush();
-      } catch (error) {
-        instance.end();
-        throw error;
-      }
-    }
     return instance;
   }
 
@@ -225,12 +216,31 @@ export class TypeStorage implements StoredType, Tenant {
     return { collection: this.#collection, key: toStoredKey(key) };
   }
 
-  #startsForAlarm(name: string, actor: object): boolean {
-    return (
-      this.queue !== undefined &&
-      ("onStart" in this.#type.actor.prototype || "onActivate" in actor) &&
-      this.alarms.isWaking(name)
-    );
+  /** A migration or a hook of the start can end the process as well as `onAlarm` can, so the attempt is counted first. */
+  async #prepare(instance: StoredInstance, actor: object): Promise<void> {
+    const { cell, contents, id, name } = instance;
+    const isForAlarm = this.queue !== undefined && this.alarms.isWaking(name);
+    const countAttempt = () => {
+      if (!cell.hasEnded) instance.attempts.begin();
+      return instance.flush();
+    };
+    const isCounted = isForAlarm && contents.migrations < this.migrations.length;
+    if (isCounted) await countAttempt();
+    try {
+      await instance.migrate();
+    } catch (cause) {
+      if (isCounted) instance.attempts.withdraw();
+      if (isCounted) await instance.flush();
+      throw this.#unreadable(name, id, cause);
+    }
+    if (isForAlarm && ("onStart" in this.#type.actor.prototype || "onActivate" in actor)) await countAttempt();
+  }
+
+  #unreadable(name: string, { collection, key }: RecordId, cause: unknown): Refusal {
+    if (this.queue !== undefined) this.queue.refusals.unreadable++;
+    const what = `the state of ${JSON.stringify(key)} in ${collection} of ${this.queue?.name}`;
+    this.problem = `${what} cannot be read or migrated, and stays unchanged: ${describeThrown(cause)}`;
+    return new Refusal("UNDECODABLE", `${name} cannot start: ${this.problem}.`, { actor: name, cause });
   }
 
   #noteUncounted(name: string): void {

@@ -1,3 +1,4 @@
+import { count } from "@rollcall/core/internal";
 import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import type { Stored } from "../values/stored-values.js";
 import { alarmOf, formatAttempts, formatState, parseState, type SetAlarm, type StoredState } from "./stored-state.js";
@@ -93,7 +94,7 @@ export class Contents {
     this.#ownMigrations = migrations;
     if (this.migrations > Math.max(migrations, readable)) {
       const advice = `Run the later program, or set readsUpToMigration: ${done} if this one reads that shape`;
-      throw new Error(`it has been through ${done} migrations, and this node has ${migrations}. ${advice}`);
+      throw new Error(`it has been through ${count(done, "migration")}, and this node has ${migrations}. ${advice}`);
     }
     for (const alarm of alarms) this.#alarms.load(alarm.name, alarmOf(alarm, attempts));
     this.#storedAttempts = state === null ? undefined : attempts === undefined ? "" : "unknown";

@@ -79,7 +79,8 @@ export class StoredInstance extends OutputGate implements CellStorage {
    */
   async migrate(): Promise<void> {
     const { contents } = this;
-    const pending = this.#type.migrations.slice(contents.migrations);
+    const done = contents.migrations;
+    const pending = this.#type.migrations.slice(done);
     if (pending.length === 0) return;
     const wakesAt = this.nextAlarm?.nextAt;
     let isFlushed = false;
@@ -91,9 +92,15 @@ export class StoredInstance extends OutputGate implements CellStorage {
     const alarms = new InstanceAlarms(drafting, this.#type.clock);
     // A migration does not run again, so a new time that waited in memory for a due alarm could be lost.
     alarms.isStarting = false;
-    for (const migration of pending) {
-      await migration(new StorageHandle(drafting, alarms, this.#type, this.name, true));
-      contents.migrated();
+    try {
+      for (const migration of pending) {
+        await migration(new StorageHandle(drafting, alarms, this.#type, this.name, true));
+        contents.migrated();
+      }
+    } catch (error) {
+      contents.undo();
+      contents.migrations = done;
+      throw error;
     }
     contents.seal();
     if (isFlushed || this.nextAlarm?.nextAt !== wakesAt) this.write(() => contents.touch());

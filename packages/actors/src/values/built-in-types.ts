@@ -54,7 +54,7 @@ export const BUILT_IN_TYPES: readonly BuiltInType[] = [
       return copy;
     },
     toStored: (map, part) => ({ value: Array.from(map, (entry) => entry.map(part)) }),
-    isStored: Array.isArray,
+    isStored: (value) => Array.isArray(value) && value.every(Array.isArray),
     fromStored: ({ value }, part) => new Map(part(value) as [unknown, unknown][]),
   }),
   define<Set<unknown>>({
@@ -86,14 +86,7 @@ export const BUILT_IN_TYPES: readonly BuiltInType[] = [
     ofRealm: (value) => (types.isRegExp(value) ? new RegExp(value) : undefined),
     toStored: ({ flags, source }) => ({ value: source, flags }),
     isStored: (value) => typeof value === "string",
-    fromStored: ({ flags, value }) => {
-      try {
-        return new RegExp(value, flags);
-      } catch {
-        // The error of the constructor quotes the value.
-        throw new Error("it is not the value of a RegExp");
-      }
-    },
+    fromStored: ({ flags, value }) => unquoted("a RegExp", () => new RegExp(value, flags)),
   }),
   define<Error & { readonly errors?: unknown }>({
     Class: Error,
@@ -128,4 +121,13 @@ function toError({ errors, message, name, ...options }: AggregateError): Error {
       ? new (ERRORS.get(name) ?? Error)(message, options)
       : new AggregateError(errors, message, options);
   return error.name === name ? error : Object.assign(error, { name });
+}
+
+/** Reads a stored value with a function whose errors would quote it to callers and in the log. */
+export function unquoted<Value>(what: string, read: () => Value): Value {
+  try {
+    return read();
+  } catch {
+    throw new Error(`it is not the value of ${what}`);
+  }
 }

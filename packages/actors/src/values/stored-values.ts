@@ -3,7 +3,7 @@ import { describeThrown } from "@rollcall/core";
 import { ActorError } from "../actor-error.js";
 import { isActorRef, shapeOf } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
-import { BUILT_IN_TYPES, builtInTypeOf } from "./built-in-types.js";
+import { BUILT_IN_TYPES, builtInTypeOf, unquoted } from "./built-in-types.js";
 import { findObstacle } from "./find-obstacle.js";
 import { isBinary, sendable, TYPED_ARRAYS } from "./special-values.js";
 
@@ -125,7 +125,7 @@ function fromTagged(context: WireContext, stored: object): unknown {
     case "Object":
       return fromFields(context, value);
     case "Actor":
-      return context.toRef(value, methods);
+      return unquoted("a reference to an actor of this system", () => context.toRef(value, methods));
     case "Type": {
       const known = context.types.named(name);
       if (known !== undefined) return known.decode(part(value));
@@ -140,7 +140,7 @@ function fromTagged(context: WireContext, stored: object): unknown {
 
 function toBinary(type: string, base64: string): unknown {
   if (!["Buffer", "ArrayBuffer", "DataView", ...TYPED_ARRAYS].includes(type)) {
-    throw new Error(`${JSON.stringify(type)} is not a type of the stored form`);
+    throw new Error("its field $ names no type of the stored form");
   }
   const bytes = Buffer.from(base64, "base64");
   // Node.js skips other characters.

@@ -42,6 +42,21 @@ describe("an alarm that ends its process", () => {
     expect(named).toMatchObject([2, 3].map((attempt) => ({ key: "poison", alarm: "ring", attempt })));
   });
 
+  it("in a migration backs off, and its key is named", async () => {
+    await using world = new StoredWorld();
+    const old = await world.add();
+    await ring(world, old);
+    await world.clock.settle(old.system.shutdown());
+    let crashes = 0;
+    for (const until = world.now + 120_000; world.now < until; await world.clock.advance(500)) {
+      if (world.running.length > 0) continue;
+      const system = await world.start();
+      world.host(system, { migrations: [() => new Promise(() => world.kill(system) ?? crashes++)] });
+    }
+    expect(crashes).toBe(4);
+    expect(world.logged.at(-1)).toMatchObject({ message: expect.stringContaining("interrupted again"), key: "poison" });
+  });
+
   it("is told its attempt on each node, and is given up after maxAlarmAttempts", async () => {
     await using world = new StoredWorld({ maxAlarmAttempts: 3 });
     const attempts: unknown[] = [];
@@ -72,6 +87,19 @@ it.each([1, 2, 3])("an alarm that ends its process gets no other one deleted, wi
   }
   expect([...keys, "poison"].map((key) => world.stored(key))).toEqual([...keys.map(() => ({ rang: true })), undefined]);
   expect(world.fired.filter(({ key }) => key === "poison")).toHaveLength(Math.max(most, 2));
+});
+
+it("an alarm whose migration throws keeps its record and its attempts", async () => {
+  await using world = new StoredWorld({ maxAlarmAttempts: 1 });
+  const old = await world.add();
+  await ring(world, old);
+  await world.clock.settle(old.system.shutdown());
+  const record = () => ({ ...world.store.read({ collection: "simulated/box", key: "poison" }), version: 0 });
+  const before = record();
+  const fail = () => Promise.reject(new Error("no such field"));
+  await world.add({ migrations: [(storage) => storage.set("half", true), fail] });
+  await world.clock.advance(200_000);
+  expect(record()).toEqual(before);
 });
 
 describe.each([

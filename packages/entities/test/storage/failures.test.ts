@@ -147,7 +147,10 @@ describe("a state that cannot be read (orleans 713)", () => {
 
   it.each([
     '{"values":private}',
-    ...["Date", "BigInt", "RegExp"].map(($) => stateOf({ count: { $, value: "(private" } })),
+    stateOf({ count: { $: "Map", value: ["private"] } }),
+    ...["Date", "BigInt", "RegExp", "Actor", "private"].map(($) =>
+      stateOf({ count: { $, value: "(private", methods: "add" } }),
+    ),
   ])("%s is not quoted to callers or in the log", async (state) => {
     await using world = new StoredWorld();
     const box = (await world.add()).boxes.get("a");
