@@ -7,6 +7,7 @@
 export { Queue } from "@rollcall/core/internal";
 export { hashText, lacks, type ProtocolFeature, supports } from "@rollcall/membership/internal";
 export type { Delivery } from "./calls/delivery.js";
+export { type EntityKey, entityOf, titleOf, unescapeKey } from "./definition/actor-title.js";
 export { type MethodTable, methodTable } from "./definition/distributed-methods.js";
 export type { RefShape, Target } from "./definition/reference.js";
 export { integer, list, text } from "./definition/wire-types.js";
@@ -37,6 +38,9 @@ export {
   STORAGE_RULES,
   storageOptionsOf,
 } from "./ownership/slot-type.js";
+export type { RecordChange } from "./ownership/type-storage.js";
+export * from "./repairs/entity-operations.js";
+export { alarmOf, parseState, type SetAlarm } from "./storage/stored-state.js";
 export type { LoneTenant } from "./tenure/lone-tenant.js";
 export { sizeOf } from "./values/check-size.js";
 export type { BatchReader, BatchWriter } from "./values/value-batch.js";

@@ -129,7 +129,9 @@ export class CountersProgram implements RudeProgram {
   /** Whether a key has to move away from a node. A node that keeps the shard for now counts as its owner. */
   #hasToMove(key: string, { system }: RudeNode, caller: RudeNode): boolean {
     if (this.#of(caller).ownerOf(key) !== String(system.cluster.self)) return true;
-    return JSON.stringify(system.cluster.explain().actors?.extensions).includes(` of $entity.counter.${key}"`);
+    return JSON.stringify(system.cluster.explain().actors?.extensions).includes(
+      ` of counter ${JSON.stringify(JSON.stringify(key)).slice(1)}`,
+    );
   }
 
   #addKeys(manner: Manner, count: number): KeyRecord[] {

@@ -9,6 +9,7 @@ import {
   Refusal,
   unwritten,
 } from "../actor-error.js";
+import { callTitle, titleAt } from "../definition/actor-title.js";
 import type { ActorId } from "../definition/reference.js";
 import { Encoded, type WireTypes } from "../definition/wire-types.js";
 import type { Unreadable } from "../values/value-codec.js";
@@ -31,19 +32,19 @@ export function shutDown(call?: CallDetails): ActorError {
 }
 
 export function nodeDown({ method, to }: CallDetails): ActorError {
-  const message = `${to.node} has left the cluster. ${method} had been sent, so the actor may have handled it.`;
+  const message = `${to.node} has left the cluster. ${callTitle(to.name, method)} had been sent, so the actor may have handled it.`;
   return new ActorError("NODE_DOWN", message, { actor: to.toString(), method });
 }
 
 /** Like {@link nodeDown}, for a call that was never written to a connection. */
 export function nodeDownBefore({ method, to }: CallDetails): ActorError {
-  const message = `${to.node} has left the cluster. ${method} had not been sent, so it was not handled.`;
+  const message = `${to.node} has left the cluster. ${callTitle(to.name, method)} had not been sent, so it was not handled.`;
   return unwritten(new ActorError("NODE_DOWN", message, { actor: to.toString(), method }));
 }
 
 /** For a call that a leaving node did not handle, and will not. */
 export function nodeLeft({ method, to }: CallDetails): ActorError {
-  const message = `${to.node} is leaving the cluster and has not handled ${method}.`;
+  const message = `${to.node} is leaving the cluster and has not handled ${callTitle(to.name, method)}.`;
   return notBegun(new ActorError("SHUT_DOWN", message, { actor: to.toString(), method }));
 }
 
@@ -55,7 +56,7 @@ export function unknownActor({ method, to }: CallDetails): ActorError {
 /** Adds the actor and the method to the error of a call that could not be sent. */
 export function unsent(error: unknown, { method, to }: CallDetails): unknown {
   if (!isActorError(error)) return error;
-  const message = `${method} of ${to} was not called. ${error.message}`;
+  const message = `${method} of ${titleAt(to)} was not called. ${error.message}`;
   return notBegun(new ActorError(error.code, message, { actor: to.toString(), method, cause: error.cause }));
 }
 

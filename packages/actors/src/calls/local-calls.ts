@@ -105,7 +105,7 @@ export class LocalCalls implements Calls, CallSender, Work {
 
   onCallGivenUp({ number, to }: PendingCall, isAborted: boolean): void {
     if (isAborted) this.signals.abort(number);
-    this.#context.actors.find(to.name)?.noteGivenUp();
+    this.#context.actors.find(to.name)?.noteGivenUp(isAborted);
   }
 
   delayOf({ name }: ActorId): string | undefined {

@@ -2,6 +2,7 @@ import type { Timer } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
 import { ActorError, Refusal } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
+import { titleOf } from "../definition/actor-title.js";
 import type { TerminationReason } from "../definition/distributed-actor.js";
 import type { ActorId, CallOptions } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
@@ -163,7 +164,7 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
     }
     const why = args instanceof Unreadable ? args.why : "the arguments are not an array";
     onUndecodable(this.peer, why);
-    const message = `${actor} cannot decode the arguments of ${method}: ${why}.`;
+    const message = `${titleOf(actor)} cannot decode the arguments of ${method}: ${why}.`;
     this.#answers.fail(number, new Refusal("UNDECODABLE", message));
   }
 
@@ -179,7 +180,7 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
 
   onGivenUp(number: number, isAborted: boolean): void {
     const call = this.#answers.giveUp(number, isAborted);
-    if (call !== undefined) this.#context.actors.find(call.actor)?.noteGivenUp();
+    if (call !== undefined) this.#context.actors.find(call.actor)?.noteGivenUp(isAborted);
   }
 
   onWatch(actor: string, on: boolean): void {

@@ -3,6 +3,7 @@ import { limitWait } from "@rollcall/membership/internal";
 import { ActorError, begun, notBegun } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ActorSettings } from "../definition/actor-settings.js";
+import { callTitle, entityOf, titleAt } from "../definition/actor-title.js";
 import type { ActorId, CallOptions } from "../definition/reference.js";
 import { type CallDetails, unsent } from "./call-errors.js";
 import { NumberedCalls } from "./numbered-calls.js";
@@ -43,6 +44,11 @@ export class PendingCall implements CallDetails {
 export interface PendingCallsContext extends Pick<ActorRuntimeContext, "clock" | "turns"> {
   readonly settings: Pick<ActorSettings, "callTimeoutMs">;
   readonly totals: OutgoingTotals;
+}
+
+/** For a call that has waited already, so that `timeoutMs` is the rest of its time limit. */
+export interface RepeatedCallOptions extends CallOptions {
+  readonly wholeMs?: number;
 }
 
 /** What sends the calls. */
@@ -99,7 +105,7 @@ export class PendingCalls {
     const call = new PendingCall(number, to, method, resolve, reject, this.#turn);
     this.#calls.add(call);
     if (options === undefined) this.#timer ??= clock.schedule(settings.callTimeoutMs, this.#expireSoon);
-    else call.release = this.#arm(call, options.timeoutMs ?? settings.callTimeoutMs, options.signal);
+    else call.release = this.#arm(call, options);
     return number;
   }
 
@@ -144,10 +150,11 @@ export class PendingCalls {
     this.#context.turns.each(failed, (call) => this.reject(call, toError(call)));
   }
 
-  #arm(call: PendingCall, timeoutMs: number, signal: AbortSignal | undefined): () => void {
-    const { clock, turns } = this.#context;
+  #arm(call: PendingCall, options: RepeatedCallOptions): () => void {
+    const { clock, settings, turns } = this.#context;
+    const { signal, timeoutMs = settings.callTimeoutMs, wholeMs = timeoutMs } = options;
     const expire = () => {
-      if (this.take(call.number) !== undefined) turns.each([call], () => this.#timeOut(call, timeoutMs));
+      if (this.take(call.number) !== undefined) turns.each([call], () => this.#timeOut(call, wholeMs));
     };
     const timeOut = () => void clock.schedule(0, expire);
     return limitWait(clock, timeoutMs, timeOut, signal, () => {
@@ -184,17 +191,10 @@ export class PendingCalls {
   #timeOut(call: PendingCall, timeoutMs: number): void {
     const { method, to } = call;
     const isUnwritten = this.#sender.isUnwritten?.(call.number) === true;
-    const message = isUnwritten
-      ? [
-          `${method} could not be sent to ${to} within ${timeoutMs} ms, so it was not handled.`,
-          "Its node is unreachable or busy.",
-        ]
-      : [
-          `${to} did not respond to ${method} within ${timeoutMs} ms. It may still have handled the call.`,
-          this.#sender.delayOf?.(to),
-          "If the actor waits for itself, or for an actor that waits for it, make one of them reentrant.",
-        ];
-    const text = message.filter((sentence) => sentence !== undefined).join(" ");
+    const [what, whom, within] = [callTitle(to.name, method), titleAt(to), `within ${Math.round(timeoutMs)} ms`];
+    const text = isUnwritten
+      ? `${what} could not be sent to ${whom} ${within}, so it was not handled. Its node is unreachable or busy.`
+      : `${whom} did not respond to ${what} ${within}. It may still have handled the call. ${this.#sender.delayOf?.(to) ?? guessDelay(to)}`;
     this.#sender.onCallGivenUp(call, false);
     const error = new ActorError("TIMED_OUT", text, { actor: to.toString(), method });
     this.reject(call, isUnwritten ? notBegun(error) : error);
@@ -204,4 +204,12 @@ export class PendingCalls {
 function tooMany(inFlight: number, to: ActorId, method: string): ActorError {
   const why = `${inFlight} calls to ${to.node} are in flight, and settings.actors.maxCallsInFlight allows no more.`;
   return new ActorError("TOO_MANY_CALLS", why, { actor: to.toString(), method });
+}
+
+/** For an actor of another node, or one that has not started. */
+function guessDelay({ name }: ActorId): string {
+  if (entityOf(name) !== undefined) return "rollcall entity, or inspect(key), shows what it is doing.";
+  return name.startsWith("$")
+    ? "rollcall explain shows what it waits for."
+    : "Look for a slow method, a long mailbox, or actors that wait for each other.";
 }

@@ -87,6 +87,8 @@ export interface Target {
     options: CallOptions | undefined,
     intercepted?: ActorCall,
   ): Promise<unknown>;
+  /** Counts a call of the program by its outcome, however often it was sent. @returns what the caller gets */
+  counted?(method: string, result: Promise<unknown>, options: CallOptions | undefined): Promise<unknown>;
 }
 
 /** Makes the calls of references to one actor. */
@@ -117,6 +119,10 @@ export class ActorTarget implements Target {
       return intercept(interception, this, this.#className, method, args, options);
     }
     return this.#calls.call(this.id, method, args, options, intercepted?.context);
+  }
+
+  counted(method: string, result: Promise<unknown>, options: CallOptions | undefined): Promise<unknown> {
+    return this.#calls.interception.counter?.(this.#className, method, this.id.name, result, options) ?? result;
   }
 }
 
@@ -200,7 +206,9 @@ export function refShape(key: string): RefShape {
     const name = each.endsWith(STREAM_SUFFIX) ? each.slice(0, -STREAM_SUFFIX.length) : each;
     const call = function (this: Reference, ...args: unknown[]): Promise<unknown> {
       const scope = outputScope();
-      return scope === undefined ? this[TARGET].call(name, args, this[OPTIONS]) : callIn(scope, this, name, args);
+      const { [OPTIONS]: options, [TARGET]: target } = this;
+      const result = scope === undefined ? target.call(name, args, options) : callIn(scope, this, name, args);
+      return target.counted?.(name, result, options) ?? result;
     };
     const read = function (this: Reference, ...args: unknown[]): StreamReader {
       const open = async () => targetOf((await call.apply(this, args)) as AnyActorRef);

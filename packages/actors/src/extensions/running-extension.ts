@@ -127,7 +127,7 @@ export class RunningExtension implements ExtensionContext {
       if (link.earlier !== undefined) throw this.#hasFailed(peer, "its release takes no requests");
       void link.post([WIRE.request, number, request]);
       this.#requests.set(number, { peer, resolve, reject });
-      const late = `${this.#name} of ${peer.node} did not respond within ${timeoutMs} ms. It may still handle the request.`;
+      const late = `${this.#name} of ${peer.node} did not respond within ${Math.round(timeoutMs)} ms. It may still handle the request.`;
       const timeOut = () => reject(new ActorError("TIMED_OUT", late));
       release = limitWait(this.clock, timeoutMs, timeOut, signal, () => reject(signal?.reason));
     }).finally(() => {

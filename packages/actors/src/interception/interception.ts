@@ -20,8 +20,18 @@ export interface CallStart extends Pick<ActorCall, "actor" | "actorClass" | "met
   readonly peer: UniqueNode;
 }
 
+/** Counts a call that this node makes. Must not throw. @returns a promise that ends like `result` */
+export type CallCounter = (
+  actorClass: string | undefined,
+  method: string,
+  actor: string,
+  result: Promise<unknown>,
+  limits: CallLimits | undefined,
+) => Promise<unknown>;
+
 /** What surrounds the calls that one node makes, or those that it handles: diagnostics channels and interceptors. */
 export class Interception {
+  counter: CallCounter | undefined;
   readonly #channel: (typeof CHANNELS)["call"];
   readonly #node: InterceptionContext;
   readonly #texts = new WeakMap<UniqueNode, string>();

@@ -3,6 +3,7 @@ import { disown } from "@rollcall/core/internal";
 import type { Logger } from "@rollcall/membership";
 import { limitWait } from "@rollcall/membership/internal";
 import { ActorError, type ActorErrorCode } from "../actor-error.js";
+import { titleOf } from "../definition/actor-title.js";
 import type { ActorCall } from "./call-channels.js";
 
 /** One function of an interceptor. */
@@ -126,7 +127,7 @@ export class InterceptorChain {
         reject(error);
       };
       const timeOut = () => {
-        const error = this.#error("TIMED_OUT", this.#current, `did not call next() within ${timeoutMs} ms`);
+        const error = this.#error("TIMED_OUT", this.#current, `did not call next() within ${Math.round(timeoutMs)} ms`);
         this.#context.logger.error({ err: error }, "an interceptor delays calls for too long");
         giveUp(error);
       };
@@ -155,7 +156,7 @@ export class InterceptorChain {
 
   #error(code: ActorErrorCode, index: number, problem: string): ActorError {
     const { actor, method } = this.#call;
-    const message = `The interceptor ${this.#nameOf(index)} ${problem}, so ${method} of ${actor} was not called.`;
+    const message = `The interceptor ${this.#nameOf(index)} ${problem}, so ${method} of ${titleOf(actor)} was not called.`;
     return new ActorError(code, message, { actor, method });
   }
 

@@ -2,6 +2,7 @@ import type { TurnScheduler, Work } from "@rollcall/core/internal";
 import { callSafely } from "@rollcall/core/internal";
 import { Refusal } from "../actor-error.js";
 import type { CallEnd, CellStorage, Delivery, TerminationListener } from "../calls/delivery.js";
+import { titleOf } from "../definition/actor-title.js";
 import type { AnyActor } from "../definition/distributed-actor.js";
 import type { Behaviour } from "../definition/distributed-methods.js";
 import { isGenerator } from "../definition/stream-part.js";
@@ -12,6 +13,8 @@ import type { OpenStreams } from "./open-streams.js";
 /** What all actors of a node share. */
 export interface CellOwner {
   readonly turns: TurnScheduler;
+  readonly clock: { now(): number };
+  readonly callTimeoutMs: number;
   readonly observer: CallObserver | undefined;
   readonly hooks: { began(cell: ActorCell): void; ended(cell: ActorCell): void };
   readonly streams: OpenStreams;
@@ -30,6 +33,8 @@ interface Stopping extends PromiseWithResolvers<void> {
 
 /** Maximum size of the calls that wait although the actor is not busy, in bytes. The rest stays with its sender. */
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;
+
+const LESS_LOAD = "Call it less often, spread its work over more actors, or make it reentrant if it waits for I/O.";
 
 /** An actor on this node, with its mailbox. */
 export class ActorCell implements Work {
@@ -59,6 +64,8 @@ export class ActorCell implements Work {
   current = "";
   /** The turn of the event loop in which the last call started. */
   #startedInTurn = 0;
+  /** When it started, or a hook. Unknown for a plain actor with an empty mailbox, which saves a look at the clock. */
+  #startedAt: number | undefined;
   /** Whether a hook runs. Nothing else runs at the same time, even if the actor is reentrant. */
   #isHookRunning = false;
   #isScheduled = false;
@@ -127,7 +134,21 @@ export class ActorCell implements Work {
     if (this.storage?.holdsCalls() === true) return "Its node waits for its store to confirm that it is the owner.";
     if (!this.#isBusy()) return undefined;
     const others = this.waiting === 1 ? "1 call waits" : `${this.waiting} calls wait`;
-    return `The actor is still handling ${this.current}${this.waiting === 0 ? "" : `, and ${others} for it`}.`;
+    if (this.isOverloaded) return `The actor gets more calls than it can handle, and ${others} for it. ${LESS_LOAD}`;
+    if (this.#isHookRunning) return `The actor is still ${this.isStopping ? "stopping" : "starting"}.`;
+    const advice = "If that waits for this actor, or for one that waits for it, make one of them reentrant.";
+    return `The actor is still handling ${this.current}${this.waiting === 0 ? "" : `, and ${others} for it`}. ${advice}`;
+  }
+
+  /** Since when the latest call or the hook runs. Undefined if none does, or if that is unknown. */
+  get runningMs(): number | undefined {
+    if (this.#startedAt === undefined || (this.#active === 0 && !this.#isHookRunning)) return undefined;
+    return Math.max(0, Math.round(this.#owner.clock.now() - this.#startedAt));
+  }
+
+  /** Whether calls wait because they are many, and not because one takes long. */
+  get isOverloaded(): boolean {
+    return this.waiting > 1 && !this.#isHookRunning && (this.runningMs ?? Infinity) < this.#owner.callTimeoutMs / 2;
   }
 
   /** Number of calls in the mailbox. */
@@ -169,7 +190,8 @@ export class ActorCell implements Work {
   }
 
   /** The caller of a call to this actor has given up. The call leaves the mailbox, at the latest when that is full. */
-  noteGivenUp(): void {
+  noteGivenUp(isAborted = false): void {
+    if (!isAborted) this.#keptWaiting();
     this.#mailbox?.noteGivenUp();
     this.#dropEmptyMailbox();
   }
@@ -307,8 +329,7 @@ export class ActorCell implements Work {
     try {
       result = delivery.invoke(this.#actor, this.group.table, this.name, scope);
     } catch (error) {
-      this.#ended(delivery);
-      end.fail(error);
+      this.#fail(delivery, end, error);
       return;
     }
     if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") {
@@ -317,6 +338,8 @@ export class ActorCell implements Work {
       return;
     }
     if (this.#reentrant) this.#track(delivery);
+    const isTimed = this.#mailbox !== undefined || this.group.watcher !== undefined;
+    this.#startedAt = isTimed ? Math.round(this.#owner.clock.now()) : undefined;
     (result as PromiseLike<unknown>).then(
       (value) => {
         this.#ended(delivery);
@@ -324,11 +347,20 @@ export class ActorCell implements Work {
         this.#proceed();
       },
       (error: unknown) => {
-        this.#ended(delivery);
-        end.fail(error);
+        this.#fail(delivery, end, error);
         this.#proceed();
       },
     );
+  }
+
+  #fail(delivery: Delivery, end: CallEnd, error: unknown): void {
+    this.#ended(delivery);
+    this.group.watcher?.failed(this.name, delivery.method, error);
+    end.fail(error);
+  }
+
+  #keptWaiting(): void {
+    if (this.#active > 0 || this.#isHookRunning) this.group.watcher?.keptWaiting(this);
   }
 
   #track(delivery: Delivery): void {
@@ -359,7 +391,7 @@ export class ActorCell implements Work {
 
   #observed(delivery: Delivery): CallEnd {
     const { observer } = this.#owner;
-    return observer === undefined ? delivery : this.group.observed(delivery, observer);
+    return observer === undefined ? delivery : this.group.observed(delivery, observer, this.name);
   }
 
   #wait(delivery: Delivery): void {
@@ -428,6 +460,7 @@ export class ActorCell implements Work {
   async #hook(name: "onStart" | "onStop", onError: (error: unknown) => void): Promise<void> {
     this.#isHookRunning = true;
     this.current = name;
+    this.#startedAt = Math.round(this.#owner.clock.now());
     this.#owner.hooks.began(this);
     try {
       await this.#actor[name]?.();
@@ -440,13 +473,14 @@ export class ActorCell implements Work {
   }
 
   #hasStopped(): Refusal {
-    const message = `${this.name} has stopped and did not handle the call.`;
+    const message = `${titleOf(this.name)} has stopped and did not handle the call.`;
     return new Refusal("ACTOR_STOPPED", message, { actor: this.name, cause: this.#cause });
   }
 
   #isFull(): Refusal {
-    const advice = "Call it less often, or raise settings.actors.mailboxSize.";
-    const message = `${this.waiting + this.#delayed} calls wait for ${this.name}. ${advice}`;
+    this.#keptWaiting();
+    const advice = `${LESS_LOAD} For bursts, raise settings.actors.mailboxSize.`;
+    const message = `${this.waiting + this.#delayed} calls wait for ${titleOf(this.name)}. ${advice}`;
     return new Refusal("MAILBOX_FULL", message, { actor: this.name });
   }
 }

@@ -1,6 +1,7 @@
 import { type ActorErrorCode, Refusal } from "../actor-error.js";
 import type { CallEnd } from "../calls/delivery.js";
 import type { MethodTable } from "../definition/distributed-methods.js";
+import type { CallCounter } from "../interception/interception.js";
 
 /** Receives the calls that actors of this node handle. Its functions run during the calls, and must not throw. */
 export interface CallObserver {
@@ -8,6 +9,8 @@ export interface CallObserver {
   readonly now: () => number;
   /** Called before the first call of each method. */
   readonly method: (actorClass: string, method: string) => ObservedMethod;
+  /** Receives the calls that this node makes. */
+  readonly made?: CallCounter;
 }
 
 /** Receives the calls of one method. */
@@ -15,8 +18,16 @@ export interface ObservedMethod {
   /**
    * @param code why the call failed; `REMOTE_ERROR` if the method threw an error; undefined if it succeeded
    * @param thrown what the method threw
+   * @param actor its name
    */
-  ended(startedAt: number, code: ActorErrorCode | undefined, thrown?: unknown): void;
+  ended(startedAt: number, code: ActorErrorCode | undefined, thrown?: unknown, actor?: string): void;
+}
+
+/** Learns of the trouble of single actors. */
+export interface GroupWatcher {
+  failed(actor: string, during: string, error: unknown): void;
+  /** A call has timed out, or has found the mailbox full, because the actor is busy. */
+  keptWaiting(cell: { readonly name: string; readonly current: string; readonly isOverloaded: boolean }): void;
 }
 
 /** The actors of one class on this node. */
@@ -28,6 +39,8 @@ export class ActorGroup {
   waiting = 0;
   /** Set for singletons and entities whose node can be suspended. Their calls then wait in the mailboxes. */
   guard: { mayBegin(): boolean } | undefined;
+  /** Set for singletons and entities. */
+  watcher: GroupWatcher | undefined;
   #observer: CallObserver | undefined;
   readonly #methods = new Map<string, ObservedMethod>();
 
@@ -36,7 +49,7 @@ export class ActorGroup {
   }
 
   /** Returns an end that reports to the observer, too. Call it when the call starts. */
-  observed(call: CallEnd & { readonly method: string }, observer: CallObserver): CallEnd {
+  observed(call: CallEnd & { readonly method: string }, observer: CallObserver, actor?: string): CallEnd {
     if (this.#observer !== observer) {
       this.#observer = observer;
       this.#methods.clear();
@@ -50,7 +63,7 @@ export class ActorGroup {
       method = observer.method(className, name);
       this.#methods.set(name, method);
     }
-    return new ObservedCall(call, method, observer.now());
+    return new ObservedCall(call, method, observer.now(), actor);
   }
 }
 
@@ -58,20 +71,22 @@ class ObservedCall implements CallEnd {
   readonly #end: CallEnd;
   readonly #method: ObservedMethod;
   readonly #startedAt: number;
+  readonly #actor: string | undefined;
 
-  constructor(end: CallEnd, method: ObservedMethod, startedAt: number) {
+  constructor(end: CallEnd, method: ObservedMethod, startedAt: number, actor: string | undefined) {
+    this.#actor = actor;
     this.#end = end;
     this.#method = method;
     this.#startedAt = startedAt;
   }
 
   succeed(value: unknown): void {
-    this.#method.ended(this.#startedAt, undefined);
+    this.#method.ended(this.#startedAt, undefined, undefined, this.#actor);
     this.#end.succeed(value);
   }
 
   fail(thrown: unknown): void {
-    this.#method.ended(this.#startedAt, thrown instanceof Refusal ? thrown.code : "REMOTE_ERROR", thrown);
+    this.#method.ended(this.#startedAt, thrown instanceof Refusal ? thrown.code : "REMOTE_ERROR", thrown, this.#actor);
     this.#end.fail(thrown);
   }
 }

@@ -7,6 +7,7 @@ import type { CalledActors, Delivery, TerminationListener } from "../calls/deliv
 import { adopt, scopeOf } from "../calls/received-calls.js";
 import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
 import type { ActorStorage } from "../definition/actor-storage.js";
+import { titleOf } from "../definition/actor-title.js";
 import {
   type ActorRef,
   type AnyActor,
@@ -28,6 +29,8 @@ import { StreamSource } from "./stream-source.js";
 /** The actors of this node. */
 export class LocalActors implements CalledActors, CellOwner {
   readonly turns: TurnScheduler;
+  readonly clock: Clock;
+  readonly callTimeoutMs: number;
   readonly streams = new OpenStreams();
   readonly hooks: SlowHooks<ActorCell>;
   observer: CallObserver | undefined;
@@ -42,6 +45,8 @@ export class LocalActors implements CalledActors, CellOwner {
   constructor(runtime: ActorServices) {
     this.#runtime = runtime;
     this.turns = runtime.node.turns;
+    this.clock = runtime.node.clock;
+    this.callTimeoutMs = runtime.node.settings.callTimeoutMs;
     this.hooks = new SlowHooks<ActorCell>(runtime.node.clock, (cell, afterMs) => {
       if (runtime.virtual(cell.name)?.hasSlowHooks?.(cell.name)) return;
       const details = { actor: cell.name, hook: this.workOf(cell), afterMs };
@@ -253,7 +258,7 @@ class SpawnedContext implements TimedActorContext {
       this.#runtime.virtual(name) === undefined
         ? "it is neither a singleton nor an entity"
         : "host it with the option store; for alarms alone, the method onAlarm(name) is enough";
-    throw new ActorError("INVALID_ACTOR", `${name} has no storage: ${why}.`);
+    throw new ActorError("INVALID_ACTOR", `${titleOf(name)} has no storage: ${why}.`);
   }
 
   get fence(): number {
@@ -265,7 +270,7 @@ class SpawnedContext implements TimedActorContext {
     if (!this.#cell.hasEnded) this.#cell.fence ??= owner(name);
     if (this.#cell.fence !== undefined) return this.#cell.fence;
     const why = "the registry of settings.lease has not responded since members went down or this node started";
-    throw new ActorError("NO_FENCE", `${name} has no fence yet: ${why}. Try again.`);
+    throw new ActorError("NO_FENCE", `${titleOf(name)} has no fence yet: ${why}. Try again.`);
   }
 
   ref<Self extends AnyActor>(): ActorRef<Self> {

@@ -1,5 +1,7 @@
 import { limitWait, type OwnerGuard } from "@rollcall/membership/internal";
 import { ActorError, type ActorErrorCode, isActorError, isUnwritten, notBegun } from "../actor-error.js";
+import type { RepeatedCallOptions } from "../calls/pending-calls.js";
+import { callTitle } from "../definition/actor-title.js";
 import { type ActorId, type CallOptions, intercept, type Target } from "../definition/reference.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import { CallerContext } from "../interception/call-context.js";
@@ -141,7 +143,9 @@ export class MovingCalls {
     const timeoutMs = Math.max(0, until - this.runtime.node.clock.now());
     // The instance may have moved, or started, since the call began.
     if (intercepted !== undefined) Object.assign(intercepted, { peer: target.id.node.toString() });
-    target.call(method, args, { ...options, timeoutMs }, intercepted).then(
+    const wholeMs = options?.timeoutMs ?? this.runtime.node.settings.callTimeoutMs;
+    const rest: RepeatedCallOptions = { ...options, timeoutMs, wholeMs };
+    target.call(method, args, rest, intercepted).then(
       (value) => {
         call.resolve(value);
         this.#answered();
@@ -216,7 +220,11 @@ export class MovingCalls {
   #timeOut(call: MovingCall): void {
     const { describe, whyNone } = this.place;
     const why = whyGuarded(this.#guard) ?? whyNone();
-    fail(call, "TIMED_OUT", `No instance of ${describe(call.to.name)} handled ${call.method} in time: ${why}.`);
+    fail(
+      call,
+      "TIMED_OUT",
+      `No instance of ${describe(call.to.name)} handled ${callTitle(call.to.name, call.method)} in time: ${why}.`,
+    );
   }
 
   #shutDown({ name }: MovingTarget, method: string): ActorError {
@@ -265,6 +273,10 @@ export class MovingTarget implements Target {
       return intercept(interception, this, this.className, method, args, options);
     }
     return this.#calls.make(this, method, args, options, intercepted);
+  }
+
+  counted(method: string, result: Promise<unknown>, options: CallOptions | undefined): Promise<unknown> {
+    return this.#calls.runtime.interception.counter?.(this.className, method, this.name, result, options) ?? result;
   }
 }
 

@@ -1,8 +1,10 @@
 import type { OwnerGuard } from "@rollcall/membership/internal";
 import { isStoreRefusal, Refusal } from "../actor-error.js";
+import { titleOf } from "../definition/actor-title.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { MOVING_HOOKS, type SlowHooks } from "../lifecycle/slow-hooks.js";
+import type { ActorTroubles } from "../repairs/actor-troubles.js";
 import type { StoredInstance } from "../storage/stored-instance.js";
 import type { SlotStates } from "./slot-states.js";
 import type { OwnershipProtocol, SlotType } from "./slot-type.js";
@@ -13,6 +15,8 @@ const LAST_RETRY_MS = 5_000;
 /** How long it is tried while the node leaves, and the longest pause then. */
 const LEAVING_RETRIES_MS = 4_000;
 const LEAVING_RETRY_MS = 500;
+
+const STARTS = ["start", "laterState"] as const;
 
 export interface ResidentHooks {
   onStart?(): unknown;
@@ -29,6 +33,7 @@ export interface ResidentHost {
   readonly protocol: OwnershipProtocol;
   readonly type: SlotType<Resident>;
   readonly hooks: SlowHooks<Resident>;
+  readonly troubles: ActorTroubles;
   readonly hookTimeoutMs: number;
   readonly isLeaving: boolean;
   readonly isStopped: boolean;
@@ -124,6 +129,7 @@ export class Resident {
     if (this.stored !== undefined) this.stored.alarms.isStarting = false;
     if (this.cell.hasEnded) return;
     states.delete(this.name);
+    host.troubles.end(this.name, STARTS);
     this.holdsState = instance.onPassivate !== undefined;
     this.#slot.serves(this);
   }
@@ -160,7 +166,7 @@ export class Resident {
     if (this.cell.hasEnded) return;
     const { hookTimeoutMs, protocol, services, type } = this.#slot.host;
     const { name, work } = this;
-    const message = `${work} of ${name} has not ended within hookTimeoutMs, ${hookTimeoutMs} ms.`;
+    const message = `${work} of ${titleOf(name)} has not ended within hookTimeoutMs, ${hookTimeoutMs} ms.`;
     if (this.cell.current === "onStart") this.#slot.failed(name, new Refusal("TIMED_OUT", message, { actor: name }));
     const details = { ...type.about(name), waitedFor: work, afterMs: hookTimeoutMs, isStateLost: this.holdsState };
     services.node.logger.error(details, `${protocol.noun} is given up. Raise hookTimeoutMs if it needs more time`);
@@ -174,7 +180,20 @@ export class Resident {
     const { name, work } = this;
     const details = { ...type.about(name), waitedFor: work, isStateLost: this.holdsState };
     services.node.logger.warn(details, `${protocol.noun} is given up, because its node is down or may be cut off`);
-    this.#giveUp(`${work} of ${name} had not ended when its node had to stop it: the node is down or may be cut off.`);
+    this.#giveUp(
+      `${work} of ${titleOf(name)} had not ended when its node had to stop it: the node is down or may be cut off.`,
+    );
+  }
+
+  /** Like {@link abandon}, because an operator has asked for it. */
+  giveUpByRequest(): void {
+    const { name, work } = this;
+    const { protocol, services, type } = this.#slot.host;
+    const details = { ...type.about(name), waitedFor: work, isStateLost: this.holdsState };
+    services.node.logger.warn(details, `${protocol.noun} is given up by request`);
+    // Its code may go on, so the next instance needs a higher fence.
+    this.isPassivating = false;
+    this.#giveUp(`${work} of ${titleOf(name)} was given up by request.`);
   }
 
   #giveUp(message: string): void {

@@ -1,6 +1,7 @@
 import type { UniqueNode } from "@rollcall/membership";
 import { Refusal } from "../actor-error.js";
 import type { Delivery } from "../calls/delivery.js";
+import { titleOf } from "../definition/actor-title.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 
 /** A call that waits for the slot, or for the next instance of its actor. */
@@ -45,7 +46,7 @@ export class SlotCalls {
     const waiting = () => (this.#slot.isOpen ? (this.#lines.get(name)?.length ?? 0) : this.size);
     if (waiting() >= mailboxSize) this.#dropGivenUp();
     if (waiting() >= mailboxSize) {
-      const message = `${waiting()} calls wait for ${name}, and settings.actors.mailboxSize allows no more.`;
+      const message = `${waiting()} calls wait for ${titleOf(name)}, and settings.actors.mailboxSize allows no more.`;
       held.call.fail(new Refusal("MAILBOX_FULL", message, { actor: name }));
       return;
     }
@@ -54,6 +55,10 @@ export class SlotCalls {
     else line.push(held);
     this.size++;
     this.release(name, held.from.id === this.#slot.host.services.node.self.id);
+  }
+
+  waitingFor(name: string): number {
+    return this.#lines.get(name)?.filter(({ call }) => call.isGivenUp !== true).length ?? 0;
   }
 
   /** A node repeats the calls that were refused, before later ones; or it is gone. */
@@ -116,7 +121,7 @@ export class SlotCalls {
   #refuse(name: string, { call, from }: HeldCall): void {
     this.#behind.add(from.id);
     // Callers recognise the name, and send the call to the next owner.
-    const message = `${this.#slot.host.services.node.self} does not own ${name}.`;
+    const message = `${this.#slot.host.services.node.self} does not own ${titleOf(name)}.`;
     call.fail(new Refusal("ACTOR_STOPPED", message, { actor: name }));
   }
 }

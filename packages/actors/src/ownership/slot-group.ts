@@ -5,6 +5,7 @@ import { warnOfStoredHosts } from "../identity/store-agreement.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { SlowHooks } from "../lifecycle/slow-hooks.js";
+import { ActorTroubles } from "../repairs/actor-troubles.js";
 import type { StoredInstance } from "../storage/stored-instance.js";
 import { type OwnershipMessage, viewOf } from "./claim.js";
 import { guardOf } from "./guard.js";
@@ -36,6 +37,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
   readonly actor: ActorClass;
   readonly hookTimeoutMs: number;
   readonly hooks: SlowHooks<Resident>;
+  readonly troubles: ActorTroubles;
   readonly takeovers = new Takeovers<Slot>();
   readonly newcomers = new Set<string>();
   /** Number of actors that run. */
@@ -75,6 +77,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.states = states;
     this.type = type;
     this.hookTimeoutMs = type.hookTimeoutMs ?? OWNERSHIP_LIMITS.hookTimeoutMs;
+    this.troubles = new ActorTroubles(clock);
     this.hooks = new SlowHooks(clock, (resident) => resident.abandon(), this.hookTimeoutMs);
     const residentOf = (name: string) => this.slotOf(name).residents.get(name);
     const hasStore = type.storage?.store !== undefined;
@@ -85,7 +88,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
       this.review();
       this.updateAll((machine, now) => machine.wake(now));
     });
-    if (hasStore) this.storage = new TypeStorage(services, type, this.slots);
+    if (hasStore) this.storage = new TypeStorage(this);
     else warnOfStoredHosts(services, tenantOf(type), () => !this.isStopped);
   }
 
@@ -194,7 +197,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
 
   loadStorage(cell: ActorCell, instance: ResidentHooks): Promise<StoredInstance> | undefined {
     if (this.storage?.queue === undefined && (instance.onAlarm === undefined || this.isStopped)) return undefined;
-    this.storage ??= new TypeStorage(this.services, this.type, this.slots);
+    this.storage ??= new TypeStorage(this);
     return this.storage.load(cell, instance);
   }
 
@@ -277,8 +280,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.#alarm.ringBy(Math.min(next, roomAt));
     for (const slot of slots) {
       slot.settled();
-      if (slot.states.alarms.packed !== undefined && !this.isStopped)
-        this.storage ??= new TypeStorage(this.services, this.type, this.slots);
+      if (slot.states.alarms.packed !== undefined && !this.isStopped) this.storage ??= new TypeStorage(this);
       this.storage?.settled(slot);
     }
   }

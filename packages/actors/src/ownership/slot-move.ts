@@ -1,4 +1,5 @@
 import type { Timer } from "@rollcall/core";
+import { titleOf } from "../definition/actor-title.js";
 import type { OwnershipMachine } from "./ownership-machine.js";
 import type { Resident, ResidentHost } from "./resident.js";
 import { OWNERSHIP_LIMITS } from "./slot-type.js";
@@ -75,8 +76,8 @@ export class SlotMove {
     if (this.#keptFor === "state" || (this.#keptFor === undefined && this.#slowForMs < PATIENCE_MS)) return undefined;
     const [slow] = this.#awaited ?? [];
     if (slow === undefined && this.#waitsForStore) return "the move waits until the store is available";
-    if (slow === undefined) return this.#streaming && `the move waits for a stream of ${this.#streaming.name}`;
-    return `the move waits for ${slow.failingSince === undefined ? slow.work : "onPassivate"} of ${slow.name}`;
+    if (slow === undefined) return this.#streaming && `the move waits for a stream of ${titleOf(this.#streaming.name)}`;
+    return `the move waits for ${slow.failingSince === undefined ? slow.work : "onPassivate"} of ${titleOf(slow.name)}`;
   }
 
   isParked(name: string): boolean {

@@ -1,6 +1,7 @@
 import { describeThrown } from "@rollcall/core";
 import { lacks } from "@rollcall/membership/internal";
 import { Refusal } from "../actor-error.js";
+import { titleOf } from "../definition/actor-title.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { type PackedAlarms, SlotAlarms } from "./slot-alarms.js";
 import type { OwnershipProtocol, SlotType } from "./slot-type.js";
@@ -69,7 +70,7 @@ export class SlotStates {
   get(name: string): unknown {
     const state = this.#states.get(name);
     if (!(state instanceof Unreadable)) return state;
-    const why = `${this.#host.services.node.self} cannot read the state of ${name}, and keeps it for a node that can`;
+    const why = `${this.#host.services.node.self} cannot read the state of ${titleOf(name)}, and keeps it for a node that can`;
     throw new Refusal("UNDECODABLE", `${why}: ${describeThrown(state.error)}.`, { actor: name });
   }
 
@@ -114,7 +115,7 @@ export class SlotStates {
       const unreadable = [...this.#states].filter(([, state]) => state instanceof Unreadable);
       const [name = "", state] = unreadable[0] ?? [];
       const err = (state as Unreadable | undefined)?.error ?? error;
-      if (state !== undefined) this.problem = `the state of ${name} cannot be read: ${describeThrown(err)}`;
+      if (state !== undefined) this.problem = `the state of ${titleOf(name)} cannot be read: ${describeThrown(err)}`;
       const details = { ...type.about(name), states: unreadable.length, err };
       if (state !== undefined && this.problem !== before) {
         services.node.logger.error(details, `cannot start ${protocol.noun}: its state cannot be read`);
@@ -143,7 +144,7 @@ export class SlotStates {
     } catch (err) {
       const unsendable = [...this.#states.keys()].filter((name) => type.single !== undefined || !this.#canPack(name));
       const details = { ...type.about(unsendable[0] ?? ""), states: unsendable.length, err };
-      this.problem = `a result of onPassivate cannot be handed over: ${unsendable[0]}: ${describeThrown(err)}`;
+      this.problem = `a result of onPassivate cannot be handed over: ${titleOf(unsendable[0] ?? "")}: ${describeThrown(err)}`;
       services.node.logger.error(details, `${protocol.noun} cannot move: its state cannot be handed over`);
       if (!mustMove) return undefined;
       const hadNoStates = this.size === 0;

@@ -1,6 +1,8 @@
 import { ActorError } from "../actor-error.js";
 import type { ActorClass } from "../definition/actor-class.js";
+import { titleOf } from "../definition/actor-title.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
+import { SlotRepairs } from "../repairs/slot-repairs.js";
 import type { HandoverStates } from "./handover-states.js";
 import { OwnershipMachine } from "./ownership-machine.js";
 import { type Residence, Resident, type ResidentHost } from "./resident.js";
@@ -41,6 +43,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   readonly move: SlotMove = new SlotMove(this);
   readonly fence = new SlotFence(this);
   readonly #stateName: string;
+  #repairs: SlotRepairs | undefined;
   /** Why actors could not start a short time ago. */
   #failures: Map<string, unknown> | undefined;
 
@@ -98,10 +101,19 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     return this.move.problem ?? this.states.problem;
   }
 
+  /** See {@link SlotRepairs.run}. */
+  repair<Result>(name: string, force: boolean, work: (hasRun: boolean) => Promise<Result>): Promise<Result> {
+    this.#repairs ??= new SlotRepairs(this);
+    return this.#repairs.run(name, force, (hasRun) => {
+      this.#failures?.delete(name);
+      return work(hasRun);
+    });
+  }
+
   isReady(name: string, hasOwn: boolean): boolean {
     const resident = this.residents.get(name);
     if (resident !== undefined) return !resident.cell.isStopping;
-    if (!this.host.guard.mayBegin()) return false;
+    if (!this.host.guard.mayBegin() || this.#repairs?.has(name) === true) return false;
     // An actor that has to finish may wait for a call of this node, and the next owner waits for that actor.
     if (this.move.isFinishing) return hasOwn && !this.#isDisputed && !this.move.isParked(name);
     return this.isOpen && !this.move.isParked(name) && (this.#failures?.has(name) || !this.fence.delays(name));
@@ -137,6 +149,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   }
 
   failed(name: string, error: unknown): void {
+    this.host.troubles.failed(name, "start", error);
     if (this.host.type.single !== undefined || this.fence.mayBeToBlame(this.residents.get(name))) return;
     this.#failures = (this.#failures ?? new Map<string, unknown>()).set(name, error);
     this.host.later(RESTART_AFTER_MS, () => this.#failures?.delete(name));
@@ -148,7 +161,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     if (resident === undefined || this.host.isStopped) return;
     const { services, type } = this.host;
     if (resident.cell.hasStoppedItself && resident.cell.handled === 0 && !this.#failures?.has(name)) {
-      this.failed(name, new ActorError("ACTOR_STOPPED", `${name} stopped itself before it handled a call.`));
+      this.failed(name, new ActorError("ACTOR_STOPPED", `${titleOf(name)} stopped itself before it handled a call.`));
     }
     this.residents.delete(name);
     resident.stored?.end();
@@ -230,15 +243,21 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
 
   /** @throws what the constructor throws, or if the state cannot be read */
   #spawn(name: string): Resident {
-    const { actor, guard, services, type } = this.host;
+    const { actor, guard, services, troubles, type } = this.host;
     this.states.expire(this.residents);
-    this.states.get(name);
-    services.spawn(actor, { ...type.spawn, name }, type.argsOf(name));
+    try {
+      this.states.get(name);
+      services.spawn(actor, { ...type.spawn, name }, type.argsOf(name));
+    } catch (error) {
+      if (!this.host.isLeaving) troubles.failed(name, "start", error);
+      throw error;
+    }
     const resident = new Resident(this, services.cellOf(name) as ActorCell, this.machine.fence);
     type.onStart?.(resident);
     this.residents.set(name, resident);
     this.host.running++;
     services.handover.instances++;
+    resident.cell.group.watcher = troubles;
     if (guard.keepsOneSide) resident.cell.group.guard = guard;
     return resident;
   }

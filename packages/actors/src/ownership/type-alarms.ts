@@ -1,11 +1,14 @@
 import { Alarm, wallTime } from "@rollcall/core";
+import type { StoredAlarm } from "@rollcall/core/store";
 import type { UniqueNode } from "@rollcall/membership";
 import { type ActorError, isActorError } from "../actor-error.js";
 import type { Delivery } from "../calls/delivery.js";
 import type { AlarmsExplanation } from "../definition/actor-storage.js";
+import { titleOf } from "../definition/actor-title.js";
 import { inScope } from "../interception/output-scope.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { SlowHooks } from "../lifecycle/slow-hooks.js";
+import type { ActorTroubles } from "../repairs/actor-troubles.js";
 import type { StoreQueue } from "../requests/store-queue.js";
 import type { AttemptRules } from "../storage/alarm-attempts.js";
 import { LAST_RETRY_MS } from "../storage/alarm-backoff.js";
@@ -44,6 +47,7 @@ export interface TypeAlarmsContext {
   readonly node: NodeStorage;
   readonly type: SlotType<never>;
   readonly slots: readonly AlarmedSlot[];
+  readonly troubles: ActorTroubles;
   readonly queue: StoreQueue | undefined;
   readonly tenancy: Tenancy | undefined;
   readonly collection: string;
@@ -153,6 +157,17 @@ export class TypeAlarms {
     for (const { at } of instance.contents.sealedAlarms) this.#stored?.expect(at);
   }
 
+  /** An operator has stopped an actor, so its backoff ends. @param alarms the present ones, if they have changed */
+  repaired(name: string, alarms?: readonly StoredAlarm[]): void {
+    if (alarms === undefined) {
+      this.#timers.retry(name);
+      return;
+    }
+    const at = Math.min(...alarms.map((alarm) => alarm.at));
+    this.#failing.delete(name);
+    this.#timers.set(name, alarms.length === 0 ? undefined : { at, nextAt: at });
+  }
+
   /** Whether an alarm waits for the actor, or is being handled. */
   isWaking(name: string): boolean {
     return this.#timers.isDue(name);
@@ -247,7 +262,7 @@ export class TypeAlarms {
   }
 
   #delivery(name: string, slot: AlarmedSlot, done: (woken: Woken) => void): Delivery {
-    const { services, type } = this.#context;
+    const { services, troubles, type } = this.#context;
     let instance: StoredInstance | undefined;
     let hasThrown = false;
     const report = (alarm: string, err: unknown, attempt = 0) => {
@@ -262,7 +277,7 @@ export class TypeAlarms {
       bytes: 0,
       invoke: async (actor, _table, _name, scope) => {
         instance = slot.residents.get(name)?.stored;
-        if (instance === undefined) throw new Error(`${name} has an alarm, but no method onAlarm(name).`);
+        if (instance === undefined) throw new Error(`${titleOf(name)} has an alarm, but no method onAlarm(name).`);
         const running = instance;
         this.#slow.began(name);
         const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report, running.attempts));
@@ -273,6 +288,8 @@ export class TypeAlarms {
       },
       succeed: (fired) => {
         if (fired !== undefined) this.#fired++;
+        const isFailing = [...(instance?.contents.alarms.values() ?? [])].some(({ failures }) => failures > 0);
+        if (!isFailing) troubles.end(name, ["alarm"]);
         this.rules.lone.release(name);
         done(instance?.attempts.isWaiting ? { retryWithinMs: LIST_SOON_MS } : { next: instance?.nextAlarm });
       },

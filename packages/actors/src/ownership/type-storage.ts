@@ -1,11 +1,14 @@
 import { Alarm, type Clock, describeThrown, detached } from "@rollcall/core";
-import type { RecordId, StoredRecord } from "@rollcall/core/store";
+import { Ranking } from "@rollcall/core/internal";
+import type { RecordId, RecordWrite, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
+import { titleOf } from "../definition/actor-title.js";
 import type { WireContext } from "../definition/wire-types.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import type { ActorTroubles } from "../repairs/actor-troubles.js";
 import { hasEntity, JOB_TYPE, placeOf, sharerOf, spareOf } from "../requests/job-collection.js";
-import type { LiveBytes } from "../requests/live-bytes.js";
+import type { LiveBytes, Starter } from "../requests/live-bytes.js";
 import type { StoreQueue } from "../requests/store-queue.js";
 import type { AttemptRules } from "../storage/alarm-attempts.js";
 import type { AlarmHook } from "../storage/instance-alarms.js";
@@ -24,9 +27,18 @@ const MAX_STORAGE_BYTES = 1024 * 1024;
 /** How long the methods of a node that has lost its store may go on, in milliseconds. */
 const HALT_AFTER_MS = 5_000;
 
+export type RecordChange = Pick<RecordWrite, "alarms" | "isLast" | "state">;
+
 interface StoredSlot extends AlarmedSlot {
   readonly runs: boolean;
   readonly residents: ReadonlyMap<string, StoredResident>;
+}
+
+interface StoredGroup {
+  readonly services: ActorServices;
+  readonly type: SlotType<never>;
+  readonly slots: readonly StoredSlot[];
+  readonly troubles: ActorTroubles;
 }
 
 interface StoredResident {
@@ -52,16 +64,20 @@ export class TypeStorage implements StoredType, Tenant {
   readonly readsUpToMigration: number | undefined;
   readonly alarms: TypeAlarms;
   readonly attemptRules: AttemptRules;
+  /** The sizes of the largest states that were loaded, by actor. More than are shown, because some move away. */
+  readonly largest = new Ranking(30);
   /** Why the last instance could not load its state. */
   problem: string | undefined;
   readonly #type: SlotType<never>;
   readonly #slots: readonly StoredSlot[];
   readonly #collection: string;
   readonly #tenancy: Tenancy | undefined;
+  readonly #troubles: ActorTroubles;
   readonly #halting: Alarm;
   #hasWarned = false;
 
-  constructor(services: ActorServices, type: SlotType<never>, slots: readonly StoredSlot[]) {
+  constructor({ services, slots, troubles, type }: StoredGroup) {
+    this.#troubles = troubles;
     const { maxStorageBytes = MAX_STORAGE_BYTES, migrations = [], store } = type.storage ?? {};
     const { self, settings } = services.node;
     this.services = services;
@@ -88,7 +104,7 @@ export class TypeStorage implements StoredType, Tenant {
     this.#collection = `${self.system}/${this.name}`;
     const nameOf = (key: string) => type.storage?.nameOf(fromStoredKey(key)) as string;
     const collection = this.#collection;
-    this.alarms = new TypeAlarms({ services, type, slots, nameOf, node, queue, tenancy, collection });
+    this.alarms = new TypeAlarms({ services, troubles, type, slots, nameOf, node, queue, tenancy, collection });
     this.attemptRules = this.alarms.rules;
   }
 
@@ -115,6 +131,7 @@ export class TypeStorage implements StoredType, Tenant {
       throw error;
     }
     this.problem = undefined;
+    this.largest.set(name, instance.contents.bytes);
     if (cell.hasEnded) instance.end();
     else this.alarms.loaded(instance);
     return instance;
@@ -124,6 +141,40 @@ export class TypeStorage implements StoredType, Tenant {
   async has(key: string): Promise<boolean> {
     const id = this.#idOf(key);
     return (await this.#list((queue) => (this.name === JOB_TYPE ? hasEntity(queue, id) : queue.has(id)))) === true;
+  }
+
+  /** The record of an actor, without a claim. Undefined if the store cannot do that. @throws ActorError `STORE_UNAVAILABLE` */
+  read(key: string): Promise<StoredRecord | null | undefined> {
+    return this.#list(
+      async (queue) => {
+        const id = this.#idOf(key);
+        return await queue.read(this.name === JOB_TYPE ? await placeOf(queue, id, "entity") : id);
+      },
+      `The record of ${JSON.stringify(key)} cannot be read`,
+    );
+  }
+
+  /**
+   * Changes the record of an actor that is kept from running, whether or not its state can be read.
+   *
+   * @param change returns the write. It is called with the record as it is
+   * @throws ActorError `STORE_UNAVAILABLE` or `NOT_CONFIRMED`
+   */
+  async rewrite(name: string, change: (record: StoredRecord) => RecordChange): Promise<void> {
+    const shard = this.#type.slotOf(name);
+    const starter = { name, waiting: 1, hasEnded: false };
+    const record = await this.#claim(starter, this.#idOf(this.#type.storage?.keyOf(name) ?? name), shard);
+    try {
+      const write = { ...record.id, version: record.version, shard, ...change(record) };
+      await new Promise((written, reject) => {
+        const notWritten = (why: string) =>
+          reject(new Refusal("NOT_CONFIRMED", `The repair of ${titleOf(name)} was not confirmed; ${why}.`));
+        this.queue?.write({ takeWrite: () => write, written, notWritten });
+      });
+      if (write.state === null) this.largest.set(name, 0);
+    } finally {
+      this.ended(record);
+    }
   }
 
   /** The stored keys from one on, in the store's order. @throws ActorError `STORE_UNAVAILABLE` */
@@ -151,7 +202,8 @@ export class TypeStorage implements StoredType, Tenant {
     this.alarms.changed(instance);
   }
 
-  drop({ cell, name, shard }: StoredInstance): void {
+  drop({ cell, failure, name, shard }: StoredInstance): void {
+    this.#troubles.failed(name, "commit", failure);
     // Its last commit may have stored an alarm.
     this.alarms.doubt();
     this.#slots[shard]?.residents.get(name)?.passivate();
@@ -240,7 +292,7 @@ export class TypeStorage implements StoredType, Tenant {
     if (this.queue !== undefined) this.queue.refusals.unreadable++;
     const what = `the state of ${JSON.stringify(key)} in ${collection} of ${this.queue?.name}`;
     this.problem = `${what} cannot be read or migrated, and stays unchanged: ${describeThrown(cause)}`;
-    return new Refusal("UNDECODABLE", `${name} cannot start: ${this.problem}.`, { actor: name, cause });
+    return new Refusal("UNDECODABLE", `${titleOf(name)} cannot start: ${this.problem}.`, { actor: name, cause });
   }
 
   #noteUncounted(name: string): void {
@@ -252,14 +304,17 @@ export class TypeStorage implements StoredType, Tenant {
   }
 
   /** Undefined without a store. */
-  async #list<Result>(list: (queue: StoreQueue) => Promise<Result>): Promise<Result | undefined> {
+  async #list<Result>(
+    list: (queue: StoreQueue) => Promise<Result>,
+    what = `The keys of ${this.#type.name} cannot be listed`,
+  ): Promise<Result | undefined> {
     try {
       const mismatch = this.#tenancy?.mismatchOf(this);
       if (mismatch !== undefined) throw new Error(mismatch);
       return this.queue && (await list(this.queue));
     } catch (cause) {
       this.#tenancy?.suspect();
-      const message = `The keys of ${this.#type.name} cannot be listed: ${describeThrown(cause)}`;
+      const message = `${what}: ${describeThrown(cause)}`;
       throw new Refusal("STORE_UNAVAILABLE", message, { cause });
     }
   }
@@ -268,7 +323,7 @@ export class TypeStorage implements StoredType, Tenant {
     return [...(this.#slots[slot]?.residents.values() ?? [])];
   }
 
-  async #claim(cell: ActorCell, id: RecordId, shard: number): Promise<Loaded> {
+  async #claim(cell: Starter & { readonly name: string }, id: RecordId, shard: number): Promise<Loaded> {
     const { name } = cell;
     const { queue } = this;
     const tenancy = this.#tenancy;
@@ -293,15 +348,11 @@ export class TypeStorage implements StoredType, Tenant {
     } catch (cause) {
       if (term !== undefined) holds.leave(this, shard);
       this.problem = `the state cannot be loaded: ${describeThrown(cause).replace(/\.$/, "")}`;
-      throw new Refusal("STORE_UNAVAILABLE", `${name} cannot start: ${this.problem}.`, { actor: name, cause });
+      throw new Refusal("STORE_UNAVAILABLE", `${titleOf(name)} cannot start: ${this.problem}.`, { actor: name, cause });
     }
   }
 
-  async #claimOwn(
-    queue: StoreQueue,
-    id: RecordId,
-    cell: ActorCell,
-  ): Promise<StoredRecord & { readonly id?: RecordId }> {
+  async #claimOwn(queue: StoreQueue, id: RecordId, cell: Starter): Promise<StoredRecord & { readonly id?: RecordId }> {
     if (this.name !== JOB_TYPE) return await queue.claim(id, cell);
     const place = await placeOf(queue, id, "entity");
     const record = await queue.claim(place, cell);

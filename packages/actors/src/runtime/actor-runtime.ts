@@ -246,9 +246,10 @@ export class ActorRuntime extends ActorServices {
     throw new ActorError("NOT_LOCAL", message, { actor: id.toString() });
   }
 
-  /** Reports the calls that actors of this node handle from now on to one observer, for metrics. */
+  /** Reports the calls that this node handles and makes from now on to one observer, for metrics. */
   observeCalls(observer: CallObserver): void {
     this.#actors.observer = observer;
+    this.interception.counter = observer.made;
   }
 
   pack(value: unknown): Uint8Array {

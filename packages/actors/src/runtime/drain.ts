@@ -1,6 +1,7 @@
 import type { Timer } from "@rollcall/core";
 import { Refusal } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
+import { titleOf } from "../definition/actor-title.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { LocalActors } from "../lifecycle/local-actors.js";
 
@@ -153,7 +154,10 @@ export class Drain {
       );
     } else node.logger.warn(details, `an actor did not stop in time. ${advice}`);
     cell.abandon(({ method }) => {
-      return new Refusal("NODE_DOWN", `${node.self} has left the cluster while ${name} was handling ${method}.`);
+      return new Refusal(
+        "NODE_DOWN",
+        `${node.self} has left the cluster while ${titleOf(name)} was handling ${method}.`,
+      );
     });
   }
 }

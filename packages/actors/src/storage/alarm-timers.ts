@@ -78,6 +78,12 @@ export class AlarmTimers {
     if (!this.#entries.has(name)) this.#add(name, { at, nextAt: at }, 0, true);
   }
 
+  /** Ends the pause after an actor could not be woken. */
+  retry(name: string): void {
+    const entry = this.#entries.get(name);
+    if (entry !== undefined && entry.failures > 0) this.set(name, { at: entry.at, nextAt: entry.at });
+  }
+
   isDue(name: string): boolean {
     const entry = this.#entries.get(name);
     return entry !== undefined && entry.timer === undefined;

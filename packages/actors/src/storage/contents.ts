@@ -1,7 +1,15 @@
 import { count } from "@rollcall/core/internal";
 import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import type { Stored } from "../values/stored-values.js";
-import { alarmOf, formatAttempts, formatState, parseState, type SetAlarm, type StoredState } from "./stored-state.js";
+import {
+  alarmOf,
+  formatAttempts,
+  formatState,
+  LaterState,
+  parseState,
+  type SetAlarm,
+  type StoredState,
+} from "./stored-state.js";
 
 export interface StoredValue {
   readonly stored: Stored;
@@ -94,7 +102,9 @@ export class Contents {
     this.#ownMigrations = migrations;
     if (this.migrations > Math.max(migrations, readable)) {
       const advice = `Run the later program, or set readsUpToMigration: ${done} if this one reads that shape`;
-      throw new Error(`it has been through ${count(done, "migration")}, and this node has ${migrations}. ${advice}`);
+      throw new LaterState(
+        `it has been through ${count(done, "migration")}, and this node has ${migrations}. ${advice}`,
+      );
     }
     for (const alarm of alarms) this.#alarms.load(alarm.name, alarmOf(alarm, attempts));
     this.#storedAttempts = state === null ? undefined : attempts === undefined ? "" : "unknown";

@@ -2,6 +2,7 @@ import { disown } from "@rollcall/core/internal";
 import type { RecordId, RecordWrite, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
 import type { CallEnd } from "../calls/delivery.js";
+import { titleOf } from "../definition/actor-title.js";
 import { CallerContext } from "../interception/call-context.js";
 import { inScope, type OutputScope, outputScope } from "../interception/output-scope.js";
 import type { Writer } from "../requests/commit-queue.js";
@@ -150,9 +151,13 @@ export abstract class OutputGate implements TermWaiter, Writer {
   get failure(): Refusal | undefined {
     if (!this.#isClosed) return undefined;
     const { name } = this;
-    this.#failure ??= new Refusal("NOT_CONFIRMED", `${name} has stopped, so its storage takes no more writes.`, {
-      actor: name,
-    });
+    this.#failure ??= new Refusal(
+      "NOT_CONFIRMED",
+      `${titleOf(name)} has stopped, so its storage takes no more writes.`,
+      {
+        actor: name,
+      },
+    );
     return this.#failure;
   }
 
@@ -197,7 +202,7 @@ export abstract class OutputGate implements TermWaiter, Writer {
     this.#isDraftAwaited = false;
     const undone = this.#next.filter(({ isDrafted }) => isDrafted);
     this.#next = this.#next.filter(({ isDrafted }) => !isDrafted);
-    const why = `${this.name} has thrown an error, so its writes were undone and what followed them was not sent.`;
+    const why = `${titleOf(this.name)} has thrown an error, so its writes were undone and what followed them was not sent.`;
     this.#refuse(undone, new Refusal("NOT_CONFIRMED", why));
   }
 
@@ -344,11 +349,11 @@ export abstract class OutputGate implements TermWaiter, Writer {
   /** Another instance may have loaded the record. */
   notOwned(): void {
     const why = `its node has not renewed its tenure in ${this.queue?.name}, so its state may be out of date`;
-    this.#fail(`What ${this.name} has done was not confirmed: ${why}.`);
+    this.#fail(`What ${titleOf(this.name)} has done was not confirmed: ${why}.`);
   }
 
   notWritten(why: string): void {
-    this.#fail(`The writes of ${this.name} were not confirmed; ${why.replace(/\.$/, "")}.`);
+    this.#fail(`The writes of ${titleOf(this.name)} were not confirmed; ${why.replace(/\.$/, "")}.`);
   }
 
   #fail(message: string): void {

@@ -1,6 +1,7 @@
 import { type Clock, describeThrown, describeValue } from "@rollcall/core";
 import { ActorError, Refusal } from "../actor-error.js";
 import type { ActorStorage, TypedStorage } from "../definition/actor-storage.js";
+import { titleOf } from "../definition/actor-title.js";
 import type { WireContext } from "../definition/wire-types.js";
 import type { StoreQueue } from "../requests/store-queue.js";
 import { fromStored, type Stored, toStored } from "../values/stored-values.js";
@@ -46,7 +47,7 @@ export class StorageHandle implements ActorStorage {
       return fromStored(this.#rules.wire, stored) as Value;
     } catch (cause) {
       if (this.#rules.queue !== undefined) this.#rules.queue.refusals.unreadable++;
-      const message = `The value ${JSON.stringify(name)} of ${this.#actor} cannot be read: ${describeThrown(cause)}.`;
+      const message = `The value ${JSON.stringify(name)} of ${titleOf(this.#actor)} cannot be read: ${describeThrown(cause)}.`;
       throw new ActorError("UNDECODABLE", message, { actor: this.#actor, cause });
     }
   }
@@ -57,14 +58,14 @@ export class StorageHandle implements ActorStorage {
     checkName(name);
     if (queue === undefined) {
       const advice = "Host its type with the option store, or keep the value in a field and return it from onPassivate";
-      throw new ActorError("INVALID_OPTION", `${this.#actor} has no store for values. ${advice}.`);
+      throw new ActorError("INVALID_OPTION", `${titleOf(this.#actor)} has no store for values. ${advice}.`);
     }
     if (given === undefined) return void this.delete(name);
     const value = storedValue(name, this.#encode(name, given));
     const bytes = contents.bytes + value.bytes - (contents.values.get(name)?.bytes ?? 0);
     // A state from before a lower limit can still shrink.
     if (bytes > maxBytes && bytes > contents.bytes) {
-      const size = `With ${JSON.stringify(name)}, the values of ${this.#actor} would have ${bytes} bytes`;
+      const size = `With ${JSON.stringify(name)}, the values of ${titleOf(this.#actor)} would have ${bytes} bytes`;
       throw this.#tooLarge(`${size}, and maxStorageBytes allows ${maxBytes}. Keep less in one actor, or raise it.`);
     }
     this.#write(() => contents.putValue(name, value));
@@ -108,10 +109,12 @@ export class StorageHandle implements ActorStorage {
     const { contents } = this.#gate;
     const alarm = this.#alarms.checked(name, time);
     if (!this.#hasOnAlarm) {
-      throw new ActorError("INVALID_ACTOR", `${this.#actor} sets an alarm, but has no method onAlarm(name).`);
+      throw new ActorError("INVALID_ACTOR", `${titleOf(this.#actor)} sets an alarm, but has no method onAlarm(name).`);
     }
     if (contents.alarms.size >= MAX_ALARMS && !contents.alarms.has(name)) {
-      throw this.#tooLarge(`${this.#actor} has ${MAX_ALARMS} alarms, and can have no more. Use one entity for each.`);
+      throw this.#tooLarge(
+        `${titleOf(this.#actor)} has ${MAX_ALARMS} alarms, and can have no more. Use one entity for each.`,
+      );
     }
     this.#alarms.put(name, alarm);
   }
@@ -165,7 +168,7 @@ export class StorageHandle implements ActorStorage {
     try {
       return toStored(this.#rules.wire, value, this.#rules.maxDepth);
     } catch (cause) {
-      const message = `${this.#actor} cannot store ${JSON.stringify(name)}: ${describeThrown(cause)}.`;
+      const message = `${titleOf(this.#actor)} cannot store ${JSON.stringify(name)}: ${describeThrown(cause)}.`;
       throw new Refusal("NOT_SENDABLE", message, { actor: this.#actor, cause });
     }
   }

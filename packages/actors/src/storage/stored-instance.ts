@@ -1,7 +1,9 @@
 import { type Clock, detached, wallTime } from "@rollcall/core";
+import type { Ranking } from "@rollcall/core/internal";
 import { Refusal } from "../actor-error.js";
 import type { CallEnd, CellStorage } from "../calls/delivery.js";
 import type { ActorStorage } from "../definition/actor-storage.js";
+import { titleOf } from "../definition/actor-title.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { LiveBytes } from "../requests/live-bytes.js";
@@ -24,6 +26,7 @@ const warned = new WeakSet<StoredInstance>();
 export interface StoredType extends StorageRules {
   readonly services: ActorServices;
   readonly live: LiveBytes;
+  readonly largest?: Ranking;
   readonly migrations: readonly ((storage: ActorStorage) => unknown)[];
   readonly readsUpToMigration?: number | undefined;
   readonly attemptRules?: AttemptRules;
@@ -116,7 +119,9 @@ export class StoredInstance extends OutputGate implements CellStorage {
   arrives(): void {}
 
   override write(change: () => void): void {
+    const { bytes } = this.contents;
     super.write(change);
+    if (this.contents.bytes !== bytes) this.#type.largest?.set(this.name, this.contents.bytes);
     this.#type.live.written(this);
   }
 
@@ -160,7 +165,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
     if (queue.waiting < MAX_WAITING && this.waiting < mailboxSize) return new Turn(this, end);
     queue.refusals.congested++;
     const waiting =
-      queue.waiting < MAX_WAITING ? `${this.waiting} responses of ${this.name}` : `${queue.waiting} responses`;
+      queue.waiting < MAX_WAITING ? `${this.waiting} responses of ${titleOf(this.name)}` : `${queue.waiting} responses`;
     end.fail(
       new Refusal("STORE_UNAVAILABLE", `${waiting} wait for ${queue.name}, which is too slow.`, { actor: this.name }),
     );
@@ -185,7 +190,9 @@ export class StoredInstance extends OutputGate implements CellStorage {
     const { name, queue } = this;
     const why = "its node cannot renew its tenure, and not all members confirm that the store is unavailable for them";
     const problem = queue?.problem ?? `${queue?.name} does not respond`;
-    end.fail(new Refusal("STORE_UNAVAILABLE", `${name} handles no calls: ${why}. ${problem}`, { actor: name }));
+    end.fail(
+      new Refusal("STORE_UNAVAILABLE", `${titleOf(name)} handles no calls: ${why}. ${problem}`, { actor: name }),
+    );
     if (term.isOver) this.notOwned();
     return null;
   }

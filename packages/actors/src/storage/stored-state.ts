@@ -25,6 +25,9 @@ export interface StoredState {
   readonly attempts?: unknown;
 }
 
+/** A later program or release has written the state. */
+export class LaterState extends Error {}
+
 /** @throws Error if the state is damaged, or a later release has written it */
 export function parseState(state: string): StoredState {
   let parsed: Record<string, unknown>;
@@ -36,7 +39,7 @@ export function parseState(state: string): StoredState {
   }
   const { format, migrations, values } = parsed;
   if (typeof format === "number" && format > FORMAT) {
-    throw new Error(`it has the format ${format} of a later release. Upgrade Rollcall on this node`);
+    throw new LaterState(`it has the format ${format} of a later release. Upgrade Rollcall on this node`);
   }
   const isObject = typeof values === "object" && values !== null && !Array.isArray(values);
   if (format !== FORMAT || !isObject || !Number.isSafeInteger(migrations) || (migrations as number) < 0) {

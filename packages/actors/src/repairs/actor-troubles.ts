@@ -1,0 +1,105 @@
+import { type Clock, describeThrown } from "@rollcall/core";
+import { excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
+import { isStoreRefusal } from "../actor-error.js";
+import type { TroubledKey } from "../extensions/explanations.js";
+import type { GroupWatcher } from "../lifecycle/actor-group.js";
+import { MOVING_HOOKS } from "../lifecycle/slow-hooks.js";
+import { LaterState } from "../storage/stored-state.js";
+import type { EntityFailure } from "./entity-operations.js";
+
+/** Number of actors whose last error is kept, and the same for each kind of trouble. */
+const REMEMBERED = 1_000;
+/** Number of actors that are named for each kind. */
+const NAMED = 4;
+
+type Kind = TroubledKey["kind"];
+
+/** How long a trouble counts after it was last seen, in milliseconds. The pauses of a failing alarm reach a minute. */
+const LASTS_MS: Readonly<Record<Kind, number>> = {
+  laterState: 60_000,
+  start: 60_000,
+  overloaded: 15_000,
+  slow: 15_000,
+  alarm: 120_000,
+};
+
+interface Entry {
+  readonly during: string;
+  readonly message: string;
+  readonly at: number;
+  readonly times: number;
+}
+
+/** What goes wrong with single actors of one type on this node, in bounded memory. */
+export class ActorTroubles implements GroupWatcher {
+  readonly #clock: Clock;
+  /** The latest last, in all maps. */
+  readonly #errors = new Map<string, Entry>();
+  readonly #troubles = new Map<Kind, Map<string, Entry>>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  failed(name: string, during: string, error: unknown): void {
+    const message = excerpt(describeThrown(error).slice(0, 2 * MAX_MESSAGE), MAX_MESSAGE).toWellFormed();
+    this.#note(this.#errors, name, during, message);
+    // A store that fails has its own report.
+    if (isStoreRefusal(error)) return;
+    if (during === "onAlarm") this.#note(this.#of("alarm"), name, during, message);
+    if (during !== "start") return;
+    const isLater = error instanceof Error && error.cause instanceof LaterState;
+    this.#note(
+      this.#of(isLater ? "laterState" : "start"),
+      name,
+      during,
+      isLater ? describeThrown(error.cause) : message,
+    );
+  }
+
+  keptWaiting({ current, isOverloaded, name }: Parameters<GroupWatcher["keptWaiting"]>[0]): void {
+    this.#note(this.#of(isOverloaded ? "overloaded" : "slow"), name, MOVING_HOOKS.get(current) ?? current, "");
+  }
+
+  /** @param kinds default: all */
+  end(name: string, kinds: Iterable<Kind> = this.#troubles.keys()): void {
+    for (const kind of kinds) this.#troubles.get(kind)?.delete(name);
+  }
+
+  /** Also its last error. */
+  forget(name: string): void {
+    this.end(name);
+    this.#errors.delete(name);
+  }
+
+  lastErrorOf(name: string): EntityFailure | undefined {
+    const entry = this.#errors.get(name);
+    return entry && { during: entry.during, message: entry.message, agoMs: Math.round(this.#clock.now() - entry.at) };
+  }
+
+  /** For each kind, the actors that had it most often. @param keyOf undefined for an actor that has moved away */
+  explain(keyOf: (name: string) => string | undefined): TroubledKey[] {
+    const now = this.#clock.now();
+    return [...this.#troubles].flatMap(([kind, entries]) => {
+      for (const [name, { at }] of entries) if (now - at > LASTS_MS[kind]) entries.delete(name);
+      const own = [...entries].flatMap(([name, { at: _, ...entry }]) => {
+        const key = keyOf(name);
+        return key === undefined ? [] : { ...entry, key, kind };
+      });
+      const named = own.sort((one, other) => other.times - one.times).slice(0, NAMED);
+      return named.map((entry) => ({ ...entry, keys: own.length }));
+    });
+  }
+
+  #of(kind: Kind): Map<string, Entry> {
+    if (!this.#troubles.has(kind)) this.#troubles.set(kind, new Map());
+    return this.#troubles.get(kind) as Map<string, Entry>;
+  }
+
+  #note(entries: Map<string, Entry>, name: string, during: string, message: string): void {
+    const times = (entries.get(name)?.times ?? 0) + 1;
+    entries.delete(name);
+    entries.set(name, { during, message, at: this.#clock.now(), times });
+    if (entries.size > REMEMBERED) entries.delete(entries.keys().next().value as string);
+  }
+}
