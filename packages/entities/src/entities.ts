@@ -1,5 +1,5 @@
 import { type ActorSystem, type AnyActor, type ArgumentsOf, actorsOf, type Sound } from "@rollcall/cluster/extension";
-import type { EntityRefs, EntitySpec, EntityTypeOptions } from "./entity-options.js";
+import type { EntitySpec, EntityType, EntityTypeOptions } from "./entity-options.js";
 import { NodeEntities } from "./node-entities.js";
 
 /** The arguments of an entity's constructor after the key. */
@@ -22,13 +22,13 @@ export interface Entities {
     type: string,
     actor: (Class & Sound<Class>) | EntitySpec<Class & Sound<Class>>,
     ...args: FurtherArguments<Class>
-  ): EntityRefs<InstanceType<Class>>;
+  ): EntityType<InstanceType<Class>>;
   /** Calls entities of a type that other nodes host. @throws ActorError `INVALID_ACTOR` or `INVALID_OPTION` */
   proxy<Class extends EntityClass>(
     type: string,
     actor: Class & Sound<Class>,
     options?: EntityTypeOptions,
-  ): EntityRefs<InstanceType<Class>>;
+  ): EntityType<InstanceType<Class>>;
   /**
    * This node no longer hosts the type, and may host it again later. Its entities are passivated, and their states go to
    * the next owners. Resolves then. References keep working.

@@ -1,10 +1,21 @@
+import type { UniqueNode } from "@rollcall/cluster";
 import type { ActorClass, ActorServices } from "@rollcall/cluster/extension";
 import type { EntityHostExplanation } from "@rollcall/cluster/internal";
-import { Candidacy, type Ownership, type SlotGroup, storageOptionsOf } from "@rollcall/cluster/internal";
+import {
+  Candidacy,
+  type Delivery,
+  methodTable,
+  type Ownership,
+  type Slot,
+  type SlotGroup,
+  storageOptionsOf,
+} from "@rollcall/cluster/internal";
+import { EntityDesk } from "./entity-desk.js";
 import { keyOf, nameOf, SHARDS, shardOf } from "./entity-name.js";
 import type { EntitySpec } from "./entity-options.js";
 import type { HostDirectory } from "./host-directory.js";
 import { IdleEntities } from "./idle-entities.js";
+import { ShardKeys } from "./shard-keys.js";
 
 /** Problems that `explain()` lists for one type, at most. */
 const MAX_PROBLEMS = 20;
@@ -24,12 +35,14 @@ export class EntityHost {
   /** This node is no candidate for shards any more. */
   readonly withdraw: () => void;
   readonly #services: ActorServices;
+  readonly #exposesValues: boolean;
 
   constructor(context: EntityHostContext, spec: EntitySpec<ActorClass>, args: readonly unknown[]) {
     const { mayKeep, nodes, ownership, services, type } = context;
     const { member, self } = services.node;
     const { capacity = 1, idleMs = 120_000, maxLive = 100_000, zone = member(self.id)?.attributes?.zone } = spec;
     this.#services = services;
+    this.#exposesValues = spec.exposeValues === true;
     this.group = ownership.host({
       name: type,
       slots: SHARDS,
@@ -59,6 +72,26 @@ export class EntityHost {
     this.group.review();
   }
 
+  /** Takes a call for a shard itself. */
+  answer(slot: Slot, name: string, call: Delivery, from: UniqueNode): void {
+    const { group } = this;
+    const query = () => {
+      const desk = { group, slot, shard: name, from: from.toString(), exposesValues: this.#exposesValues };
+      const [actor, table] = methodTable(EntityDesk).methods.has(call.method)
+        ? [new EntityDesk(desk), methodTable(EntityDesk)]
+        : [new ShardKeys(group, slot), methodTable(ShardKeys)];
+      return call.invoke(actor as never, table, name);
+    };
+    group.deliver(slot, name, { call, from, query });
+  }
+
+  largest(): [key: string, bytes: number][] {
+    return (this.group.storage?.largest.entries ?? []).flatMap(([name, bytes]) => {
+      const key = this.#ownKey(name);
+      return key === undefined ? [] : [[key, bytes]];
+    });
+  }
+
   explain(): EntityHostExplanation {
     const shards = { owned: 0, changing: 0, idle: 0 };
     const waitingFor = new Set<string>();
@@ -73,6 +106,12 @@ export class EntityHost {
       passivated += states.size;
     }
     const names = [...waitingFor].map((id) => String(this.#services.node.member(id)?.node ?? id));
-    return { live: this.group.running, passivated, shards, waitingCalls, waitingFor: names, problems };
+    const troubled = this.group.troubles.explain((name) => this.#ownKey(name));
+    return { live: this.group.running, passivated, shards, waitingCalls, waitingFor: names, problems, troubled };
+  }
+
+  /** Undefined if the entity has moved to another node. */
+  #ownKey(name: string): string | undefined {
+    return this.group.slotOf(name).runs ? keyOf(this.group.type.name, name) : undefined;
   }
 }

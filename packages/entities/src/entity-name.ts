@@ -1,5 +1,5 @@
 import { ActorError } from "@rollcall/cluster/extension";
-import { hashText } from "@rollcall/cluster/internal";
+import { hashText, unescapeKey } from "@rollcall/cluster/internal";
 import { describeValue } from "@rollcall/core";
 
 /** Number of shards of each type. Keys are assigned to shards, and shards to nodes. */
@@ -42,16 +42,7 @@ function checked(type: string, key: string): string {
 }
 
 export function keyOf(type: string, name: string): string {
-  const key = name.slice(prefixOf(type).length);
-  if (!key.includes("$")) return key;
-  const bytes: number[] = [];
-  for (let at = 0; at < key.length; at++) {
-    if (key[at] === "$") {
-      bytes.push(Number.parseInt(key.slice(at + 1, at + 3), 16));
-      at += 2;
-    } else bytes.push(key.charCodeAt(at));
-  }
-  return Buffer.from(bytes).toString();
+  return unescapeKey(name.slice(prefixOf(type).length));
 }
 
 /** @param name of the actor for a key */

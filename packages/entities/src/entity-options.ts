@@ -8,7 +8,7 @@ import {
   type SpawnOptions,
   type StorageOptions,
 } from "@rollcall/cluster/extension";
-import { LIMIT_RULES, STORAGE_RULES } from "@rollcall/cluster/internal";
+import { type EntityOperations, LIMIT_RULES, STORAGE_RULES } from "@rollcall/cluster/internal";
 import { checkOptionNames, checkValues, optionRule } from "@rollcall/core";
 import type { Placement } from "./placement.js";
 
@@ -52,6 +52,8 @@ export interface EntitySpec<Class extends ActorClass>
    * passivated for each new one. Default 100,000.
    */
   readonly maxLive?: number | undefined;
+  /** Whether `inspect`, and clients of the management that have the token, may read stored values. Default false. */
+  readonly exposeValues?: boolean | undefined;
   /** The share of the keys that this node gets, compared with the other nodes. Default 1. */
   readonly capacity?: number | undefined;
   /** Where this node runs, for a placement of your own: letters, digits and `. _ -`. Default: `settings.node.zone`. */
@@ -79,6 +81,9 @@ export interface EntityRefs<Actor extends AnyActor> {
   keys(): AsyncIterableIterator<string, undefined>;
 }
 
+/** What `host` and `proxy` return. */
+export interface EntityType<Actor extends AnyActor> extends EntityRefs<Actor>, EntityOperations {}
+
 const NAME = /^[\w-]{1,64}$/;
 const RULES = Object.freeze({
   ...LIMIT_RULES,
@@ -89,6 +94,7 @@ const RULES = Object.freeze({
   capacity: optionRule.between(0.001, 1_000),
   mailboxSize: optionRule.atLeast(1),
   reentrant: optionRule.flag,
+  exposeValues: optionRule.flag,
   zone: {
     what: "a string of 1 to 64 letters, digits and . _ -",
     holds: (value: unknown) => typeof value === "string" && /^[\w.-]{1,64}$/.test(value),

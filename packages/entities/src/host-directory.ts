@@ -1,5 +1,6 @@
 import type { Member, UniqueNode } from "@rollcall/cluster";
 import type { ActorServices } from "@rollcall/cluster/extension";
+import { hostsKey } from "@rollcall/cluster/internal";
 import { disown } from "@rollcall/core/internal";
 import { HASH_VERSION, SHARDS } from "./entity-name.js";
 import { type EntityNode, type Placement, rendezvous } from "./placement.js";
@@ -11,11 +12,6 @@ const RESOLVED = Promise.resolve();
 export interface HostingOptions {
   readonly capacity: number;
   readonly zone: string | undefined;
-}
-
-/** The key under which the nodes that host a type advertise that. */
-export function hostsKey(type: string): string {
-  return `$entities/${type}`;
 }
 
 /** The nodes that own the entities of one type, as this node sees them, and which of them owns each shard. */

@@ -3,6 +3,13 @@
  *
  * @packageDocumentation
  */
+export type {
+  EntityFailure,
+  EntityInspection,
+  EntityOperations,
+  InspectedAlarm,
+  RepairOptions,
+} from "@rollcall/cluster/internal";
 export { type Entities, type EntityClass, entities, type FurtherArguments } from "./entities.js";
-export type { EntityHooks, EntityRefs, EntitySpec, EntityTypeOptions } from "./entity-options.js";
+export type { EntityHooks, EntityRefs, EntitySpec, EntityType, EntityTypeOptions } from "./entity-options.js";
 export { type EntityNode, type Placement, rendezvous } from "./placement.js";

@@ -9,36 +9,37 @@ import type { EntityTypeExplanation, ExtensionExplanations } from "@rollcall/clu
 import {
   countStates,
   type Delivery,
+  hostsKey,
   MovingTarget,
   methodTable,
   Ownership,
-  type SlotGroup,
+  operatedTypes,
 } from "@rollcall/cluster/internal";
 import { checkOptionNames, detached } from "@rollcall/core";
 import { EntityHost } from "./entity-host.js";
 import { nameOf, prefixOf, SHARDS, shardOf } from "./entity-name.js";
+import { operationsOf } from "./entity-operations.js";
 import {
   checkSpec,
   checkType,
-  type EntityRefs,
   type EntitySpec,
+  type EntityType,
   type EntityTypeOptions,
   SPEC_NAMES,
 } from "./entity-options.js";
 import { EntityPeers } from "./entity-peers.js";
-import { HostDirectory, hostsKey } from "./host-directory.js";
+import { HostDirectory } from "./host-directory.js";
 import { type Placement, rendezvous } from "./placement.js";
-import { type AskShard, answerFor, listKeys, shardPrefixOf } from "./shard-keys.js";
+import { type AskShard, listKeys, shardPrefixOf } from "./shard-keys.js";
 import { ShardRoute } from "./shard-route.js";
 
 /** Topic of the messages that hand over states. */
 const STATES_TOPIC = "$entities.states";
 
 /** A type of entities on one node. */
-interface EntityType {
+interface KnownType {
   readonly type: string;
   readonly nodes: HostDirectory;
-  /** By shard, those that calls have been made to. */
   /** By shard, with holes. Each call looks one up, which misses the processor's cache more often in a map. */
   readonly routes: ShardRoute[];
   host: EntityHost | undefined;
@@ -47,7 +48,7 @@ interface EntityType {
 /** The types of entities that a node hosts or calls. */
 export class NodeEntities {
   readonly #services: ActorServices;
-  readonly #types = new Map<string, EntityType>();
+  readonly #types = new Map<string, KnownType>();
   readonly #ownership: Ownership;
   readonly #peers: EntityPeers;
   #isStopped = false;
@@ -83,11 +84,11 @@ export class NodeEntities {
     services.explainWith("entities", () => this.explain());
   }
 
-  host(type: string, given: ActorClass | EntitySpec<ActorClass>, ...args: readonly unknown[]): EntityRefs<never> {
+  host(type: string, given: ActorClass | EntitySpec<ActorClass>, ...args: readonly unknown[]): EntityType<never> {
     const spec: EntitySpec<ActorClass> = typeof given === "object" && given !== null ? given : { actor: given };
     checkSpec(spec);
     const refs = this.proxy(type, spec.actor, spec);
-    const known = this.#types.get(type) as EntityType;
+    const known = this.#types.get(type) as KnownType;
     if (this.#ownership.isClosed) {
       throw new ActorError("SHUT_DOWN", `The system is shutting down, or has shut down, so it does not host ${type}.`);
     }
@@ -107,7 +108,7 @@ export class NodeEntities {
     return refs;
   }
 
-  proxy(type: string, actor: ActorClass, options: EntityTypeOptions = {}): EntityRefs<never> {
+  proxy(type: string, actor: ActorClass, options: EntityTypeOptions = {}): EntityType<never> {
     checkOptionNames("entities().proxy", options, SPEC_NAMES, this.#services.node.logger);
     const { placement } = options;
     const { className, shape } = methodTable(actor);
@@ -119,8 +120,9 @@ export class NodeEntities {
       throw new ActorError("INVALID_OPTION", why);
     }
     const prefix = prefixOf(type);
-    const ask: AskShard = (shard, method, name) => this.#ask(known, shard, method, name);
+    const ask: AskShard = (shard, method, name) => this.#ask(known, shard, method, name, className);
     return {
+      ...this.#operationsOf(known),
       get: (key) => {
         const target = this.#target(known, nameOf(type, key, prefix));
         target.className = className;
@@ -151,7 +153,7 @@ export class NodeEntities {
     );
   }
 
-  #add(type: string, placement: Placement): EntityType {
+  #add(type: string, placement: Placement): KnownType {
     const services = this.#services;
     const { self } = services.node;
     const group = () => this.#ownership.group(type);
@@ -159,7 +161,7 @@ export class NodeEntities {
       group()?.review();
       for (const route of Object.values(known.routes)) route.review();
     });
-    const known: EntityType = { type, nodes, routes: new Array(SHARDS), host: undefined };
+    const known: KnownType = { type, nodes, routes: new Array(SHARDS), host: undefined };
     this.#types.set(type, known);
     const refuse = (name: string, call: Delivery) =>
       call.fail(new Refusal("UNKNOWN_ACTOR", `${self} does not host ${type}.`, { actor: name }));
@@ -179,24 +181,40 @@ export class NodeEntities {
       prefix: shardPrefixOf(type),
       deliver: (name, call, from) => {
         const slot = group()?.slots[Number(name.slice(shardPrefixOf(type).length))];
-        if (slot === undefined) refuse(name, call);
-        else
-          group()?.deliver(slot, name, { call, from, query: () => answerFor(group() as SlotGroup, slot, name, call) });
+        if (slot === undefined || known.host === undefined) refuse(name, call);
+        else known.host.answer(slot, name, call, from);
       },
     });
+    const largest = () => known.host?.largest() ?? [];
+    operatedTypes(services).set(type, { operations: this.#operationsOf(known), largest });
     return known;
   }
 
-  async #ask(known: EntityType, shard: number, method: string, name: string): Promise<unknown> {
+  #operationsOf(known: KnownType) {
+    return operationsOf(known.type, (method, args, timeoutMs) =>
+      this.#shard(known, shardOf(args[0])).call(method, args, { timeoutMs }),
+    );
+  }
+
+  #shard(known: KnownType, shard: number): MovingTarget {
+    return this.#target(known, shardPrefixOf(known.type) + shard, shard);
+  }
+
+  async #ask(known: KnownType, shard: number, method: string, name: string, className: string): Promise<unknown> {
     const owner = known.nodes.ownerOf(shard);
     if (owner !== undefined && !this.#peers.isCurrent(owner.id)) {
       const why = `${owner} runs an older release, which has neither has() nor keys(). Upgrade all hosts of ${known.type}.`;
       throw new ActorError("UNKNOWN_METHOD", why);
     }
-    return await this.#target(known, shardPrefixOf(known.type) + shard, shard).call(method, [name], undefined);
+    const target = Object.assign(this.#shard(known, shard), { className });
+    return await target.counted(
+      method === "has" ? "has()" : "keys()",
+      target.call(method, [name], undefined),
+      undefined,
+    );
   }
 
-  #target({ nodes, routes, type }: EntityType, name: string, shard = shardOf(name)): MovingTarget {
+  #target({ nodes, routes, type }: KnownType, name: string, shard = shardOf(name)): MovingTarget {
     let route = routes[shard];
     if (route === undefined) {
       route = new ShardRoute(this.#services, type, shard, nodes, {

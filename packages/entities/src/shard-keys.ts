@@ -1,5 +1,5 @@
 import { DistributedActor } from "@rollcall/cluster/extension";
-import { type Delivery, methodTable, type Slot, type SlotGroup } from "@rollcall/cluster/internal";
+import type { Slot, SlotGroup } from "@rollcall/cluster/internal";
 import { keyOf, SHARDS } from "./entity-name.js";
 
 /** Maximum total length of the names in one response. Far below the size of a message. */
@@ -25,7 +25,7 @@ export function shardPrefixOf(type: string): string {
 }
 
 /** The entities of one shard that run or have a state. It is called like an actor, and is never spawned. */
-class ShardKeys extends DistributedActor.with("has", "page", "stored") {
+export class ShardKeys extends DistributedActor.with("has", "page", "stored") {
   readonly #group: SlotGroup;
   readonly #slot: Slot;
 
@@ -56,11 +56,6 @@ class ShardKeys extends DistributedActor.with("has", "page", "stored") {
     for (let left = PAGE_CHARACTERS; left > 0 && end < all.length; end++) left -= all[end]?.length ?? 0;
     return { names: all.slice(0, end), isLast: end === all.length, hasStore: this.#group.storage?.queue !== undefined };
   }
-}
-
-/** Handles a call of {@link AskShard}. */
-export function answerFor(group: SlotGroup, slot: Slot, name: string, call: Delivery): unknown {
-  return call.invoke(new ShardKeys(group, slot) as never, methodTable(ShardKeys), name);
 }
 
 /** The keys of all shards, on whichever nodes, and then those that are only in the store. */

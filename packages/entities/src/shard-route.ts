@@ -1,8 +1,8 @@
 import type { UniqueNode } from "@rollcall/cluster";
 import { ActorId, type ActorServices } from "@rollcall/cluster/extension";
-import { MovingCalls, type MovingPlace, type Target } from "@rollcall/cluster/internal";
+import { MovingCalls, type MovingPlace, type Target, titleOf } from "@rollcall/cluster/internal";
 import type { Timer } from "@rollcall/core";
-import { keyOf, prefixOf } from "./entity-name.js";
+import { prefixOf } from "./entity-name.js";
 import type { HostDirectory } from "./host-directory.js";
 
 /** Pause before the same node is asked again whether it owns a shard, in milliseconds. */
@@ -94,8 +94,7 @@ export class ShardRoute implements MovingPlace {
     });
   };
 
-  readonly describe = (name: string): string =>
-    name.startsWith(prefixOf(this.#type)) ? `${this.#type} ${keyOf(this.#type, name)}` : `a shard of ${this.#type}`;
+  readonly describe = (name: string): string => (name.startsWith(prefixOf(this.#type)) ? titleOf(name) : this.#type);
 
   readonly idWithout = (name: string): ActorId => new ActorId(this.#services.node.self, name);
 
@@ -105,6 +104,6 @@ export class ShardRoute implements MovingPlace {
     if (this.#nodes.problem !== undefined) return this.#nodes.problem;
     const owner = this.#nodes.ownerOf(this.#shard);
     if (owner === undefined) return `no node hosts ${this.#type}`;
-    return `${owner} is to own it; explain().actors.extensions.entities there says what it waits for`;
+    return `${owner.address} is to own it, and rollcall explain says what it waits for`;
   };
 }

@@ -15,7 +15,7 @@ describe("a shard that has to move to a node that joined", () => {
     const late = world.keepCalling(second.tallies.get(THIRD));
     await world.clock.advance(70_000);
     expect(second.tallies.ownerOf(POLITE)).toBe(String(first.system.cluster.self));
-    expect(JSON.stringify(first.system.cluster.explain().actors)).toContain(`waits for add of $entity.tally.${RUDE}`);
+    expect(JSON.stringify(first.system.cluster.explain().actors)).toContain(`waits for add of tally \\"${RUDE}\\"`);
     expect(world.logged).toEqual([]);
     expect(await world.outcome(long)).toBe(1);
     await world.clock.advance(1_000);
