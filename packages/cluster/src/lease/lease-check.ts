@@ -2,7 +2,8 @@ import { type Clock, describeThrown, detached, type Random, sleep } from "@rollc
 import type { Lease } from "@rollcall/core/lease";
 import type { Logger } from "@rollcall/membership";
 
-const EVERY_MS = 60_000;
+/** A failure is reported until the next check, so that one follows sooner. */
+const PAUSE_MS = { passed: 60_000, failed: 5_000 };
 
 /** `none`: the lease has no check. `pending`: the first check has not ended. */
 export type LeaseCheckState = "none" | "pending" | "passed" | "failed";
@@ -23,7 +24,8 @@ export class LeaseCheck {
 
   async start(clock: Clock, random: Random, signal: AbortSignal): Promise<void> {
     if (this.lease.check === undefined) return;
-    for (; !signal.aborted; await sleep(clock, EVERY_MS * (0.9 + 0.2 * random()), signal)) {
+    const pauseMs = () => PAUSE_MS[this.state === "failed" ? "failed" : "passed"] * (0.9 + 0.2 * random());
+    for (; !signal.aborted; await sleep(clock, pauseMs(), signal)) {
       try {
         await detached(async () => this.lease.check?.({ signal }));
         this.#passed();
