@@ -130,6 +130,7 @@ export default defineConfig({
           { text: "Rolling restarts", link: "/guide/leaving-and-rolling-restarts" },
           { text: "Management", link: "/guide/management" },
           { text: "Command line", link: "/guide/command-line" },
+          { text: "Finding and repairing a key", link: "/guide/keys" },
           { text: "Backups, restores and moves", link: "/guide/backups" },
           { text: "Metrics", link: "/guide/metrics" },
           { text: "Logging", link: "/guide/logging" },

@@ -59,6 +59,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly string[]>> = {
   "integration/system/linearizability/refusals.test.ts": ["postgres", "porcupine"],
   "integration/system/linearizability/short.test.ts": ["postgres", "porcupine"],
   "integration/extensions/management/incidents.test.ts": ["redis"],
+  "integration/extensions/management/key-incidents.test.ts": ["postgres"],
   "integration/extensions/management/page.test.ts": [],
   "integration/extensions/management/proxy.test.ts": ["nginx"],
   "integration/adapters/mdns/": ["avahi"],

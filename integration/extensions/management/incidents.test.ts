@@ -1,8 +1,8 @@
-import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { addressOf, findFaultyNetworks, nodeAt } from "../../harness/network/site.ts";
 import { findRedis, type Redis } from "../../harness/servers/redis.ts";
+import { quotedFor } from "./incidents/support/guide.ts";
 import { comparable, Operator } from "./incidents/support/operator.ts";
 import { Shop } from "./incidents/support/shop.ts";
 import { Browser, type Chromium, findChromium } from "./page/support/browser.ts";
@@ -11,17 +11,9 @@ const namespaces = await findServer("network-namespaces", findFaultyNetworks);
 const chromium = await findServer("chromium", findChromium);
 const redis = await findServer("redis", findRedis);
 
-const guide = readFileSync(new URL("../../../docs/guide/troubleshooting.md", import.meta.url), "utf8");
-
-/** The findings that the table of incidents quotes, with the addresses of this test. */
+/** With the addresses of this test. */
 function documented(incident: string): string[] {
-  const [, , said] =
-    guide
-      .split("\n")
-      .find((line) => line.startsWith(`| **${incident}**`))
-      ?.split("|") ?? [];
-  if (said === undefined) throw new Error(`The table of incidents has no row "${incident}".`);
-  return comparable([...said.matchAll(/"(.+?)"/g)].map(([, what = ""]) => what.replaceAll("10.0.0.", "10.1.0.")));
+  return comparable(quotedFor(incident).map((what) => what.replaceAll("10.0.0.", "10.1.0.")));
 }
 
 // Each test leaves a healthy cluster behind.
@@ -44,7 +36,9 @@ describe.skipIf(!namespaces || !chromium || !redis)("the page, rollcall members 
   /** Plays an incident, and checks that no moment of it had another problem than the expected ones. */
   async function play(expected: readonly string[], incident: () => Promise<void>): Promise<void> {
     const heard = await operator.hearsDuring(incident);
-    expect(heard.filter((what) => !comparable(expected).includes(what))).toEqual([]);
+    // The calls that a lost member has failed are reported for some seconds, even if it is replaced sooner.
+    const isOfLoss = (what: string) => expected.length > 1 && /^Calls to .* (NODE_DOWN|TIMED_OUT)/.test(what);
+    expect(heard.filter((what) => !comparable(expected).includes(what) && !isOfLoss(what))).toEqual([]);
   }
 
   const alarmingEvents = () => operator.page.locator("#events .bad").allTextContents();

@@ -88,13 +88,13 @@ tests:
   - name: calls that fail, time out and wait, and dropped frames
     interval: 30s
     input_series:
-      - series: rollcall_call_duration_seconds_count{system="shop", address="a:1", actor_class="Clerk", method="place"}
-        values: 0+100x40
-      - series: rollcall_call_errors_total{system="shop", address="a:1", actor_class="Clerk", method="place", code="REMOTE_ERROR"}
+      - series: rollcall_call_outcomes_total{system="shop", address="a:1", actor_class="Clerk", method="place", outcome="ok"}
+        values: 0+90x40
+      - series: rollcall_call_outcomes_total{system="shop", address="a:1", actor_class="Clerk", method="place", outcome="TIMED_OUT"}
         values: 0+10x40
-      - series: rollcall_call_duration_seconds_count{system="shop", address="a:1", actor_class="Clerk", method="count"}
-        values: 0+100x40
-      - series: rollcall_call_errors_total{system="shop", address="a:1", actor_class="Clerk", method="count", code="REMOTE_ERROR"}
+      - series: rollcall_call_outcomes_total{system="shop", address="a:1", actor_class="Clerk", method="count", outcome="ok"}
+        values: 0+90x40
+      - series: rollcall_call_outcomes_total{system="shop", address="a:1", actor_class="Clerk", method="count", outcome="TIMED_OUT"}
         values: 0+1x40
       - series: rollcall_outgoing_call_errors_total{system="shop", address="a:1", code="TIMED_OUT"}
         values: 0+1x40
@@ -113,7 +113,7 @@ tests:
           - exp_labels: { system: shop, actor_class: Clerk, method: place, severity: warning }
             exp_annotations:
               summary: 10% of the calls to Clerk.place fail.
-              description: "The label `code` of rollcall_call_errors_total says why. REMOTE_ERROR: the method throws. Give errors of the domain `expected: true`."
+              description: "`rollcall explain` says why, and `rollcall keys` for which keys."
               runbook_url: docs/guide/metrics.md#rollcallcallsfailing
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -185,9 +185,9 @@ tests:
         values: _ _ _ 0.5 0 0 0 0
       - series: rollcall_dropped_total{system="shop", address="c:1", kind="undelivered_frames"}
         values: 0+1x7
-      - series: rollcall_call_duration_seconds_count{system="shop", address="c:1", actor_class="Auction", method="bid"}
+      - series: rollcall_call_outcomes_total{system="shop", address="c:1", actor_class="Auction", method="bid", outcome="ok"}
         values: 0+100x7
-      - series: rollcall_call_expected_errors_total{system="shop", address="c:1", actor_class="Auction", method="bid"}
+      - series: rollcall_call_outcomes_total{system="shop", address="c:1", actor_class="Auction", method="bid", outcome="expected"}
         values: 0+90x7
     promql_expr_test:
       - expr: count_over_time(ALERTS[10m])

@@ -49,14 +49,13 @@ export async function runProgram(
   }
   const rest = args.slice(command.name.split(" ").length);
   try {
-    const values = readOptions(rest, command.options, command.argument);
+    const values = readOptions(rest, command.options, command.argument, command.secondArgument);
     if (values.help === true) {
       stdout.write(commandUsage(command));
       return 0;
     }
-    if (command.argument !== undefined && !command.isArgumentOptional && !values[command.argument]) {
-      throw new UsageError(`missing argument: <${command.argument}>`);
-    }
+    const missing = [command.argument, command.secondArgument].find((each) => each !== undefined && !values[each]);
+    if (missing !== undefined && !command.isArgumentOptional) throw new UsageError(`missing argument: <${missing}>`);
     return await command.run(values, terminal);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;

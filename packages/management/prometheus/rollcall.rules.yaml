@@ -90,15 +90,15 @@ groups:
 
       - alert: RollcallCallsFailing
         expr: >-
-          sum by (system, actor_class, method) (rate(rollcall_call_errors_total[5m]))
-          / sum by (system, actor_class, method) (rate(rollcall_call_duration_seconds_count[5m]))
+          sum by (system, actor_class, method) (rate(rollcall_call_outcomes_total{outcome!~"ok|expected|aborted"}[5m]))
+          / sum by (system, actor_class, method) (rate(rollcall_call_outcomes_total[5m]))
           > 0.05
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "{{ $value | humanizePercentage }} of the calls to {{ $labels.actor_class }}.{{ $labels.method }} fail."
-          description: "The label `code` of rollcall_call_errors_total says why. REMOTE_ERROR: the method throws. Give errors of the domain `expected: true`."
+          description: "`rollcall explain` says why, and `rollcall keys` for which keys."
           runbook_url: docs/guide/metrics.md#rollcallcallsfailing
 
       - alert: RollcallCallsTimingOut
@@ -108,7 +108,7 @@ groups:
           severity: warning
         annotations:
           summary: "Calls from {{ $labels.address }} time out."
-          description: "Look for busy actors in rollcall_waiting_calls, and for nodes that it cannot reach."
+          description: "`rollcall explain` names busy keys, and nodes that it cannot reach."
           runbook_url: docs/guide/metrics.md#rollcallcallstimingout
 
       - alert: RollcallCallsWaiting

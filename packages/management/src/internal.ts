@@ -3,5 +3,8 @@
  *
  * @packageDocumentation
  */
+
+export { outcomesOf, summariseCalls } from "./findings/calls.js";
+export { alarmText, entityFacts, KEY_LISTS, REPAIRS, repairText } from "./findings/entity-text.js";
 export { extensionsOf, jobsOf } from "./findings/reported.js";
 export { refusalsText } from "./findings/storage.js";

@@ -5,6 +5,7 @@ import type {
   NodeSituation,
   Reachability,
 } from "@rollcall/cluster";
+import type { EntityInspection, Repair } from "@rollcall/cluster/internal";
 import type { ManagementErrorCode } from "./management-error.js";
 
 /** `GET /live`. 503 if the status is `downed`. */
@@ -79,7 +80,10 @@ export interface NodeReport {
   readonly eventLoopDelayMs?: number;
   /** `cluster.explain()` of that node. Long lists are cut, and contain the unusual entries first. */
   readonly explanation?: ClusterExplanation;
+  /** The calls that its actors have handled. */
   readonly calls?: CallFigures;
+  /** The calls that it has made, by what their callers got, and without times. Absent in reports of older releases. */
+  readonly madeCalls?: CallFigures;
   /** Absent if the node does not know its port. */
   readonly place?: ManagementPlace;
   readonly error?: ReportedError;
@@ -98,11 +102,11 @@ export interface TargetGroup {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Calls that the actors of a node handled during the last minutes. */
+/** Calls of a node during the last minutes. */
 export interface CallFigures {
   /** The time that the figures cover. */
   readonly sinceMs: number;
-  /** The methods that were called most. */
+  /** The methods that failed most, and then those that were called most. */
   readonly methods: readonly MethodFigures[];
   /** Oldest first. */
   readonly minutes: readonly MinuteFigures[];
@@ -118,6 +122,60 @@ export interface MethodFigures {
   readonly expectedErrors?: number;
   readonly meanMs: number;
   readonly maxMs: number;
+  /** Of calls that were made: the latest failure with each code. */
+  readonly failures?: readonly CallFailure[];
+}
+
+export interface CallFailure {
+  /** That of the `ActorError`, or `REMOTE_ERROR` for what a method threw. */
+  readonly code: string;
+  readonly message: string;
+  readonly agoMs: number;
+  /** Whether a call of the method has worked since. */
+  readonly hasRecovered: boolean;
+  /** Set if an entity was called. */
+  readonly type?: string;
+  readonly key?: string;
+}
+
+/** `GET /keys` */
+export interface KeysReport {
+  readonly types: readonly TypeKeys[];
+  /** The members that gave no figures. */
+  readonly missing: readonly string[];
+}
+
+/** Up to 10 keys in each list, the highest first. All but `largest` cover this minute and the one before. */
+export interface TypeKeys {
+  readonly type: string;
+  /** Calls that were made. An estimate above 200 calls a second of one method on one node. */
+  readonly busiest: readonly KeyFigure[];
+  /** The longest call that the entity has handled, in milliseconds. */
+  readonly slowest: readonly KeyFigure[];
+  /** Bytes of stored values, among the entities that their owners have loaded. */
+  readonly largest: readonly KeyFigure[];
+  /** Calls that have failed for their callers. */
+  readonly failing: readonly KeyFigure[];
+}
+
+export interface KeyFigure {
+  readonly key: string;
+  readonly value: number;
+  /** In `slowest`. */
+  readonly method?: string | undefined;
+}
+
+/** `GET /entity` */
+export type EntityReport = EntityInspection;
+
+/** `POST /entity/…` */
+export interface RepairReport {
+  readonly type: string;
+  readonly key: string;
+  readonly repair: Repair;
+  readonly alarm?: string;
+  /** False if there was nothing to do: the entity did not run, did not exist, or had no such alarm. */
+  readonly applied: boolean;
 }
 
 export interface MinuteFigures {

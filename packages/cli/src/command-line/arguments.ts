@@ -10,11 +10,15 @@ export function withHelp(options: OptionSpecs): OptionSpecs {
 }
 
 /**
- * @param argument the name of the command's argument, if it has one
+ * @param names those of the command's arguments, as far as it has any
  *
  * @throws UsageError that names the argument and suggests the nearest option
  */
-export function readOptions(args: readonly string[], options: OptionSpecs, argument?: string): OptionValues {
+export function readOptions(
+  args: readonly string[],
+  options: OptionSpecs,
+  ...names: (string | undefined)[]
+): OptionValues {
   const specs = withHelp(options);
   const known = Object.entries(specs).map(([name, { type, short }]) => [name, short ? { type, short } : { type }]);
   // Strict mode suggests no option, and its messages differ in form.
@@ -28,6 +32,8 @@ export function readOptions(args: readonly string[], options: OptionSpecs, argum
   const values: Record<string, string | boolean> = {};
   for (const token of tokens) {
     if (token.kind === "positional") {
+      const argument =
+        names.find((name) => name !== undefined && values[name] === undefined) ?? names.findLast(Boolean);
       if (argument === undefined) throw new UsageError(`unexpected argument ${quoted(token.value)}`);
       // Without its text, which can contain a password.
       if (values[argument] !== undefined) throw new UsageError(`there can be only one <${argument}>`);

@@ -22,8 +22,10 @@ export interface Command {
   readonly summary: string;
   /** The text above the options in the command's help. */
   readonly description: string;
-  /** The name of the command's one argument, if it takes one. */
+  /** The name of the command's argument, if it takes one. */
   readonly argument?: string;
+  /** The name of a second one. */
+  readonly secondArgument?: string;
   /** Whether the command also works without its argument. */
   readonly isArgumentOptional?: boolean;
   /** Without `help`, which is added to every command. */

@@ -18,9 +18,10 @@ Options:
 }
 
 /** What `rollcall <command> --help` prints. */
-export function commandUsage({ name, argument, isArgumentOptional, description, options }: Command): string {
+export function commandUsage(command: Command): string {
+  const { name, argument, secondArgument, isArgumentOptional, description, options } = command;
   const list = columns(Object.entries(withHelp(options)).map(([option, spec]) => [forms(option, spec), spec.help]));
-  const place = isArgumentOptional ? ` [${argument}]` : ` <${argument}>`;
+  const place = isArgumentOptional ? ` [${argument}]` : ` <${argument}>${secondArgument ? ` <${secondArgument}>` : ""}`;
   return `Usage: rollcall ${name}${argument === undefined ? "" : place} [options]
 
 ${description}

@@ -16,12 +16,26 @@ export const OWN_OPTIONS = {
   explain: { all: { type: "boolean", short: "a", help: "Print the whole state, too." } },
   events: {},
   top: { every: { type: "string", short: "n", value: "SECONDS", help: "How often to refresh. Default 2." } },
+  keys: {},
+  entity: {
+    values: { type: "boolean", help: "Print its stored values, if its type exposes them." },
+    restart: { type: "boolean", help: "Stop it, so that it is loaded again." },
+    "fire-alarm": { type: "string", value: "NAME", help: "Set this alarm to now." },
+    "delete-alarm": { type: "string", value: "NAME", help: "Delete this alarm." },
+    erase: { type: "boolean", help: "Delete its state and its alarms." },
+    force: { type: "boolean", help: "Give up a call that does not end within 3 s." },
+    escaped: { type: "boolean", help: "Read escapes such as \\u000a in the arguments." },
+    ...YES,
+  },
   leave: YES,
   down: { ...YES, force: { type: "boolean", help: "Remove it even if it is reachable." } },
 } satisfies Readonly<Record<string, OptionSpecs>>;
 
 /** What differs between the commands. Each loads its code on demand. */
-const DEFINITIONS: readonly (Pick<Command, "summary" | "description" | "argument" | "isArgumentOptional"> & {
+const DEFINITIONS: readonly (Pick<
+  Command,
+  "summary" | "description" | "argument" | "secondArgument" | "isArgumentOptional"
+> & {
   readonly name: keyof typeof OWN_OPTIONS;
   readonly load: () => Promise<LiveWork>;
 })[] = [
@@ -65,6 +79,33 @@ or Ctrl-C. Prints them once if the output is no terminal.
 
 ${EXIT_CODES}`,
     load: async () => (await import("./run-top.js")).top,
+  },
+  {
+    name: "keys",
+    summary: "List the busiest, slowest, largest and failing keys.",
+    description: `Prints up to ten keys of each kind for each type of entities, or for [type].
+Calls and times are those of this minute and the one before.
+
+${EXIT_CODES}`,
+    argument: "type",
+    isArgumentOptional: true,
+    load: async () => (await import("./run-keys.js")).keys,
+  },
+  {
+    name: "entity",
+    summary: "Look at one entity, or repair it.",
+    description: `Prints the owner of an entity, its calls, last error, size and alarms, without
+starting it. Each repair stops the entity first. Repairs and --values need the
+token.
+
+  rollcall entity show premiere
+  rollcall entity show premiere --delete-alarm expire
+
+Exit codes: 0 done, 1 there is no such entity or alarm, or it has failed,
+2 invalid arguments, 3 no node responded.`,
+    argument: "type",
+    secondArgument: "key",
+    load: async () => (await import("./run-entity.js")).entity,
   },
   {
     name: "leave",

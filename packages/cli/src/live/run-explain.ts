@@ -56,10 +56,12 @@ function findingsText(
   const verdict = problems === 0 ? "Nothing is wrong." : `${count(problems, "problem")}:`;
   const heading = `${addressOf(self)} is ${status} and knows ${count(members.length, "member")}. ${verdict}`;
   const blocks = findings.map((finding) => {
-    const { more, todo, what } = finding;
+    const { command, more, todo, what } = finding;
     const mark = isProblem(finding) ? paint("red", "!") : paint("dim", "-");
     const [first = "", ...others] = wrap(what, columns - 2);
-    const details = [todo, ...(more === undefined ? [] : [more])].flatMap((text) => wrap(text, columns - 4));
+    // The command stays on one line, so that it can be copied.
+    const lines = (text: string | undefined) => (text === undefined ? [] : wrap(text, columns - 4));
+    const details = [...lines(todo), ...(command === undefined ? [] : [`  ${command}`]), ...lines(more)];
     return [
       `${mark} ${paint("bold", first)}`,
       ...others.map((line) => `  ${paint("bold", line)}`),

@@ -1,10 +1,9 @@
-import { once } from "node:events";
-import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
 import { count } from "@rollcall/core/internal";
 import type { DownReport, LeaveReport, MemberReport, MembersReport } from "@rollcall/management";
 import { type OptionValues, UsageError } from "../command-line/command.js";
-import { printable, systemOf, wrap } from "../terminal/text.js";
+import { systemOf } from "../terminal/text.js";
+import { agreed, requireToken } from "./confirm.js";
 import { EXIT_CODES, LiveFailure } from "./connection/live-failure.js";
 import type { ManagementClient } from "./connection/management-client.js";
 import type { LiveSession } from "./live-session.js";
@@ -45,8 +44,7 @@ export async function down(session: LiveSession, { force, node, yes }: OptionVal
 
 /** The member with this address, or the node that answers. @throws LiveFailure if there is no such member */
 async function find(session: LiveSession, named: OptionValues[string]) {
-  if (session.options.token === undefined)
-    throw new UsageError("this changes the cluster, so it needs the token: --token-file FILE, or ROLLCALL_TOKEN");
+  requireToken(session);
   const client = await session.connect();
   const report = await client.get<MembersReport>("members");
   const member = report.members.find(({ address, isSelf, node }) =>
@@ -55,28 +53,6 @@ async function find(session: LiveSession, named: OptionValues[string]) {
   if (member !== undefined) return { client, member, report };
   const known = report.members.map(({ address }) => address).join(", ");
   throw new LiveFailure("failed", `${named ?? "This node"} is not a member. Members are ${known || "none"}.`);
-}
-
-/** Says what will happen, and asks whether to go on. @throws UsageError if there is no terminal to ask */
-async function agreed(session: LiveSession, yes: OptionValues[string], what: string): Promise<boolean> {
-  if (yes === true) return true;
-  const { columns, signal, terminal } = session;
-  const { stderr, stdin } = terminal;
-  if (!stdin?.isTTY) throw new UsageError("there is no terminal to ask; add --yes");
-  stderr.write(`${wrap(printable(what), columns).join("\n")}\nContinue? [y/N] `);
-  const lines = createInterface({ input: stdin as NodeJS.ReadableStream, terminal: false });
-  try {
-    const [answer] = (await Promise.race([
-      once(lines, "line", { signal }),
-      once(lines, "close", { signal }).then(() => [""]),
-    ])) as [string];
-    if (/^\s*y(es)?\s*$/i.test(answer)) return true;
-  } finally {
-    lines.close();
-    stdin.pause();
-  }
-  session.complain("nothing was changed");
-  return false;
 }
 
 /** Whether the member is gone in time. The server of a node that has left may be gone, too. */

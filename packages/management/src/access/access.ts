@@ -6,8 +6,8 @@ import { bearerOf, hasToken, TOKEN_VARIABLE, type Token } from "./token.js";
 const LOOPBACK_ADDRESS = /^(::1|(::ffff:)?127(\.\d{1,3}){3})$/i;
 const LOOPBACK_HOST = /^(localhost|127(\.\d{1,3}){3}|\[::1\])(:\d{1,5})?$/i;
 
-/** Who may use a route: all clients; those on this machine, or with the token; or only those with the token. */
-export type Access = "all" | "read" | "change";
+/** Who may use a route: all clients; those on this machine, or with the token; or, for the others, only those with the token. */
+export type Access = "all" | "read" | "values" | "change";
 
 export interface AccessRules {
   readonly token: Token | undefined;

@@ -1,6 +1,5 @@
-import type { CallObserver } from "@rollcall/cluster/actors";
 import type { CallFigures } from "../reports.js";
-import { type CallTotals, MethodRecord } from "./method-record.js";
+import type { CallTotals, CountedMethod, RecordClock } from "./method-record.js";
 
 /** Further methods share one record, whose class and method are both `other`. */
 const MAX_METHODS = 200;
@@ -19,7 +18,7 @@ const LISTED_METHODS = 100;
 interface Minute {
   /** Minutes since 1970. */
   readonly number: number;
-  readonly methods: ReadonlyMap<MethodRecord, CallTotals>;
+  readonly methods: ReadonlyMap<CountedMethod, CallTotals>;
 }
 
 export interface RecorderClock {
@@ -29,20 +28,22 @@ export interface RecorderClock {
   readonly origin: number;
 }
 
-const PROCESS_CLOCK: RecorderClock = { now: () => performance.now(), origin: performance.timeOrigin };
+type RecordClass<Record> = new (actorClass: string, method: string, clock: RecordClock) => Record;
 
-/** Counts and times the calls that the actors of a node handle. */
-export class CallRecorder implements CallObserver {
+/** A record for each method, and their totals in the last minutes. */
+export class CallLog<Record extends CountedMethod> {
+  readonly #Record: RecordClass<Record>;
   readonly now: () => number;
   readonly #origin: number;
   readonly #startedAt: number;
-  readonly #records = new Map<string, MethodRecord>();
+  readonly #records = new Map<string, Record>();
   /** Oldest first. */
   #past: Minute[] = [];
   #minute: number;
   #minuteEndsAt: number;
 
-  constructor({ now, origin }: RecorderClock = PROCESS_CLOCK) {
+  constructor({ now, origin }: RecorderClock, Record: RecordClass<Record>) {
+    this.#Record = Record;
     this.now = now;
     this.#origin = origin;
     this.#startedAt = now();
@@ -51,22 +52,23 @@ export class CallRecorder implements CallObserver {
   }
 
   /** The methods that were called, with their totals since the start. */
-  get records(): readonly MethodRecord[] {
+  get records(): readonly Record[] {
+    this.passed(this.now());
     return [...this.#records.values()];
   }
 
-  readonly method = (actorClass: string, method: string): MethodRecord => {
+  of(actorClass: string, method: string): Record {
     const className = actorClass.slice(0, MAX_NAME_LENGTH);
     const name = method.slice(0, MAX_NAME_LENGTH);
     const hasRoom = this.#records.size < MAX_METHODS || this.#records.has(`${className} ${name}`);
     return hasRoom ? this.#record(className, name) : this.#record(OTHER, OTHER);
-  };
+  }
 
   /** Begins a new minute if it is time. */
   readonly passed = (now: number): void => {
     if (now < this.#minuteEndsAt) return;
     this.#past.push(this.#current());
-    for (const record of this.#records.values()) record.beginMinute();
+    for (const record of this.#records.values()) record.beginMinute(now < this.#minuteEndsAt + MINUTE_MS);
     this.#minute = this.#minuteAt(now);
     this.#minuteEndsAt = this.#startOf(this.#minute + 1);
     this.#past = this.#past.filter(({ number }) => number >= this.#minute - MINUTES);
@@ -78,16 +80,20 @@ export class CallRecorder implements CallObserver {
     this.passed(now);
     const minutes = [...this.#past, this.#current()];
     const first = Math.max(this.#minute - MINUTES, this.#minuteAt(this.#startedAt));
-    const totals = new Map<MethodRecord, CallTotals>();
+    const totals = new Map<CountedMethod, CallTotals>();
     for (const { methods } of minutes) {
       for (const [record, calls] of methods) totals.set(record, sum([totals.get(record) ?? NONE, calls]));
     }
-    const busiest = [...totals].sort(([, a], [, b]) => b.calls - a.calls).slice(0, LISTED_METHODS);
+    const busiest = [...totals]
+      .sort(([, a], [, b]) => b.errors - a.errors || b.calls - a.calls)
+      .slice(0, LISTED_METHODS);
     return {
       sinceMs: Math.round(now - Math.max(this.#startedAt, this.#startOf(first))),
-      methods: busiest.map(([{ actorClass, method }, { calls, errors, expectedErrors, totalMs, maxMs }]) => {
-        const expected = expectedErrors > 0 && { expectedErrors };
-        return { actorClass, method, calls, errors, ...expected, meanMs: totalMs / calls, maxMs };
+      methods: busiest.map(([record, { calls, errors, expectedErrors, totalMs, maxMs }]) => {
+        const { actorClass, method } = record;
+        const failures = record.latestFailures(now);
+        const more = { ...(expectedErrors > 0 && { expectedErrors }), ...(failures.length > 0 && { failures }) };
+        return { actorClass, method, calls, errors, ...more, meanMs: totalMs / calls, maxMs };
       }),
       minutes: Array.from({ length: this.#minute - first + 1 }, (_, index) => {
         const methods = minutes.find(({ number }) => number === first + index)?.methods.values() ?? [];
@@ -97,9 +103,9 @@ export class CallRecorder implements CallObserver {
     };
   }
 
-  #record(actorClass: string, method: string): MethodRecord {
+  #record(actorClass: string, method: string): Record {
     const key = `${actorClass} ${method}`;
-    const record = this.#records.get(key) ?? new MethodRecord(actorClass, method, this);
+    const record = this.#records.get(key) ?? new this.#Record(actorClass, method, this);
     this.#records.set(key, record);
     return record;
   }

@@ -1,7 +1,7 @@
-import type { MethodFigures, MinuteFigures } from "../reports.js";
+import type { CallFigures, MethodFigures, MinuteFigures, NodeReport } from "../reports.js";
 import type { ClusterReport } from "./cluster-report.js";
 
-/** The calls that all members handled during the last minutes. */
+/** The calls of all members during the last minutes: the outcomes as callers got them, the times as actors took them. */
 export interface CallSummary {
   readonly calls: number;
   readonly errors: number;
@@ -15,21 +15,32 @@ const MINUTE_MS = 60_000;
 /** Its calls collect the reports. */
 const OWN_ACTOR = "ManagementActor";
 
-export function summariseCalls({ reports }: ClusterReport): CallSummary {
-  const figures = reports.flatMap(({ calls }) => calls ?? []);
+export function summariseCalls({ reports }: Pick<ClusterReport, "reports">): CallSummary {
+  const figures = reports.flatMap((report) => outcomesOf(report) ?? []);
   const minutes = sumMinutes(figures.flatMap((each) => each.minutes));
-  const methods = [
-    ...Map.groupBy(
-      figures.flatMap((each) => each.methods).filter(({ actorClass }) => actorClass !== OWN_ACTOR),
-      ({ actorClass, method }) => `${actorClass}.${method}`,
-    ).values(),
-  ].map(sumMethod);
+  const handled = byMethod(reports.flatMap(({ calls }) => calls ?? []));
+  // A method whose callers give no report has only the figures of its actors.
+  const methods = Array.from(new Map([...handled, ...byMethod(figures)]), ([name, counted]) => {
+    const { maxMs = 0, meanMs = 0 } = handled.get(name) ?? {};
+    return { ...counted, meanMs, maxMs };
+  });
   return {
     calls: sum(minutes, ({ calls }) => calls),
     errors: sum(minutes, ({ errors }) => errors),
     minutes,
     methods: methods.sort((a, b) => b.errors - a.errors || b.calls - a.calls),
   };
+}
+
+/** What the callers on a node got. Older releases report only what their actors have handled. */
+export function outcomesOf({ calls, madeCalls }: NodeReport): CallFigures | undefined {
+  return madeCalls ?? calls;
+}
+
+function byMethod(figures: readonly CallFigures[]): Map<string, MethodFigures> {
+  const all = figures.flatMap(({ methods }) => methods).filter(({ actorClass }) => actorClass !== OWN_ACTOR);
+  const groups = Map.groupBy(all, ({ actorClass, method }) => `${actorClass}.${method}`);
+  return new Map(Array.from(groups, ([name, same]) => [name, sumMethod(same)]));
 }
 
 /** The clocks of the nodes differ, so their minutes are rounded to common ones. */
@@ -55,6 +66,7 @@ function sumMethod(same: readonly MethodFigures[]): MethodFigures {
     expectedErrors: sum(same, ({ expectedErrors = 0 }) => expectedErrors),
     meanMs: calls === 0 ? 0 : sum(same, (each) => each.meanMs * each.calls) / calls,
     maxMs: Math.max(...same.map(({ maxMs }) => maxMs)),
+    failures: same.flatMap(({ failures = [] }) => failures).sort((one, other) => one.agoMs - other.agoMs),
   };
 }
 

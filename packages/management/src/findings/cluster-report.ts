@@ -17,6 +17,9 @@ export interface Finding {
   readonly todo: string;
   /** Figures, or what the cluster will do by itself. */
   readonly more?: string | undefined;
+  /** The entity that it is about, and the command that shows it. */
+  readonly entity?: { readonly type: string; readonly key: string };
+  readonly command?: string;
 }
 
 /** The cluster as one node reports it. */

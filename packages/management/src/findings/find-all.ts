@@ -1,15 +1,17 @@
 import { addressOf } from "@rollcall/core/internal";
 import { type ClusterReport, type Finding, SEVERITIES } from "./cluster-report.js";
 import { entityFindings } from "./entities.js";
+import { callFindings } from "./failing-calls.js";
 import { jobFindings } from "./jobs.js";
-import { joinFindings, ownEnd } from "./join-findings.js";
+import { joinFindings, ownEnd, registryFindings } from "./join-findings.js";
 import { leaseFindings } from "./leases.js";
 import { loadFindings } from "./load-findings.js";
 import { lossFindings } from "./losses.js";
+import { mergeOutages, ofMembers } from "./outages.js";
 import { reachabilityFindings } from "./reachability-findings.js";
 import { sideFindings } from "./sides.js";
 import { singletonFindings } from "./singletons.js";
-import { storageFindings } from "./storage.js";
+import { alarmFindings, storageFindings } from "./storage.js";
 import { enumerate } from "./text.js";
 import { topicFindings } from "./topics.js";
 
@@ -20,19 +22,24 @@ export function findAll(clusterReport: ClusterReport): Finding[] {
   const found = [
     ...addressFindings(clusterReport),
     ...joinFindings(clusterReport),
-    ...reachabilityFindings(clusterReport),
-    ...sideFindings(clusterReport),
-    ...lossFindings(clusterReport),
+    ...ofMembers([
+      ...reachabilityFindings(clusterReport),
+      ...sideFindings(clusterReport),
+      ...lossFindings(clusterReport),
+    ]),
     ...storageFindings(clusterReport),
     ...singletonFindings(clusterReport),
     ...entityFindings(clusterReport),
+    ...callFindings(clusterReport),
+    ...alarmFindings(clusterReport),
     ...leaseFindings(clusterReport),
     ...jobFindings(clusterReport),
     ...topicFindings(clusterReport),
     ...loadFindings(clusterReport),
+    ...registryFindings(clusterReport),
   ];
   const rank = ({ severity }: Finding) => SEVERITIES.indexOf(severity);
-  return found.sort((a, b) => rank(a) - rank(b));
+  return mergeOutages(found).sort((a, b) => rank(a) - rank(b));
 }
 
 /** Advertised addresses that do not lead to their node. The cluster may look healthy until a connection breaks. */

@@ -2,6 +2,7 @@ import type { ScheduleExplanation } from "@rollcall/cluster/internal";
 import { addressOf, count, excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { firstFindings } from "./excerpts.js";
+import type { RelatedFinding } from "./outages.js";
 import { jobsOf } from "./reported.js";
 import { clockTime, duration } from "./text.js";
 
@@ -38,8 +39,9 @@ export function jobFindings(clusterReport: ClusterReport): Finding[] {
   return firstFindings(findings, "More jobs fail or are overdue.", "The metrics rollcall_job_* name them.");
 }
 
-function withoutStore({ here, name, runsOn }: JobSummary): Finding {
+function withoutStore({ here, name, runsOn }: JobSummary): RelatedFinding {
   return {
+    follows: ["the store"],
     severity: "warning",
     what: `The job ${excerpt(name)} on ${runsOn} cannot use its store.`,
     todo: "Check the database, and the record of the job in it. No run begins until then.",

@@ -3,6 +3,7 @@ import type { MemberReport, NodeReport } from "../reports.js";
 import { JOIN_ADVICE } from "./advice.js";
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
 import { causeOf, changesOf } from "./history.js";
+import type { RelatedFinding } from "./outages.js";
 import { findRefused } from "./outsiders.js";
 import { enumerate } from "./text.js";
 
@@ -23,7 +24,7 @@ export function ownEnd(clusterReport: ClusterReport): Finding | undefined {
 export function joinFindings(clusterReport: ClusterReport): Finding[] {
   const self = reportOf(clusterReport, clusterReport.cluster.self);
   const others = clusterReport.reports.filter((report) => report !== self);
-  const own = self === undefined ? [] : [...notUp(self, "critical"), ...alone(self)];
+  const own = ownFindings(self);
   // The finding on a node that has found no other members names the cause already.
   const cause = own.length > 0 ? self?.explanation?.join.situation.code : undefined;
   return [
@@ -31,8 +32,18 @@ export function joinFindings(clusterReport: ClusterReport): Finding[] {
     ...leaderless(clusterReport),
     ...others.flatMap((report) => notUp(report, isStarting(report) ? "notice" : "warning")),
     ...(cause === "REJECTED" ? [] : refused(clusterReport)),
-    ...(cause === "DISCOVERY_FAILING" ? [] : registryFailures(clusterReport)),
   ];
+}
+
+/** Members do without their registry, so this comes last. */
+export function registryFindings(clusterReport: ClusterReport): Finding[] {
+  const self = reportOf(clusterReport, clusterReport.cluster.self);
+  const isNamed = self?.explanation?.join.situation.code === "DISCOVERY_FAILING" && ownFindings(self).length > 0;
+  return isNamed ? [] : registryFailures(clusterReport);
+}
+
+function ownFindings(self: NodeReport | undefined): Finding[] {
+  return self === undefined ? [] : [...notUp(self, "critical"), ...alone(self)];
 }
 
 /** A program can take long to load before its node joins, so the age of the process says too little. */
@@ -96,7 +107,7 @@ function refused(clusterReport: ClusterReport): Finding[] {
 }
 
 /** Members that cannot read the registry, or register in it. An outage causes both, and is one finding. */
-function registryFailures({ reports }: ClusterReport): Finding[] {
+function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
   const unlisted = reports.filter(({ explanation }) => {
     const { state, failures = 0 } = explanation?.join.discovery ?? {};
     // A further attempt is no recovery yet.
@@ -109,9 +120,20 @@ function registryFailures({ reports }: ClusterReport): Finding[] {
     "Check the registry, and the credentials for it. The members stay connected, but new nodes may not find them.";
   if (discovery?.lastError !== undefined) {
     const what = `Discovery (${discovery.name}) fails on ${namesOf(unlisted)}.`;
-    return [{ severity: "warning", what, todo, more: discovery.lastError.message }];
+    return [
+      {
+        severity: "warning",
+        what,
+        todo,
+        more: discovery.lastError.message,
+        outage: { service: "discovery", name: discovery.name },
+      },
+    ];
   }
   const more = unregistered[0]?.explanation?.announcement.lastError;
   if (more === undefined) return [];
-  return [{ severity: "warning", what: `${namesOf(unregistered)} cannot register in the registry.`, todo, more }];
+  const outage = { service: "discovery", name: unregistered[0]?.explanation?.join.discovery?.name ?? "" } as const;
+  return [
+    { severity: "warning", what: `${namesOf(unregistered)} cannot register in the registry.`, todo, more, outage },
+  ];
 }

@@ -2,6 +2,7 @@ import type { LeaseExplanation } from "@rollcall/cluster";
 import { addressOf, excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { firstFindings } from "./excerpts.js";
+import type { RelatedFinding } from "./outages.js";
 import { duration, enumerate } from "./text.js";
 
 /** How long a lost lease is a finding, in milliseconds. */
@@ -54,19 +55,21 @@ export function isRecent(loss: LeaseSummary["loss"]): boolean {
 export function leaseFindings(clusterReport: ClusterReport): Finding[] {
   const failing = registriesOf(clusterReport).filter((registry) => problemOf(registry) !== undefined);
   const registries = [...Map.groupBy(failing, ({ name }) => name)].map(
-    ([name, known]): Finding => ({
+    ([name, known]): RelatedFinding => ({
+      outage: { service: "leases", name },
       severity: "warning",
       what: `The registry ${excerpt(name)} gives no leases to ${enumerate(known.map(({ node }) => node).sort())}.`,
       todo: "Check that it runs, and the rights of these nodes. Work that needs a lease or a fence waits until then.",
       more: excerpt(known.map(problemOf)[0] ?? "", MAX_MESSAGE),
     }),
   );
-  const losses = findLeases(clusterReport).flatMap(({ heldBy, key, loss }): Finding[] => {
+  const losses = findLeases(clusterReport).flatMap(({ heldBy, key, loss }): RelatedFinding[] => {
     if (loss === undefined || !isRecent(loss)) return [];
     const isHeld = heldBy.length > 0;
     return [
       {
         severity: isHeld ? "notice" : "warning",
+        follows: ["leases"],
         what: `${loss.node} lost the lease ${excerpt(key)}${isHeld ? `, and ${enumerate(heldBy)} holds it now` : ""}.`,
         todo: "The work under it was told to stop. Look for an outage of the registry, or a pause of that process.",
         more: `${duration(loss.agoMs)} ago: ${excerpt(loss.reason, MAX_MESSAGE)}`,

@@ -1,22 +1,13 @@
-import { addressOf, grouped } from "@rollcall/core/internal";
-import { summariseCalls } from "./calls.js";
+import { addressOf } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
-import { enumerate, latency, percent } from "./text.js";
+import { enumerate, latency } from "./text.js";
 
 /** A node whose timers are later than this may be taken for dead. */
 const SLOW_MS = 250;
-/** Fewer failed calls than this are no reason to wake an engineer. */
-const FEW_ERRORS = 10;
-const ERROR_SHARE = 0.05;
 
 /** Members that work badly, or give no report. */
 export function loadFindings(clusterReport: ClusterReport): Finding[] {
-  return [
-    ...unmanagedMembers(clusterReport),
-    ...slowMembers(clusterReport),
-    ...failingCalls(clusterReport),
-    ...certificates(clusterReport),
-  ];
+  return [...unmanagedMembers(clusterReport), ...slowMembers(clusterReport), ...certificates(clusterReport)];
 }
 
 function unmanagedMembers({ reports }: ClusterReport): Finding[] {
@@ -36,21 +27,6 @@ function slowMembers({ reports }: ClusterReport): Finding[] {
   return [
     { severity: "warning", what, todo, more: `Timers are up to ${latency(slow[0]?.eventLoopDelayMs ?? 0)} late.` },
   ];
-}
-
-function failingCalls(clusterReport: ClusterReport): Finding[] {
-  const { minutes, methods } = summariseCalls(clusterReport);
-  const recent = minutes.slice(-2);
-  const calls = recent.reduce((sum, minute) => sum + minute.calls, 0);
-  const errors = recent.reduce((sum, minute) => sum + minute.errors, 0);
-  if (errors < FEW_ERRORS || errors < ERROR_SHARE * calls) return [];
-  const worst = methods
-    .filter((method) => method.errors > 0)
-    .map(({ actorClass, method }) => `${actorClass}.${method}`);
-  const what = `Many calls fail, most of them to ${enumerate(worst.slice(0, 2))}.`;
-  const more = `${percent(errors, calls)} of the latest calls: ${grouped(errors)} of ${grouped(calls)}.`;
-  const todo = "Read the log of the nodes that run these actors. Give errors of the domain the field expected: true.";
-  return [{ severity: "warning", what, todo, more }];
 }
 
 function certificates({ reports }: ClusterReport): Finding[] {

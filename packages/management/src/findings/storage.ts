@@ -2,6 +2,8 @@ import type { AlarmsExplanation, StoreExplanation } from "@rollcall/cluster/acto
 import { addressOf, count, excerpt, grouped, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { firstFindings } from "./excerpts.js";
+import { findTroubles } from "./keys.js";
+import type { RelatedFinding } from "./outages.js";
 import { duration, enumerate } from "./text.js";
 
 /** The sums of all members for one store. */
@@ -80,15 +82,23 @@ export function findAlarms({ reports }: ClusterReport): AlarmsSummary[] {
 
 export function storageFindings(clusterReport: ClusterReport): Finding[] {
   const stores = findStores(clusterReport);
-  const alarms = findAlarms(clusterReport);
-  const late = alarms.filter(({ overdue }) => overdue > 0);
   return [
     ...identityFindings(clusterReport),
     ...firstFindings(stores.flatMap(failing), "More stores fail.", "The metric rollcall_store_failing names them."),
     ...tenureFindings(clusterReport),
+    ...stores.flatMap(unreadable),
+  ];
+}
+
+export function alarmFindings(clusterReport: ClusterReport): Finding[] {
+  const alarms = findAlarms(clusterReport);
+  const troubles = findTroubles(clusterReport).filter(({ kind }) => kind !== "overloaded" && kind !== "slow");
+  // The alarms of keys in trouble are late, too, and those keys have their own finding.
+  const troubled = (name: string) => troubles.reduce((sum, { keys, type }) => sum + (type === name ? keys : 0), 0);
+  const late = alarms.filter(({ overdue, type }) => overdue > troubled(type));
+  return [
     ...firstFindings(late.map(overdue), "More alarms are overdue.", "The metric rollcall_alarms_overdue names them."),
     ...firstFindings(alarms.flatMap(givenUp), "More alarms were given up.", "The logs name them."),
-    ...stores.flatMap(unreadable),
   ];
 }
 
@@ -136,9 +146,10 @@ function tenureFindings({ reports }: ClusterReport): Finding[] {
     addresses(reports.filter(({ explanation }) => explanation?.actors?.storage?.stores.some(holds)));
   const aside = nodesWith(({ leftToOthers }) => leftToOthers?.length);
   const contested = nodesWith(({ hasOtherCluster }) => hasOtherCluster);
-  const findings: Finding[] = [];
+  const findings: RelatedFinding[] = [];
   if (aside.length > 0) {
     findings.push({
+      follows: ["the store"],
       severity: "warning",
       what: `Other nodes have the stored actors of ${enumerate(aside)}, which cannot use the store.`,
       todo: "Check the network and the credentials there. The keys return by themselves when the store works.",
@@ -154,10 +165,11 @@ function tenureFindings({ reports }: ClusterReport): Finding[] {
   return findings;
 }
 
-function failing({ failsOn, name, problem }: StoreSummary): Finding[] {
+function failing({ failsOn, name, problem }: StoreSummary): RelatedFinding[] {
   if (failsOn.length === 0) return [];
   return [
     {
+      outage: { service: "the store", name },
       severity: "warning",
       what: `The store ${excerpt(name)} fails for ${enumerate(failsOn)}.`,
       todo: "Check that the database runs, and the rights of these nodes. Until then, calls that load or write fail, and alarms wait.",
@@ -166,11 +178,12 @@ function failing({ failsOn, name, problem }: StoreSummary): Finding[] {
   ];
 }
 
-function overdue({ failed, overdue, overdueMs, overdueOn, type }: AlarmsSummary): Finding {
+function overdue({ failed, overdue, overdueMs, overdueOn, type }: AlarmsSummary): RelatedFinding {
   const failures =
     failed === 0 ? "" : ` ${count(failed, "attempt has", "attempts have")} failed since the nodes started.`;
   return {
     severity: "warning",
+    follows: ["the store"],
     what: `Alarms of ${excerpt(type)} are overdue on ${enumerate(overdueOn)}.`,
     todo: "Read the log there: onAlarm throws or is slow, or the store fails. The alarms are kept, and fire later.",
     more: `${count(overdue, "actor waits", "actors wait")}, for up to ${duration(overdueMs)}.${failures}`,

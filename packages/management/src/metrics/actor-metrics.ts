@@ -1,5 +1,5 @@
 import type { ActorErrorCode, ActorsExplanation } from "@rollcall/cluster/actors";
-import { BUCKETS_MS, type MethodRecord } from "../calls/method-record.js";
+import { BUCKETS_MS, type CountedMethod, type MethodRecord } from "../calls/method-record.js";
 import { byLabel, counts, type MetricDefinition, type Sample, single } from "./definition.js";
 
 /** Beyond this number of classes, the others are summed up. */
@@ -54,9 +54,21 @@ export const ACTOR_METRICS: readonly MetricDefinition[] = [
     read: ({ methods }) => methods.map((record) => ({ value: record.expectedErrors, shared: labelsOf(record) })),
   },
   {
+    name: "rollcall_call_outcomes_total",
+    type: "counter",
+    help: "Calls that this node made, by what their callers got: ok, expected (an error of the domain), aborted, or an error code.",
+    labels: ["actor_class", "method", "outcome"],
+    read: ({ madeCalls }) =>
+      madeCalls.flatMap((record) => {
+        const { aborted, calls, errors, expectedErrors: expected, failures } = record;
+        const good = Object.entries({ ok: calls - errors - expected - aborted, expected, aborted });
+        return byLabel("outcome", [...good, ...failures], labelsOf(record));
+      }),
+  },
+  {
     name: "rollcall_outgoing_calls_total",
     type: "counter",
-    help: "Calls that this node made, to actors on any node.",
+    help: "Calls that this node sent, to actors on any node. A call that follows a moving actor counts for each attempt.",
     read: ({ explanation }) => single(explanation.actors?.outgoing?.calls),
   },
   {
@@ -91,7 +103,7 @@ function byClass(actors: ActorsExplanation | undefined, what: "actors" | "waitin
   return byLabel("actor_class", values);
 }
 
-function labelsOf({ actorClass, method }: MethodRecord) {
+function labelsOf({ actorClass, method }: CountedMethod) {
   return { actor_class: actorClass, method };
 }
 

@@ -1,4 +1,5 @@
 import type { ClusterExplanation, Membership } from "@rollcall/cluster";
+import type { MadeRecord } from "../calls/made-record.js";
 import type { MethodRecord } from "../calls/method-record.js";
 import type { EventLoopFigures } from "./event-loop-delay.js";
 
@@ -11,6 +12,8 @@ export interface Reading {
   readonly isDowned: boolean;
   /** The methods of actors that were called on this node. */
   readonly methods: readonly MethodRecord[];
+  /** Those that this node has called. */
+  readonly madeCalls: readonly MadeRecord[];
   /** Undefined if the application measures it. */
   readonly eventLoop: EventLoopFigures | undefined;
   /** Seconds since 1970. */

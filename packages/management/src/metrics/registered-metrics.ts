@@ -102,7 +102,8 @@ function readSystem({ calls, isDowned, system: { cluster } }: Source) {
     membership: cluster.membership,
     isLeader: cluster.leader?.node.id === cluster.self.id,
     isDowned,
-    methods: calls.records,
+    methods: calls.handledCalls.records,
+    madeCalls: calls.madeCalls.records,
   };
 }
 

@@ -1,14 +1,16 @@
 import type { ClusterExplanation, ClusterSystem, Member } from "@rollcall/cluster";
 import { isActorError } from "@rollcall/cluster/actors";
 import { ActorError, actorsOf, defineExtension, type ExtensionContext } from "@rollcall/cluster/extension";
-import { supports } from "@rollcall/cluster/internal";
+import { type EntityInspection, operatedTypes, supports } from "@rollcall/cluster/internal";
 import { describeThrown } from "@rollcall/core";
 import { withoutSecrets } from "@rollcall/core/internal";
 import { type CallRecorder, recordCalls } from "../calls/index.js";
+import { LISTED, mergeKeys, ownKeys } from "../calls/key-figures.js";
 import { ManagementError } from "../management-error.js";
 import { EventLoopDelay } from "../metrics/event-loop-delay.js";
-import type { ManagementPlace, NodeReport, NodesReport } from "../reports.js";
+import type { KeysReport, ManagementPlace, NodeReport, NodesReport, TypeKeys } from "../reports.js";
 import { ownVersion } from "../version.js";
+import { type EntityRequest, type EntityResponse, operateHere, otherHostsOf, resultOf } from "./cluster-entities.js";
 import { askActor, type Question, spawnActor } from "./management-actor.js";
 
 const MAX_MEMBERS = 100;
@@ -23,6 +25,8 @@ const MAX_TEXT = 500;
 const ANSWER_MS = 2_000;
 /** The same for a node that this one cannot reach. It may still answer if only one direction is cut. */
 const UNREACHABLE_MS = 500;
+/** The same for an operation on an entity, whose own limit is 8 s. */
+const ENTITY_MS = 9_000;
 /** Maximum number of reports in one answer. */
 const MAX_NODES = 100;
 
@@ -46,6 +50,7 @@ export class ClusterNodes {
   readonly #version = ownVersion();
   /** All who ask at the same time share one answer. */
   #gathering: Promise<NodesReport> | undefined;
+  #gatheringKeys: Promise<KeysReport> | undefined;
   #isStopped = false;
 
   static of(system: ClusterSystem): ClusterNodes {
@@ -88,7 +93,8 @@ export class ClusterNodes {
       memory: { rssBytes: rss, heapUsedBytes: heapUsed },
       ...(count === 0 ? {} : { eventLoopDelayMs: Math.round((quantiles["0.99"] ?? 0) * 1_000) }),
       explanation: shortened(cluster.explain()),
-      calls: this.#calls.figures(),
+      calls: this.#calls.handledCalls.figures(),
+      madeCalls: this.#calls.madeCalls.figures(),
       ...(this.place && { place: this.place }),
     };
   }
@@ -111,6 +117,43 @@ export class ClusterNodes {
   async leave(member: Member): Promise<void> {
     if (this.#isSelf(member)) void this.#system.shutdown();
     else await this.#ask(member, "leave");
+  }
+
+  /** The keys that stand out in the whole cluster. Takes at most {@link ANSWER_MS}. */
+  keys(): Promise<KeysReport> {
+    this.#gatheringKeys ??= this.#gatherKeys().finally(() => {
+      this.#gatheringKeys = undefined;
+    });
+    return this.#gatheringKeys;
+  }
+
+  /** Inspects or repairs an entity, through another member if this node does not know the type. @throws ManagementError */
+  async operate(request: EntityRequest): Promise<EntityInspection | boolean> {
+    const hosts = otherHostsOf(this.#system, request.type);
+    for (const host of hosts) {
+      try {
+        return resultOf((await this.#ask(host, request, ENTITY_MS)) as EntityResponse);
+      } catch (error) {
+        if ((error as ManagementError).code !== "NO_MANAGEMENT" || host === hosts.at(-1)) throw error;
+      }
+    }
+    return resultOf(await operateHere(this.#system, request));
+  }
+
+  async #gatherKeys(): Promise<KeysReport> {
+    const missing: string[] = [];
+    const ask = async (member: Member) => {
+      if (this.#isSelf(member)) return this.#ownKeys();
+      // `/nodes` says why.
+      const types = await this.#ask(member, "keys").catch(() => void missing.push(member.node.toString()));
+      return (types ?? []) as TypeKeys[];
+    };
+    const living = [...this.#system.cluster.membership].filter(({ status }) => status !== "down");
+    return { types: mergeKeys((await Promise.all(living.map(ask))).flat(), LISTED.cluster), missing: missing.sort() };
+  }
+
+  #ownKeys(): TypeKeys[] {
+    return ownKeys(this.#calls, operatedTypes(actorsOf(this.#system)));
   }
 
   async #gather(): Promise<NodesReport> {
@@ -143,11 +186,13 @@ export class ClusterNodes {
     if (question === "report") return this.own();
     if (question === "explain") return this.#system.cluster.explain();
     if (question === "leave") return void this.#system.shutdown();
+    if (question === "keys") return this.#ownKeys();
+    if (typeof Object(question).operation === "string") return operateHere(this.#system, question as EntityRequest);
     throw new Error("it does not know the request");
   }
 
-  async #ask(member: Member, question: Question): Promise<unknown> {
-    const limitMs = member.reachability === "unreachable" ? UNREACHABLE_MS : ANSWER_MS;
+  async #ask(member: Member, question: Question | "keys" | EntityRequest, withinMs = ANSWER_MS): Promise<unknown> {
+    const limitMs = member.reachability === "unreachable" ? UNREACHABLE_MS : withinMs;
     const extension = this.#extension;
     const { id } = member.node;
     try {
@@ -225,5 +270,7 @@ function cutPart(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.slice(0, MAX_ENTRIES).map(cutPart);
   const entries = Object.entries(value).slice(0, MAX_FIELDS);
-  return Object.fromEntries(entries.map(([name, part]) => [name, cutPart(part)]));
+  // Commands are made of the keys of entities, which have at most 1,024 bytes.
+  const isKey = (name: string, part: unknown) => name === "key" && typeof part === "string" && part.length <= 1_024;
+  return Object.fromEntries(entries.map(([name, part]) => [name, isKey(name, part) ? part : cutPart(part)]));
 }

@@ -43,8 +43,11 @@ export function spawnActor(system: ClusterSystem, respond: (question: Question) 
 export function askActor(
   system: ClusterSystem,
   { node }: Member,
-  question: Question,
+  question: unknown,
   timeoutMs: number,
 ): Promise<unknown> {
+  if (question !== "report" && question !== "explain" && question !== "leave") {
+    return Promise.reject(new Error("it does not know the request"));
+  }
   return withOptions(system.resolve(ManagementActor, { node, name: NAME }), { timeoutMs })[question]();
 }

@@ -9,7 +9,8 @@ import { ClusterNodes } from "../nodes/cluster-nodes.js";
 import { ScrapeTargets } from "../nodes/scrape-targets.js";
 import type { ErrorReport } from "../reports.js";
 import type { CompleteOptions } from "./options.js";
-import { findRoute, type RouteContext } from "./routes.js";
+import type { RouteContext } from "./route.js";
+import { findRoute } from "./routes.js";
 
 /** Maximum number of clients that receive events at the same time. */
 const MAX_STREAMS = 100;

@@ -1,39 +1,13 @@
-import type { ClusterSystem } from "@rollcall/cluster";
-import type { Access } from "../access/access.js";
-import type { Readiness } from "../health/readiness.js";
-import type { ManagementAnswer, ManagementRequest, StreamClient } from "../http/exchange.js";
+import type { ManagementRequest } from "../http/exchange.js";
 import { pageAnswer } from "../http/page-answer.js";
 import { ManagementError } from "../management-error.js";
-import type { ClusterMetrics } from "../metrics/index.js";
-import type { ClusterNodes } from "../nodes/cluster-nodes.js";
 import { requireMember } from "../nodes/find-member.js";
 import { membersReport } from "../nodes/members-report.js";
-import type { ScrapeTargets } from "../nodes/scrape-targets.js";
-import type { DownReport, LeaveReport, RouteReport, RoutesReport } from "../reports.js";
-import type { CompleteOptions } from "./options.js";
+import type { DownReport, LeaveReport, RoutesReport } from "../reports.js";
+import { ENTITY_ROUTES } from "./entity-routes.js";
+import { type Result, type Route, readBody } from "./route.js";
 
-/** What the routes of one handler use. */
-export interface RouteContext {
-  readonly system: ClusterSystem;
-  readonly options: CompleteOptions;
-  readonly readiness: Readiness;
-  readonly metrics: ClusterMetrics;
-  readonly nodes: ClusterNodes;
-  readonly targets: ScrapeTargets;
-  /** Whether the client may read more than the answers that all clients get. */
-  isTrusted(request: ManagementRequest): Promise<boolean>;
-  /** @throws ManagementError `TOO_MANY_STREAMS` */
-  events(): (client: StreamClient) => Promise<void>;
-}
-
-/** A report, which is sent as JSON, or a body of another type. */
-type Result = Partial<Pick<ManagementAnswer, "status" | "headers">> &
-  ({ readonly report: object } | Pick<ManagementAnswer, "body">);
-
-interface Route extends RouteReport {
-  readonly access: Access;
-  run(context: RouteContext, request: ManagementRequest): Result | Promise<Result>;
-}
+const NAMED_NODE = { node: "10.0.0.7:7337" };
 
 const ROUTES: readonly Route[] = [
   {
@@ -118,7 +92,7 @@ const ROUTES: readonly Route[] = [
     answers: 'lets this node leave gracefully, or { "node": "host:port" }',
     access: "change",
     async run({ nodes, options, system }, request) {
-      const { node } = await readBody(request);
+      const { node } = await readBody(request, NAMED_NODE);
       const member = requireMember(system, node === undefined ? system.cluster.self.toString() : node);
       const report: LeaveReport = { node: member.node.toString() };
       options.log("info", { ...report, client: request.address }, "a client lets a node leave");
@@ -132,7 +106,7 @@ const ROUTES: readonly Route[] = [
     answers: 'removes { "node": "host:port" }, which cannot be undone; a reachable member only with ?force=true',
     access: "change",
     async run({ options, system }, request) {
-      const { node } = await readBody(request);
+      const { node } = await readBody(request, NAMED_NODE);
       const member = requireMember(system, node);
       // In the query, because older nodes refuse other fields in the body.
       const isForced = request.query.get("force") === "true";
@@ -145,6 +119,7 @@ const ROUTES: readonly Route[] = [
       return { report };
     },
   },
+  ...ENTITY_ROUTES,
 ];
 
 /** @throws ManagementError `NOT_FOUND` or `METHOD_NOT_ALLOWED` */
@@ -181,22 +156,4 @@ function page({ fullPath }: ManagementRequest): Result {
   if (fullPath.endsWith("/")) return pageAnswer();
   const last = fullPath.slice(fullPath.lastIndexOf("/") + 1);
   return { status: 308, headers: { location: `./${last}/` }, body: "" };
-}
-
-/** @throws ManagementError `INVALID_REQUEST` or `TOO_LARGE` */
-async function readBody(request: ManagementRequest): Promise<{ readonly node?: unknown }> {
-  const given = await request.body();
-  const wanted = 'send JSON such as {"node": "10.0.0.7:7337"}, with the header "Content-Type: application/json"';
-  let body = given;
-  try {
-    if (typeof given === "string") body = given.trim() === "" ? {} : JSON.parse(given);
-  } catch {
-    throw new ManagementError("INVALID_REQUEST", `The body is not JSON: ${wanted}.`);
-  }
-  if (body === null || typeof body !== "object" || Array.isArray(body))
-    throw new ManagementError("INVALID_REQUEST", `The body is no object: ${wanted}.`);
-  // Otherwise a wrong name would let this node leave instead of another one.
-  if (Object.keys(body).some((name) => name !== "node"))
-    throw new ManagementError("INVALID_REQUEST", `The body has other fields than node: ${wanted}.`);
-  return body;
 }

@@ -21,7 +21,7 @@ describe("figures of calls", () => {
     call("wave", 3);
     call("greet", 10);
     call("greet", 20, "REMOTE_ERROR");
-    expect(recorder.figures()).toEqual({
+    expect(recorder.handledCalls.figures()).toEqual({
       sinceMs: 33,
       methods: [
         { actorClass: "Greeter", method: "greet", calls: 2, errors: 1, meanMs: 15, maxMs: 20 },
@@ -34,7 +34,7 @@ describe("figures of calls", () => {
   it("have no error for a call that an actor refused because it moved", () => {
     const { call, recorder } = recorderAt();
     call("greet", 1, "ACTOR_STOPPED");
-    expect(recorder.figures().methods).toMatchObject([{ errors: 0 }]);
+    expect(recorder.handledCalls.figures().methods).toMatchObject([{ errors: 0 }]);
   });
 
   it("count each call in the minute in which it ended, and show minutes without calls", () => {
@@ -43,7 +43,7 @@ describe("figures of calls", () => {
     call("greet", 40_000);
     clock.time += 2 * MINUTE;
     call("greet", 1, "REMOTE_ERROR");
-    expect(recorder.figures().minutes).toEqual([
+    expect(recorder.handledCalls.figures().minutes).toEqual([
       { at: 100 * MINUTE, calls: 1, errors: 0 },
       { at: 101 * MINUTE, calls: 1, errors: 0 },
       { at: 102 * MINUTE, calls: 0, errors: 0 },
@@ -56,24 +56,27 @@ describe("figures of calls", () => {
     call("greet", 500);
     clock.time += 10 * MINUTE;
     call("greet", 2);
-    expect(recorder.figures()).toMatchObject({ methods: [{ calls: 2, maxMs: 500 }] });
+    expect(recorder.handledCalls.figures()).toMatchObject({ methods: [{ calls: 2, maxMs: 500 }] });
     clock.time += MINUTE;
-    const { methods, minutes, sinceMs } = recorder.figures();
+    const { methods, minutes, sinceMs } = recorder.handledCalls.figures();
     expect(methods).toMatchObject([{ calls: 1, maxMs: 2 }]);
     expect([minutes.length, minutes[0]?.at, sinceMs]).toEqual([11, 101 * MINUTE, 10 * MINUTE + 30_502]);
     clock.time += 20 * MINUTE;
-    expect(recorder.figures().methods).toEqual([]);
+    expect(recorder.handledCalls.figures().methods).toEqual([]);
   });
 
   it("are bounded: further methods are counted together", () => {
     const { clock, recorder } = recorderAt();
     for (let index = 0; index < 1_000; index++) recorder.method(`Class${index}`, "greet").ended(clock.time, undefined);
     recorder.method("Class0", "greet").ended(clock.time, undefined);
-    const all = recorder.records;
+    const all = recorder.handledCalls.records;
     expect(all).toHaveLength(201);
     expect(all.find(({ actorClass }) => actorClass === "other")?.calls).toBe(800);
-    expect(recorder.figures().methods.slice(0, 2)).toMatchObject([{ calls: 800 }, { actorClass: "Class0", calls: 2 }]);
-    expect(recorder.figures().methods).toHaveLength(100);
+    expect(recorder.handledCalls.figures().methods.slice(0, 2)).toMatchObject([
+      { calls: 800 },
+      { actorClass: "Class0", calls: 2 },
+    ]);
+    expect(recorder.handledCalls.figures().methods).toHaveLength(100);
   });
 });
 
@@ -83,7 +86,7 @@ describe("the record of a method", () => {
     for (const ms of [0, 1, 1.5, 100, 5_001]) call("greet", ms);
     clock.time += 30 * MINUTE;
     call("greet", 1_000_000);
-    const [record] = recorder.records;
+    const [record] = recorder.handledCalls.records;
     expect([...(record?.buckets ?? [])]).toEqual([2, 1, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 2]);
     expect(record).toMatchObject({ calls: 6, totalMs: 1_005_103.5, errors: 0 });
   });

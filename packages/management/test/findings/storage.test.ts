@@ -82,11 +82,8 @@ it("a store that fails is a finding and a metric, for actors and for a job, unti
   store.fail();
   await expect(world.clock.settle(memo.write("c"))).rejects.toThrow();
   await world.clock.advance(2_000);
-  const more = expect.stringContaining("the database is unavailable");
-  expect(findings()).toMatchObject([
-    { severity: "warning", what: `The store simulated fails for ${address}.`, more },
-    { severity: "warning", what: `The job backup on ${address} cannot use its store.`, more },
-  ]);
+  const more = expect.stringMatching(/the database is unavailable.* The job backup on \S+ cannot use its store/);
+  expect(findings()).toMatchObject([{ severity: "warning", what: `The store simulated fails for ${address}.`, more }]);
   expect(await metric(node, "rollcall_store_failing")).toEqual({ simulated: 1 });
   expect((await metric(node, "rollcall_store_failures_total")).simulated).toBeGreaterThan(0);
   expect(await metric(node, "rollcall_job_store_failing", "schedule")).toEqual({ backup: 1 });
@@ -120,7 +117,7 @@ it("reports a node that has given its stored actors away, because only it has lo
   await world.clock.settle(Promise.resolve(memo?.write("a")));
   world.store.cutOff(["10.0.0.1"]);
   await world.clock.advance(20_000);
-  expect(findAll(pictureFrom(world, nodes[1])).map(({ what }) => what)).toContain(
+  expect(findAll(pictureFrom(world, nodes[1]))[0]?.more).toContain(
     "Other nodes have the stored actors of 10.0.0.1:7337, which cannot use the store.",
   );
   world.store.recover();

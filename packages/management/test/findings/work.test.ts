@@ -33,7 +33,7 @@ class Shop extends SimulatedCluster {
     const handler = managementHandler(system, { token: TOKEN, metrics: { registry: new Registry() } });
     const { nodes, leftOut } = (await this.clock.settle(ask(handler, "/nodes"))).report as NodesReport;
     const findings = findAll({ cluster: membersReport(system), reports: nodes, leftOut });
-    return findings.filter(({ what }) => /job|calls/.test(what));
+    return findings.filter(({ what }) => /job|Calls/.test(what));
   }
 }
 
@@ -219,7 +219,7 @@ it("errors of the domain are counted apart and are no finding, while failures of
   expect(await world.reported(node)).toEqual([]);
   await bids({ status: 500 });
   await world.clock.advance(5_000);
-  expect(await world.reported(node)).toMatchObject([{ what: "Many calls fail, most of them to Auction.bid." }]);
+  expect(await world.reported(node)).toMatchObject([{ what: "Calls to Auction.bid fail with REMOTE_ERROR." }]);
   expect(await metric(node, "rollcall_call_expected_errors_total", "method")).toEqual({ bid: 40 });
   expect(await metric(node, "rollcall_call_errors_total", "method")).toEqual({ bid: 20 });
 });

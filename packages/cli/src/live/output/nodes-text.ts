@@ -1,14 +1,15 @@
 import { addressOf, count } from "@rollcall/core/internal";
 import type { MethodFigures, NodeReport, NodesReport } from "@rollcall/management";
+import { outcomesOf, summariseCalls } from "@rollcall/management/internal";
 import type { Palette } from "../../terminal/terminal.js";
 import { columns, systemOf, wrap } from "../../terminal/text.js";
 
 const MAX_METHODS = 10;
 const MINUTE_MS = 60_000;
-const NODE_COLUMNS = ["NODE", "STATUS", " UPTIME", " MEMORY", " DELAY", " CALLS/MIN", " ERRORS"];
+const NODE_COLUMNS = ["NODE", "STATUS", " UPTIME", " MEMORY", " DELAY", " CALLS MADE", " ERRORS"];
 const METHOD_COLUMNS = ["CALLED IN THE LAST MINUTES", " CALLS", " ERRORS", " MEAN", " LONGEST"];
 
-/** The lines of `rollcall top`: all nodes, and the methods that are called most. */
+/** The lines of `rollcall top`: all nodes, and the methods that fail or are called most. */
 export function nodesText({ leftOut, nodes }: NodesReport, at: Date, width: number, paint: Palette): string[] {
   const [first] = nodes;
   const leader = first?.explanation?.leader;
@@ -18,7 +19,7 @@ export function nodesText({ leftOut, nodes }: NodesReport, at: Date, width: numb
     at.toTimeString().slice(0, 8),
   ].join("   ");
   const failures = nodes.flatMap(({ error }) => wrap(error?.message ?? "", width)).filter((line) => line !== "");
-  const methods = mostCalled(nodes);
+  const methods = summariseCalls({ reports: nodes }).methods.slice(0, MAX_METHODS);
   return [
     cut(summary, width),
     "",
@@ -44,45 +45,21 @@ function cut(line: string, width: number): string {
   return line.length > width ? `${line.slice(0, width - 1)}…` : line;
 }
 
-function nodeRow({
-  calls,
-  error,
-  eventLoopDelayMs = 0,
-  explanation,
-  memory,
-  node,
-  uptimeMs = 0,
-}: NodeReport): string[] {
+function nodeRow(report: NodeReport): string[] {
+  const { error, eventLoopDelayMs = 0, explanation, memory, node, uptimeMs = 0 } = report;
   if (error !== undefined || explanation === undefined) return [addressOf(node), "no report"];
-  // The last minute is not over yet.
-  const minute = calls?.minutes.at(-2) ?? calls?.minutes.at(-1);
+  // The last minute is not over yet, and its errors must show at once.
+  const minutes = outcomesOf(report)?.minutes.slice(-2) ?? [];
+  const sum = (name: "calls" | "errors") => minutes.reduce((total, minute) => total + minute[name], 0);
   return [
     addressOf(node),
     explanation.status,
     duration(uptimeMs),
     `${Math.round((memory?.rssBytes ?? 0) / 1e6)} MB`,
     latency(eventLoopDelayMs),
-    (minute?.calls ?? 0).toLocaleString("en"),
-    (minute?.errors ?? 0).toLocaleString("en"),
+    sum("calls").toLocaleString("en"),
+    sum("errors").toLocaleString("en"),
   ];
-}
-
-/** The methods of all nodes, those with the most calls first. */
-function mostCalled(nodes: readonly NodeReport[]): MethodFigures[] {
-  const byName = new Map<string, MethodFigures>();
-  for (const figures of nodes.flatMap(({ calls }) => calls?.methods ?? [])) {
-    const name = `${figures.actorClass}.${figures.method}`;
-    const sum = byName.get(name) ?? { ...figures, calls: 0, errors: 0, meanMs: 0, maxMs: 0 };
-    const calls = sum.calls + figures.calls;
-    byName.set(name, {
-      ...sum,
-      calls,
-      errors: sum.errors + figures.errors,
-      meanMs: (sum.meanMs * sum.calls + figures.meanMs * figures.calls) / Math.max(1, calls),
-      maxMs: Math.max(sum.maxMs, figures.maxMs),
-    });
-  }
-  return [...byName.values()].sort((a, b) => b.calls - a.calls).slice(0, MAX_METHODS);
 }
 
 function methodRow({ actorClass, calls, errors, maxMs, meanMs, method }: MethodFigures): string[] {

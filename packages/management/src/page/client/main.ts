@@ -1,11 +1,12 @@
 import { addressOf } from "@rollcall/core/internal";
 import type { ClusterReport } from "../../findings/cluster-report.js";
 import { historyOf } from "../../findings/history.js";
-import type { MembersReport, NodesReport } from "../../reports.js";
+import type { KeysReport, MembersReport, NodesReport } from "../../reports.js";
 import { Access, RequestError } from "./net/access.js";
 import { EventFeed } from "./net/event-feed.js";
 import { VisibleTimer } from "./net/visible-timer.js";
 import { byId } from "./view/dom.js";
+import { EntityPanel } from "./view/entity-panel.js";
 import { EventLog } from "./view/event-log.js";
 import { type Failure, showFreshness, showPicture } from "./view/page.js";
 import { SignIn } from "./view/sign-in.js";
@@ -18,8 +19,10 @@ const AFTER_EVENT_MS = 250;
 const TIME_LIMIT_MS = 8_000;
 
 const access = new Access();
+const panel = new EntityPanel(access);
 const log = new EventLog();
 let clusterReport: ClusterReport | undefined;
+let keys: KeysReport | undefined;
 let answeredAt: number | undefined;
 let failure: Failure | undefined;
 let frame = 0;
@@ -42,10 +45,14 @@ const signIn = new SignIn(access, () => {
 async function ask(): Promise<void> {
   const signal = AbortSignal.timeout(TIME_LIMIT_MS);
   try {
-    const [cluster, { nodes: reports, leftOut }] = await Promise.all([
+    const [cluster, { nodes: reports, leftOut }, keysReport] = await Promise.all([
       access.read<MembersReport>("members", signal),
       access.read<NodesReport>("nodes", signal),
+      // Behind a load balancer, a node of an older release may get the request.
+      access.read<KeysReport>("keys", signal).catch(() => keys),
     ]);
+    keys = keysReport;
+    panel.refresh();
     noteReturn(cluster);
     clusterReport = { cluster, reports, leftOut };
     log.fill(historyOf(clusterReport), feed.isSilent);
@@ -78,7 +85,7 @@ function show(): void {
   cancelAnimationFrame(frame);
   frame = requestAnimationFrame(() => {
     byId("silence").hidden = !feed.isSilent || failure !== undefined;
-    if (!timer.isPaused) showPicture({ clusterReport, failure, log, answeredAt });
+    if (!timer.isPaused) showPicture({ clusterReport, keys, failure, log, answeredAt });
   });
 }
 

@@ -29,9 +29,15 @@ export class Access {
    * @param route relative to the page, which may be mounted below a path
    * @throws RequestError `UNAUTHORIZED` if a token is needed, or another error of the node
    */
-  async request(route: string, signal: AbortSignal, headers: Readonly<Record<string, string>> = {}): Promise<Response> {
+  async request(
+    route: string,
+    signal: AbortSignal,
+    headers: Readonly<Record<string, string>> = {},
+    init: RequestInit = {},
+  ): Promise<Response> {
     const token = sessionStorage.getItem(TOKEN);
     const response = await fetch(route, {
+      ...init,
       headers: { ...headers, ...(token !== null && { authorization: `Bearer ${token}` }) },
       cache: "no-store",
       signal,
@@ -40,6 +46,12 @@ export class Access {
     const { error } = await response.json().catch(() => ({}));
     const { code = String(response.status), message = response.statusText } = error ?? {};
     throw new RequestError(response.status === 401 ? "UNAUTHORIZED" : code, message);
+  }
+
+  async post<Answer>(route: string, body: object, signal: AbortSignal): Promise<Answer> {
+    const init = { method: "POST", body: JSON.stringify(body) };
+    const response = await this.request(route, signal, { "content-type": "application/json" }, init);
+    return (await response.json()) as Answer;
   }
 
   async read<Answer>(route: string, signal: AbortSignal): Promise<Answer> {

@@ -14,7 +14,7 @@ const BAD_SHARE = 0.01;
 /** Calls and errors by minute and by method, of all members. */
 export function callsView(clusterReport: ClusterReport): Child[] {
   const summary = summariseCalls(clusterReport);
-  if (summary.methods.length === 0) return [element("p", {}, "The members handled no calls in the last minutes.")];
+  if (summary.methods.length === 0) return [element("p", {}, "The members made no calls in the last minutes.")];
   const { methods, minutes } = summary;
   const keyOf = ({ actorClass, method }: MethodFigures) => `${actorClass}.${method}`;
   const caption = "Methods of actors";
@@ -54,8 +54,8 @@ const COLUMNS: readonly Column<MethodFigures>[] = [
     isNumber: true,
     cell: ({ expectedErrors = 0 }) => expectedErrors > 0 && grouped(expectedErrors),
   },
-  { title: "Mean", isNumber: true, cell: ({ meanMs }) => latency(meanMs) },
-  { title: "Longest", isNumber: true, cell: ({ maxMs }) => latency(maxMs) },
+  { title: "Mean", isNumber: true, cell: ({ maxMs, meanMs }) => maxMs > 0 && latency(meanMs) },
+  { title: "Longest", isNumber: true, cell: ({ maxMs }) => maxMs > 0 && latency(maxMs) },
 ];
 
 function period({ calls, errors, methods, minutes }: CallSummary): string {

@@ -3,9 +3,11 @@ import type { ClusterReport, Finding } from "../../../findings/cluster-report.js
 import { findAll } from "../../../findings/find-all.js";
 import { reachabilityMatrix } from "../../../findings/reachability.js";
 import { clockTime, duration } from "../../../findings/text.js";
+import type { KeysReport } from "../../../reports.js";
 import { callsView } from "./calls.js";
 import { byId, type Child, element, update } from "./dom.js";
 import type { EventLog, LogEntry } from "./event-log.js";
+import { keysView } from "./keys.js";
 import { matrixView } from "./matrix.js";
 import { membersView } from "./members.js";
 import { outsidersView } from "./outsiders.js";
@@ -21,6 +23,7 @@ export interface Failure {
 
 export interface Shown {
   readonly clusterReport: ClusterReport | undefined;
+  readonly keys: KeysReport | undefined;
   readonly failure: Failure | undefined;
   readonly log: EventLog;
   /** When the report came. */
@@ -28,7 +31,7 @@ export interface Shown {
 }
 
 /** Shows everything that is known. */
-export function showPicture({ clusterReport, failure, log, answeredAt }: Shown): void {
+export function showPicture({ clusterReport, keys, failure, log, answeredAt }: Shown): void {
   const lost = failure === undefined ? [] : [noAnswer(failure, clusterReport, answeredAt)];
   const findings = [...lost, ...(clusterReport === undefined ? [] : findAll(clusterReport))];
   const [first] = findings;
@@ -49,6 +52,10 @@ export function showPicture({ clusterReport, failure, log, answeredAt }: Shown):
   update(byId("reachability"), ...matrixView(matrix));
   update(byId("outsiders"), ...outsidersView(clusterReport));
   update(byId("owned"), ...ownedView(clusterReport));
+  const types = keys?.types.map(({ type }) => element("option", { "data-key": type }, type)) ?? [];
+  byId("keys-section").hidden = types.length === 0;
+  update(byId("look-up-type"), ...types);
+  if (keys !== undefined) update(byId("keys"), ...keysView(keys));
   update(byId("work"), ...workView(clusterReport));
   update(byId("calls"), ...callsView(clusterReport));
   update(byId("events"), ...eventsView(log.entries));

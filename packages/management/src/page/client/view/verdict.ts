@@ -2,6 +2,7 @@ import { addressOf, count } from "@rollcall/core/internal";
 import type { ClusterReport, Finding, Severity } from "../../../findings/cluster-report.js";
 import { clockTime } from "../../../findings/text.js";
 import { type Child, element } from "./dom.js";
+import { entityButton } from "./keys.js";
 
 /** Colours are not the only sign. */
 const SIGNS: Readonly<Record<Severity | "well", readonly [sign: string, meaning: string]>> = {
@@ -54,7 +55,7 @@ function well({ cluster }: ClusterReport, changedAt: number | undefined): HTMLEl
   );
 }
 
-function finding({ severity, what, todo, more }: Finding, size: "headline" | "line"): HTMLElement {
+function finding({ severity, what, todo, more, command, entity }: Finding, size: "headline" | "line"): HTMLElement {
   return element(
     "div",
     { class: `finding ${size} ${severity}` },
@@ -64,6 +65,13 @@ function finding({ severity, what, todo, more }: Finding, size: "headline" | "li
       {},
       element("p", { class: "what" }, what),
       element("p", {}, todo),
+      entity !== undefined &&
+        element(
+          "p",
+          { class: "actions" },
+          element("code", {}, command),
+          entityButton(entity.type, entity.key, "Open it here"),
+        ),
       more !== undefined && element("p", { class: "quiet" }, more),
     ),
   );

@@ -1,0 +1,120 @@
+import { grouped } from "@rollcall/core/internal";
+import type { CallFailure, MethodFigures } from "../reports.js";
+import { summariseCalls } from "./calls.js";
+import type { ClusterReport, Finding } from "./cluster-report.js";
+import { firstFindings } from "./excerpts.js";
+import { about, findTroubles, type Trouble, troubleFinding } from "./keys.js";
+import type { RelatedFinding, Service } from "./outages.js";
+import { duration, enumerate, percent } from "./text.js";
+
+/** Calls count as failing for so long after a failure; and for longer if it was the last call. In milliseconds. */
+const FAILING_MS = { busy: 10_000, quiet: 120_000 };
+/** For nodes of older releases, which report neither what their callers got nor when. */
+const FEW_ERRORS = 10;
+const ERROR_SHARE = 0.05;
+
+const STORE_CODES = ["STORE_UNAVAILABLE", "NOT_CONFIRMED"];
+const LATE_CODES = ["TIMED_OUT", "MAILBOX_FULL"];
+
+const SEND_LESS = "Make fewer calls at a time, or check the network to the node that the error names.";
+const SAME_RELEASE = "Check that all nodes have compatible classes, and the same settings.actors.types.";
+const CHECK_STORE = "Check the database. Calls with NOT_CONFIRMED may have taken effect.";
+const ADVICE: Readonly<Record<string, string>> = {
+  TIMED_OUT: "The actors are slow or busy, or their node does not respond. rollcall top shows which.",
+  MAILBOX_FULL: "The actors get more calls than they can handle. Limit their callers, or spread the work.",
+  NODE_DOWN: "Their node has gone. Callers can repeat those for which isSafeToRepeat holds.",
+  SHUT_DOWN: "A node has stopped while it was called, or made calls. Let it leave with gracefulShutdown.",
+  REMOTE_ERROR:
+    "The method throws. Correct the cause. If the error is a refusal of your domain, give it the field expected: true.",
+  STORE_UNAVAILABLE: CHECK_STORE,
+  NOT_CONFIRMED: CHECK_STORE,
+  TOO_MANY_CALLS: SEND_LESS,
+  CONGESTED: SEND_LESS,
+  UNKNOWN_METHOD: SAME_RELEASE,
+  UNDECODABLE: SAME_RELEASE,
+};
+
+type Failure = CallFailure & { readonly method: MethodFigures };
+
+/** Keys in trouble, and the calls that fail for other reasons. */
+export function callFindings(clusterReport: ClusterReport): RelatedFinding[] {
+  const { methods } = summariseCalls(clusterReport);
+  const all = methods.flatMap((method) => (method.failures ?? []).map((failure) => ({ ...failure, method })));
+  const failing = all.filter(({ agoMs, hasRecovered }) => agoMs < FAILING_MS[hasRecovered ? "busy" : "quiet"]);
+  const troubles = findTroubles(clusterReport);
+  const ofKeys = troubles.map((trouble) => {
+    const own = failing.filter((failure) => explains(trouble, failure));
+    return troubleFinding(trouble, own.length === 0 ? "" : shareOf(own));
+  });
+  const others = failing.filter((failure) => !troubles.some((trouble) => explains(trouble, failure)));
+  const byCode = Map.groupBy(others, ({ code }) => code);
+  return [
+    ...firstFindings(ofKeys, "More keys have trouble.", "rollcall keys lists those whose calls fail."),
+    ...Array.from(byCode.values(), failingCalls),
+    ...(failing.length === 0 ? pastFailures(all) : []),
+    ...handledByOlderNodes(clusterReport),
+  ];
+}
+
+function explains({ keys, kind, named, type }: Trouble, failure: Failure): boolean {
+  if (failure.type !== type || (keys <= named.length && !named.some(({ key }) => key === failure.key))) return false;
+  if (kind === "overloaded" || kind === "slow") return LATE_CODES.includes(failure.code);
+  if (kind === "laterState") return failure.code === "UNDECODABLE";
+  return kind === "start" && named.some(({ message }) => failure.message.includes(message.slice(0, 40)) || keys > 1);
+}
+
+function failingCalls(same: readonly Failure[]): RelatedFinding {
+  const [{ code, key, message, type }] = same as [Failure];
+  const names = [...new Set(same.map(({ method }) => nameOf(method)))];
+  return {
+    severity: "warning",
+    what: `Calls to ${enumerate(names)} fail with ${code}.`,
+    todo: ADVICE[code] ?? "The error says what to do.",
+    more: `${shareOf(same)} The latest error: ${message}`,
+    ...(type !== undefined && key !== undefined && about(type, key)),
+    follows: causesOf(code, message),
+    effect: shareOf(same),
+  };
+}
+
+function causesOf(code: string, message: string): Service[] {
+  // A call can run out of time before the request to the store does.
+  if (code === "TIMED_OUT") return ["members", "the store"];
+  // A method can pass the error on.
+  const has = (each: string) => code === each || message.includes(`(${each})`);
+  return STORE_CODES.some(has) ? ["the store"] : ["NODE_DOWN", "SHUT_DOWN"].some(has) ? ["members"] : [];
+}
+
+function pastFailures(all: readonly Failure[]): Finding[] {
+  const [latest] = all.toSorted((one, other) => one.agoMs - other.agoMs);
+  if (latest === undefined) return [];
+  const what = `Calls to ${enumerate([...new Set(all.map(({ method }) => nameOf(method)))])} have failed, and no longer do.`;
+  const more = `${shareOf(all)} The last one ${duration(latest.agoMs)} ago: ${latest.message}`;
+  return [{ severity: "notice", what, todo: "Nothing, if you know the cause.", more }];
+}
+
+function shareOf(failures: readonly Failure[]): string {
+  const methods = [...new Set(failures.map(({ method }) => method))];
+  const [calls, errors] = (["calls", "errors"] as const).map((name) =>
+    methods.reduce((sum, each) => sum + each[name], 0),
+  );
+  const names = enumerate(methods.map(nameOf));
+  return `Failed calls to ${names} in the last minutes: ${grouped(errors ?? 0)} of ${grouped(calls ?? 0)}.`;
+}
+
+function handledByOlderNodes(clusterReport: ClusterReport): Finding[] {
+  const reports = clusterReport.reports.filter(({ madeCalls }) => madeCalls === undefined);
+  const { minutes, methods } = summariseCalls({ ...clusterReport, reports });
+  const recent = minutes.slice(-2);
+  const calls = recent.reduce((sum, minute) => sum + minute.calls, 0);
+  const errors = recent.reduce((sum, minute) => sum + minute.errors, 0);
+  if (errors < FEW_ERRORS || errors < ERROR_SHARE * calls) return [];
+  const worst = methods.filter((method) => method.errors > 0).map(nameOf);
+  const what = `Many calls fail, most of them to ${enumerate(worst.slice(0, 2))}.`;
+  const more = `${percent(errors, calls)} of the latest calls: ${grouped(errors)} of ${grouped(calls)}.`;
+  return [{ severity: "warning", what, todo: "Read the log of the nodes that run these actors.", more }];
+}
+
+function nameOf({ actorClass, method }: MethodFigures): string {
+  return `${actorClass}.${method}`;
+}

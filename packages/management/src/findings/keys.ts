@@ -1,0 +1,109 @@
+import type { TroubledKey } from "@rollcall/cluster/internal";
+import { addressOf, excerpt, grouped } from "@rollcall/core/internal";
+import type { ClusterReport, Finding } from "./cluster-report.js";
+import { entitiesOf } from "./entities.js";
+import type { RelatedFinding } from "./outages.js";
+import { enumerate } from "./text.js";
+
+/** The keys of one type that have the same kind of trouble, on all members. */
+export interface Trouble {
+  readonly type: string;
+  readonly kind: TroubledKey["kind"];
+  /** The most affected first. */
+  readonly named: readonly [TroubledKey, ...TroubledKey[]];
+  /** Number of all of them. */
+  readonly keys: number;
+  readonly nodes: readonly string[];
+}
+
+const KINDS: readonly TroubledKey["kind"][] = ["laterState", "start", "overloaded", "slow", "alarm"];
+
+export function findTroubles({ reports }: ClusterReport): Trouble[] {
+  const entries = reports.flatMap((report) =>
+    entitiesOf(report).flatMap(({ host, type }) =>
+      (host?.troubled ?? []).map((troubled) => ({ ...troubled, type, node: addressOf(report.node) })),
+    ),
+  );
+  const known = entries.filter(({ kind }) => KINDS.includes(kind)).sort((one, other) => other.times - one.times);
+  const troubles = Array.from(Map.groupBy(known, ({ kind, type }) => `${kind} ${type}`).values(), (same): Trouble => {
+    const byNode = new Map(same.map(({ keys, node }) => [node, keys]));
+    const named = same as [(typeof same)[0]];
+    const keys = [...byNode.values()].reduce((sum, each) => sum + each, 0);
+    return { type: named[0].type, kind: named[0].kind, named, keys, nodes: [...byNode.keys()].sort() };
+  });
+  return troubles.sort((one, other) => KINDS.indexOf(one.kind) - KINDS.indexOf(other.kind));
+}
+
+/** @param failures a sentence about the calls that have failed because of it */
+export function troubleFinding(trouble: Trouble, failures = ""): RelatedFinding {
+  const { keys, kind, named, nodes, type } = trouble;
+  const [{ during, key, message }] = named;
+  const title = keyTitle(type, key);
+  const others = named.slice(1, 4).map((each) => quoted(each.key));
+  const all =
+    keys > 1 ? `${grouped(keys)} keys are affected, among them ${enumerate([quoted(key), ...others], 4)}.` : "";
+  const error = message && `Error: ${message.replace(/[^.…。]$/u, "$&.")}`;
+  const more = [error, failures, all].filter(Boolean).join(" ") || undefined;
+  const common = { severity: "warning", more, ...about(type, key) } as const;
+  switch (kind) {
+    case "laterState":
+      return {
+        ...common,
+        what: `A later release has written states of ${type} that ${enumerate(nodes)} cannot read.`,
+        todo: "Deploy that release again, or this one with readsUpToMigration if it reads their shape. The states are unchanged.",
+      };
+    case "start":
+      return {
+        ...common,
+        what: keys > 1 ? `Entities of the type ${type} cannot start.` : `${title} cannot start.`,
+        todo: "Correct the program, or what its start needs. If the stored state is to blame, correct it, or add --erase to this command.",
+      };
+    case "overloaded":
+      return {
+        ...common,
+        what: `${title} gets more calls than it can handle.`,
+        todo: `Limit its callers, or spread its work over more keys. If ${excerpt(during)} waits for I/O, make the class reentrant. More nodes do not help.`,
+      };
+    case "slow":
+      return {
+        ...common,
+        what: `Calls to ${title} time out, because ${excerpt(during)} takes too long.`,
+        todo: "Find what it waits for, such as another service or an actor that waits for it. If it hangs, add --restart --force to this command.",
+        // It may be loading its state, or flushing.
+        follows: ["the store"],
+      };
+    case "alarm":
+      return {
+        ...common,
+        what: keys > 1 ? `Alarms of ${type} fail.` : `An alarm of ${title} fails.`,
+        todo: "Correct onAlarm or the stored state; it is tried again. To try now or to end it, add --fire-alarm NAME or --delete-alarm NAME to this command.",
+      };
+  }
+}
+
+/** `show "premiere"` */
+export function keyTitle(type: string, key: string): string {
+  return `${type} ${quoted(key)}`;
+}
+
+function quoted(key: string): string {
+  return `"${excerpt(key, 60)}"`;
+}
+
+/** The parts of a finding that lead to one entity. */
+export function about(type: string, key: string): Pick<Finding, "command" | "entity"> {
+  return { entity: { type, key }, command: entityCommand(type, key) };
+}
+
+/** For POSIX shells. A key with characters that a terminal cannot show has escapes. */
+export function entityCommand(type: string, key: string): string {
+  const isHidden = /[\p{C}\p{Zl}\p{Zp}]/u.test(key);
+  const units = (text: string) =>
+    text.split("").map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  const needsEscapes = isHidden || key.startsWith("-") || type.startsWith("-");
+  const word = (given: string) => {
+    const text = needsEscapes ? given.replace(/^-|[\\\p{C}\p{Zl}\p{Zp}]/gu, (found) => units(found).join("")) : given;
+    return /^[\w.:@/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+  };
+  return `rollcall entity ${word(type)} ${word(key)}${needsEscapes ? " --escaped" : ""}`;
+}
