@@ -30,6 +30,12 @@ export function shutDown(call?: CallDetails): ActorError {
   return new ActorError("SHUT_DOWN", message, { actor: call?.to.toString(), method: call?.method });
 }
 
+/** For a call of a node that knows that it is down. The other nodes would not respond. */
+export function selfDown({ method, to }: CallDetails): ActorError {
+  const message = `This node is down and has to be restarted, so ${method} of ${to} was not called.`;
+  return new ActorError("SHUT_DOWN", message, { actor: to.toString(), method });
+}
+
 export function nodeDown({ method, to }: CallDetails): ActorError {
   const message = `${to.node} has left the cluster. ${method} had been sent, so the actor may have handled it.`;
   return new ActorError("NODE_DOWN", message, { actor: to.toString(), method });

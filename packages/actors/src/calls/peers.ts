@@ -4,7 +4,7 @@ import type { TerminationReason } from "../definition/distributed-actor.js";
 import type { ActorId, CallOptions, Calls } from "../definition/reference.js";
 import type { CallContext } from "../interception/call-context.js";
 import type { Interception } from "../interception/interception.js";
-import { type CallDetails, nodeDown, nodeDownBefore, nodeLeft } from "./call-errors.js";
+import { type CallDetails, nodeDown, nodeDownBefore, nodeLeft, selfDown } from "./call-errors.js";
 import type { TerminationListener } from "./delivery.js";
 import { PeerChannel, type PeerChannelContext } from "./peer-channel.js";
 import type { PendingCall } from "./pending-calls.js";
@@ -67,9 +67,11 @@ export class Peers implements Calls {
     options: CallOptions | undefined,
     context: CallContext | undefined,
   ): Promise<unknown> {
-    const channel = this.to(to.node);
+    const isDown = this.#context.guard?.().isDown === true;
+    const channel = isDown ? undefined : this.to(to.node);
     if (channel !== undefined) return channel.call(to, method, args, options, context);
-    const refusal = this.#stopped ?? (this.#context.hasLeft(to.node.id) ? nodeLeft : nodeDownBefore);
+    const refusal =
+      (isDown ? selfDown : this.#stopped) ?? (this.#context.hasLeft(to.node.id) ? nodeLeft : nodeDownBefore);
     return Promise.reject(this.#context.totals.refused(notBegun(refusal({ to, method }))));
   }
 
@@ -108,7 +110,9 @@ export class Peers implements Calls {
   stop(reason: (call: CallDetails) => ActorError): void {
     this.#stopped = reason;
     for (const { outgoing } of this.#channels.values()) outgoing.flush();
-    for (const id of [...this.#channels.keys()]) this.#close(id, reason, undefined);
+    for (const [id, channel] of [...this.#channels]) {
+      this.#close(id, (call) => (channel.isUnwritten(call.number) ? notBegun(reason(call)) : reason(call)), undefined);
+    }
   }
 
   #close(nodeId: string, reason: (call: PendingCall) => ActorError, termination: TerminationReason | undefined): void {

@@ -78,6 +78,41 @@ const REMOTE: readonly Case[] = [
     },
   ],
   [
+    "the caller's node knows that it is down",
+    "SHUT_DOWN",
+    true,
+    ({ here }, to) => {
+      here.cluster.down(here.cluster.self);
+      return to.greet("me");
+    },
+  ],
+  [
+    "the caller's node is downed during the call",
+    "SHUT_DOWN",
+    false,
+    ({ here, simulation, there }, to) => {
+      simulation.clock.schedule(100, () => {
+        simulation.network.cut(there.cluster.self.host, here.cluster.self.host);
+        here.cluster.down(here.cluster.self);
+      });
+      return withOptions(to, { timeoutMs: 60_000 }).hold("me");
+    },
+  ],
+  [
+    "the caller's node ends before it could send the call",
+    "SHUT_DOWN",
+    true,
+    ({ here, simulation, there }, to) => {
+      simulation.kill(there);
+      return new Promise((resolve) => {
+        simulation.clock.schedule(2, () => {
+          resolve(withOptions(to, { timeoutMs: 60_000 }).greet("me"));
+          here.cluster.down(here.cluster.self);
+        });
+      });
+    },
+  ],
+  [
     "the actor of a stream stops after the first values",
     "ACTOR_STOPPED",
     false,
