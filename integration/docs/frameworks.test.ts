@@ -11,8 +11,13 @@ import { exampleModule } from "./support/example-module.ts";
 const AUCTIONS = Array.from({ length: 24 }, (_, at) => encodeURIComponent(`花瓶 ${at}`));
 const NEXT = join(REPOSITORY, "node_modules/next/dist/bin/next");
 
-/** Runs a program in two processes, and stops the first one. */
-async function servesAuctions(path: string, args: readonly string[] = [], more: readonly string[] = []) {
+/** Runs a program in two processes, and stops the first one. @returns its output */
+async function servesAuctions(
+  path: string,
+  args: readonly string[] = [],
+  more: readonly string[] = [],
+  beforeSignal: (url: string) => unknown = () => {},
+) {
   const ports = [await freePort(), await freePort()];
   const nodes = ports.map((port) => `127.0.0.1:${port}`).join(",");
   const start = async (port: number) => {
@@ -26,25 +31,45 @@ async function servesAuctions(path: string, args: readonly string[] = [], more: 
       const lines = await Promise.all(responses.map(async (response) => `${response.status} ${await response.text()}`));
       return [...new Set(lines)];
     };
-    return { program: startProgram(path, { args, prefix }), ready, bid };
+    return { program: startProgram(path, { args, prefix }), ready, bid, url };
   };
   const [first, second] = [await start(ports[0] as number), await start(ports[1] as number)];
   for (const { ready } of [first, second]) await expect.poll(ready).toBe(200);
 
   expect(await first.bid(10)).toEqual(['200 {"highest":10}']);
   for (const { bid } of [first, second]) expect(await bid(5)).toEqual([expect.stringMatching(/^409 .*more than 10/)]);
+  await beforeSignal(first.url);
   first.program.signal("SIGTERM");
   await expect.poll(first.ready).toBe(503);
   expect(await first.program.exited, first.program.stderr).toEqual({ code: 0, signal: null });
   expect(await second.bid(5)).toEqual([expect.stringMatching(/^409 .*more than 10/)]);
   expect(first.program.stderr.replace(/.*is not up yet.*\n/, "")).toBe("");
+  return first.program.stdout;
 }
 
-it.each(["fastify", "hono"])("the program for %s gives one status on all nodes, and hands over", (framework) => {
-  return servesAuctions(exampleModule("fastify-and-hono", `from "${framework}"`));
+/**
+ * Next.js passes the tasks of `after()` to the `waitUntil` of `globalThis[Symbol.for("@next/request-context")]`. The task
+ * ends after the server has closed, and needs the node.
+ */
+const AFTER_ROUTE = `import { after } from "next/server";
+import { cluster } from "../../lib/cluster";
+
+export function POST() {
+  after(async () => {
+    const { auctions, system } = await cluster();
+    const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+    while (await fetch("http://127.0.0.1:" + process.env.PORT + "/cluster/ready").catch(() => false)) await pause(50);
+    await Promise.race([system.terminated, pause(700)]);
+    console.log("receipt", await auctions.get("receipt").bid(1));
+  });
+  return new Response();
+}`;
+
+it.each(["fastify", "hono"])("the program for %s gives one status on all nodes, and hands over", async (framework) => {
+  await servesAuctions(exampleModule("fastify-and-hono", `from "${framework}"`));
 });
 
-it("the application of the page on Next.js has one node in each process, and hands over", {
+it("the application of the page on Next.js has one node in each process, ends after(), and hands over", {
   timeout: 300_000,
 }, async () => {
   const folder = join(REPOSITORY, ".cache/guide/nextjs");
@@ -56,12 +81,14 @@ it("the application of the page on Next.js has one node in each process, and han
   // Without `agentUpgrade`, the build does not ask for newer versions.
   const settings = { typescript: { ignoreBuildErrors: true }, experimental: { agentUpgrade: false } };
   const config = ["", "next.config.mjs", `export default ${JSON.stringify(settings)};`];
-  for (const [, name = "", code = ""] of [...files, config]) {
+  for (const [, name = "", code = ""] of [...files, config, ["", "app/receipts/route.ts", AFTER_ROUTE]]) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), code);
   }
   const env = { ...process.env, NODE_ENV: "production", NEXT_TELEMETRY_DISABLED: "1" } as const;
   await promisify(execFile)(process.execPath, [NEXT, "build", folder], { env });
   const variables = ["NODE_ENV=production", "NEXT_TELEMETRY_DISABLED=1", "NEXT_MANUAL_SIG_HANDLE=true"];
-  await servesAuctions(NEXT, ["start", folder, "--hostname", "127.0.0.1"], variables);
+  const post = (url: string) => fetch(`${url}/receipts`, { method: "POST" });
+  const output = await servesAuctions(NEXT, ["start", folder, "--hostname", "127.0.0.1"], variables, post);
+  expect(output).toContain("receipt 1");
 });

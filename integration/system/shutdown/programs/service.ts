@@ -1,4 +1,4 @@
-/** `service.ts [short]`: a process with a server that its shutdown was not told of. Prints its URL, and each request. */
+/** `service.ts [short] [hanging-work | late-work]`: a process with a server that its shutdown was not told of. Prints its URL, and each request. */
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -10,7 +10,14 @@ const system = await ClusterSystem.start("shop", (settings) => {
   settings.leadership.minimumMembers = 1;
 });
 await system.cluster.joined();
-const { closing } = gracefulShutdown(system, { graceMs: process.argv[2] === "short" ? 1_000 : 600_000, drainMs: 0 });
+const [, , length, work] = process.argv;
+const { closing, finished, waitUntil } = gracefulShutdown(system, {
+  graceMs: length === "short" ? 1_000 : 600_000,
+  drainMs: 0,
+});
+const hang = () => waitUntil(new Promise(() => {}), work);
+if (work === "hanging-work") hang();
+if (work === "late-work") void finished.then(hang);
 
 const server = createServer(({ url }, response) => {
   console.log("requested");

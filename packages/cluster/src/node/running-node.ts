@@ -53,6 +53,8 @@ export interface Stopping {
   readonly logger: Logger;
   /** Whether the process is about to end. The node itself goes on as before. */
   isStopping: boolean;
+  /** Resolves when the node has learned that it is down, if it is going to shut down for that. */
+  readonly downed: Promise<void>;
   /** Whether another member is up. */
   isSurvived(): boolean;
   /** Like `shutdown`, with a deadline. */
@@ -79,6 +81,7 @@ export class RunningNode {
   /** Resolves when the node has ended and released its resources. Never rejects. */
   readonly terminated: Promise<Termination> = this.#termination.promise;
   readonly stopping: Stopping;
+  readonly #downed = Promise.withResolvers<void>();
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #listener: Listener;
@@ -140,7 +143,8 @@ export class RunningNode {
     this.#listener = listener;
     const isSurvived = () =>
       [...this.shell.core.table.members()].some((it) => it.status === "up" && it.node.id !== self.id);
-    this.stopping = { logger, isStopping: false, isSurvived, leave: (withinMs) => this.shutdown(withinMs) };
+    const downed = this.#downed.promise;
+    this.stopping = { logger, isStopping: false, downed, isSurvived, leave: (withinMs) => this.shutdown(withinMs) };
     const listensOn = formatEndpoint({ host: settings.node.bindHost ?? self.host, port: listener.port });
     this.addressOrigin = { ...parts.addressOrigin, listensOn };
     const turns = new TurnScheduler(clock);
@@ -334,6 +338,7 @@ export class RunningNode {
     this.shell.core.moveTo(this.self.id, "down");
     void this.scheduler.stop();
     if (action === "none") return;
+    if (action === "shutdown") this.#downed.resolve();
     this.#onDown = this.#clock.schedule(delayMs, () => {
       const failed = (error: unknown) => this.#logger.error({ err: error }, "settings.onDown.action failed");
       if (typeof action === "function") callSafely(action, failed);

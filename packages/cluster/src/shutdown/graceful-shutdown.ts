@@ -2,6 +2,7 @@ import { describeValue, detached } from "@rollcall/core";
 import type { ClusterSystem } from "../control/cluster-system.js";
 import type { Termination } from "../node/running-node.js";
 import { stderrLogger } from "../stderr-logger.js";
+import { receiveNextWork } from "./next-after.js";
 import { type CompleteOptions, invalid, readShutdownOptions, type ShutdownOptions } from "./shutdown-options.js";
 import { type ShutdownReport, ShutdownSteps, type StoppingNode } from "./shutdown-steps.js";
 
@@ -25,6 +26,15 @@ export interface GracefulShutdown extends AsyncDisposable {
   readonly closing: AbortSignal;
   /** Resolves after the last step. Never rejects. */
   readonly finished: Promise<ShutdownReport>;
+  /**
+   * Lets the shutdown wait for work that no request waits for, before the node leaves. Can be called at any time. If
+   * the promise rejects, the error is logged. If it rejects during the shutdown or does not settle in time, the exit code
+   * is 1.
+   *
+   * @param name for the log and for `unfinished`. Default `waitUntil`
+   * @throws ClusterError `INVALID_SETTING` if `work` is not a promise
+   */
+  waitUntil(work: PromiseLike<unknown>, name?: string): void;
   /** Begins the shutdown as a signal does, unless it has begun. Returns `finished`. */
   stop(): Promise<ShutdownReport>;
 }
@@ -32,7 +42,7 @@ export interface GracefulShutdown extends AsyncDisposable {
 /**
  * Ends the process on `SIGTERM` or `SIGINT` within `graceMs`: turns readiness off, waits for the load balancer, answers the
  * last requests and closes WebSockets, leaves the cluster, calls `close`, and exits. Also does so, without the wait, when
- * the node has ended for another reason. Call it before the servers get requests.
+ * the node is downed or has ended for another reason. Call it as early as possible.
  *
  * The exit code is 1 if the node was downed or something was lost, and the log says what.
  *
@@ -59,6 +69,8 @@ class ProcessShutdown implements GracefulShutdown {
   readonly #started: Promise<ClusterSystem | undefined>;
   readonly #steps: ShutdownSteps;
   readonly #hurry = new AbortController();
+  /** Resolves when a signal or the program has asked for the shutdown, or the node has ended. */
+  readonly #requested = Promise.withResolvers<void>();
   readonly #finished = Promise.withResolvers<ShutdownReport>();
   #system: ClusterSystem | undefined;
   #stoppedAt: number | undefined;
@@ -70,6 +82,8 @@ class ProcessShutdown implements GracefulShutdown {
       get logger() {
         return logger();
       },
+      // A downed node keeps its `onDown.delayMs`.
+      mayLeave: () => Promise.all([this.#started, this.#requested.promise]),
       leave: (withinMs) => this.#leave(withinMs),
     };
     this.#steps = new ShutdownSteps(options, node);
@@ -80,6 +94,7 @@ class ProcessShutdown implements GracefulShutdown {
       );
     } else this.#started = Promise.resolve(this.#watch(system));
     for (const signal of options.signals) process.on(signal, this.#signalled);
+    if (options.exit) receiveNextWork(this.waitUntil);
   }
 
   get isStopping(): boolean {
@@ -94,8 +109,16 @@ class ProcessShutdown implements GracefulShutdown {
     return this.#finished.promise;
   }
 
+  readonly waitUntil = (work: PromiseLike<unknown>, name = "waitUntil"): void => {
+    if (typeof Object(work).then !== "function") {
+      throw invalid(`the first argument of waitUntil is ${describeValue(work)}. Pass a promise.`);
+    }
+    this.#steps.work.add(work, String(name));
+  };
+
   readonly stop = (): Promise<ShutdownReport> => {
-    if (!this.isStopping) this.#finished.resolve(detached(() => this.#run()));
+    this.#requested.resolve();
+    this.#begin();
     return this.finished;
   };
 
@@ -103,14 +126,20 @@ class ProcessShutdown implements GracefulShutdown {
     await this.stop();
   }
 
+  #begin(): void {
+    if (!this.isStopping) this.#finished.resolve(detached(() => this.#run()));
+  }
+
   #watch(system: ClusterSystem): ClusterSystem {
     this.#system = system;
     system.stopping.isStopping = this.isStopping;
-    void system.terminated.then(() => {
+    const refuse = () => {
       // Requests that call the cluster fail from now on.
       this.#hurry.abort();
-      void this.stop();
-    });
+      this.#begin();
+    };
+    void system.stopping.downed.then(refuse);
+    void system.terminated.then(refuse).then(this.stop);
     return system;
   }
 
@@ -126,8 +155,9 @@ class ProcessShutdown implements GracefulShutdown {
 
   readonly #exited = (): void => {
     const details = { waitedFor: this.#steps.step, requests: this.#steps.runningRequests.length };
+    const work = this.#steps.work.running;
     (this.#system?.stopping.logger ?? stderrLogger).error(
-      details,
+      work.length > 0 ? { ...details, work: [...new Set(work)] } : details,
       "the process exits before its shutdown has ended. Look for a second Ctrl-C, or another handler of the signal",
     );
   };
@@ -147,6 +177,9 @@ class ProcessShutdown implements GracefulShutdown {
     // The last nodes of a cluster lose their states by design.
     const hasLostStates = lostStates !== undefined && this.#system?.stopping.isSurvived();
     if (reason === "downed" || hasLostStates || cutRequests + unfinished.length > 0) process.exitCode = 1;
+    process.once("exit", () => {
+      if (this.#steps.cut()) process.exitCode = 1;
+    });
     // Code after `await finished` runs, and loggers flush. Handles that stay open do not keep the process.
     setTimeout(() => process.exit(), Math.min(EXIT_MS, this.#steps.remainingMs)).unref();
     return report;

@@ -1,7 +1,8 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Server as HttpServer, ServerResponse } from "node:http";
 import type { ServerHttp2Session, ServerHttp2Stream } from "node:http2";
-import { Server, type Socket } from "node:net";
+import { Server, Socket } from "node:net";
+import { OutlastingHandlers, observeListener } from "./outlasting-handlers.js";
 
 /** On a server that has to answer until the node has ended, as that of `@rollcall/management` does. */
 const OUTLIVES_NODE = Symbol.for("rollcall.outlivesNode");
@@ -20,12 +21,24 @@ class ServerTraffic {
   readonly sockets = new Map<Socket, ServerResponse | undefined>();
   /** Each with the requests that it has not answered, as method and path. */
   readonly sessions = new Map<ServerHttp2Session, Map<ServerHttp2Stream, string>>();
+  readonly #onHangUp: (response: ServerResponse) => void;
   accepted = 0;
+
+  constructor(onHangUp: (response: ServerResponse) => void) {
+    this.#onHangUp = onHangUp;
+  }
 
   note(socket: Socket, response?: ServerResponse): void {
     if (socket.destroyed) return;
-    if (!this.sockets.has(socket)) socket.once("close", () => this.sockets.delete(socket));
+    if (!this.sockets.has(socket)) socket.once("close", () => this.#closed(socket));
     this.sockets.set(socket, response);
+  }
+
+  #closed(socket: Socket): void {
+    const response = this.sockets.get(socket);
+    this.sockets.delete(socket);
+    // The handler of a stream may wait forever for its next piece.
+    if (response?.headersSent === false) this.#onHangUp(response);
   }
 
   get responses(): ServerResponse[] {
@@ -42,12 +55,23 @@ class ServerTraffic {
 export class HttpTraffic {
   readonly #traffic = new WeakMap<AnyServer, ServerTraffic>();
   readonly #seen = new Set<AnyServer>();
+  readonly #outlasting: OutlastingHandlers;
+  /** The responses whose requests were given up. */
+  readonly #cut = new WeakSet<ServerResponse>();
   /** Returns the servers to close. Set when draining begins. */
   #chosen: () => readonly AnyServer[] = () => [];
 
-  constructor() {
+  constructor(graceMs: number) {
+    this.#outlasting = new OutlastingHandlers(graceMs);
+    // Next.js accepts requests before it runs any code of the program.
+    for (const socket of openSockets()) {
+      const { _httpMessage: response, server } = socket;
+      this.#connected({ socket });
+      if (response && server) this.#requested({ response, server, socket });
+    }
     subscribe("net.server.socket", this.#connected);
     subscribe("http.server.request.start", this.#requested);
+    subscribe("http.server.response.finish", this.#responded);
   }
 
   /** HTTP/2 has no such channels in Node.js 22. */
@@ -72,6 +96,7 @@ export class HttpTraffic {
    */
   drain(named: () => readonly Server[], others: boolean): void {
     this.#chosen = () => [...new Set([...named(), ...(others ? this.#seen : [])])];
+    this.#outlasting.keep();
     for (const response of this.#responses) closeAfter(response);
   }
 
@@ -80,13 +105,22 @@ export class HttpTraffic {
     return this.#chosen().some((server) => server.listening);
   }
 
-  /** The requests without a complete response, each as method and path. An ended event stream awaits no reader. */
+  /**
+   * The requests without a complete response or with a handler that has not returned, each as method and path. An ended
+   * event stream awaits no reader.
+   */
   get running(): string[] {
     const responses = this.#responses.filter((response) => !(response.writableEnded && isEventStream(response)));
     const streams = this.#streams.filter(
       ([stream, name]) => !(stream.writableEnded && isHttp2EventStream(stream, name)),
     );
-    return [...responses.map(({ req }) => nameOf(req.method, req.url)), ...streams.map(([, name]) => name)];
+    const outlasting = this.#outlasting.of(this.#chosen(), true);
+    return [...this.#namesOf([...responses, ...outlasting]), ...streams.map(([, name]) => name)];
+  }
+
+  /** The requests whose client has hung up, and whose handler has not ended the response. It may have returned. */
+  get abandoned(): string[] {
+    return this.#namesOf(this.#outlasting.of(this.#chosen(), false));
   }
 
   get hasConnections(): boolean {
@@ -135,18 +169,24 @@ export class HttpTraffic {
     if (responses.length === 0) for (const server of this.#chosen()) server.closeIdleConnections?.();
   }
 
-  /** Cuts all connections, and stops watching. */
-  destroy(): void {
+  /** Cuts all connections, and waits no longer for their requests. */
+  cut(): void {
+    for (const response of [...this.#responses, ...this.#outlasting.of(this.#chosen(), true)]) this.#cut.add(response);
     for (const server of this.#chosen()) server.closeAllConnections?.();
     for (const { sessions, sockets } of this.#chosenTraffic) {
       for (const connection of [...sessions.keys(), ...sockets.keys()]) connection.destroy();
+      sessions.clear();
     }
+  }
+
+  stopWatching(): void {
     unsubscribe("net.server.socket", this.#connected);
     unsubscribe("http.server.request.start", this.#requested);
+    unsubscribe("http.server.response.finish", this.#responded);
   }
 
   readonly #connected = (message: unknown): void => {
-    const { socket } = message as { readonly socket: Socket & { readonly server?: AnyServer } };
+    const { socket } = message as { readonly socket: ServerSocket };
     if (socket.server?.closeAllConnections === undefined) return;
     const traffic = this.#of(socket.server);
     traffic.accepted++;
@@ -156,13 +196,19 @@ export class HttpTraffic {
   readonly #requested = (message: unknown): void => {
     const { response, server, socket } = message as { response: ServerResponse; server: AnyServer; socket: Socket };
     this.#of(server).note(socket, response);
+    observeListener(server);
     if (this.#chosen().includes(server)) closeAfter(response);
+  };
+
+  readonly #responded = (message: unknown): void => {
+    const { response, server } = message as { response: ServerResponse; server: AnyServer };
+    if (!isEventStream(response)) this.#outlasting.note(server, response);
   };
 
   #of(server: AnyServer): ServerTraffic {
     let traffic = this.#traffic.get(server);
     if (traffic !== undefined) return traffic;
-    traffic = new ServerTraffic();
+    traffic = new ServerTraffic((response) => this.#outlasting.note(server, response));
     this.#traffic.set(server, traffic);
     if (!(OUTLIVES_NODE in server)) this.#seen.add(server);
     server.once("close", () => {
@@ -170,6 +216,11 @@ export class HttpTraffic {
       this.#traffic.delete(server);
     });
     return traffic;
+  }
+
+  #namesOf(responses: readonly ServerResponse[]): string[] {
+    const awaited = [...new Set(responses)].filter((response) => !this.#cut.has(response));
+    return awaited.map(({ req }) => nameOf(req.method, req.url));
   }
 
   get #chosenTraffic(): ServerTraffic[] {
@@ -183,6 +234,14 @@ export class HttpTraffic {
   get #responses(): ServerResponse[] {
     return this.#chosenTraffic.flatMap(({ responses }) => responses);
   }
+}
+
+type ServerSocket = Socket & { readonly server?: AnyServer; readonly _httpMessage?: ServerResponse | null };
+
+/** Node.js has no documented way to list them. */
+function openSockets(): ServerSocket[] {
+  const handles = (process as { _getActiveHandles?(): unknown[] })._getActiveHandles?.() ?? [];
+  return handles.filter((handle) => handle instanceof Socket);
 }
 
 /** `close()` of node:http takes a response that has ended for idle, and cuts off what the client has not read yet. */

@@ -2,8 +2,9 @@ import { systemClock as clock, sleep } from "@rollcall/core";
 import type { Logger } from "@rollcall/membership";
 import type { Termination } from "../node/running-node.js";
 import { HttpTraffic } from "./http-traffic.js";
+import { PendingWork } from "./pending-work.js";
 import { type Closing, closingOf } from "./servers.js";
-import { type CompleteOptions, deadlinesOf } from "./shutdown-options.js";
+import { type CompleteOptions, type Deadlines, deadlinesOf } from "./shutdown-options.js";
 
 /** How often the servers are checked for the end of their requests, in milliseconds. */
 const CHECK_MS = 10;
@@ -11,40 +12,46 @@ const CHECK_MS = 10;
 const SETTLE_MS = 500;
 /** Maximum time to accept the connections that wait in the kernel, as a share of the time that is left. */
 const BACKLOG_SHARE = 0.25;
-/** Number of cut requests that the log names. */
-const NAMED_REQUESTS = 10;
+/** Number of cut requests or promises that the log names. */
+const NAMED = 10;
 const MORE_TIME = "Raise the platform's grace period and graceMs";
 
 /** How a shutdown ended. */
 export interface ShutdownReport extends Termination {
-  /** Number of requests that got no complete response. */
+  /** Number of requests that got no complete response, or whose handler was cut. */
   readonly cutRequests: number;
-  /** The steps that failed or ran out of time: `servers[0]`, `leave`, `close`. */
+  /** What failed or ran out of time: the steps `servers[0]`, `leave` and `close`, and the names given to `waitUntil`. */
   readonly unfinished: readonly string[];
 }
 
 /** The node, which may still be starting. */
 export interface StoppingNode {
   readonly logger: Logger;
+  /** Resolves when the node may begin to leave. */
+  mayLeave(): Promise<unknown>;
   /** @param withinMs returns the time that is left */
   leave(withinMs: () => number): Promise<Termination>;
 }
 
 /** The steps of one shutdown, each with its share of the grace period. */
 export class ShutdownSteps {
+  readonly work: PendingWork;
   readonly #options: CompleteOptions;
   readonly #node: StoppingNode;
   readonly #closings: readonly Closing[];
-  readonly #traffic = new HttpTraffic();
+  readonly #traffic: HttpTraffic;
   readonly #closing = new AbortController();
   readonly #unfinished = new Set<string>();
   #startedAt = 0;
+  #cutRequests = 0;
   /** What the shutdown waits for. */
   step = "the signal";
 
   constructor(options: CompleteOptions, node: StoppingNode) {
     this.#options = options;
     this.#node = node;
+    this.work = new PendingWork(() => node.logger);
+    this.#traffic = new HttpTraffic(options.graceMs);
     this.#closings = (options.servers ?? []).map((server) => closingOf(server) as Closing);
     for (const server of new Set(this.#servers())) this.#traffic.watchSessions(server);
   }
@@ -68,15 +75,21 @@ export class ShutdownSteps {
     const { close, drainMs, exit, graceMs } = this.#options;
     const deadlines = deadlinesOf(graceMs);
     this.#startedAt = clock.now();
+    this.work.watchFailures();
 
     this.step = "the load balancer";
     this.#traffic.drain(() => this.#servers(), exit);
     await sleep(clock, drainMs ?? (this.#traffic.isListening ? deadlines.drain : 0), hurry);
 
     this.step = "requests";
-    const cutting = this.#closeServers(deadlines.leave);
-    await this.#within(deadlines.requests, cutting);
-    this.#report("warn", "the node leaves while requests are still running, so their calls to the cluster may fail");
+    const cutting = this.#closeServers(deadlines);
+    await this.#within(deadlines.requests, Promise.all([cutting, this.#node.mayLeave()]));
+    await this.#idle(deadlines.requests);
+    this.#report(
+      "warn",
+      "the node leaves while requests are still running, so their calls to the cluster may fail",
+      "the node leaves while work is still running, so its calls to the cluster may fail",
+    );
 
     this.step = "the handover to other nodes";
     let termination: Termination = { reason: "left" };
@@ -84,48 +97,94 @@ export class ShutdownSteps {
       termination = await this.#node.leave(() => this.#until(deadlines.leave));
     };
     // The node keeps its own deadline, and counts the states that it loses.
-    const [cutRequests] = await Promise.all([
-      cutting,
-      this.#attempt("leave", (deadlines.leave + deadlines.close) / 2, leave),
-    ]);
+    await Promise.all([cutting, this.#attempt("leave", (deadlines.leave + deadlines.close) / 2, leave)]);
+    // Hooks of actors may have added work, which needs what `close` closes.
+    await this.#finishLateWork(deadlines.leave);
 
     this.step = "the option close";
     await this.#each("afterLeave", deadlines.close);
     await this.#attempt("close", deadlines.close, close);
-    return { ...termination, cutRequests, unfinished: [...this.#unfinished] };
+    await this.#finishLateWork(deadlines.close);
+    if (!exit) this.#traffic.stopWatching();
+    const unfinished = [...new Set([...this.#unfinished, ...this.work.failed])];
+    return { ...termination, cutRequests: this.#cutRequests, unfinished };
   }
 
-  /** @returns the number of requests that were cut at the deadline */
-  async #closeServers(deadline: number): Promise<number> {
+  /** Gives up the requests and the work that are running, and logs them. @returns whether there were any */
+  cut(): boolean {
+    const requests = this.#traffic.running.length;
+    this.#report(
+      "error",
+      "the shutdown has cut requests that took too long",
+      "the shutdown has cut work that took too long",
+    );
+    this.#cutRequests += requests;
+    this.#traffic.cut();
+    const work = this.work.cut();
+    for (const name of work) this.#unfinished.add(name);
+    return requests + work.length > 0;
+  }
+
+  get #isBusy(): boolean {
+    return this.#traffic.running.length + this.work.running.length > 0;
+  }
+
+  async #closeServers({ leave: deadline, requests }: Deadlines): Promise<void> {
     const traffic = this.#traffic;
     await this.#stopListening(deadline);
     traffic.close();
     this.#closing.abort();
     const stopped = this.#each("stop", deadline);
     const settledAt = clock.now() + Math.min(SETTLE_MS, this.#until(deadline) / 4);
-    const isBusy = () => traffic.running.length > 0 || (traffic.hasConnections && clock.now() < settledAt);
+    const isBusy = () =>
+      this.#isBusy ||
+      (traffic.hasConnections && clock.now() < settledAt) ||
+      (traffic.abandoned.length > 0 && this.#until(requests) > 0);
     do {
       await this.#each("dismiss", deadline);
       await sleep(clock, CHECK_MS);
       traffic.close();
     } while (isBusy() && this.#until(deadline) > 0);
-    const cut = this.#report("error", "the shutdown has cut requests that took too long");
-    traffic.destroy();
+    this.#reportAbandoned();
+    this.cut();
     await stopped;
     await this.#each("afterRequests", deadline + CHECK_MS);
-    return cut;
+    // Listeners for the end of a connection run in a later turn, and may add work.
+    await sleep(clock, CHECK_MS);
+    await this.#finishLateWork(deadline);
   }
 
-  /** Logs the requests that are running, if there are any. @returns their number */
-  #report(level: "warn" | "error", message: string): number {
-    const { running } = this.#traffic;
-    const details = {
-      requests: running.length,
-      first: running.slice(0, NAMED_REQUESTS),
-      graceMs: this.#options.graceMs,
+  async #finishLateWork(deadline: number): Promise<void> {
+    await this.#idle(deadline);
+    this.cut();
+  }
+
+  /** Waits for work that was added after the last request, and for servers that have begun to listen since. */
+  async #idle(deadline: number): Promise<void> {
+    while (this.#isBusy && this.#until(deadline) > 0) {
+      this.#traffic.close();
+      await sleep(clock, CHECK_MS);
+    }
+  }
+
+  /** Logs the requests and the work that are running, if there are any. */
+  #report(level: "warn" | "error", ofRequests: string, ofWork: string): void {
+    const log = (kind: string, names: readonly string[], message: string) => {
+      const details = { [kind]: names.length, first: names.slice(0, NAMED), graceMs: this.#options.graceMs };
+      if (names.length > 0) this.#node.logger[level](details, `${message}. ${MORE_TIME}`);
     };
-    if (running.length > 0) this.#node.logger[level](details, `${message}. ${MORE_TIME}`);
-    return running.length;
+    log("requests", this.#traffic.running, ofRequests);
+    log("promises", this.work.running, ofWork);
+  }
+
+  /** Not an error: a handler that has noticed the hang-up need not end its response. */
+  #reportAbandoned(): void {
+    const { abandoned } = this.#traffic;
+    if (abandoned.length === 0) return;
+    this.#node.logger.warn(
+      { requests: abandoned.length, first: abandoned.slice(0, NAMED) },
+      "handlers whose client has hung up have not ended their response, and may be cut. End it also without a client",
+    );
   }
 
   async #stopListening(deadline: number): Promise<void> {
