@@ -1,16 +1,8 @@
-import { Logger as NestLogger } from "@nestjs/common";
-import {
-  ClusterError,
-  type ClusterSettings,
-  ClusterSystem,
-  type Configure,
-  formatLogLine,
-  type Logger,
-} from "@rollcall/cluster";
+import { ClusterError, type ClusterSettings, ClusterSystem, type Configure } from "@rollcall/cluster";
 import { checkOptionNames, checkValues, optionRule } from "@rollcall/core";
+import { inMemoryLease } from "@rollcall/core/lease";
 import { type HttpExceptionClass, httpExceptionType, isHttpExceptionClass } from "./http-exceptions.js";
-
-const LEVELS = ["debug", "info", "warn", "error"] as const;
+import { LEVELS, nestLogger } from "./nest-logger.js";
 
 /** Options of `RollcallModule`. */
 export interface RollcallOptions {
@@ -19,8 +11,8 @@ export interface RollcallOptions {
   /** Changes the settings of the node, as for `ClusterSystem.start`. */
   readonly configure?: Configure | undefined;
   /**
-   * For development and tests: the node forms a cluster alone, on a free port of 127.0.0.1 and without discovery,
-   * whatever `configure` sets. Local calls copy their values, and a shutdown waits for no load balancer. Default false.
+   * For development and tests: the node forms a cluster alone, on a free port of 127.0.0.1 and without a
+   * registry, whatever `configure` sets. Its leases are in memory. Local calls copy their values, and a shutdown waits for no load balancer. Default false.
    */
   readonly singleProcess?: boolean | undefined;
   /** Subclasses of `HttpException` that keep their class and their fields on other nodes. Default: none. */
@@ -49,11 +41,12 @@ export async function startSystem(options: RollcallOptions): Promise<ClusterSyst
   const { configure, exceptions = [], logLevel = "warn", name, singleProcess = false } = options;
   return await ClusterSystem.start(name, async (settings) => {
     settings.logger = nestLogger(logLevel);
+    const { downing } = settings;
     await configure?.(settings);
     const { types } = settings.actors;
     const type = httpExceptionType(exceptions);
     if (!types.some((given) => given.class === type.class)) settings.actors.types = [...types, type];
-    if (singleProcess) runAlone(settings);
+    if (singleProcess) runAlone(settings, downing);
   });
 }
 
@@ -64,21 +57,15 @@ function checkOptions(options: RollcallOptions): void {
   checkValues(options, RULES, (name, what, shown) => invalid(`${name} is ${shown}; it has to be ${what}.`));
 }
 
-function runAlone(settings: ClusterSettings): void {
+/** @param downing the default strategy, which needs no lease */
+function runAlone(settings: ClusterSettings, downing: ClusterSettings["downing"]): void {
   // A free port, because watch mode and parallel tests start a process while another one still listens.
   Object.assign(settings.node, { host: "127.0.0.1", port: 0, bindHost: undefined, bindPort: undefined });
   settings.discovery = undefined;
+  // `lease()` and fences work as in production. Without a lease, they fail as they would there.
+  if (settings.lease !== undefined) settings.lease = inMemoryLease();
+  settings.downing = downing;
   settings.leadership.minimumMembers = 1;
   settings.formation = { minimumMembers: 1, stableMs: 0 };
   settings.actors.copyLocalCalls = true;
-}
-
-/** Nest prints all levels by default, so the lower ones are left out here. */
-function nestLogger(lowest: (typeof LEVELS)[number]): Logger {
-  const logger = new NestLogger("Rollcall");
-  const writer = (level: (typeof LEVELS)[number]) =>
-    LEVELS.indexOf(level) < LEVELS.indexOf(lowest)
-      ? () => {}
-      : (details: object, message: string) => logger[level === "info" ? "log" : level](formatLogLine(details, message));
-  return { debug: writer("debug"), info: writer("info"), warn: writer("warn"), error: writer("error") };
 }
