@@ -1,4 +1,4 @@
-import { Controller, Get, Injectable, Param } from "@nestjs/common";
+import { Controller, Get, Injectable, Logger, Param } from "@nestjs/common";
 import { APP_FILTER } from "@nestjs/core";
 import {
   ActorError,
@@ -80,13 +80,25 @@ class CodeController {
   }
 }
 
-it.each(PLATFORMS)("with %s, the filter gives failed calls a status, and hides their message", async (platform) => {
-  const providers = [{ provide: APP_FILTER, useClass: ActorErrorFilter }];
-  const app = await shop(platform, { singleProcess: true }, { controllers: [CodeController], providers });
-  app.useLogger(false);
-  const url = await listen(app);
-  for (const [code, expected] of Object.entries({ STORE_UNAVAILABLE: 503, NOT_CONFIRMED: 504, UNKNOWN_METHOD: 500 })) {
-    const [status, body] = await get(`${url}/code/${code}`);
-    expect([status, body.includes(code), body.includes("10.0.0.7")]).toEqual([expected, expected !== 500, false]);
-  }
-});
+it.each(PLATFORMS)(
+  "with %s, the filter gives failed calls a status, and logs the message that it hides",
+  async (platform) => {
+    const providers = [{ provide: APP_FILTER, useClass: ActorErrorFilter }];
+    const app = await shop(platform, { singleProcess: true }, { controllers: [CodeController], providers });
+    app.useLogger(false);
+    const logged = jest.spyOn(Logger.prototype, "warn").mockClear();
+    const url = await listen(app);
+    for (const [code, expected] of Object.entries({
+      STORE_UNAVAILABLE: 503,
+      NOT_CONFIRMED: 504,
+      UNKNOWN_METHOD: 500,
+    })) {
+      const [status, body] = await get(`${url}/code/${code}?token=secret`);
+      expect([status, body.includes(code), body.includes("10.0.0.7")]).toEqual([expected, expected !== 500, false]);
+    }
+    expect(logged.mock.calls).toEqual([
+      ["on 10.0.0.7 | request: GET /code/STORE_UNAVAILABLE | status: 503 | code: STORE_UNAVAILABLE"],
+      ["on 10.0.0.7 | request: GET /code/NOT_CONFIRMED | status: 504 | code: NOT_CONFIRMED"],
+    ]);
+  },
+);

@@ -1,6 +1,9 @@
 import { type ArgumentsHost, Catch, HttpException, HttpStatus, Injectable } from "@nestjs/common";
 import { BaseExceptionFilter } from "@nestjs/core";
 import { ActorError, type ActorErrorCode, isSafeToRepeat } from "@rollcall/cluster/actors";
+import { nestLogger } from "./nest-logger.js";
+
+const logger = nestLogger();
 
 /** Failures that pass by themselves. The others are faults of the program. */
 const PASSING: ReadonlySet<ActorErrorCode> = new Set([
@@ -16,12 +19,21 @@ const PASSING: ReadonlySet<ActorErrorCode> = new Set([
 
 /**
  * Responds to a failed call with 503 if its method has not begun, and with 504 if its outcome is unknown. Faults of the
- * program stay 500. Provide it as `APP_FILTER`, or name it in `@UseFilters`.
+ * program stay 500. The message of the error goes to the log, not to the client. Provide it as `APP_FILTER`, or name it in `@UseFilters`.
  */
 export class ActorErrorFilter extends BaseExceptionFilter<unknown> {
   override catch(error: ActorError, host: ArgumentsHost): void {
     if (host.getType() !== "http") throw error;
-    super.catch(PASSING.has(error.code) ? toHttpException(error) : error, host);
+    const exception = PASSING.has(error.code) ? toHttpException(error) : undefined;
+    // Nest logs all errors except an `HttpException`.
+    if (exception !== undefined) {
+      const { method, url } = host.switchToHttp().getRequest<{ method?: string; url?: string }>();
+      // Without the query, which may contain secrets.
+      const request = `${method} ${url?.split("?", 1)[0]}`;
+      const { actor, code, message } = error;
+      logger.warn({ request, status: exception.getStatus(), code, actor }, message);
+    }
+    super.catch(exception ?? error, host);
   }
 }
 Injectable()(ActorErrorFilter);
