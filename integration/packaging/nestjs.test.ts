@@ -32,7 +32,9 @@ describe.each(PROJECTS)("a CommonJS application of NestJS $nest", ({ flags, modu
   let project: Consumer;
   beforeAll(async () => {
     const ours = PACKED.filter(({ shortName }) => /^(cluster|entities|topics|socket\.io|nestjs)$/.test(shortName));
-    const framework = Object.fromEntries([...NEST, "terminus"].map((name) => [`@nestjs/${name}`, nest]));
+    const framework = Object.fromEntries(
+      [...NEST, "microservices", "terminus"].map((name) => [`@nestjs/${name}`, nest]),
+    );
     project = await Consumer.installing(ours, { type: "commonjs", jest: JEST }, { ...TOOLS, ...framework, typescript });
     cpSync(join(import.meta.dirname, "nestjs"), join(project.folder, "src"), { recursive: true });
     project.write("tsconfig.json", { compilerOptions: { ...COMPILER_OPTIONS, module } });
@@ -64,6 +66,23 @@ describe.each(PROJECTS)("a CommonJS application of NestJS $nest", ({ flags, modu
 
   it("keeps that order without an HTTP server", async () => {
     expect(await ends("standalone", "graceful")).toEqual({ code: 0, signal: null, output: IN_ORDER });
+  });
+
+  async function endsSlowStart(...args: string[]) {
+    const program = startProgram(join(project.folder, "dist/slow-start.js"), { args });
+    return { ...(await program.exited), output: program.stdout + program.stderr };
+  }
+
+  it.each(["factory", "init"])(
+    "finishes its start and runs its hooks after a SIGTERM in a provider's %s",
+    async (when) => {
+      expect(await endsSlowStart(when)).toEqual({ code: 0, signal: null, output: "factory\ninit\ndestroy\n" });
+    },
+  );
+
+  it.each(["factory", "init"])("exits with 1 and says why if a provider's %s hangs after SIGTERM", async (when) => {
+    const output = expect.stringMatching(/has cut.*the start of the application/);
+    expect(await endsSlowStart(when, "hangs")).toEqual({ code: 1, signal: null, output });
   });
 
   it("runs its hooks and exits with 1 when its node is downed", async () => {

@@ -78,7 +78,9 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
       "@nestjs/core": EVERYWHERE,
       "@nestjs/platform-socket.io": ["socket.io/"],
     },
-    nondeterminism: [],
+    // The grace period of a process passes in real time.
+    builtins: ["lifecycle.ts", "shutdown/"],
+    nondeterminism: ["enable-graceful-shutdown.ts", "lifecycle.ts", "shutdown/"],
   },
   management: {
     packages: ["core", "cluster"],

@@ -10,7 +10,7 @@ export function isHttpExceptionClass(value: unknown): value is HttpExceptionClas
   );
 }
 
-interface SentException {
+export interface SentException {
   /** The names of its class and of the superclasses. The receiver takes the first one that it knows. */
   readonly classes: readonly string[];
   readonly fields: Record<string, unknown>;
@@ -18,10 +18,13 @@ interface SentException {
 
 /**
  * One wire type for all HTTP exceptions, so that a node also decodes those of classes that it does not know.
+ * `RollcallModule` adds it to `settings.actors.types`. Add it yourself to other nodes, such as those of the testkit.
  *
  * @param own the classes of the application. Those of Nest are always known
  */
-export function httpExceptionType(own: readonly HttpExceptionClass[]): WireType<common.HttpException, SentException> {
+export function httpExceptionType(
+  own: readonly HttpExceptionClass[] = [],
+): WireType<common.HttpException, SentException> {
   const builtIn = Object.values<unknown>(common).filter(isHttpExceptionClass);
   const known = new Map([...builtIn, ...own].map((known) => [known.name, errorType(known)]));
   return {

@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import type { Server } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { INestApplicationContext } from "@nestjs/common";
 import type { HttpAdapterHost } from "@nestjs/core";
 import { ClusterError, type ClusterSystem } from "@rollcall/cluster";
@@ -8,20 +11,15 @@ import {
   type ShutdownOptions,
   type ShutdownServer,
 } from "@rollcall/cluster/shutdown";
+import { nestLogger } from "./nest-logger.js";
+import { ApplicationWork } from "./shutdown/application-work.js";
+import { gatewayServers, watchGatewayHooks } from "./shutdown/gateways.js";
+import { watchHandlers } from "./shutdown/handlers.js";
+import { Microservices } from "./shutdown/microservices.js";
+import { onFirstSignal } from "./shutdown/signals.js";
 
 /** The options of `gracefulShutdown`. `servers` adds to those of the application, and `close` is `app.close()`. */
 export type NestShutdownOptions = Omit<ShutdownOptions, "close">;
-
-/**
- * Ends the process on `SIGTERM` and `SIGINT`, and when the node is downed, within `graceMs`: turns readiness off, waits
- * for the load balancer, answers the last requests, leaves the cluster, and only then runs Nest's shutdown hooks.
- * `app.close()` does the same from then on. Call it before `app.listen()`.
- *
- * @throws ClusterError `INVALID_SETTING` if it is called twice or too late. `listen()` throws it for invalid options
- */
-export function enableGracefulShutdown(app: INestApplicationContext, options: NestShutdownOptions = {}): void {
-  app.get(Lifecycle).enable(app, options);
-}
 
 /** The nodes of applications that have not finished their start. */
 const unstarted = new Set<ClusterSystem>();
@@ -50,9 +48,12 @@ export async function closeFailedStart(): Promise<void> {
 
 /** The number of modules that call the hooks of {@link Lifecycle}: one before all others, and one after them. */
 const OUTER_MODULES = 2;
+/** Time from the last hook of the start until `listen()` has opened its port, at most, in milliseconds. */
+const LISTEN_MS = 1_000;
 
 /** Fits the start and the end of a node between the lifecycle hooks of an application. */
 export class Lifecycle {
+  readonly work = new ApplicationWork(nestLogger());
   readonly #system: ClusterSystem;
   readonly #http: HttpAdapterHost;
   readonly #singleProcess: boolean;
@@ -60,17 +61,23 @@ export class Lifecycle {
   readonly #servers: ShutdownServer[] = [];
   readonly #left = Promise.withResolvers<void>();
   readonly #hooksEnded = Promise.withResolvers<void>();
+  /** Resolves when the application has started, or will not. */
+  readonly #started = Promise.withResolvers<unknown>();
   #enabled: ShutdownOptions | undefined;
+  #serversOfApp: () => ShutdownServer[] = () => [];
+  #releaseSignals = () => {};
   #shutdown: GracefulShutdown | undefined;
   #isInitialized = false;
   /** Which side began Nest's shutdown hooks. `nest` is `app.close()` of the program, or `enableShutdownHooks()`. */
   #closedBy: "nest" | "rollcall" | undefined;
+  #bootstrapHooks = 0;
   #shutdownHooks = 0;
 
   constructor(system: ClusterSystem, http: HttpAdapterHost, singleProcess: boolean) {
     this.#system = system;
     this.#http = http;
     this.#singleProcess = singleProcess;
+    void system.terminated.then(() => this.#releaseSignals());
   }
 
   /**
@@ -97,11 +104,27 @@ export class Lifecycle {
     }
     const drainMs = this.#singleProcess ? 0 : options.drainMs;
     this.#enabled = { ...options, drainMs, close: () => this.#close(app) };
+    const microservices = new Microservices(app, options.graceMs);
+    watchHandlers(app, (work, name, type) => {
+      this.work.add(work, name);
+      if (type === "rpc") microservices.add(work);
+    });
+    watchGatewayHooks(app, (work, name) => this.work.add(work, name));
+    const stopMicroservices = () => this.#started.promise.then(() => microservices.stop());
+    this.#serversOfApp = () => [...gatewayServers(app), stopMicroservices];
     // A standalone application is initialized when it is created.
     if (this.#isInitialized) this.#watch();
+    else this.#releaseSignals = onFirstSignal(options.signals, () => this.stop());
+  }
+
+  /** Begins the shutdown. An application that is starting finishes that first, so that its hooks run in order. */
+  stop(): void {
+    void this.#watch().stop();
   }
 
   async initialized(): Promise<void> {
+    if (++this.#bootstrapHooks === OUTER_MODULES)
+      this.#started.resolve(this.#shutdown?.isStopping && this.#listening());
     if (this.#isInitialized) return;
     this.#isInitialized = true;
     unstarted.delete(this.#system);
@@ -119,8 +142,9 @@ export class Lifecycle {
   async beforeDestroy(): Promise<void> {
     this.#closedBy ??= "nest";
     unstarted.delete(this.#system);
-    if (this.#shutdown === undefined) return await this.#system.shutdown();
-    await Promise.race([this.#shutdown.stop(), this.#left.promise]);
+    this.#started.resolve(undefined);
+    if (this.#shutdown === undefined && this.work.isEmpty) return await this.#system.shutdown();
+    await Promise.race([this.#watch().stop(), this.#left.promise]);
   }
 
   async shutdownHookCalled(): Promise<void> {
@@ -130,12 +154,25 @@ export class Lifecycle {
     await this.#shutdown?.finished;
   }
 
-  #watch(): void {
+  /** `listen()` follows the hooks, and would open a port after the shutdown has closed the servers. */
+  async #listening(): Promise<void> {
+    const server: Server | undefined = this.#http.httpAdapter?.getHttpServer();
+    if (server === undefined) return await sleep(LISTEN_MS);
+    // `listen()` reports its own error, and an application may only be initialized.
+    await once(server, "listening", { signal: AbortSignal.timeout(LISTEN_MS) }).catch(() => {});
+  }
+
+  #watch(): GracefulShutdown {
+    if (this.#shutdown !== undefined) return this.#shutdown;
     const options = this.#enabled ?? { drainMs: 0, exit: false, signals: [] };
     const { httpAdapter: http } = this.#http;
     const own = http ? [http.getType() === "fastify" ? http.getInstance() : http.getHttpServer()] : [];
-    const servers = [...(options.servers ?? []), ...own, ...this.#servers];
+    const servers = [...new Set([...(options.servers ?? []), ...own, ...this.#servers, ...this.#serversOfApp()])];
     this.#shutdown = gracefulShutdown(this.#system, { ...options, servers });
+    this.#releaseSignals();
+    this.work.passTo(this.#shutdown);
+    if (this.#enabled !== undefined) this.#shutdown.waitUntil(this.#started.promise, "the start of the application");
+    return this.#shutdown;
   }
 
   /** Nest 10 would run the hooks twice for a second `close()`. */

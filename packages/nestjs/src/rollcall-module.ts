@@ -4,6 +4,7 @@ import { ClusterError, ClusterSystem } from "@rollcall/cluster";
 import { RollcallHealthIndicator } from "./health-indicator.js";
 import { Lifecycle, untilStarted } from "./lifecycle.js";
 import { type RollcallOptions, startSystem } from "./node-settings.js";
+import { RollcallShutdown } from "./shutdown/rollcall-shutdown.js";
 
 /** Options that come from other providers, such as a `ConfigService`. */
 export interface RollcallAsyncOptions
@@ -15,7 +16,7 @@ let roots = 0;
 
 /**
  * Starts a node with the application, and leaves the cluster with it. Import it once. All modules can then inject
- * `ClusterSystem` and `RollcallHealthIndicator`.
+ * `ClusterSystem`, `RollcallHealthIndicator` and `RollcallShutdown`.
  */
 // biome-ignore lint/complexity/noStaticOnlyClass: Nest identifies a module by its class
 export class RollcallModule {
@@ -49,8 +50,13 @@ export class RollcallModule {
           useFactory: (system: ClusterSystem, modules: ModulesContainer) =>
             new RollcallHealthIndicator(system, modules),
         },
+        {
+          provide: RollcallShutdown,
+          inject: [Lifecycle],
+          useFactory: (lifecycle: Lifecycle) => new RollcallShutdown(lifecycle.work),
+        },
       ],
-      exports: [ClusterSystem, Lifecycle, RollcallHealthIndicator],
+      exports: [ClusterSystem, Lifecycle, RollcallHealthIndicator, RollcallShutdown],
     };
   }
 }
