@@ -3,7 +3,7 @@
  * docs/decisions/0007-one-file-per-package.md. `tsc -b` writes the types. Also writes the page and the version of
  * `@rollcall/management`, and the thread of `@rollcall/sqlite`, into their code.
  */
-import { rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { BUNDLED } from "./lib/dependency-rules.ts";
@@ -19,7 +19,7 @@ for (const pkg of workspacePackages()) {
   const folder = join(REPOSITORY, pkg.folder);
   // Chunk names contain a hash, so an earlier build leaves files behind.
   rmSync(join(folder, "dist/chunks"), { recursive: true, force: true });
-  await build({
+  const { metafile } = await build({
     absWorkingDir: folder,
     entryPoints: entryPoints(pkg).map(([, source]) => source),
     outdir: "dist",
@@ -34,9 +34,11 @@ for (const pkg of workspacePackages()) {
     legalComments: "none",
     // Authors of plugins step through core, and a bundle has no comments.
     sourcemap: pkg.folder === "packages/core",
+    metafile: true,
     logLevel: "warning",
     plugins: [bundled()],
   });
+  for (const file of Object.keys(metafile.outputs)) if (file.endsWith(".js")) restoreClassNames(join(folder, file));
 }
 
 await buildPage();
@@ -46,6 +48,16 @@ await buildSqliteThread();
 const management = join(REPOSITORY, "packages/management");
 const { version } = readJson<Manifest>(join(management, "package.json"));
 writeFileSync(join(management, "dist/version.js"), `export const ownVersion = () => ${JSON.stringify(version)};\n`);
+
+/**
+ * esbuild writes `var A = class _A` for a class that refers to itself, and errors would show that name. Its option
+ * `keepNames` would also name each closure when it is created, which slows calls down.
+ */
+function restoreClassNames(file: string): void {
+  const code = readFileSync(file, "utf8");
+  const names = [...code.matchAll(/^var (\w+) = class _\1 /gm)].map(([, name]) => name);
+  if (names.length > 0) writeFileSync(file, code.replaceAll(new RegExp(`\\b_(${names.join("|")})\\b`, "g"), "$1"));
+}
 
 /** Makes esbuild include the few packages of `BUNDLED`. All others stay external. */
 function bundled(): Plugin {

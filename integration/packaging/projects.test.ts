@@ -31,7 +31,7 @@ const NEST = {
   },
 };
 const RESULT = {
-  greeting: "Hello, you",
+  greeting: "Hello, you, from Greeter in a ClusterSystem",
   hasPage: true,
   version: PACKED.find(({ shortName }) => shortName === "management")?.manifest.version,
   simulated: 2,
@@ -93,6 +93,7 @@ describe.concurrent("a CommonJS project", () => {
       platform: "node",
       format,
       metafile: true,
+      keepNames: page.includes(`--format=${format} --keep-names`),
       banner: { js: format === "esm" ? (/--banner:js='(.+)'/.exec(page)?.[1] ?? "") : "" },
     });
     expect(warnings).toEqual([]);

@@ -7,7 +7,8 @@ import { SimulatedCluster } from "@rollcall/testkit";
 
 class Greeter extends DistributedActor.with("greet") {
   greet(name: string): string {
-    return `Hello, ${name}`;
+    // A bundler renames a class that refers to itself.
+    return `Hello, ${name}, from ${Greeter.name} in a ${ClusterSystem.name}`;
   }
 }
 
