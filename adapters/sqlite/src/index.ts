@@ -30,7 +30,7 @@ const RULES: OptionRules<SqliteStoreOptions> = {
   path: {
     what:
       'the path of a file, such as "data/shop.db", and neither a URL nor ":memory:". ' +
-      "For a store in memory, use SimulatedStore of @rollcall/testkit",
+      "In a test, use a file in a temporary folder",
     holds: (path) => isText(path) && !/^:memory:$|^file:|^\w{2,}:\/\/|\0/.test(path),
     isRequired: true,
   },
