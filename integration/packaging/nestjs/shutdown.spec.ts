@@ -163,6 +163,30 @@ describe.each(PLATFORMS)("with %s", (platform) => {
   });
 });
 
+it("a handler of an event can await the close of its application", async () => {
+  let onClosed = (_: string) => {};
+  const closed = new Promise<string>((resolve) => {
+    onClosed = resolve;
+  });
+  @Controller()
+  class Admin {
+    @EventPattern("stop")
+    async stop(_data: unknown): Promise<void> {
+      await close(app);
+      onClosed("closed");
+    }
+  }
+  const app = await shop("express", { singleProcess: true }, { controllers: [Admin] });
+  enableGracefulShutdown(app, OPTIONS);
+  const microservice = app.connectMicroservice(TCP);
+  await app.startAllMicroservices();
+  await listen(app);
+  const transport = Reflect.get(microservice, "serverInstance") ?? Reflect.get(microservice, "server");
+  const client = new ClientTCP({ host: "127.0.0.1", port: transport.server.address().port });
+  client.emit("stop", {});
+  expect(await closed.finally(() => client.close())).toBe("closed");
+});
+
 it("a handler that hangs is cut, and the log names it", async () => {
   const logged = jest.spyOn(Logger.prototype, "error").mockImplementation(() => {});
   const app = await shop("express", { singleProcess: true }, PARTS);

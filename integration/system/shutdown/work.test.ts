@@ -203,3 +203,15 @@ describe("a node that is downed", () => {
     expect([(await fetch(url)).status, shutdown.isStopping]).toEqual([200, false]);
   });
 });
+
+it("a handler that has responded can await the shutdown that it begins", async () => {
+  const { system, errors } = await node();
+  const report = Promise.withResolvers<unknown>();
+  const server = createServer(async (_request, response) => {
+    response.end("stopping");
+    report.resolve(await shutdown.stop());
+  });
+  const shutdown = shutdownOf(system, { servers: [server], graceMs: 3_000 });
+  await fetch(`http://${await listen(server)}/stop`);
+  expect([await report.promise, errors]).toMatchObject([{ cutRequests: 0, unfinished: [] }, []]);
+});

@@ -14,7 +14,7 @@ import {
 import { nestLogger } from "./nest-logger.js";
 import { ApplicationWork } from "./shutdown/application-work.js";
 import { gatewayServers, watchGatewayHooks } from "./shutdown/gateways.js";
-import { watchHandlers } from "./shutdown/handlers.js";
+import { excuseCaller, watchHandlers } from "./shutdown/handlers.js";
 import { Microservices } from "./shutdown/microservices.js";
 import { onFirstSignal } from "./shutdown/signals.js";
 
@@ -140,6 +140,7 @@ export class Lifecycle {
 
   /** Holds back the `onModuleDestroy` of all providers until no request and no actor needs them. */
   async beforeDestroy(): Promise<void> {
+    excuseCaller();
     this.#closedBy ??= "nest";
     unstarted.delete(this.#system);
     this.#started.resolve(undefined);

@@ -3,6 +3,7 @@ import type { ClusterSystem } from "../control/cluster-system.js";
 import type { Termination } from "../node/running-node.js";
 import { stderrLogger } from "../stderr-logger.js";
 import { receiveNextWork } from "./next-after.js";
+import { excuseCaller } from "./outlasting-handlers.js";
 import { type CompleteOptions, invalid, readShutdownOptions, type ShutdownOptions } from "./shutdown-options.js";
 import { type ShutdownReport, ShutdownSteps, type StoppingNode } from "./shutdown-steps.js";
 
@@ -117,6 +118,7 @@ class ProcessShutdown implements GracefulShutdown {
   };
 
   readonly stop = (): Promise<ShutdownReport> => {
+    excuseCaller();
     this.#requested.resolve();
     this.#begin();
     return this.finished;

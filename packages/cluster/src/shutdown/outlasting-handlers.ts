@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Server } from "node:net";
 import { types } from "node:util";
@@ -7,6 +8,16 @@ const MAX_HANDLERS = 10_000;
 
 /** The promises of the listeners that have not returned. All shutdowns of the process share the wrapped listeners. */
 const handling = new WeakMap<ServerResponse, Promise<unknown>>();
+
+/** The response of the listener whose code runs. */
+const current = new AsyncLocalStorage<ServerResponse>();
+const excused = new WeakSet<ServerResponse>();
+
+/** The handler that asks for the shutdown may await its end, so the shutdown waits only for its response. */
+export function excuseCaller(): void {
+  const response = current.getStore();
+  if (response !== undefined) excused.add(response);
+}
 
 interface Outlasting {
   readonly server: Server;
@@ -62,6 +73,7 @@ export class OutlastingHandlers {
 }
 
 function mayRun({ hasPromise, response }: Outlasting): boolean {
+  if (excused.has(response)) return false;
   return hasPromise ? handling.has(response) : !response.writableEnded;
 }
 
@@ -74,7 +86,7 @@ export function observeListener(server: Server): void {
   const [listener] = listeners as ((request: IncomingMessage, response: ServerResponse) => Promise<unknown>)[];
   if (listener === undefined || listeners.length > 1 || !types.isAsyncFunction(listener)) return;
   const observed = (request: IncomingMessage, response: ServerResponse) => {
-    const returned = listener.call(server, request, response);
+    const returned = current.run(response, () => listener.call(server, request, response));
     handling.set(response, returned);
     // A rejection stays unhandled, as the program expects.
     return returned.finally(() => handling.delete(response));

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import type { INestApplicationContext } from "@nestjs/common";
 import { ExternalContextCreator, ModulesContainer } from "@nestjs/core";
 
@@ -14,6 +15,14 @@ interface ObservableLike {
 /** By controller or provider; by its class if Nest creates an instance for each request. */
 const listeners = new WeakMap<object, OnHandler>();
 const patched = new WeakSet<object>();
+/** Resolved when the handler whose code runs counts as ended. */
+const current = new AsyncLocalStorage<PromiseWithResolvers<void>>();
+
+/** A handler that closes the application may await that, so the shutdown does not wait for it. @returns whether one runs */
+export function excuseCaller(): boolean {
+  current.getStore()?.resolve();
+  return current.getStore() !== undefined;
+}
 
 /**
  * Reports each call of a handler of the application: routes, patterns, messages of gateways, and resolvers.
@@ -52,13 +61,15 @@ function extend(
     const [instance, method] = [Object(args[2]), Object(args[3])];
     const listener = listeners.get(instance) ?? listeners.get(instance.constructor);
     if (listener === undefined) return original.apply(this, args);
+    const excuse = Promise.withResolvers<void>();
     const begin = () => {
       const { promise, resolve } = Promise.withResolvers<void>();
+      void excuse.promise.then(resolve);
       listener(promise, `${instance.constructor.name}.${method.name}`, args.at(-1));
       return resolve;
     };
     return run(
-      (given) => original.apply(this, given),
+      (given) => current.run(excuse, () => original.apply(this, given)),
       args,
       (result) => tracked(result, begin),
     );

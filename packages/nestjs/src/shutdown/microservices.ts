@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { INestApplicationContext } from "@nestjs/common";
 import { SHUTDOWN_DEFAULTS } from "@rollcall/cluster/shutdown";
+import { excuseCaller } from "./handlers.js";
 import { canDrain, stopReceiving, type Transport } from "./transports.js";
 
 /** How often the handlers are checked for their end, in milliseconds. A response is written within that time, too. */
@@ -60,7 +61,8 @@ export class Microservices {
   }
 
   async #close(transport: Transport, close: () => unknown, hurry: AbortSignal): Promise<void> {
-    if (canDrain(transport)) {
+    // A transport that drains by itself would wait for the handler that closes it.
+    if (!excuseCaller() && canDrain(transport)) {
       transport.options = { gracePeriod: this.#graceMs, ...transport.options, gracefulShutdown: true };
     } else {
       // A broker that is unavailable delivers nothing, and must not delay the wait.
