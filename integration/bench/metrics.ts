@@ -5,6 +5,7 @@
 import { benchmark } from "./lib/benchmark.ts";
 import { number } from "./lib/options.ts";
 import { measureCallCost } from "./metrics/call-cost.ts";
+import { measureKeyCost } from "./metrics/key-cost.ts";
 import { measureScrape } from "./metrics/scrape.ts";
 
 const OPTIONS = {
@@ -16,4 +17,5 @@ const OPTIONS = {
 await benchmark(OPTIONS, async ({ members, methods, rounds }) => {
   await measureScrape(members, methods);
   await measureCallCost(rounds);
+  await measureKeyCost(rounds);
 });

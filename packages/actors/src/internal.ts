@@ -6,8 +6,8 @@
 
 export { Queue } from "@rollcall/core/internal";
 export { hashText, lacks, type ProtocolFeature, supports } from "@rollcall/membership/internal";
+export { type EntityKey, entityOf, titleOf, unescapeKey } from "./actor-title.js";
 export type { Delivery } from "./calls/delivery.js";
-export { type EntityKey, entityOf, titleOf, unescapeKey } from "./definition/actor-title.js";
 export { type MethodTable, methodTable } from "./definition/distributed-methods.js";
 export type { RefShape, Target } from "./definition/reference.js";
 export { integer, list, text } from "./definition/wire-types.js";
@@ -39,6 +39,7 @@ export {
   storageOptionsOf,
 } from "./ownership/slot-type.js";
 export type { RecordChange } from "./ownership/type-storage.js";
+export type { TroubledKey } from "./repairs/actor-troubles.js";
 export * from "./repairs/entity-operations.js";
 export { alarmOf, parseState, type SetAlarm } from "./storage/stored-state.js";
 export type { LoneTenant } from "./tenure/lone-tenant.js";

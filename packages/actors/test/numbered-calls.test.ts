@@ -2,14 +2,14 @@ import { seededRandom } from "@rollcall/testkit";
 import { expect, test } from "vitest";
 import { UniqueNode } from "../../membership/src/members/node.js";
 import { NumberedCalls } from "../src/calls/numbered-calls.js";
-import type { PendingCall } from "../src/calls/pending-calls.js";
+import { PendingCall } from "../src/calls/pending-calls.js";
 import { ActorId } from "../src/definition/reference.js";
 
 const TO = new ActorId(new UniqueNode("orders", "10.0.0.1", 7337, "00000000000000aa"), "desk");
 
 function call(number: number): PendingCall {
   const [resolve, reject] = [() => {}, () => {}];
-  return { number, to: TO, method: "place", resolve, reject, turn: { expiresAt: 0 }, release: undefined };
+  return new PendingCall(number, TO, "place", resolve, reject, { expiresAt: 0 });
 }
 
 function numbers(calls: NumberedCalls<PendingCall>): number[] {

@@ -207,11 +207,8 @@ export class NodeEntities {
       throw new ActorError("UNKNOWN_METHOD", why);
     }
     const target = Object.assign(this.#shard(known, shard), { className });
-    return await target.counted(
-      method === "has" ? "has()" : "keys()",
-      target.call(method, [name], undefined),
-      undefined,
-    );
+    const tally = target.tallyOf(method === "has" ? "has()" : "keys()");
+    return await target.call(method, [name], undefined, undefined, tally);
   }
 
   #target({ nodes, routes, type }: KnownType, name: string, shard = shardOf(name)): MovingTarget {

@@ -9,7 +9,7 @@ import {
   Refusal,
   unwritten,
 } from "../actor-error.js";
-import { callTitle, titleAt } from "../definition/actor-title.js";
+import { callTitle, titleAt } from "../actor-title.js";
 import type { ActorId } from "../definition/reference.js";
 import { Encoded, type WireTypes } from "../definition/wire-types.js";
 import type { Unreadable } from "../values/value-codec.js";

@@ -6,6 +6,7 @@ import type { Behaviour, MethodTable } from "../definition/distributed-methods.j
 import type { ActorId, CallOptions, Calls } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
 import { type CallContext, CallerContext, checkContext } from "../interception/call-context.js";
+import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
 import { enterScope, type OutputScope } from "../interception/output-scope.js";
 import { checkSize } from "../values/check-size.js";
@@ -61,12 +62,13 @@ export class LocalCalls implements Calls, CallSender, Work {
     args: readonly unknown[],
     options: CallOptions | undefined,
     context: CallContext | undefined,
+    tally?: CallTally,
   ): Promise<unknown> {
     const { maxFrameBytes, settings, totals } = this.#context;
-    if (this.#isStopped) return Promise.reject(totals.refused(notBegun(shutDown())));
+    if (this.#isStopped) return tallied(Promise.reject(totals.refused(notBegun(shutDown()))), tally, to.name, options);
     return new Promise((resolve, reject) => {
       if (!this.pending.isInTurn) process.nextTick(this.pending.turned);
-      const number = this.pending.add(to, method, options, resolve, reject);
+      const number = this.pending.add(to, method, options, resolve, reject, tally);
       if (number === 0) return;
       try {
         const given = this.pass(args) as readonly unknown[];
@@ -190,7 +192,7 @@ class LocalCall extends CallerContext implements Delivery {
     signals.end(this.#number);
     try {
       const given = this.#calls.pass(value);
-      pending.take(this.#number)?.resolve(given);
+      pending.take(this.#number)?.succeed(given);
     } catch (error) {
       this.fail(unsentResult(error, this.method));
     }

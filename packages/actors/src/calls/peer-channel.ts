@@ -1,12 +1,13 @@
 import type { Timer } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
 import { ActorError, Refusal } from "../actor-error.js";
+import { titleOf } from "../actor-title.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
-import { titleOf } from "../definition/actor-title.js";
 import type { TerminationReason } from "../definition/distributed-actor.js";
 import type { ActorId, CallOptions } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
 import type { CallContext } from "../interception/call-context.js";
+import type { CallTally } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
 import { Unreadable } from "../values/value-codec.js";
 import { Inbox, type InboxListener } from "../wire/inbox.js";
@@ -74,9 +75,10 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
     args: readonly unknown[],
     options: CallOptions | undefined,
     context: CallContext | undefined,
+    tally?: CallTally,
   ): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      const number = this.pending.add(to, method, options, resolve, reject);
+      const number = this.pending.add(to, method, options, resolve, reject, tally);
       if (number === 0) return;
       try {
         this.outgoing.call(number, to.name, method, args, context);
@@ -175,7 +177,7 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
       if (call !== undefined) this.pending.reject(call, fromUnreadable(value, call));
     } else if (call === undefined) this.#context.onLateAnswer(this.peer, number);
     else if (isFailure) this.pending.reject(call, fromFailure(value, call));
-    else call.resolve(value);
+    else call.succeed(value);
   }
 
   onGivenUp(number: number, isAborted: boolean): void {

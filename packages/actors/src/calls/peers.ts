@@ -3,6 +3,7 @@ import { type ActorError, notBegun } from "../actor-error.js";
 import type { TerminationReason } from "../definition/distributed-actor.js";
 import type { ActorId, CallOptions, Calls } from "../definition/reference.js";
 import type { CallContext } from "../interception/call-context.js";
+import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
 import { type CallDetails, nodeDown, nodeDownBefore, nodeLeft, selfDown } from "./call-errors.js";
 import type { TerminationListener } from "./delivery.js";
@@ -66,13 +67,15 @@ export class Peers implements Calls {
     args: readonly unknown[],
     options: CallOptions | undefined,
     context: CallContext | undefined,
+    tally?: CallTally,
   ): Promise<unknown> {
     const isDown = this.#context.guard?.().isDown === true;
     const channel = isDown ? undefined : this.to(to.node);
-    if (channel !== undefined) return channel.call(to, method, args, options, context);
+    if (channel !== undefined) return channel.call(to, method, args, options, context, tally);
     const refusal =
       (isDown ? selfDown : this.#stopped) ?? (this.#context.hasLeft(to.node.id) ? nodeLeft : nodeDownBefore);
-    return Promise.reject(this.#context.totals.refused(notBegun(refusal({ to, method }))));
+    const error = this.#context.totals.refused(notBegun(refusal({ to, method })));
+    return tallied(Promise.reject(error), tally, to.name, options);
   }
 
   /** Calls `listener` once when the actor terminates. @returns a function that ends the watch */

@@ -1,10 +1,11 @@
 import type { Timer } from "@rollcall/core";
 import { limitWait } from "@rollcall/membership/internal";
 import { ActorError, begun, notBegun } from "../actor-error.js";
+import { callTitle, entityOf, titleAt } from "../actor-title.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ActorSettings } from "../definition/actor-settings.js";
-import { callTitle, entityOf, titleAt } from "../definition/actor-title.js";
 import type { ActorId, CallOptions } from "../definition/reference.js";
+import type { CallTally } from "../interception/call-tally.js";
 import { type CallDetails, unsent } from "./call-errors.js";
 import { NumberedCalls } from "./numbered-calls.js";
 import type { OutgoingTotals } from "./outgoing-totals.js";
@@ -23,6 +24,7 @@ export class PendingCall implements CallDetails {
   readonly turn: { readonly expiresAt: number };
   /** Removes the timer and the abort listener of the call's options. Undefined for most calls. */
   release: (() => void) | undefined;
+  tally: CallTally | undefined;
 
   constructor(
     number: number,
@@ -38,6 +40,11 @@ export class PendingCall implements CallDetails {
     this.resolve = resolve;
     this.reject = reject;
     this.turn = turn;
+  }
+
+  succeed(value: unknown): void {
+    this.tally?.succeeded();
+    this.resolve(value);
   }
 }
 
@@ -93,16 +100,20 @@ export class PendingCalls {
     options: CallOptions | undefined,
     resolve: PendingCall["resolve"],
     reject: PendingCall["reject"],
+    tally?: CallTally,
   ): number {
     const { clock, settings, totals } = this.#context;
     if (options?.signal?.aborted || this.size >= this.#limit) {
-      reject(options?.signal?.aborted ? options.signal.reason : totals.refused(tooMany(this.size, to, method)));
+      const error = options?.signal?.aborted ? options.signal.reason : totals.refused(tooMany(this.size, to, method));
+      tally?.failed(to.name, error, options?.signal?.aborted === true);
+      reject(error);
       return 0;
     }
     totals.calls++;
     this.#turn ??= { expiresAt: clock.now() + settings.callTimeoutMs };
     const number = this.#calls.last + 1;
     const call = new PendingCall(number, to, method, resolve, reject, this.#turn);
+    call.tally = tally;
     this.#calls.add(call);
     if (options === undefined) this.#timer ??= clock.schedule(settings.callTimeoutMs, this.#expireSoon);
     else call.release = this.#arm(call, options);
@@ -135,6 +146,7 @@ export class PendingCalls {
   /** Ends a call that was taken. @param code see {@link OutgoingTotals.failed} */
   reject(call: PendingCall, error: unknown, code?: string): void {
     this.#context.totals.failed(error, code);
+    call.tally?.failed(call.to.name, error, code === "ABORTED");
     call.reject(error);
   }
 

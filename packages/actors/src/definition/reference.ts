@@ -3,6 +3,7 @@ import type { UniqueNode } from "@rollcall/membership";
 import { ActorError } from "../actor-error.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import type { CallContext } from "../interception/call-context.js";
+import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
 import { type OutputScope, outputScope } from "../interception/output-scope.js";
 import { type CallerTime, StreamReader } from "./stream-reader.js";
@@ -86,9 +87,10 @@ export interface Target {
     args: readonly unknown[],
     options: CallOptions | undefined,
     intercepted?: ActorCall,
+    tally?: CallTally,
   ): Promise<unknown>;
-  /** Counts a call of the program by its outcome, however often it was sent. @returns what the caller gets */
-  counted?(method: string, result: Promise<unknown>, options: CallOptions | undefined): Promise<unknown>;
+  /** Begins to count a call of the program. Undefined if its node counts none. */
+  tallyOf?(method: string): CallTally | undefined;
 }
 
 /** Makes the calls of references to one actor. */
@@ -113,16 +115,22 @@ export class ActorTarget implements Target {
     args: readonly unknown[],
     options: CallOptions | undefined,
     intercepted?: ActorCall,
+    tally?: CallTally,
   ): Promise<unknown> {
     const { interception } = this.#calls;
     if (intercepted === undefined && interception.isActive) {
-      return intercept(interception, this, this.#className, method, args, options);
+      return tallied(
+        intercept(interception, this, this.#className, method, args, options),
+        tally,
+        this.id.name,
+        options,
+      );
     }
-    return this.#calls.call(this.id, method, args, options, intercepted?.context);
+    return this.#calls.call(this.id, method, args, options, intercepted?.context, tally);
   }
 
-  counted(method: string, result: Promise<unknown>, options: CallOptions | undefined): Promise<unknown> {
-    return this.#calls.interception.counter?.(this.#className, method, this.id.name, result, options) ?? result;
+  tallyOf(method: string): CallTally | undefined {
+    return this.#calls.interception.counter?.(this.#className, method, this.id.name);
   }
 }
 
@@ -154,6 +162,7 @@ export interface Calls {
     args: readonly unknown[],
     options: CallOptions | undefined,
     context: CallContext | undefined,
+    tally?: CallTally,
   ): Promise<unknown>;
 }
 
@@ -207,8 +216,10 @@ export function refShape(key: string): RefShape {
     const call = function (this: Reference, ...args: unknown[]): Promise<unknown> {
       const scope = outputScope();
       const { [OPTIONS]: options, [TARGET]: target } = this;
-      const result = scope === undefined ? target.call(name, args, options) : callIn(scope, this, name, args);
-      return target.counted?.(name, result, options) ?? result;
+      const tally = target.tallyOf?.(name);
+      if (scope === undefined) return target.call(name, args, options, undefined, tally);
+      // The scope may refuse the call before it is sent.
+      return tallied(callIn(scope, this, name, args), tally, tally ? target.id.name : "", options);
     };
     const read = function (this: Reference, ...args: unknown[]): StreamReader {
       const open = async () => targetOf((await call.apply(this, args)) as AnyActorRef);

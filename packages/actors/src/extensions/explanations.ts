@@ -1,3 +1,5 @@
+import type { TroubledKey } from "../repairs/actor-troubles.js";
+
 /**
  * What the extensions of Rollcall put into `explain().actors.extensions`. They are declared here, because the management
  * and the command line show them without depending on those packages.
@@ -29,22 +31,6 @@ export interface EntityHostExplanation {
   readonly problems: readonly string[];
   /** Keys that have had trouble lately, a few for each kind. */
   readonly troubled?: readonly TroubledKey[];
-}
-
-export interface TroubledKey {
-  readonly key: string;
-  /**
-   * - `start`: the entity cannot start. `laterState`: that is because a later program has written its state
-   * - `overloaded`: it gets more calls than it can handle. `slow`: calls time out because one takes long
-   * - `alarm`: its `onAlarm` throws
-   */
-  readonly kind: "start" | "laterState" | "overloaded" | "slow" | "alarm";
-  /** The method or hook, and its error. */
-  readonly during: string;
-  readonly message: string;
-  /** How often it has happened to this key, and to how many keys, up to 1,000. */
-  readonly times: number;
-  readonly keys: number;
 }
 
 type JobOutcome = "succeeded" | "failed" | "lost";

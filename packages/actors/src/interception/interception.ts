@@ -1,6 +1,7 @@
 import type { Clock } from "@rollcall/core";
 import type { Logger, UniqueNode } from "@rollcall/membership";
 import { type ActorCall, CHANNELS, publish } from "./call-channels.js";
+import type { CallCounter } from "./call-tally.js";
 import { type CallLimits, InterceptorChain, type InterceptorChainContext } from "./interceptor-chain.js";
 import type { CallInterceptor } from "./interceptors.js";
 
@@ -19,15 +20,6 @@ export interface InterceptionContext {
 export interface CallStart extends Pick<ActorCall, "actor" | "actorClass" | "method" | "context"> {
   readonly peer: UniqueNode;
 }
-
-/** Counts a call that this node makes. Must not throw. @returns a promise that ends like `result` */
-export type CallCounter = (
-  actorClass: string | undefined,
-  method: string,
-  actor: string,
-  result: Promise<unknown>,
-  limits: CallLimits | undefined,
-) => Promise<unknown>;
 
 /** What surrounds the calls that one node makes, or those that it handles: diagnostics channels and interceptors. */
 export class Interception {

@@ -3,7 +3,7 @@ import { disown } from "@rollcall/core/internal";
 import type { Logger } from "@rollcall/membership";
 import { limitWait } from "@rollcall/membership/internal";
 import { ActorError, type ActorErrorCode } from "../actor-error.js";
-import { titleOf } from "../definition/actor-title.js";
+import { titleOf } from "../actor-title.js";
 import type { ActorCall } from "./call-channels.js";
 
 /** One function of an interceptor. */

@@ -1,8 +1,8 @@
 import type { TurnScheduler, Work } from "@rollcall/core/internal";
 import { callSafely } from "@rollcall/core/internal";
 import { Refusal } from "../actor-error.js";
+import { titleOf } from "../actor-title.js";
 import type { CallEnd, CellStorage, Delivery, TerminationListener } from "../calls/delivery.js";
-import { titleOf } from "../definition/actor-title.js";
 import type { AnyActor } from "../definition/distributed-actor.js";
 import type { Behaviour } from "../definition/distributed-methods.js";
 import { isGenerator } from "../definition/stream-part.js";
@@ -13,7 +13,8 @@ import type { OpenStreams } from "./open-streams.js";
 /** What all actors of a node share. */
 export interface CellOwner {
   readonly turns: TurnScheduler;
-  readonly clock: { now(): number };
+  /** See `ActorServices.turnTime`. */
+  readonly time: number;
   readonly callTimeoutMs: number;
   readonly observer: CallObserver | undefined;
   readonly hooks: { began(cell: ActorCell): void; ended(cell: ActorCell): void };
@@ -66,6 +67,8 @@ export class ActorCell implements Work {
   #startedInTurn = 0;
   /** When it started, or a hook. Unknown for a plain actor with an empty mailbox, which saves a look at the clock. */
   #startedAt: number | undefined;
+  /** Whether others waited then. They may all have been given up since. */
+  #hasStartedInCrowd = false;
   /** Whether a hook runs. Nothing else runs at the same time, even if the actor is reentrant. */
   #isHookRunning = false;
   #isScheduled = false;
@@ -134,21 +137,23 @@ export class ActorCell implements Work {
     if (this.storage?.holdsCalls() === true) return "Its node waits for its store to confirm that it is the owner.";
     if (!this.#isBusy()) return undefined;
     const others = this.waiting === 1 ? "1 call waits" : `${this.waiting} calls wait`;
-    if (this.isOverloaded) return `The actor gets more calls than it can handle, and ${others} for it. ${LESS_LOAD}`;
+    const line = this.waiting === 0 ? "" : `, and ${others} for it`;
+    if (this.isOverloaded) return `The actor gets more calls than it can handle${line}. ${LESS_LOAD}`;
     if (this.#isHookRunning) return `The actor is still ${this.isStopping ? "stopping" : "starting"}.`;
     const advice = "If that waits for this actor, or for one that waits for it, make one of them reentrant.";
-    return `The actor is still handling ${this.current}${this.waiting === 0 ? "" : `, and ${others} for it`}. ${advice}`;
+    return `The actor is still handling ${this.current}${line}. ${advice}`;
   }
 
   /** Since when the latest call or the hook runs. Undefined if none does, or if that is unknown. */
   get runningMs(): number | undefined {
     if (this.#startedAt === undefined || (this.#active === 0 && !this.#isHookRunning)) return undefined;
-    return Math.max(0, Math.round(this.#owner.clock.now() - this.#startedAt));
+    return Math.max(0, Math.round(this.#owner.time - this.#startedAt));
   }
 
   /** Whether calls wait because they are many, and not because one takes long. */
   get isOverloaded(): boolean {
-    return this.waiting > 1 && !this.#isHookRunning && (this.runningMs ?? Infinity) < this.#owner.callTimeoutMs / 2;
+    const isCrowded = this.waiting > 1 || this.#hasStartedInCrowd;
+    return isCrowded && !this.#isHookRunning && (this.runningMs ?? Infinity) < this.#owner.callTimeoutMs / 2;
   }
 
   /** Number of calls in the mailbox. */
@@ -338,8 +343,9 @@ export class ActorCell implements Work {
       return;
     }
     if (this.#reentrant) this.#track(delivery);
-    const isTimed = this.#mailbox !== undefined || this.group.watcher !== undefined;
-    this.#startedAt = isTimed ? Math.round(this.#owner.clock.now()) : undefined;
+    this.#hasStartedInCrowd = this.#mailbox !== undefined;
+    const isTimed = this.#hasStartedInCrowd || this.group.watcher !== undefined;
+    this.#startedAt = isTimed ? Math.round(this.#owner.time) : undefined;
     (result as PromiseLike<unknown>).then(
       (value) => {
         this.#ended(delivery);
@@ -460,7 +466,7 @@ export class ActorCell implements Work {
   async #hook(name: "onStart" | "onStop", onError: (error: unknown) => void): Promise<void> {
     this.#isHookRunning = true;
     this.current = name;
-    this.#startedAt = Math.round(this.#owner.clock.now());
+    this.#startedAt = Math.round(this.#owner.time);
     this.#owner.hooks.began(this);
     try {
       await this.#actor[name]?.();

@@ -1,7 +1,7 @@
 import { type ActorErrorCode, Refusal } from "../actor-error.js";
 import type { CallEnd } from "../calls/delivery.js";
 import type { MethodTable } from "../definition/distributed-methods.js";
-import type { CallCounter } from "../interception/interception.js";
+import type { CallCounter } from "../interception/call-tally.js";
 
 /** Receives the calls that actors of this node handle. Its functions run during the calls, and must not throw. */
 export interface CallObserver {

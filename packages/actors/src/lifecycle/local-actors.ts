@@ -2,12 +2,12 @@ import { type Clock, detached, wallTime } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/core/internal";
 import type { UniqueNode } from "@rollcall/membership";
 import { ActorError, isStoreRefusal, Refusal } from "../actor-error.js";
+import { titleOf } from "../actor-title.js";
 import { shutDown, unknownActor } from "../calls/call-errors.js";
 import type { CalledActors, Delivery, TerminationListener } from "../calls/delivery.js";
 import { adopt, scopeOf } from "../calls/received-calls.js";
 import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
 import type { ActorStorage } from "../definition/actor-storage.js";
-import { titleOf } from "../definition/actor-title.js";
 import {
   type ActorRef,
   type AnyActor,
@@ -29,7 +29,6 @@ import { StreamSource } from "./stream-source.js";
 /** The actors of this node. */
 export class LocalActors implements CalledActors, CellOwner {
   readonly turns: TurnScheduler;
-  readonly clock: Clock;
   readonly callTimeoutMs: number;
   readonly streams = new OpenStreams();
   readonly hooks: SlowHooks<ActorCell>;
@@ -45,13 +44,16 @@ export class LocalActors implements CalledActors, CellOwner {
   constructor(runtime: ActorServices) {
     this.#runtime = runtime;
     this.turns = runtime.node.turns;
-    this.clock = runtime.node.clock;
     this.callTimeoutMs = runtime.node.settings.callTimeoutMs;
     this.hooks = new SlowHooks<ActorCell>(runtime.node.clock, (cell, afterMs) => {
       if (runtime.virtual(cell.name)?.hasSlowHooks?.(cell.name)) return;
       const details = { actor: cell.name, hook: this.workOf(cell), afterMs };
       runtime.node.logger.warn(details, "a hook of an actor has not ended, and its calls wait");
     });
+  }
+
+  get time(): number {
+    return this.#runtime.turnTime;
   }
 
   get size(): number {

@@ -1,10 +1,11 @@
 import { limitWait, type OwnerGuard } from "@rollcall/membership/internal";
 import { ActorError, type ActorErrorCode, isActorError, isUnwritten, notBegun } from "../actor-error.js";
+import { callTitle } from "../actor-title.js";
 import type { RepeatedCallOptions } from "../calls/pending-calls.js";
-import { callTitle } from "../definition/actor-title.js";
 import { type ActorId, type CallOptions, intercept, type Target } from "../definition/reference.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import { CallerContext } from "../interception/call-context.js";
+import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { guardOf, whyGuarded } from "./guard.js";
 
@@ -90,23 +91,31 @@ export class MovingCalls {
     args: readonly unknown[],
     options: CallOptions | undefined,
     intercepted: ActorCall | undefined,
+    tally?: CallTally,
   ): Promise<unknown> {
-    if (this.#stopped || this.#guard.isDown) return Promise.reject(this.#shutDown(to, method));
-    if (options?.signal?.aborted) return Promise.reject(options.signal.reason);
+    const isOver = this.#stopped || this.#guard.isDown;
+    if (isOver || options?.signal?.aborted) {
+      return tallied(
+        Promise.reject(isOver ? this.#shutDown(to, method) : options?.signal?.reason),
+        tally,
+        to.name,
+        options,
+      );
+    }
     const number = ++this.#lastNumber;
     const begunAt = this.runtime.turnTime;
     if (this.#waiting.length > 0 || !this.#canSend()) {
-      return this.#defer({ number, to, method, args, options, intercepted }, begunAt);
+      return tallied(this.#defer({ number, to, method, args, options, intercepted }, begunAt), tally, to.name, options);
     }
     const place = this.#enter();
     return to
       .at(place)
-      .call(method, args, options, intercepted)
+      .call(method, args, options, intercepted, tally?.ofAttempt)
       .then(this.#answered, (error: unknown) => {
         const call = { number, to, method, args, options, intercepted };
         const waiting = this.#isRefused(error, place, to) ? this.#defer(call, begunAt) : Promise.reject(error);
         this.#answered();
-        return waiting;
+        return tallied(waiting, tally, to.name, options);
       });
   }
 
@@ -267,16 +276,17 @@ export class MovingTarget implements Target {
     args: readonly unknown[],
     options: CallOptions | undefined,
     intercepted?: ActorCall,
+    tally?: CallTally,
   ): Promise<unknown> {
     const { interception } = this.#calls.runtime;
     if (intercepted === undefined && interception.isActive) {
-      return intercept(interception, this, this.className, method, args, options);
+      return tallied(intercept(interception, this, this.className, method, args, options), tally, this.name, options);
     }
-    return this.#calls.make(this, method, args, options, intercepted);
+    return this.#calls.make(this, method, args, options, intercepted, tally);
   }
 
-  counted(method: string, result: Promise<unknown>, options: CallOptions | undefined): Promise<unknown> {
-    return this.#calls.runtime.interception.counter?.(this.className, method, this.name, result, options) ?? result;
+  tallyOf(method: string): CallTally | undefined {
+    return this.#calls.runtime.interception.counter?.(this.className, method, this.name);
   }
 }
 

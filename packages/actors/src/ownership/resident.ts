@@ -1,6 +1,6 @@
 import type { OwnerGuard } from "@rollcall/membership/internal";
 import { isStoreRefusal, Refusal } from "../actor-error.js";
-import { titleOf } from "../definition/actor-title.js";
+import { titleOf } from "../actor-title.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { MOVING_HOOKS, type SlowHooks } from "../lifecycle/slow-hooks.js";

@@ -1,7 +1,7 @@
 import type { UniqueNode } from "@rollcall/membership";
 import { Refusal } from "../actor-error.js";
+import { titleOf } from "../actor-title.js";
 import type { Delivery } from "../calls/delivery.js";
-import { titleOf } from "../definition/actor-title.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 
 /** A call that waits for the slot, or for the next instance of its actor. */

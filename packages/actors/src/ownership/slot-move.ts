@@ -1,5 +1,5 @@
 import type { Timer } from "@rollcall/core";
-import { titleOf } from "../definition/actor-title.js";
+import { titleOf } from "../actor-title.js";
 import type { OwnershipMachine } from "./ownership-machine.js";
 import type { Resident, ResidentHost } from "./resident.js";
 import { OWNERSHIP_LIMITS } from "./slot-type.js";

@@ -1,7 +1,7 @@
 import { sleep } from "@rollcall/core";
 import { Refusal } from "../actor-error.js";
-import { titleOf } from "../definition/actor-title.js";
-import type { Resident, ResidentHost } from "../ownership/resident.js";
+import { titleOf } from "../actor-title.js";
+import type { Resident, ResidentHost } from "./resident.js";
 
 /** How long a repair waits for the call or hook in progress, in milliseconds. */
 const STOP_MS = 3_000;

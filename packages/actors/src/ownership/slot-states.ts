@@ -1,7 +1,7 @@
 import { describeThrown } from "@rollcall/core";
 import { lacks } from "@rollcall/membership/internal";
 import { Refusal } from "../actor-error.js";
-import { titleOf } from "../definition/actor-title.js";
+import { titleOf } from "../actor-title.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { type PackedAlarms, SlotAlarms } from "./slot-alarms.js";
 import type { OwnershipProtocol, SlotType } from "./slot-type.js";

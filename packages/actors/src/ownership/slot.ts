@@ -1,14 +1,14 @@
 import { ActorError } from "../actor-error.js";
+import { titleOf } from "../actor-title.js";
 import type { ActorClass } from "../definition/actor-class.js";
-import { titleOf } from "../definition/actor-title.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
-import { SlotRepairs } from "../repairs/slot-repairs.js";
 import type { HandoverStates } from "./handover-states.js";
 import { OwnershipMachine } from "./ownership-machine.js";
 import { type Residence, Resident, type ResidentHost } from "./resident.js";
 import { type CalledSlot, SlotCalls } from "./slot-calls.js";
 import { SlotFence } from "./slot-fence.js";
 import { type MovingSlot, SlotMove } from "./slot-move.js";
+import { SlotRepairs } from "./slot-repairs.js";
 import { SlotStates } from "./slot-states.js";
 import type { Takeovers } from "./takeovers.js";
 

@@ -2,7 +2,7 @@ import { Alarm, type Clock, describeThrown, detached } from "@rollcall/core";
 import { Ranking } from "@rollcall/core/internal";
 import type { RecordId, RecordWrite, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
-import { titleOf } from "../definition/actor-title.js";
+import { titleOf } from "../actor-title.js";
 import type { WireContext } from "../definition/wire-types.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";

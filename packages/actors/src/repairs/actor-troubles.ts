@@ -1,7 +1,6 @@
 import { type Clock, describeThrown } from "@rollcall/core";
 import { excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
 import { isStoreRefusal } from "../actor-error.js";
-import type { TroubledKey } from "../extensions/explanations.js";
 import type { GroupWatcher } from "../lifecycle/actor-group.js";
 import { MOVING_HOOKS } from "../lifecycle/slow-hooks.js";
 import { LaterState } from "../storage/stored-state.js";
@@ -11,6 +10,22 @@ import type { EntityFailure } from "./entity-operations.js";
 const REMEMBERED = 1_000;
 /** Number of actors that are named for each kind. */
 const NAMED = 4;
+
+export interface TroubledKey {
+  readonly key: string;
+  /**
+   * - `start`: the entity cannot start. `laterState`: that is because a later program has written its state
+   * - `overloaded`: it gets more calls than it can handle. `slow`: calls time out because one takes long
+   * - `alarm`: its `onAlarm` throws
+   */
+  readonly kind: "start" | "laterState" | "overloaded" | "slow" | "alarm";
+  /** The method or hook, and its error. */
+  readonly during: string;
+  readonly message: string;
+  /** How often it has happened to this key, and to how many keys, up to 1,000. */
+  readonly times: number;
+  readonly keys: number;
+}
 
 type Kind = TroubledKey["kind"];
 
@@ -58,6 +73,7 @@ export class ActorTroubles implements GroupWatcher {
   }
 
   keptWaiting({ current, isOverloaded, name }: Parameters<GroupWatcher["keptWaiting"]>[0]): void {
+    this.end(name, [isOverloaded ? "slow" : "overloaded"]);
     this.#note(this.#of(isOverloaded ? "overloaded" : "slow"), name, MOVING_HOOKS.get(current) ?? current, "");
   }
 

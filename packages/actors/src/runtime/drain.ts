@@ -1,7 +1,7 @@
 import type { Timer } from "@rollcall/core";
 import { Refusal } from "../actor-error.js";
+import { titleOf } from "../actor-title.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
-import { titleOf } from "../definition/actor-title.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { LocalActors } from "../lifecycle/local-actors.js";
 

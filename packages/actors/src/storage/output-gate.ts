@@ -1,8 +1,8 @@
 import { disown } from "@rollcall/core/internal";
 import type { RecordId, RecordWrite, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
+import { titleOf } from "../actor-title.js";
 import type { CallEnd } from "../calls/delivery.js";
-import { titleOf } from "../definition/actor-title.js";
 import { CallerContext } from "../interception/call-context.js";
 import { inScope, type OutputScope, outputScope } from "../interception/output-scope.js";
 import type { Writer } from "../requests/commit-queue.js";

@@ -1,7 +1,7 @@
 import { type Clock, describeThrown, describeValue } from "@rollcall/core";
 import { ActorError, Refusal } from "../actor-error.js";
+import { titleOf } from "../actor-title.js";
 import type { ActorStorage, TypedStorage } from "../definition/actor-storage.js";
-import { titleOf } from "../definition/actor-title.js";
 import type { WireContext } from "../definition/wire-types.js";
 import type { StoreQueue } from "../requests/store-queue.js";
 import { fromStored, type Stored, toStored } from "../values/stored-values.js";

@@ -1,9 +1,9 @@
 import { type Clock, detached, wallTime } from "@rollcall/core";
 import type { Ranking } from "@rollcall/core/internal";
 import { Refusal } from "../actor-error.js";
+import { titleOf } from "../actor-title.js";
 import type { CallEnd, CellStorage } from "../calls/delivery.js";
 import type { ActorStorage } from "../definition/actor-storage.js";
-import { titleOf } from "../definition/actor-title.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { LiveBytes } from "../requests/live-bytes.js";

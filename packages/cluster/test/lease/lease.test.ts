@@ -187,7 +187,7 @@ describe("lease()", () => {
 });
 
 describe("the check of a registry", () => {
-  it("missing rights show in explain() from the start, and that they were granted a minute later", async () => {
+  it("missing rights show in explain() from the start, and that they were granted soon afterwards", async () => {
     const lines: string[] = [];
     await using world = new Simulation({ leases: true });
     world.leases.fail();
@@ -203,7 +203,7 @@ describe("the check of a registry", () => {
     // Once, although there were several checks.
     expect(lines.filter((line) => /would not give/.test(line))).toHaveLength(1);
     world.leases.recover();
-    await world.clock.advance(70_000);
+    await world.clock.advance(6_000);
     expect(node.cluster.explain().leases?.[0]).toMatchObject({ check: "passed", problem: undefined });
   });
 });

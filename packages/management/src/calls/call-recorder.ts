@@ -12,6 +12,7 @@ export class CallRecorder implements CallObserver {
   readonly handledCalls: CallLog<MethodRecord>;
   readonly madeCalls: CallLog<MadeRecord>;
   readonly #cache = new Map<string, Map<string, MadeRecord>>();
+  #last: MadeRecord | undefined;
 
   constructor(clock: RecorderClock) {
     this.now = clock.now;
@@ -22,9 +23,11 @@ export class CallRecorder implements CallObserver {
   readonly method = (actorClass: string, method: string): MethodRecord => this.handledCalls.of(actorClass, method);
 
   /** A reference that another node has sent does not know its class. */
-  readonly made: NonNullable<CallObserver["made"]> = (actorClass = "unknown", method, actor, result, limits) => {
-    const record = this.#cache.get(actorClass)?.get(method) ?? this.#find(actorClass, method);
-    return record.count(actor, result, limits?.signal);
+  readonly made: NonNullable<CallObserver["made"]> = (actorClass = "unknown", method, actor) => {
+    const last = this.#last;
+    if (last?.method === method && last.actorClass === actorClass) return last.began(actor);
+    this.#last = this.#cache.get(actorClass)?.get(method) ?? this.#find(actorClass, method);
+    return this.#last.began(actor);
   };
 
   #find(actorClass: string, method: string): MadeRecord {

@@ -13,7 +13,7 @@ export function recordCalls(system: ClusterSystem): CallRecorder {
   let recorder = RECORDERS.get(actors);
   if (recorder === undefined) {
     const { clock } = actors.node;
-    recorder = new CallRecorder({ now: () => clock.now(), origin: wallTime(clock) - clock.now() });
+    recorder = new CallRecorder({ now: clock.now.bind(clock), origin: wallTime(clock) - clock.now() });
     RECORDERS.set(actors, recorder);
     actors.observeCalls(recorder);
   }

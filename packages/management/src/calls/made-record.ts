@@ -36,13 +36,15 @@ export class MadeRecord extends CountedMethod {
   #weight = 1;
   #second = { endsAt: -Infinity, samples: 0 };
 
-  /** @returns a promise that ends like `result` */
-  count(actor: string, result: Promise<unknown>, signal: AbortSignal | undefined): Promise<unknown> {
+  readonly succeeded = (): void => {
+    this.calls++;
+  };
+
+  readonly ofAttempt = { succeeded: this.succeeded, failed() {} };
+
+  began(actor: string): this {
     if (--this.#countdown === 0) this.#sample(actor);
-    return result.then(this.#succeeded, (error: unknown) => {
-      this.#failed(actor, error, signal);
-      throw error;
-    });
+    return this;
   }
 
   override beginMinute(isNext: boolean): void {
@@ -66,16 +68,10 @@ export class MadeRecord extends CountedMethod {
     return this.calls - this.errors - this.aborted;
   }
 
-  readonly #succeeded = (value: unknown): unknown => {
-    this.calls++;
-    return value;
-  };
-
-  #failed(actor: string, error: unknown, signal: AbortSignal | undefined): void {
+  failed(actor: string, error: unknown, isAborted: boolean): void {
     const now = this.clock.now();
     this.clock.passed(now);
     this.calls++;
-    const isAborted = signal?.aborted === true && error === signal.reason;
     // The reason of `AbortSignal.timeout`.
     const isLate = isAborted && error instanceof DOMException && error.name === "TimeoutError";
     const code = isLate ? "TIMED_OUT" : isActorError(error) ? error.code : "REMOTE_ERROR";

@@ -96,7 +96,7 @@ export function about(type: string, key: string): Pick<Finding, "command" | "ent
 }
 
 /** For POSIX shells. A key with characters that a terminal cannot show has escapes. */
-export function entityCommand(type: string, key: string): string {
+function entityCommand(type: string, key: string): string {
   const isHidden = /[\p{C}\p{Zl}\p{Zp}]/u.test(key);
   const units = (text: string) =>
     text.split("").map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
