@@ -22,7 +22,8 @@ async function start(more = ""): Promise<{ program: NodeProcess; http: number }>
     )
     .replace("listen(8080)", `listen(${http}, "127.0.0.1")`)
     .replace("graceMs: 30_000", "$&, drainMs: 100")
-    .replace("managementServer(system)", "managementServer(system, { port: 0 })")
+    .replace("managementServer(await starting)", "managementServer(system, { port: 0 })")
+    .replace("await managementServer", "const system = await starting;\n$&")
     .concat(`\n${more}\nconsole.log("listens");`);
   for (const text of [port, http, "drainMs", "port: 0"]) expect(code).toContain(String(text));
   const folder = join(REPOSITORY, ".cache/guide");
