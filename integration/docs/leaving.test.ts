@@ -24,7 +24,7 @@ async function start(more = ""): Promise<{ program: NodeProcess; http: number }>
     .replace("graceMs: 30_000", "$&, drainMs: 100")
     .replace("managementServer(await starting)", "managementServer(system, { port: 0 })")
     .replace("await managementServer", "const system = await starting;\n$&")
-    .concat(`\n${more}\nconsole.log("listens");`);
+    .concat(`\n${more}\nserver.on("listening", () => console.log("listens"));`);
   for (const text of [port, http, "drainMs", "port: 0"]) expect(code).toContain(String(text));
   const folder = join(REPOSITORY, ".cache/guide");
   mkdirSync(folder, { recursive: true });

@@ -161,10 +161,13 @@ export class EntityDesk extends DistributedActor.with("inspect", "restart", "fir
     if (state === null)
       return { exists: alarms.length > 0, alarms: listStored(alarms, undefined), bytes: 0, values: {} };
     try {
-      const { attempts, values } = parseState(state);
+      const { attempts, migrations, values } = parseState(state);
       const sizes = Object.entries(values).map(([field, value]) => Buffer.byteLength(field + JSON.stringify(value)));
       const bytes = sizes.reduce((sum, size) => sum + size, 0);
-      return { exists: true, alarms: listStored(alarms, attempts), bytes, values };
+      const known = Math.max(storage?.migrations.length ?? 0, storage?.readsUpToMigration ?? 0);
+      const later = `A later release has put its state through migration ${migrations}, and this one reads up to ${known}.`;
+      const problem = migrations > known && (sizes.length > 0 || alarms.length > 0) ? later : undefined;
+      return { exists: true, alarms: listStored(alarms, attempts), bytes, values, problem };
     } catch (error) {
       const problem = `Its state cannot be read: ${describeThrown(error)}.`;
       return { exists: true, alarms: listStored(alarms, undefined), bytes: Buffer.byteLength(state), problem };

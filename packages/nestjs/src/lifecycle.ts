@@ -64,6 +64,7 @@ export class Lifecycle {
   /** Resolves when the application has started, or will not. */
   readonly #started = Promise.withResolvers<unknown>();
   #enabled: ShutdownOptions | undefined;
+  #microservices: Microservices | undefined;
   #serversOfApp: () => ShutdownServer[] = () => [];
   #releaseSignals = () => {};
   #shutdown: GracefulShutdown | undefined;
@@ -105,6 +106,7 @@ export class Lifecycle {
     const drainMs = this.#singleProcess ? 0 : options.drainMs;
     this.#enabled = { ...options, drainMs, close: () => this.#close(app) };
     const microservices = new Microservices(app, options.graceMs);
+    this.#microservices = microservices;
     watchHandlers(app, (work, name, type) => {
       this.work.add(work, name);
       if (type === "rpc") microservices.add(work);
@@ -140,7 +142,7 @@ export class Lifecycle {
 
   /** Holds back the `onModuleDestroy` of all providers until no request and no actor needs them. */
   async beforeDestroy(): Promise<void> {
-    excuseCaller();
+    if (excuseCaller() && this.#microservices !== undefined) this.#microservices.isClosedByHandler = true;
     this.#closedBy ??= "nest";
     unstarted.delete(this.#system);
     this.#started.resolve(undefined);

@@ -123,12 +123,7 @@ function makeTable(actor: ActorStatics): MethodTable {
     className: actor.name || "actor",
     methods,
     streams: streams.length === 0 ? undefined : new Set(streams),
-    shape: refShape(
-      [...methods.keys()]
-        .map((name) => shapeName(actor.prototype, name))
-        .sort()
-        .join(","),
-    ),
+    shape: shapeFor(actor, [...methods.keys()]),
     reentrant: actor.reentrant === true,
     numbered: 0,
   };
@@ -188,4 +183,16 @@ function invalidArgument(method: string, index: number, issues: readonly SchemaI
   });
   const message = `Argument ${index + 1} of ${method} does not match its schema: ${all.join("; ")}.`;
   return new Refusal("INVALID_ARGUMENTS", message, { method });
+}
+
+function shapeFor(actor: { readonly name: string; readonly prototype: object }, methods: readonly string[]): RefShape {
+  const shape = refShape(
+    methods
+      .map((name) => shapeName(actor.prototype, name))
+      .sort()
+      .join(","),
+  );
+  const name = actor.name || "actor";
+  shape.className = shape.className === undefined || shape.className === name ? name : null;
+  return shape;
 }

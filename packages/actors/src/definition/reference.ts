@@ -90,7 +90,7 @@ export interface Target {
     tally?: CallTally,
   ): Promise<unknown>;
   /** Begins to count a call of the program. Undefined if its node counts none. */
-  tallyOf?(method: string): CallTally | undefined;
+  tallyOf?(method: string, likelyClass?: string): CallTally | undefined;
 }
 
 /** Makes the calls of references to one actor. */
@@ -129,8 +129,8 @@ export class ActorTarget implements Target {
     return this.#calls.call(this.id, method, args, options, intercepted?.context, tally);
   }
 
-  tallyOf(method: string): CallTally | undefined {
-    return this.#calls.interception.counter?.(this.#className, method, this.id.name);
+  tallyOf(method: string, likelyClass?: string): CallTally | undefined {
+    return this.#calls.interception.counter?.(this.#className ?? likelyClass, method, this.id.name);
   }
 }
 
@@ -170,6 +170,8 @@ export interface Calls {
 export interface RefShape {
   /** The sorted names of the methods, with commas. Identifies the shape on the wire. */
   readonly key: string;
+  /** The class of this process that has these methods, for references from other nodes. Null if there are several. */
+  className?: string | null;
   make(target: Target, options?: CallOptions): AnyActorRef;
 }
 
@@ -216,7 +218,7 @@ export function refShape(key: string): RefShape {
     const call = function (this: Reference, ...args: unknown[]): Promise<unknown> {
       const scope = outputScope();
       const { [OPTIONS]: options, [TARGET]: target } = this;
-      const tally = target.tallyOf?.(name);
+      const tally = target.tallyOf?.(name, shape.className ?? undefined);
       if (scope === undefined) return target.call(name, args, options, undefined, tally);
       // The scope may refuse the call before it is sent.
       return tallied(callIn(scope, this, name, args), tally, tally ? target.id.name : "", options);

@@ -252,10 +252,13 @@ export class ActorCell implements Work {
    * Counts the actor as stopped although a call or a hook still runs. If that ever ends, `onStop` still follows.
    *
    * @param failure the error for a call of another node that is in progress
+   * @param failsOwn whether the calls of this node get it, too. Otherwise they may still get their result
    */
-  abandon(failure: (call: Delivery) => Refusal): void {
+  abandon(failure: (call: Delivery) => Refusal, failsOwn = false): void {
     void this.stop();
-    for (const call of this.#inProgress()) if (call.from !== undefined) call.fail(failure(call));
+    for (const call of this.#inProgress()) {
+      if (call.from !== undefined || (failsOwn && call.isPersonal !== true)) call.fail(failure(call));
+    }
     this.#owner.streams.interrupt(this);
     this.#finish();
   }

@@ -285,8 +285,8 @@ export class MovingTarget implements Target {
     return this.#calls.make(this, method, args, options, intercepted, tally);
   }
 
-  tallyOf(method: string): CallTally | undefined {
-    return this.#calls.runtime.interception.counter?.(this.className, method, this.name);
+  tallyOf(method: string, likelyClass?: string): CallTally | undefined {
+    return this.#calls.runtime.interception.counter?.(this.className ?? likelyClass, method, this.name);
   }
 }
 

@@ -193,13 +193,13 @@ export class Resident {
     services.node.logger.warn(details, `${protocol.noun} is given up by request`);
     // Its code may go on, so the next instance needs a higher fence.
     this.isPassivating = false;
-    this.#giveUp(`${work} of ${titleOf(name)} was given up by request.`);
+    this.#giveUp(`${work} of ${titleOf(name)} was given up by request.`, true);
   }
 
-  #giveUp(message: string): void {
+  #giveUp(message: string, failsOwn = false): void {
     const { name } = this;
     const { services } = this.#slot.host;
-    this.cell.abandon(() => new Refusal("TIMED_OUT", message, { actor: name }));
+    this.cell.abandon(() => new Refusal("TIMED_OUT", message, { actor: name }), failsOwn);
     // The next instance may start now, so this one has to end what it has begun, such as a loop.
     this.cell.forceOnStop((err) =>
       services.node.logger.error({ actor: name, err }, "an actor failed while it stopped"),

@@ -125,6 +125,22 @@ describe("a stored entity", () => {
     }
   });
 
+  it("that is given up fails a caller on its own node, too", async () => {
+    await using world = new StoredWorld();
+    const { boxes, owner } = await twoNodes(world);
+    const local = world.call(owner.boxes.get(KEY), never).catch(({ message }) => message);
+    await world.clock.advance(100);
+    await world.outcome(boxes.restart(KEY, { force: true }));
+    expect(await world.outcome(local)).toContain("was given up by request");
+  });
+
+  it("that a later release has migrated shows that before any call", async () => {
+    await using world = new StoredWorld();
+    const { inspect } = await twoNodes(world);
+    await world.plant(KEY, '{"format":1,"migrations":1,"values":{"count":7}}');
+    expect((await inspect()).problem).toContain("A later release");
+  });
+
   it("cannot write after it was given up and erased", async () => {
     await using world = new StoredWorld();
     const { box, boxes } = await twoNodes(world);

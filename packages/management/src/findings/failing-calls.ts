@@ -34,6 +34,9 @@ const ADVICE: Readonly<Record<string, string>> = {
   UNDECODABLE: SAME_RELEASE,
 };
 
+/** Errors to which the advice for their code does not apply. */
+const HAS_OWN_CAUSE = /^No instance of |cannot start: |was given up by request/;
+
 type Failure = CallFailure & { readonly method: MethodFigures };
 
 /** Keys in trouble, and the calls that fail for other reasons. */
@@ -69,7 +72,7 @@ function failingCalls(same: readonly Failure[]): RelatedFinding {
   return {
     severity: "warning",
     what: `Calls to ${enumerate(names)} fail with ${code}.`,
-    todo: ADVICE[code] ?? "The error says what to do.",
+    todo: (HAS_OWN_CAUSE.test(message) ? undefined : ADVICE[code]) ?? "The error below has the cause.",
     more: `${shareOf(same)} The latest error: ${message}`,
     ...(type !== undefined && key !== undefined && about(type, key)),
     follows: causesOf(code, message),

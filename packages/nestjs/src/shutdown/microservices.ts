@@ -17,6 +17,8 @@ interface WithTransports {
 
 /** Closes the transports of an application so that the handlers that have begun can respond. */
 export class Microservices {
+  /** A transport that drains by itself would wait for that handler. */
+  isClosedByHandler = false;
   readonly #app: WithTransports;
   readonly #graceMs: number;
   readonly #handlers = new Set<Promise<void>>();
@@ -61,8 +63,8 @@ export class Microservices {
   }
 
   async #close(transport: Transport, close: () => unknown, hurry: AbortSignal): Promise<void> {
-    // A transport that drains by itself would wait for the handler that closes it.
-    if (!excuseCaller() && canDrain(transport)) {
+    if (excuseCaller()) this.isClosedByHandler = true;
+    if (!this.isClosedByHandler && canDrain(transport)) {
       transport.options = { gracePeriod: this.#graceMs, ...transport.options, gracefulShutdown: true };
     } else {
       // A broker that is unavailable delivers nothing, and must not delay the wait.

@@ -12,7 +12,7 @@ import { type NodeSetup, PROTECTED_PORT, TOKEN } from "../support/node.ts";
 
 class Stock extends DistributedActor.with("reserve", "count") {
   reserve(item: number): number {
-    if (item % 50 === 0) throw new Error("sold out");
+    if (item % 50 === 0) throw Object.assign(new Error("sold out"), { expected: true });
     return item;
   }
 
