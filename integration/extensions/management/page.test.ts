@@ -110,7 +110,7 @@ describe.skipIf(namespaces === undefined || chromium === undefined)("the page, o
 
   it("asks for the token, also after a wrong one", async () => {
     const { page, faults } = await browser.open(`http://127.0.0.1:${PROTECTED_PORT}/`);
-    const field = page.getByLabel("Token");
+    const field = page.getByLabel("Token", { exact: true });
     await expect.poll(() => page.evaluate("document.activeElement.id")).toBe("token");
     expect(await accessibilityProblems(page)).toEqual([]);
     await page.keyboard.type("a-token-of-another-cluster\n");

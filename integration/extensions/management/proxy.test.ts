@@ -29,7 +29,7 @@ async function behindNginx(directives: string) {
   const events = startProgram(COMMAND, { args: ["events", "--url", url], env: { ROLLCALL_TOKEN: TOKEN } });
   const browser = await Browser.start(chromium as Chromium, [], (end) => onTestFinished(async () => await end()));
   const { page } = await browser.open(url, { viewport: { width: 1280, height: 900 } });
-  await page.getByLabel("Token").fill(TOKEN);
+  await page.getByLabel("Token", { exact: true }).fill(TOKEN);
   await page.keyboard.press("Enter");
   await expect.poll(() => page.locator("#verdict").textContent()).toContain("2 members");
   return { events, page, second, left: `${second.cluster.self.address} has left` };
