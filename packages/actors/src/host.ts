@@ -40,7 +40,12 @@ interface RunningActors extends NonNullable<FramePort["running"]> {
   leave(onProgress: () => void, deadline?: number): Promise<void>;
   /** Missing in the runtime of an earlier release. */
   stalled?(): boolean;
-  readonly handover?: { readonly lostStates: number; readonly longestHookMs: number; readonly instances?: number };
+  readonly handover?: {
+    readonly lostStates: number;
+    readonly cutActors?: number;
+    readonly longestHookMs: number;
+    readonly instances?: number;
+  };
   readonly singletons: ActorRuntime["singletons"];
   explain(): ActorsExplanation;
 }

@@ -55,6 +55,8 @@ class HandoverTally {
   /** Number of handovers in progress. */
   pending = 0;
   lostStates = 0;
+  /** Number of actors whose call or hook was given up, because it did not end in time. */
+  cutActors = 0;
   /** The highest `hookTimeoutMs` of all types. A handover may take that long. */
   longestHookMs = 0;
   /** Number of singletons and entities that run. */

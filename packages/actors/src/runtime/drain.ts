@@ -24,7 +24,7 @@ const HANGS = { from: 0.4, until: 0.75 };
 export interface DrainContext {
   readonly node: ActorRuntimeContext;
   readonly actors: LocalActors;
-  readonly handover: { readonly pending: number; readonly deadline: number };
+  readonly handover: { readonly pending: number; readonly deadline: number; cutActors: number };
   /** Starts the time limit of the step again. */
   readonly onProgress: () => void;
 }
@@ -143,8 +143,9 @@ export class Drain {
   }
 
   #abandon(cell: ActorCell): void {
-    const { actors, node } = this.#context;
+    const { actors, handover, node } = this.#context;
     const { name } = cell;
+    handover.cutActors++;
     const details = { actor: name, waitedFor: actors.workOf(cell) };
     const advice = "Raise settings.leave.stepTimeoutMs if it needs more time";
     if (actors.moves(cell)) {

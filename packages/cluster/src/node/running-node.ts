@@ -55,6 +55,8 @@ export interface Stopping {
   isStopping: boolean;
   /** Resolves when the node has learned that it is down, if it is going to shut down for that. */
   readonly downed: Promise<void>;
+  /** Whether the leave has given up a call or a hook of an actor. */
+  hasCutActors(): boolean;
   /** Whether another member is up. */
   isSurvived(): boolean;
   /** Like `shutdown`, with a deadline. */
@@ -144,7 +146,15 @@ export class RunningNode {
     const isSurvived = () =>
       [...this.shell.core.table.members()].some((it) => it.status === "up" && it.node.id !== self.id);
     const downed = this.#downed.promise;
-    this.stopping = { logger, isStopping: false, downed, isSurvived, leave: (withinMs) => this.shutdown(withinMs) };
+    const hasCutActors = () => (this.actors.running?.handover?.cutActors ?? 0) > 0;
+    this.stopping = {
+      logger,
+      isStopping: false,
+      downed,
+      hasCutActors,
+      isSurvived,
+      leave: (withinMs) => this.shutdown(withinMs),
+    };
     const listensOn = formatEndpoint({ host: settings.node.bindHost ?? self.host, port: listener.port });
     this.addressOrigin = { ...parts.addressOrigin, listensOn };
     const turns = new TurnScheduler(clock);

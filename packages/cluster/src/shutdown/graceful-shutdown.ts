@@ -168,7 +168,10 @@ class ProcessShutdown implements GracefulShutdown {
     this.#stoppedAt = performance.now();
     if (this.#system !== undefined) this.#system.stopping.isStopping = true;
     process.on("exit", this.#exited);
-    const report = await this.#steps.run(this.#hurry.signal);
+    const steps = await this.#steps.run(this.#hurry.signal);
+    const report = this.#system?.stopping.hasCutActors()
+      ? { ...steps, unfinished: [...steps.unfinished, "actors"] }
+      : steps;
     process.off("exit", this.#exited);
     const { exit, signals } = this.#options;
     if (!exit) {

@@ -20,7 +20,7 @@ const MORE_TIME = "Raise the platform's grace period and graceMs";
 export interface ShutdownReport extends Termination {
   /** Number of requests that got no complete response, or whose handler was cut. */
   readonly cutRequests: number;
-  /** What failed or ran out of time: the steps `servers[0]`, `leave` and `close`, and the names given to `waitUntil`. */
+  /** What failed or ran out of time: the steps `servers[0]`, `leave` and `close`, calls or hooks of `actors`, and the names given to `waitUntil`. */
   readonly unfinished: readonly string[];
 }
 
