@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,7 +17,8 @@ afterAll(() => rm(folder, { recursive: true }));
 /** Searches one of the targets in `toys`, which have a known fault. */
 async function search(toy: string, options: Partial<WatchOptions> = {}) {
   const program = join(folder, `${toy}.mjs`);
-  await bundleSearch(`./toys/${toy}.ts`, [`integration/tools/fuzz/toys/${toy}.ts`], program);
+  // Once, because two bundles of the same sources can differ by a line, and findings have stack traces.
+  if (!existsSync(program)) await bundleSearch(`./toys/${toy}.ts`, [`integration/tools/fuzz/toys/${toy}.ts`], program);
   return await watch(program, {
     ...{ seed: 1, runs: 1_000_000, forMs: undefined, inputs: [], only: false },
     ...{ signal: new AbortController().signal, onLook: () => {} },
