@@ -6,8 +6,15 @@ import { detached } from "../runtime/detached.js";
 import { openSessions } from "../runtime/sessions.js";
 import type { AcquireRequest, HeldLease, Lease } from "./lease.js";
 import { leaseCalls } from "./lease-calls.js";
-import { checkLeaseDefinition, type LeaseDefinition, timeToPass } from "./lease-definition.js";
+import {
+  checkLeaseDefinition,
+  type LeaseDefinition,
+  type LeaseStepRequest,
+  timeToPass,
+  type ValuesDefinition,
+} from "./lease-definition.js";
 import { type Acquisition, HELD_PART, RenewedLease } from "./renewed-lease.js";
+import { MAX_VALUE_BYTES, type VersionedValues } from "./versioned-values.js";
 
 /** The result of {@link defineLease}. */
 export type DefinedLease = Lease & AsyncDisposable;
@@ -48,8 +55,11 @@ export function defineLease<Handle>(definition: LeaseDefinition<Handle>): Define
     return lease;
   };
 
-  const acquire = async (key: string, { owner, signal: parent }: AcquireRequest = { owner: "" }) => {
+  const requireKey = (key: string) =>
     requireOption(name, "key", typeof key === "string" && key !== "", "a string that is not empty");
+
+  const acquire = async (key: string, { owner, signal: parent }: AcquireRequest = { owner: "" }) => {
+    requireKey(key);
     requireOption(name, "owner", typeof owner === "string" && owner !== "", "a string that is not empty");
     const { signal, close } = sessions.open(parent);
     const startedAt = clock.now();
@@ -99,16 +109,36 @@ export function defineLease<Handle>(definition: LeaseDefinition<Handle>): Define
     }
   };
 
+  const ask = async <T>(
+    what: string,
+    parent: AbortSignal | undefined,
+    step: (request: LeaseStepRequest) => Promise<T>,
+  ) => {
+    const { signal, close } = sessions.open(parent);
+    return await calls.call(what, signal, step).finally(close);
+  };
+
+  const valuesOf = (values: ValuesDefinition): VersionedValues => ({
+    async read(key, { signal } = {}) {
+      requireKey(key);
+      return await ask(`the read of ${key}`, signal, (request) => values.read(key, request));
+    },
+    async replace(key, value, { signal, version }) {
+      requireKey(key);
+      const fits = typeof value === "string" && new TextEncoder().encode(value).length <= MAX_VALUE_BYTES;
+      requireOption(name, `the value of ${key}`, fits, `a string of at most ${MAX_VALUE_BYTES} bytes`);
+      return await ask(`the write of ${key}`, signal, (request) => values.replace(key, value, { ...request, version }));
+    },
+  });
+
   return {
     name,
     ttlMs,
     acquire,
+    ...(definition.values && { values: valuesOf(definition.values) }),
     ...(definition.check && {
-      async check({ signal: parent } = {}) {
-        const { signal, close } = sessions.open(parent);
-        await calls
-          .call("the check", signal, (request) => (definition as Required<typeof definition>).check(request))
-          .finally(close);
+      async check({ signal } = {}) {
+        await ask("the check", signal, async (request) => definition.check?.(request));
       },
     }),
     async [Symbol.asyncDispose]() {

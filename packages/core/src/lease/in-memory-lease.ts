@@ -3,6 +3,7 @@ import { type Clock, systemClock, wallTime } from "../runtime/clock.js";
 import type { Random } from "../runtime/random.js";
 import { type DefinedLease, defineLease } from "./define-lease.js";
 import { nextToken } from "./lease-definition.js";
+import type { VersionedValue } from "./versioned-values.js";
 
 /** Shared by the stores in real time, whose owners do not wait for the clock: tests may have replaced the timers. */
 let lastInRealTime = 0;
@@ -12,10 +13,13 @@ let lastInRealTime = 0;
  * registries. With a given clock they count from 1, so that a simulation can be repeated.
  */
 export class LeaseStore {
+  /** The contents of `Lease.values`, by key. A test can delete an entry, or put an earlier one back as a restore does. */
+  readonly values = new Map<string, VersionedValue>();
   readonly #clock: Clock;
   readonly #records = new Map<string, LeaseRecord>();
   #aheadMs = 0;
   #lastToken = 0;
+  #lastVersion = 0;
 
   constructor(clock: Clock = systemClock) {
     this.#clock = clock;
@@ -67,6 +71,14 @@ export class LeaseStore {
     if (this.#records.get(key)?.token === token) this.#records.delete(key);
   }
 
+  /** Writes a value if the key has that version. Returns the new version, or undefined. */
+  replace(key: string, value: string, version: string | undefined): string | undefined {
+    if (this.values.get(key)?.version !== version) return undefined;
+    const written = { value, version: String(++this.#lastVersion) };
+    this.values.set(key, written);
+    return written.version;
+  }
+
   #nextToken(): number {
     if (this.#clock !== systemClock) return ++this.#lastToken;
     lastInRealTime = nextToken(wallTime(systemClock), lastInRealTime);
@@ -90,6 +102,7 @@ interface LeaseRecord {
   expiresAt: number;
 }
 
+/** Of `Lease.values`, a read counts as `check`, and a write as `take`. */
 export type LeaseOperation = "take" | "renew" | "give" | "check";
 
 /**
@@ -151,6 +164,10 @@ export function inMemoryLease(options: InMemoryLeaseOptions = {}): InMemoryLease
     renew: (key, token) => request("renew", key, () => store.renew(key, token)),
     give: (key, token) => request("give", key, () => store.give(key, token)),
     check: () => request("check", "", () => {}),
+    values: {
+      read: (key) => request("check", key, () => store.values.get(key)),
+      replace: (key, value, { version }) => request("take", key, () => store.replace(key, value, version)),
+    },
   });
   return Object.assign(lease, { store, faults });
 }

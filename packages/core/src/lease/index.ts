@@ -21,5 +21,13 @@ export {
   nextToken,
   type Taken,
   type TakeRequest,
+  type ValuesDefinition,
 } from "./lease-definition.js";
 export { type LeaseRecord, type LeaseReplacement, type VersionedRecords, versionedTake } from "./versioned-take.js";
+export {
+  MAX_VALUE_BYTES,
+  type ReadRequest,
+  type ReplaceRequest,
+  type VersionedValue,
+  type VersionedValues,
+} from "./versioned-values.js";

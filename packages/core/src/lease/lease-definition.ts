@@ -1,6 +1,7 @@
 import { requireOption } from "../contract/discovery-error.js";
 import { type Clock, systemClock } from "../runtime/clock.js";
 import { type Random, systemRandom } from "../runtime/random.js";
+import type { ReplaceRequest, VersionedValue } from "./versioned-values.js";
 
 export interface TakeRequest<Handle> {
   readonly owner: string;
@@ -32,6 +33,12 @@ export interface LeaseStepRequest {
   readonly signal: AbortSignal;
 }
 
+/** What {@link defineLease} needs for `Lease.values`. See `VersionedValues` for the results. */
+export interface ValuesDefinition {
+  read(key: string, request: LeaseStepRequest): Promise<VersionedValue | undefined>;
+  replace(key: string, value: string, request: ReplaceRequest & LeaseStepRequest): Promise<string | undefined>;
+}
+
 /** What {@link defineLease} needs from a registry. A method throws if the registry refuses or does not answer. */
 export interface LeaseDefinition<Handle> {
   /** Mechanism and place, such as `etcd(orders)`. */
@@ -48,6 +55,8 @@ export interface LeaseDefinition<Handle> {
   renew(key: string, handle: Handle, request: LeaseStepRequest): Promise<boolean>;
   /** Releases the key if this acquisition still holds it, and frees what belongs to the handle. Can be called again. */
   give(key: string, handle: Handle, request: LeaseStepRequest): Promise<void>;
+  /** Strings with compare-and-set, which need no rights beyond those for the leases. */
+  readonly values?: ValuesDefinition | undefined;
   /** Checks that the registry answers and that the rights suffice, without disturbing any holder. */
   check?(request: LeaseStepRequest): Promise<void>;
   /** Closes shared resources. Called once, after all keys have been released. */
@@ -81,6 +90,9 @@ export function checkLeaseDefinition<Handle>(definition: LeaseDefinition<Handle>
   need("name", typeof name === "string" && name !== "", "a string");
   for (const method of ["take", "renew", "give"] as const) {
     need(method, typeof definition[method] === "function", "a function");
+  }
+  for (const method of definition.values === undefined ? [] : (["read", "replace"] as const)) {
+    need(`values.${method}`, typeof definition.values?.[method] === "function", "a function");
   }
   const { ttlMs = LEASE_DEFAULTS.ttlMs } = definition;
   need("ttlMs", typeof ttlMs === "number" && ttlMs > 0 && ttlMs < Infinity, "more than 0 ms");

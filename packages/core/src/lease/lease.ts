@@ -1,3 +1,5 @@
+import type { VersionedValues } from "./versioned-values.js";
+
 /**
  * Gives a key to one owner at a time, for any number of keys. `@rollcall/conformance` tests this contract, and
  * {@link defineLease} implements it for a registry.
@@ -15,6 +17,8 @@ export interface Lease extends Partial<AsyncDisposable> {
    * registry still carries out the request.
    */
   acquire(key: string, request: AcquireRequest): Promise<HeldLease | undefined>;
+  /** With it, the cluster of a backend keeps its record here, and no decision depends on the holder of a lease. */
+  readonly values?: VersionedValues | undefined;
   /** Checks that the registry answers and that the rights suffice. Does not disturb any holder. */
   check?(request?: { readonly signal?: AbortSignal }): Promise<void>;
   /** Releases all keys that this object holds, after their `lost` has aborted. Idempotent. */
