@@ -15,6 +15,7 @@ export { combine, type Digest, digestKey, EMPTY_DIGEST, hashText, sameDigest } f
 export { isLiving, statusRank } from "./members/member.js";
 export { isAttribute, isProgramVersion, MAX_ROLES } from "./members/member-attributes.js";
 export { isSystemName, isUniqueNode } from "./members/node.js";
+export type { RecordPart } from "./node/cluster-shell.js";
 export { nodeSituation } from "./node/node-situation.js";
 export type { OwnerGuard, OwnerGuardExplanation } from "./node/owner-guard.js";
 export { checkSecret, readSecrets } from "./secrets.js";
@@ -26,4 +27,5 @@ export { limitWait, Waits } from "./waits.js";
 
 // Only some nodes need these modules. They are loaded on demand because each costs start-up time and memory.
 export const loadTls = () => import("./transport/tls/tls-transport.js");
+export const loadRecordKeeper = () => import("./node/record-keeper.js");
 export const loadSecretAuthentication = () => import("./connections/handshake/secret-session.js");

@@ -264,6 +264,17 @@ export class Swim {
     this.#end();
   }
 
+  /**
+   * Pings all members. One probe interval later, {@link missing} has those that have not responded.
+   *
+   * @param needsAck whether other data of a member does not count, because the member may not hear this node
+   */
+  callRoll(now: number, needsAck = false): void {
+    this.#begin(now);
+    this.#rollCall.call(needsAck);
+    this.#end();
+  }
+
   /** Does all work that is due. Extra calls are harmless. */
   wake(now: number): void {
     this.#begin(now);

@@ -1,5 +1,6 @@
 import { canAnnounce, sleep, systemClock } from "@rollcall/core";
 import type { Backend, OpenBackend } from "@rollcall/core/backend";
+import type { VersionedValues } from "@rollcall/core/lease";
 import type { Store } from "@rollcall/core/store";
 import { leaseMajority } from "@rollcall/membership";
 import { isLoopback } from "@rollcall/membership/internal";
@@ -21,12 +22,23 @@ const LEASE_MARGIN_MS = 5_000;
 /** How long a machine with the registry on its loopback waits for an address, in milliseconds. */
 const LAPTOP_TIMEOUT_MS = 2_000;
 
+/** How a node keeps the cluster record. */
+export interface RecordSettings {
+  readonly values: VersionedValues;
+  /** The options of the failure detector that the node would have without a record. */
+  readonly leaseDetector: SwimOptions;
+  readonly leastPatienceMs: number;
+  readonly holdMs: number;
+}
+
 /** The backend of one node. */
 export interface UsedBackend extends AsyncDisposable {
   readonly name: string;
   /** The settings that came from it. */
   readonly settings: readonly string[];
   readonly store: Store | undefined;
+  /** @internal Undefined if leases decide. */
+  readonly record?: RecordSettings | undefined;
   /** Whether the node takes a free port if the default is in use, and loopback if it finds no other address. */
   readonly mayChangePort: boolean;
   readonly mayUseLoopback: boolean;
@@ -57,7 +69,20 @@ export async function useBackend(
   }
   // The lease keeps a single node from forming a second cluster.
   if ((settings.downing?.lease ?? settings.formation?.lease) !== undefined) fill("leadership.minimumMembers", 1);
-  fill("failureDetector", patient(settings.failureDetector));
+  const isPatient = fill("failureDetector", patient(settings.failureDetector));
+  const keepsRecord = isOwnLease && filled.includes("downing") && typeof settings.formation?.lease !== "object";
+  const values = keepsRecord ? open.lease?.values : undefined;
+  const leaseDetector = settings.failureDetector;
+  const leastPatienceMs = isPatient ? 0 : leaseDetector?.suspicionMinMs;
+  // The record has a patience of its own, which can only begin when a probe has failed.
+  if (values && isPatient)
+    settings.failureDetector = {
+      ...leaseDetector,
+      probeIntervalMs: Math.max(
+        SWIM_PRESETS.lan.probeIntervalMs,
+        Math.min(leaseDetector.probeIntervalMs, 1.5 * leaseDetector.probeTimeoutMs),
+      ),
+    };
   fill("secret", process.env.ROLLCALL_SECRET || undefined);
   const isAuto = !isLocal && fill("node.host", "auto");
   // A program that has meant to set a secret fails without it.
@@ -69,6 +94,7 @@ export async function useBackend(
     name: backend.name,
     settings: filled,
     store: open.store,
+    record: values && { values, leaseDetector, leastPatienceMs, holdMs: DOWNING.holdMs },
     mayChangePort: announces && !assigned.has("node.port") && settings.node?.bindPort === undefined,
     mayUseLoopback,
     [Symbol.asyncDispose]: async () => await open[Symbol.asyncDispose](),

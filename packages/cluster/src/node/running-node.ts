@@ -16,7 +16,13 @@ import {
   type Transport,
   UniqueNode,
 } from "@rollcall/membership";
-import { isLoopback, loadSecretAuthentication, nodeSituation, readSecrets } from "@rollcall/membership/internal";
+import {
+  isLoopback,
+  loadSecretAuthentication,
+  nodeSituation,
+  type RecordPart,
+  readSecrets,
+} from "@rollcall/membership/internal";
 import type { AddressWatch } from "../address/address-watch.js";
 import { type AddressOrigin, watchAddress } from "../address/own-address.js";
 import { SelfAnnouncement } from "../address/self-announcement.js";
@@ -119,7 +125,15 @@ export class RunningNode {
       const self = new UniqueNode(name, host, port === 0 ? listener.port : port, parts.nodeId());
       const leases = await createLeases(self, settings, parts);
       const watch = await watchAddress(settings, parts);
-      const node = new RunningNode(self, settings, parts, authentication, listener, leases, watch);
+      const bound = { host: settings.node.bindHost ?? host, port: listener.port };
+      const formation = leases?.formation;
+      const record =
+        backend?.record &&
+        formation &&
+        (await (
+          await import("../backend/keep-record.js")
+        ).keepRecord(backend.record, { self, bound, formation }, parts));
+      const node = new RunningNode(self, settings, { ...parts, record }, authentication, listener, leases, watch);
       accept = (connection) => node.shell.associations.acceptor.accept(connection);
       for (const connection of early) accept(connection);
       node.#begin();
@@ -136,7 +150,7 @@ export class RunningNode {
   private constructor(
     self: UniqueNode,
     settings: ClusterSettings,
-    parts: Composition & { readonly backend: UsedBackend | undefined },
+    parts: Composition & { readonly backend: UsedBackend | undefined; readonly record: RecordPart | undefined },
     authentication: Authentication,
     listener: Listener,
     leases: NodeLeases | undefined,
@@ -216,6 +230,7 @@ export class RunningNode {
       port: this.actors,
       downingLease: leases?.downing,
       formationLease: leases?.formation,
+      record: parts.record,
       survivorsLease: leases?.survivors,
       listed: {
         hasUntried: () => this.scheduler.hasUntried,

@@ -9,6 +9,8 @@ import type { AdmissionView } from "./handshake/offer-checks.js";
 import type { Refusal } from "./refusals.js";
 
 export interface AssociationsContext {
+  /** @internal Whether a connection to a member that is closed at once counts as refused. Default: no. */
+  readonly trustsHangUp?: (nodeId: string) => boolean;
   readonly options: Omit<MembershipSettings["association"], "maxUnsentBytes">;
   readonly view: AdmissionView;
   readonly authentication: Authentication;

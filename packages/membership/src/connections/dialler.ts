@@ -15,6 +15,9 @@ import {
 import { admitPeer, isRemovedHere, reject, removed } from "./handshake/offer-checks.js";
 import { formatVersion, negotiateVersion, PROTOCOL_VERSION } from "./handshake/protocol-version.js";
 
+/** The errors of dials whose peer has closed the connection without a response. */
+export const HUNG_UP = new WeakSet<Error>();
+
 /** The result of a dial that the peer answered. */
 export type DialResult =
   | { readonly kind: "associated"; readonly peer: UniqueNode }
@@ -154,7 +157,9 @@ export class Dialler {
           const hint =
             "It may not be a Rollcall node, may have settings.tls unlike this node, or has too many handshakes under way";
           const message = `${remote} closed the connection during the handshake. ${hint}.`;
-          giveUp(new ClusterError("HANDSHAKE_FAILED", message, { cause }));
+          const error = new ClusterError("HANDSHAKE_FAILED", message, { cause });
+          if (cancelHook === undefined && !isClusterError(cause)) HUNG_UP.add(error);
+          giveUp(error);
         },
         onFrame: (frame) => {
           if (isOver) return;

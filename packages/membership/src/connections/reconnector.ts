@@ -2,7 +2,7 @@ import { type Backoff, detached, exponentialBackoff } from "@rollcall/core";
 import type { Connection } from "../transport/transport.js";
 import type { Association } from "./association.js";
 import type { AssociationsContext } from "./associations-context.js";
-import type { DialResult } from "./dialler.js";
+import { type DialResult, HUNG_UP } from "./dialler.js";
 
 export interface ReconnectorContext extends AssociationsContext {
   /** Whether the peer is still wanted. Called before each attempt. */
@@ -13,6 +13,8 @@ export interface ReconnectorContext extends AssociationsContext {
 
 /** The first attempt is immediate; these are the pauses after it. */
 const REDIAL: Backoff = exponentialBackoff({ initialMs: 50, factor: 1.5, maxMs: 3_000 });
+
+const HANG_UP_MS = 500;
 
 /** Dials wanted peers, with one attempt at a time for each peer and a backoff after failures. */
 export class Reconnector {
@@ -27,6 +29,8 @@ export class Reconnector {
     if (association.dialling || association.connection !== undefined || !this.#context.holds(association)) return;
     association.dialling = true;
     association.endPause();
+    const { clock, trustsHangUp } = this.#context;
+    const dialledAt = clock.now();
     // The call of an actor may have caused this. Its async context must not be kept for the life of the connection.
     detached(() =>
       this.#context.dial(association, undefined).then(
@@ -34,7 +38,10 @@ export class Reconnector {
           if (result.kind === "associated") return this.#reached(association, undefined);
           this.#reached(association, result.rejection.reason, isReplacement(result) ? "replaced" : undefined);
         },
-        (error: unknown) => this.#reached(association, error, isRefusal(error) ? "refused" : undefined),
+        (error: unknown) => {
+          const isClosed = isHangUp(error, clock.now() - dialledAt) && trustsHangUp?.(association.peer.id) === true;
+          this.#reached(association, error, isClosed || isRefusal(error) ? "refused" : undefined);
+        },
       ),
     );
   }
@@ -88,6 +95,15 @@ export function isReplacement(result: DialResult): boolean {
   if (result.kind !== "rejected") return false;
   const { code } = result.rejection;
   return code === "WRONG_TARGET" || code === "WRONG_SYSTEM";
+}
+
+/**
+ * Whether the connection was closed at once and without a response, as by a proxy whose process has ended. A proxy that
+ * waits for a silent machine closes it later.
+ */
+export function isHangUp(error: unknown, afterMs: number): boolean {
+  const isReset = ((error as Error).cause as NodeJS.ErrnoException | undefined)?.code === "ECONNRESET";
+  return afterMs < HANG_UP_MS && (isReset || HUNG_UP.has(error as Error));
 }
 
 /** Whether the connection was refused, which means that no process listens at the address. */

@@ -1,5 +1,6 @@
 import { type Accuser, readAccuser, writeAccuser } from "../connections/handshake/handshake-message.js";
 import type { NodeReader } from "../gossip/gossip-codec.js";
+import type { ToldAbsence } from "../sides/missing-members.js";
 import { readJson } from "../transport/frame-decoder.js";
 import type { Downing } from "./downing-watch.js";
 
@@ -22,10 +23,32 @@ export interface DownRequest {
 /** A message between two members, by their ids. Another member may pass it on. */
 export type LinkMessage = (LinkReport | DownRequest) & { readonly from: string; readonly to: string };
 
+/** About the cluster record. */
+export type RecordMessage =
+  /** Asks for an `entry`, whose `places` are null if its sender does not keep the record. */
+  | { readonly kind: "enrol" }
+  | { readonly kind: "entry"; readonly places: readonly string[] | null }
+  /** The sender has written this record. */
+  | { readonly kind: "record"; readonly text: string }
+  /** The record accuses the receiver. */
+  | { readonly kind: "accused" };
+
+/** The sender does not reach the registry, or does, or has appointed another member to decide. */
+export type StandInMessage =
+  | { readonly kind: "unable" }
+  | { readonly kind: "able" }
+  | { readonly kind: "speaker"; readonly id: string };
+
+/** An entry of the record is small, whatever a member sends. */
+const MAX_PLACES_LENGTH = 100;
+
 export type DowningMessage =
   | LinkMessage
+  | RecordMessage
+  | StandInMessage
   /** For a new node: what happened before its time. */
   | { readonly kind: "downings"; readonly downings: readonly Downing[] }
+  | { readonly kind: "absences"; readonly absences: readonly ToldAbsence[] }
   | { readonly kind: "tombstones"; readonly ids: readonly string[] }
   /** The sender has met a larger cluster, which has removed it. */
   | { readonly kind: "rival"; readonly by: Accuser }
@@ -48,7 +71,7 @@ export function encodeDowning(message: DowningMessage): Uint8Array {
  */
 export function decodeDowning(frame: Uint8Array, toNode: NodeReader): DowningMessage | undefined {
   const fields = Object(readJson(frame.subarray(1))) as Record<string, unknown>;
-  const { kind, from, to, peer, forMs, downings, ids } = fields;
+  const { kind, from, to, peer, forMs, downings, ids, absences, places } = fields;
   if (typeof kind !== "string") throw new Error("a message about downing needs a kind");
   if (kind === "downings") {
     if (!Array.isArray(downings) || !downings.every(Array.isArray)) throw new Error("downings must be arrays");
@@ -66,13 +89,32 @@ export function decodeDowning(frame: Uint8Array, toNode: NodeReader): DowningMes
     if (by === undefined) throw new Error("a rival needs a node id and a side");
     return { kind, by };
   }
-  if (kind === "unproven") return { kind };
+  if (kind === "absences") {
+    if (!Array.isArray(absences) || !absences.every(Array.isArray)) throw new Error("absences must be arrays");
+    return {
+      kind,
+      absences: absences.map(([id, missingMs, silentMs]) => [toText(id), toDuration(missingMs), toDuration(silentMs)]),
+    };
+  }
+  if (kind === "entry") {
+    const fits = Array.isArray(places) && JSON.stringify(places).length <= MAX_PLACES_LENGTH;
+    return { kind, places: places === null ? null : fits ? places.map(toText) : [] };
+  }
+  if (kind === "record") return { kind, text: toText(fields.text) };
+  if (kind === "speaker") return { kind, id: toText(fields.id) };
+  if (kind === "unproven" || kind === "enrol" || kind === "accused" || kind === "unable" || kind === "able")
+    return { kind };
   if (kind === "settings") return { kind, values: { ...Object(fields.values) } };
   if (kind !== "link" && kind !== "down") return undefined;
   if (typeof from !== "string" || typeof to !== "string" || typeof peer !== "string") {
     throw new Error("node ids must be strings");
   }
   return kind === "link" ? { kind, from, to, peer, forMs: toDuration(forMs) } : { kind, from, to, peer };
+}
+
+function toText(value: unknown): string {
+  if (typeof value !== "string") throw new Error("a field that must be a string is none");
+  return value;
 }
 
 function toDuration(value: unknown): number {

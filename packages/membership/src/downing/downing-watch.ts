@@ -71,12 +71,28 @@ export class DowningWatch {
   gotLateAt = -Infinity;
   /** Whether this node needs the lease and lacks it, while a member that was downed may be waiting for it. */
   isUnproven = false;
+  /** @internal See `DowningLeaseView.standIn`. */
+  standIn: string | undefined;
 
   constructor(context: DowningWatchContext, now: number) {
     this.#context = context;
     this.#table = context.table;
     this.#lease = context.lease;
     this.#stableSince = now;
+  }
+
+  /** @internal Whether this node has to decide for its side, and the registry has not responded to it. */
+  get lacksRegistry(): boolean {
+    return (this.#lateClaim ?? this.#lease)?.standing.state === "failed" && !this.#wasHeld;
+  }
+
+  /** @internal Takes the place of {@link decide} while the cluster record decides. */
+  standBy(): void {
+    this.#downed.clear();
+    this.#lease?.want(false);
+    this.#lateClaim = this.#missedSince = undefined;
+    this.isUnproven = this.usesFormationLease = this.#wasHeld = false;
+    this.last = NOTHING;
   }
 
   note(change: ClusterChange, now: number): void {
@@ -130,6 +146,7 @@ export class DowningWatch {
     const { isNew, wasUp } = this.#latestDowned;
     if (!this.last.needsLease) this.#isHeir = wasUp && !isNew && this.#unreachableSince.size === 0;
     this.#latestDowned.isNew = false;
+    if (!isNeeded && this.last !== NOTHING) this.standIn = undefined;
     const decision = isNeeded ? this.#context.strategy.decide(this.#view(self, leader, now)) : NOTHING;
     const isExposed = isNeeded && this.#missedSince !== undefined && (this.#wasHeld || decision.isContested === true);
     this.isUnproven = isExposed && [...this.#downed.keys()].some((node) => this.#silent.has(node));
@@ -217,6 +234,7 @@ export class DowningWatch {
     return {
       ...standing,
       missedForMs,
+      standIn: this.standIn,
       isLost: isMissed && this.#wasHeld,
       isInherited: isMissed && this.#isHeir,
       downedForMs: now - downedAt,

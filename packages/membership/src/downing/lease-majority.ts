@@ -105,7 +105,7 @@ function decideByLease(view: DowningView, timing: Timing, isLate: boolean): Down
   const speaker = speakerOf(view);
   const isSpeaker = speaker?.node.id === self.node.id;
   if (!isSpeaker && !view.isLeader) {
-    const because = `Members are unreachable; the oldest one here, ${speaker?.node.address}, decides.`;
+    const because = `Members are unreachable; ${lease.standIn === undefined ? "the oldest one here" : "a stand-in"}, ${speaker?.node.address}, decides.`;
     return { down: [], holdJoining: isCounted, because };
   }
   // By then, the oldest member has decided, unless it has another strategy, which may leave that to the leader. This
@@ -176,6 +176,8 @@ function mayBeOrphaned({ lease, membership, unreachable }: DowningView, timing: 
   // After an earlier downing, a member keeps it for `holdMs`, or until the downed one restarts.
   const { downedForMs = Infinity, isInherited, returnedForMs = Infinity } = lease ?? {};
   if (downedForMs < (isInherited ? Infinity : holdMs + withoutMs) || returnedForMs < withoutMs) return true;
+  // The registry may have carried out a request of the member that has appointed a stand-in.
+  if (lease?.standIn !== undefined) return true;
   // An older member was still here when it was time to ask.
   const askedForMs = Math.max(...unreachable.map(({ forMs }) => forMs)) - stableMs / 2;
   const oldest = speakerOf({ membership })?.upNumber || Infinity;
@@ -229,10 +231,12 @@ function waitOf({ here, oldestIsHere, there }: Tally, { marginMs, stableMs }: Ti
 
 /**
  * The oldest reachable member that is up. It stays the same when nodes join, and knows of earlier partitions. If no
- * member is up: the lowest address.
+ * member is up: the lowest address. If it does not reach the registry, it appoints a stand-in.
  */
-function speakerOf({ membership }: Pick<DowningView, "membership">): Member | undefined {
+function speakerOf({ lease, membership }: Pick<DowningView, "lease" | "membership">): Member | undefined {
   const reachable = [...membership].filter(isAvailable);
   const up = reachable.filter(({ status }) => status === "up");
+  const standIn = up.find(({ node }) => node.id === lease?.standIn);
+  if (standIn !== undefined) return standIn;
   return up.length === 0 ? reachable[0] : up.reduce((a, b) => (b.upNumber < a.upNumber ? b : a));
 }

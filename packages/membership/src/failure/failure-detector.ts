@@ -133,6 +133,11 @@ export class FailureDetector {
     this.#arm();
   }
 
+  /** @internal See `Swim.callRoll`. */
+  callRoll(needsAck: boolean): void {
+    if (!this.#stopped) this.#tell((swim, now) => swim.callRoll(now, needsAck), true);
+  }
+
   /** Whether a member is suspect or unreachable. */
   doubts(nodeId: string): boolean {
     return (this.#made?.reachability(nodeId) ?? "reachable") !== "reachable";

@@ -1,4 +1,4 @@
-import { type Backoff, describeThrown, type Random, sleep } from "@rollcall/core";
+import { type Backoff, describeThrown, type Random } from "@rollcall/core";
 import type { HeldLease, Lease } from "@rollcall/core/lease";
 import { guardedAcquire, guardedRelease, type LeaseCaller } from "./guarded-calls.js";
 
@@ -48,11 +48,15 @@ export class KeptLease implements DecidingLease {
   #problem: string | undefined;
   #held: HeldLease | undefined;
   #wanting: AbortController | undefined;
+  #owner: string;
+  /** Ends the present pause or hold, so that the registry is asked again. */
+  #wake: (() => void) | undefined;
   /** Resolves when the last lease has been released. */
   #released: Promise<unknown> = Promise.resolve();
 
   constructor(context: KeptLeaseContext) {
     this.#context = context;
+    this.#owner = context.owner;
   }
 
   get lease(): Lease {
@@ -67,6 +71,23 @@ export class KeptLease implements DecidingLease {
     // The process may have stood still since the lease was lost, so that its event has not been handled yet.
     const isOver = this.#held?.lost.aborted === true;
     return { state: isOver ? "asking" : this.#state, problem: this.#problem };
+  }
+
+  /** The name under which this node holds the lease. */
+  get heldAs(): string | undefined {
+    return this.standing.state === "held" ? this.#held?.owner : undefined;
+  }
+
+  /** Makes further requests under another name. Default: that of this node. */
+  actAs(owner = this.#context.owner): void {
+    if (owner === this.#owner) return;
+    this.#owner = owner;
+    if (this.#held === undefined) this.#wake?.();
+  }
+
+  /** Asks again now, even if the lease is held: another node may have taken it under the same name. */
+  retake(): void {
+    this.#wake?.();
   }
 
   want(isWanted: boolean): void {
@@ -89,41 +110,69 @@ export class KeptLease implements DecidingLease {
   }
 
   async #keep(signal: AbortSignal): Promise<void> {
-    const { clock, key, lease, logger, owner, random, retry } = this.#context;
+    const { key, lease, logger, random, retry } = this.#context;
     for (let failures = 0; !signal.aborted; ) {
+      const owner = this.#owner;
       try {
-        const held = await guardedAcquire(this.#context, key, { owner, signal });
-        if (held !== undefined) {
-          failures = 0;
-          await this.#hold(held, signal);
-        } else if (!signal.aborted) this.#become("refused");
+        let held = await guardedAcquire(this.#context, key, { owner, signal });
+        if (held !== undefined) failures = 0;
+        else if (owner !== this.#owner) continue;
+        else if (!signal.aborted) this.#become("refused");
+        while (held !== undefined) held = await this.#hold(held, signal);
       } catch (err) {
         if (signal.aborted) return;
         // Once for each outage, which can last for hours.
         if (this.#state !== "failed") logger.warn({ lease: lease.name, key, err }, "a registry did not give a lease");
         this.#become("failed", describeThrown(err));
       }
-      await sleep(clock, retry.delayMs(++failures, random), signal);
+      await this.#pause([signal], retry.delayMs(++failures, random));
     }
   }
 
-  /** Resolves when the lease is lost, or has been released because it is no longer needed. */
-  async #hold(held: HeldLease, signal: AbortSignal): Promise<void> {
+  /** Resolves when one of the signals aborts, after `ms`, or when it is woken. */
+  #pause(signals: readonly AbortSignal[], ms?: number): Promise<void> {
+    if (signals.some(({ aborted }) => aborted)) return Promise.resolve();
+    return new Promise((resolve) => {
+      const wake = () => {
+        timer?.cancel();
+        for (const signal of signals) signal.removeEventListener("abort", wake);
+        resolve();
+      };
+      const timer = ms === undefined ? undefined : this.#context.clock.schedule(ms, wake);
+      for (const signal of signals) signal.addEventListener("abort", wake);
+      this.#wake = wake;
+    });
+  }
+
+  /** Resolves when the lease is lost or no longer needed, or with its replacement after {@link retake}. */
+  async #hold(held: HeldLease, signal: AbortSignal): Promise<HeldLease | undefined> {
     const { key, lease, logger, releasesAtOnce } = this.#context;
     if (releasesAtOnce) await guardedRelease(this.#context, held);
-    // A signal that has aborted already fires no event.
-    if (!signal.aborted && !held.lost.aborted) {
+    const isKept = () => !signal.aborted && !held.lost.aborted;
+    let next: HeldLease | undefined;
+    if (isKept()) {
       this.#held = held;
       logger.info({ lease: lease.name, key, token: held.token }, "holds a lease");
-      const ended = new Promise<void>((resolve) => {
-        for (const end of [held.lost, signal]) end.addEventListener("abort", () => resolve(), { once: true });
-      });
       this.#become("held");
-      await ended;
-      this.#held = undefined;
+      while (isKept() && next === undefined) {
+        await this.#pause([held.lost, signal]);
+        if (!isKept()) break;
+        next = await guardedAcquire(this.#context, key, { owner: held.owner, signal }).catch((err: unknown) => {
+          return void logger.debug(
+            { lease: lease.name, key, err },
+            "cannot take a lease again; its next renewal decides",
+          );
+        });
+      }
+      if (this.#held === held) this.#held = undefined;
+    }
+    if (next !== undefined) {
+      void guardedRelease(this.#context, held);
+      return next;
     }
     if (!signal.aborted) this.#become("asking", describeThrown(held.lost.reason));
     if (!releasesAtOnce) await guardedRelease(this.#context, held);
+    return undefined;
   }
 
   #become(state: LeaseState, problem?: string): void {

@@ -13,6 +13,7 @@ import type { MemberAttributes } from "../members/member-attributes.js";
 import { MembershipTable } from "../members/membership-table.js";
 import type { UniqueNode } from "../members/node.js";
 import type { MembershipSettings } from "../settings/membership-settings.js";
+import type { Arbiter } from "../sides/arbiter.js";
 import { MissingMembers } from "../sides/missing-members.js";
 import { Rivals } from "../sides/rivals.js";
 import { type SideTimes, sideTimes } from "../sides/side-times.js";
@@ -38,6 +39,8 @@ export interface ClusterCoreContext
   /** See `MissingMembers.hasEnded` and `RivalsContext.decidesOtherwise`. Default: no member. */
   readonly hasEnded?: (nodeId: string) => boolean;
   readonly decidesOtherwise?: (nodeId: string) => boolean;
+  /** @internal The cluster record, if this node keeps one. */
+  readonly arbiter?: () => Arbiter | undefined;
   /** What this node says about itself. */
   readonly attributes?: MemberAttributes | undefined;
   /** The lease of the downing strategy. */
@@ -65,6 +68,7 @@ export class ClusterCore {
   readonly times: SideTimes;
   readonly selfId: string;
   leader: Member | undefined;
+  readonly #arbiter: () => Arbiter | undefined;
   readonly #context: ClusterCoreContext;
   readonly #election: Election;
   readonly #formation: FormationGuard;
@@ -84,6 +88,7 @@ export class ClusterCore {
     const { clock, gossip: options, self } = context;
     this.#context = context;
     this.selfId = self.id;
+    this.#arbiter = context.arbiter ?? (() => undefined);
     this.#changedAt = clock.now();
     this.table = new MembershipTable(context.tombstones, (change) => {
       this.#election.note(change);
@@ -99,11 +104,12 @@ export class ClusterCore {
     this.rivals = new Rivals({ self, table, missing, strategy, decidesOtherwise });
     const wouldLose = (now: number) => this.self !== undefined && this.downing.wouldLose(this.self, now);
     const holdsLease = () => lease?.standing.state === "held";
-    this.suspension = new Suspension({ strategy, missing, times, wouldLose, holdsLease });
+    this.suspension = new Suspension({ strategy, missing, times, wouldLose, holdsLease, arbiter: this.#arbiter });
     this.#election = new Election(() => table.members(), context.leadership);
     this.convergence = new Convergence(self.id, table);
     const { convergence } = this;
-    this.#formation = new FormationGuard(context, table, convergence);
+    const isInherited = () => this.arbiter?.isInherited === true;
+    this.#formation = new FormationGuard({ ...context, isInherited }, table, convergence);
     this.downing = new DowningWatch({ strategy, table, missing, lease, formationLease, ...times }, this.#changedAt);
     const leader = () => this.leader?.node;
     this.gossip = new Gossip({ ...context, options, table, convergence, leader, rivals: this.rivals }, this.#changedAt);
@@ -122,6 +128,16 @@ export class ClusterCore {
   get formationHold(): FormationHold | undefined {
     const now = this.#context.clock.now();
     return this.#canLead ? this.#formation.hold(now - this.#changedAt, now) : undefined;
+  }
+
+  /** @internal */
+  get arbiter(): Arbiter | undefined {
+    return this.#arbiter();
+  }
+
+  /** @internal Whether this node leads, and has all that the first members need. */
+  get mayForm(): boolean {
+    return this.#canLead && this.formationHold === undefined;
   }
 
   get self(): Member | undefined {
@@ -221,6 +237,28 @@ export class ClusterCore {
     if (!this.#stopped) this.#settle();
   }
 
+  /** @internal A request for the cluster record has ended. */
+  recordChanged(): void {
+    this.suspension.reconsider();
+    this.leaseChanged();
+  }
+
+  /** @internal Downs the members that the cluster record has removed. */
+  downAll(nodeIds: readonly string[]): void {
+    if (this.#stopped) return;
+    for (const id of nodeIds) {
+      if (this.missing.get(id) !== undefined) this.table.setReachability(id, "unreachable");
+      this.#move(id, "down");
+    }
+    this.recordChanged();
+  }
+
+  /** @internal Lets another member ask for the lease of the strategy. */
+  appoint(nodeId: string): void {
+    this.downing.standIn = nodeId;
+    this.leaseChanged();
+  }
+
   /** Asks the leader for its digest. {@link agreesWithLeader} changes when the answer arrives. */
   askLeader(): void {
     if (this.leader === undefined || this.isLeader) return;
@@ -292,8 +330,15 @@ export class ClusterCore {
     const now = this.#context.clock.now();
     this.suspension.review(now);
     this.#reconsiderIn(this.suspension.nextAt - now);
+    const { arbiter } = this;
+    if (arbiter?.decides) {
+      this.downing.standBy();
+      return false;
+    }
     const decision = this.downing.decide(self, this.leader, now, this.suspension.since !== undefined);
-    for (const node of decision.down) this.#move(node.id, "down");
+    // Only a read shows that the record has not taken over from the leases.
+    const isValid = arbiter?.isConfirmed(now) !== false || decision.down.some(({ id }) => id === this.selfId);
+    if (isValid) for (const node of decision.down) this.#move(node.id, "down");
     this.#reconsiderIn(decision.reconsiderInMs);
     return decision.holdJoining ?? false;
   }
@@ -312,6 +357,7 @@ export class ClusterCore {
   }
 
   #keepFormationLease(hold: FormationHold | undefined): void {
+    if (this.arbiter?.decides && this.table.lastUpNumber > 0) return;
     if (!this.downing.usesFormationLease) this.#formation.keepLease(this.isLeader, hold, this.#context.clock.now());
   }
 
@@ -325,6 +371,7 @@ export class ClusterCore {
     const agrees = ({ node }: Member) => node.id === this.selfId || this.convergence.agrees(node.id, digest);
     for (const { member, to } of leaderActions(snapshot)) {
       if (to === "up" && (holdJoining || formationHold !== undefined || !agrees(member))) continue;
+      if (to === "up" && this.arbiter?.admits(member.node.id) === false) continue;
       this.#move(member.node.id, to);
     }
   }

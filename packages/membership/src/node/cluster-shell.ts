@@ -1,6 +1,6 @@
 import { type Endpoint, sleep } from "@rollcall/core";
 import type { Joiner, JoinOutcome, MembershipView } from "@rollcall/join/scheduler";
-import { SWIM_MESSAGE_KIND, type SwimMessage } from "@rollcall/swim";
+import { SWIM_MESSAGE_KIND, type SwimMessage, type SwimOptions } from "@rollcall/swim";
 import { PACKET_SIZE_HINT } from "../cluster-error.js";
 import { Associations } from "../connections/associations.js";
 import type { AssociationsContext } from "../connections/associations-context.js";
@@ -31,6 +31,7 @@ import { ClusterCore, type ClusterCoreContext } from "./cluster-core.js";
 import { DowningMessenger } from "./downing-messenger.js";
 import { FAREWELL_FRAME, Leaving } from "./leaving.js";
 import { NodeGuard } from "./owner-guard.js";
+import type { RecordKeeper, RecordKeeperContext } from "./record-keeper.js";
 import { SharedTimer } from "./shared-timer.js";
 
 /** The first byte of the frames of a {@link FramePort}. */
@@ -65,6 +66,13 @@ interface ConnectionObserver {
 /** The status of a node as seen from here. `unknown`: as far as this node knows, it is not and never was a member. */
 export type NodeStanding = "member" | "unknown" | "gone";
 
+/** What a node needs to keep the cluster record. */
+export interface RecordPart {
+  /** The options from which the times of the sides follow while leases decide. They have to be those of older nodes. */
+  readonly leaseDetector: SwimOptions;
+  keeper(context: RecordKeeperContext): RecordKeeper;
+}
+
 export interface ClusterShellContext
   extends Pick<
       ClusterCoreContext,
@@ -79,6 +87,8 @@ export interface ClusterShellContext
   readonly sharedValues?: SharedValues;
   readonly settings: MembershipSettings & { readonly node: { readonly metadata: Metadata } };
   readonly port: FramePort;
+  /** @internal */
+  readonly record?: RecordPart | undefined;
 }
 
 /** Connects the decisions of a node ({@link ClusterCore}) to the network ({@link Associations}). */
@@ -98,6 +108,7 @@ export class ClusterShell implements Joiner, MembershipView {
   readonly #context: ClusterShellContext;
   readonly #reminders: Reminders;
   readonly #messenger: DowningMessenger;
+  readonly #keeper: RecordKeeper | undefined;
   readonly #listeners = new Set<() => void>();
   readonly #stopping = new AbortController();
 
@@ -107,11 +118,13 @@ export class ClusterShell implements Joiner, MembershipView {
     this.#reminders = new Reminders(clock);
     this.peerLog = boundedLogger(logger, clock, settings.logRate);
     this.waits = new Waits(clock);
-    this.sharedSettings = new SharedSettings({ ...sharedValues(settings), ...context.sharedValues }, this.peerLog);
+    const common = { ...settings, failureDetector: context.record?.leaseDetector ?? settings.failureDetector };
+    this.sharedSettings = new SharedSettings({ ...sharedValues(common), ...context.sharedValues }, this.peerLog);
     const shared = new SharedTimer(clock);
     this.core = new ClusterCore({
-      ...settings,
+      ...common,
       ...context,
+      arbiter: () => this.#keeper,
       attributes: readAttributes(settings.node),
       downing: guardedDowning(settings.downing, this.peerLog),
       clock: shared,
@@ -130,6 +143,7 @@ export class ClusterShell implements Joiner, MembershipView {
       onChange: (change) => this.#changed(change),
       onSettled: () => {
         this.guard.check();
+        this.#keeper?.check();
         this.#messenger.check();
         this.waits.check();
       },
@@ -182,6 +196,7 @@ export class ClusterShell implements Joiner, MembershipView {
         this.core.dissociated(peer.id);
         if (!this.isMember(peer.id)) this.sharedSettings.forget(peer.id);
         this.detector.evidence(peer.id, "connection-lost");
+        this.#keeper?.connectionLost(peer.id);
         this.#observer?.connectionLost?.(peer.id);
         this.leaving.connectionLost(peer.id);
       },
@@ -190,7 +205,11 @@ export class ClusterShell implements Joiner, MembershipView {
         this.leaving.connectionLost(peer.id);
         this.#warnAboutPacketSize(peer);
       },
-      onUnreached: (peer, evidence) => this.detector.evidence(peer.id, evidence),
+      onUnreached: (peer, evidence) => {
+        this.detector.evidence(peer.id, evidence);
+        if (evidence === "replaced") this.#keeper?.replaced(peer);
+      },
+      trustsHangUp: (nodeId) => this.#keeper?.trustsHangUp(nodeId) === true,
       onFrame: (peer, frame) => this.#receive(peer, frame),
       sharedSettings: { hash: this.sharedSettings.hash, onOther: (peer) => this.#messenger.tellSettings(peer) },
       onRefused: (refusal) => this.refusals.note(refusal),
@@ -203,14 +222,19 @@ export class ClusterShell implements Joiner, MembershipView {
     this.leaving = new Leaving({ core, associations, waits, clock, isSent, onFarewell });
     const { detector, leaving, peerLog, sharedSettings, toNode } = this;
     const parts = { core, associations, detector, clock, logger: peerLog };
+    const { downingLease, formationLease, onExpelled } = context;
+    this.#keeper = context.record?.keeper({ ...parts, self, onExpelled, failureDetector: settings.failureDetector });
     this.#messenger = new DowningMessenger({
       ...parts,
+      keeper: this.#keeper,
+      downingLease,
+      formationLease,
       settings,
       random,
       toNode,
       sharedSettings,
       reminders: this.#reminders,
-      onExpelled: context.onExpelled,
+      onExpelled,
     });
     const isSilent = (nodeId: string) => this.#messenger.links.watch?.isSilent(nodeId) === true;
     this.guard = new NodeGuard({ ...parts, leaving, isSilent, strategy: settings.downing });
@@ -228,6 +252,7 @@ export class ClusterShell implements Joiner, MembershipView {
   stop(): void {
     this.core.stop();
     this.detector.stop();
+    this.#keeper?.stop();
     this.#messenger.stop();
     this.guard.stop();
     this.#stopping.abort();
@@ -301,8 +326,7 @@ export class ClusterShell implements Joiner, MembershipView {
       this.#context.port.receive(peer, frame);
       return;
     }
-    const { missing } = this.core;
-    if (missing.size > 0) missing.heard(peer.id, this.#context.clock.now());
+    this.core.missing.heard(peer.id, this.#context.clock.now());
     // A node that is down must not take an answer for the proof that it is on this side, nor spread its suspicions.
     if ((isProbeFrame(frame) || isDetectorMessage(frame)) && this.standing(peer.id) === "gone") return;
     try {
@@ -327,6 +351,7 @@ export class ClusterShell implements Joiner, MembershipView {
       const nodes = { former: former.toString(), peer: peer.toString() };
       this.peerLog.info(nodes, "a new incarnation runs at a member's address; the former one is down");
     }
+    this.core.missing.heard(peer.id, this.#context.clock.now());
     this.#messenger.associated(peer);
     this.core.associated(peer, dialled);
     // The failure detector watches only members. It would not notice the crash of any other peer.
@@ -350,6 +375,7 @@ export class ClusterShell implements Joiner, MembershipView {
     if (change.kind === "membership" && change.to === "down") {
       void this.#closeUnlessMember(change.member.node.id, CLOSE_DOWN_AFTER_MS);
       this.sharedSettings.forget(change.member.node.id);
+      this.#keeper?.forget(change.member.node.id);
       this.#messenger.links.changed();
     }
     // Only a connection shows whether the process has ended, and then no instance has to wait for it.

@@ -6,7 +6,9 @@ import type { NodeReader } from "../gossip/gossip-codec.js";
 import type { Reminders } from "../logging/logger.js";
 import type { UniqueNode } from "../members/node.js";
 import type { SharedSettings } from "../settings/shared-settings.js";
-import { LinkMessenger, type LinkMessengerContext } from "./link-messenger.js";
+import { LinkMessenger } from "./link-messenger.js";
+import type { RecordKeeper } from "./record-keeper.js";
+import { StandIns, type StandInsContext } from "./stand-ins.js";
 
 /** How many of the latest tombstones a new node inherits. */
 const INHERITED_TOMBSTONES = 1_024;
@@ -14,7 +16,8 @@ const INHERITED_TOMBSTONES = 1_024;
 const WARN_EVERY_MS = 500;
 const WARNED_MS = 2_000;
 
-export interface DowningMessengerContext extends LinkMessengerContext {
+export interface DowningMessengerContext extends Omit<StandInsContext, "takeFormation"> {
+  readonly keeper: RecordKeeper | undefined;
   readonly toNode: NodeReader;
   readonly sharedSettings: SharedSettings;
   readonly reminders: Reminders;
@@ -27,22 +30,26 @@ export class DowningMessenger {
   readonly links: LinkMessenger;
   readonly #context: DowningMessengerContext;
   readonly #warning: Alarm;
+  readonly #standIns: StandIns;
   #hasInherited = false;
 
   constructor(context: DowningMessengerContext) {
     this.#context = context;
     this.links = new LinkMessenger(context);
+    this.#standIns = new StandIns({ ...context, takeFormation: () => context.keeper?.standIn() });
     this.#warning = new Alarm(context.clock, (now) => this.#warn(now));
   }
 
   /** Must be called after each input of the core. */
   check(): void {
     const { clock, core } = this.#context;
+    this.#standIns.check();
     if (core.downing.isUnproven && !this.#isDown && this.#warning.at === Infinity) this.#warning.ringAt(clock.now());
   }
 
   stop(): void {
     this.#warning.stop();
+    this.#standIns.stop();
     this.links.watch?.stop();
   }
 
@@ -51,6 +58,7 @@ export class DowningMessenger {
     const { clock, core } = this.#context;
     const { table } = core;
     if (table.get(peer.id)?.upNumber) return;
+    if (core.missing.size > 0) this.#send(peer, { kind: "absences", absences: core.missing.tell(clock.now()) });
     const downings = core.downing.downings(clock.now());
     if (downings.length > 0) this.#send(peer, { kind: "downings", downings });
     if (table.get(peer.id) !== undefined || table.lastUpNumber === 0 || table.tombstones.size === 0) return;
@@ -84,7 +92,7 @@ export class DowningMessenger {
 
   /** @throws Error if the frame is invalid */
   receive(from: UniqueNode, frame: Uint8Array): void {
-    const { clock, core, sharedSettings, toNode } = this.#context;
+    const { clock, core, keeper, sharedSettings, toNode } = this.#context;
     const message = decodeDowning(frame, toNode);
     const now = clock.now();
     if (message === undefined) return;
@@ -92,8 +100,14 @@ export class DowningMessenger {
     else if (message.kind === "settings") sharedSettings.compare(from, message.values);
     else if (message.kind === "unproven") core.warn(WARNED_MS);
     else if (message.kind === "tombstones") this.#inherit(from, message.ids, now);
-    else if (message.kind !== "rival") this.links.receive(from, message);
-    else if (core.rivals.meet(message.by, now) === "lost") this.#giveWay(message.by);
+    else if (message.kind === "absences") core.missing.learn(message.absences, now);
+    else if (message.kind === "link" || message.kind === "down") this.links.receive(from, message);
+    else if (message.kind === "rival") {
+      if (core.rivals.meet(message.by, now) === "lost") this.#giveWay(message.by);
+    } else if (message.kind === "unable" || message.kind === "able" || message.kind === "speaker") {
+      if (core.table.get(from.id)?.status === "up") this.#standIns.receive(from, message);
+    } else if (keeper !== undefined) keeper.receive(from, message);
+    else if (message.kind === "enrol") this.#send(from, { kind: "entry", places: null });
   }
 
   get #isDown(): boolean {

@@ -41,9 +41,14 @@ export function nodeSituation(
     const { eligible } = findCandidates(core.table.members());
     return situation("TOO_FEW_MEMBERS", `: ${eligible} of ${leadership.minimumMembers}`);
   }
-  if (!core.isLeader) return situation("AWAITING_LEADER", `: ${core.leader.node}`);
+  const problem = core.arbiter?.explain().problem;
+  const unrecorded = problem === undefined ? "" : `; this node cannot use the cluster record: ${problem}`;
+  if (!core.isLeader) return situation("AWAITING_LEADER", `: ${core.leader.node}${unrecorded}`);
   const hold = core.formationHold;
   if (hold !== undefined) return situation("AWAITING_FORMATION", `: ${hold.because}`);
+  if (core.convergence.converged && core.arbiter?.admits(core.selfId) === false) {
+    return situation("AWAITING_FORMATION", `: the cluster record has not admitted it yet${unrecorded}`);
+  }
   const missing = [...core.convergence.missing()].slice(0, 5).map((member) => member.node.address);
   return situation("AWAITING_CONVERGENCE", missing.length === 0 ? "" : `; not heard from yet: ${missing.join(", ")}`);
 }

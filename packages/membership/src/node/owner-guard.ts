@@ -1,11 +1,12 @@
 import type { Clock } from "@rollcall/core";
 import type { Associations } from "../connections/associations.js";
-import { isRefusal, isReplacement } from "../connections/reconnector.js";
+import { isHangUp, isRefusal, isReplacement } from "../connections/reconnector.js";
 import type { FailureDetector } from "../failure/failure-detector.js";
 import type { Logger } from "../logging/logger.js";
 import { type ClusterChange, isLiving, type MembershipChange } from "../members/member.js";
 import type { UniqueNode } from "../members/node.js";
 import type { DowningStrategy } from "../settings/downing-strategy.js";
+import type { RecordExplanation } from "../sides/arbiter.js";
 import type { OwnedWork } from "../sides/suspension.js";
 import { TakeoverWait } from "../sides/takeover-wait.js";
 import type { ClusterCore } from "./cluster-core.js";
@@ -44,6 +45,8 @@ export interface OwnerGuardExplanation {
   readonly suspended?: { readonly forMs: number; readonly missing: number; readonly hasStopped: boolean };
   /** Members that are down and may still run instances. No instance starts until they have stopped. */
   readonly takeoverWaitsFor?: readonly string[];
+  /** With a backend: what decides between the sides. */
+  readonly record?: RecordExplanation;
 }
 
 export interface NodeGuardContext {
@@ -69,6 +72,7 @@ export class NodeGuard implements OwnerGuard {
   #told: { readonly work: OwnedWork; readonly isDown: boolean } = { work: "running", isDown: false };
   /** Whether something waits although nothing has been reported. */
   #isOwed = false;
+  #absent = new Set<string>();
 
   constructor(context: NodeGuardContext) {
     const { clock, core, leaving, strategy } = context;
@@ -79,6 +83,7 @@ export class NodeGuard implements OwnerGuard {
       clock,
       missing: core.missing,
       times: core.times,
+      arbiter: () => core.arbiter,
       gotLeaseLateAt: () => core.downing.gotLateAt,
       hasLeft: (nodeId) => leaving.hasLeft(nodeId),
       isFinished: (node) => this.#isFinished(node),
@@ -91,7 +96,8 @@ export class NodeGuard implements OwnerGuard {
   }
 
   get stopMs(): number {
-    return this.#context.core.times.stopMs;
+    const { arbiter, times } = this.#context.core;
+    return (arbiter?.decides ? arbiter.times : times).stopMs;
   }
 
   get mayTakeOver(): boolean {
@@ -111,6 +117,11 @@ export class NodeGuard implements OwnerGuard {
     if (!this.keepsOneSide || !this.#context.detector.hasPaused) return true;
     this.#isOwed = true;
     return false;
+  }
+
+  absent(): readonly string[] {
+    const { arbiter, missing } = this.#context.core;
+    return [...Array.from(missing, ([{ node }]) => node.id), ...(arbiter?.predecessors ?? [])];
   }
 
   isStraggler(nodeId: string): boolean {
@@ -143,6 +154,10 @@ export class NodeGuard implements OwnerGuard {
     const { core, logger } = this.#context;
     const { isDown, work } = this;
     const before = this.#told;
+    const absent = this.absent();
+    const hasGrown = absent.some((id) => !this.#absent.has(id));
+    if (hasGrown || absent.length !== this.#absent.size) this.#absent = new Set(absent);
+    this.#isOwed ||= hasGrown;
     if (work === before.work && isDown === before.isDown && !this.#isOwed) return;
     this.#told = { work, isDown };
     const details = { missing: core.missing.size };
@@ -162,10 +177,13 @@ export class NodeGuard implements OwnerGuard {
     const isSuspended = since !== undefined && !this.isDown;
     const isEarly =
       isSuspended && [...core.table.members()].every(({ reachability }) => reachability !== "unreachable");
+    const byStrategy = isEarly
+      ? "Members do not respond. The strategy decides when they count as unreachable."
+      : core.downing.last.because;
+    const { arbiter } = core;
     return {
-      because: isEarly
-        ? "Members do not respond. The strategy decides when they count as unreachable."
-        : core.downing.last.because,
+      because: arbiter?.decides ? arbiter.because : byStrategy,
+      ...(arbiter && { record: arbiter.explain() }),
       ...(isSuspended && { suspended }),
       ...(!this.mayTakeOver && { takeoverWaitsFor: this.#takeover.nodes.map(String) }),
     };
@@ -188,7 +206,7 @@ export class NodeGuard implements OwnerGuard {
   /** If a silent member goes down later than usual, its side may have had the lease first. */
   #noteRival(nodeId: string): void {
     const { clock, core, strategy } = this.#context;
-    if (strategy.lease === undefined || this.mayTakeOver) return;
+    if (strategy.lease === undefined || this.mayTakeOver || core.arbiter?.decides) return;
     const { holdMs, stopMs, takeoverMs } = core.times;
     const now = clock.now();
     const since = core.missing.get(nodeId)?.since ?? now;
@@ -202,12 +220,12 @@ export class NodeGuard implements OwnerGuard {
 
   /** If the node runs and does not know yet that it is down, the handshake tells it. */
   async #isFinished(node: UniqueNode): Promise<boolean> {
-    const isFinished = await this.#context.associations
-      .dial(node, node.id)
-      .then(
-        (result) => isReplacement(result) || (result.kind === "rejected" && result.rejection.code === "NODE_DOWN"),
-        isRefusal,
-      );
+    const { associations, clock, core } = this.#context;
+    const dialledAt = clock.now();
+    const isFinished = await associations.dial(node, node.id).then(
+      (result) => isReplacement(result) || (result.kind === "rejected" && result.rejection.code === "NODE_DOWN"),
+      (error) => isRefusal(error) || (core.arbiter?.decides === true && isHangUp(error, clock.now() - dialledAt)),
+    );
     if (isFinished) this.#silent.delete(node.address);
     return isFinished;
   }

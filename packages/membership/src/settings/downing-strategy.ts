@@ -31,6 +31,8 @@ export interface DowningLeaseView extends LeaseStanding {
   readonly downedForMs: number;
   /** How long ago the last member restarted that had been down for a while, in milliseconds. Infinite if none has. */
   readonly returnedForMs?: number;
+  /** The id of the member that asks for the lease, because the one before it did not reach the registry. */
+  readonly standIn?: string | undefined;
 }
 
 /** The cluster as one node sees it at one moment. Reachability can differ from node to node. */

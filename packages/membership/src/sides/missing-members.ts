@@ -15,6 +15,12 @@ export interface Absence {
   heardAt: number;
 }
 
+/** How long a new node believes what it was told of a missing member, in milliseconds. */
+const TOLD_MS = 60_000;
+
+/** For a new node: how long a member has been missing, and how long silent, in milliseconds. */
+export type ToldAbsence = readonly [id: string, missingMs: number, silentMs: number];
+
 /**
  * The members that may be on the other side of a partition: unreachable and suspected ones, and those that have not
  * answered a roll call. This is known seconds before all of them are unreachable.
@@ -29,6 +35,8 @@ export class MissingMembers {
   /** Oldest first. */
   readonly #returnedAt = new Map<string, number>();
   readonly #joiningSince = new Map<string, number>();
+  readonly #contactAt = new Map<string, number>();
+  #told: { readonly at: number; readonly absences: readonly ToldAbsence[] } | undefined;
 
   constructor(table: MembershipTable, hasEnded: (nodeId: string) => boolean = () => false) {
     this.#table = table;
@@ -65,6 +73,33 @@ export class MissingMembers {
   heard(nodeId: string, now: number): void {
     const absence = this.#absences.get(nodeId);
     if (absence !== undefined) absence.heardAt = now;
+    if (this.#table.get(nodeId) !== undefined) this.#contactAt.set(nodeId, now);
+  }
+
+  /** @internal When a member has last sent this node anything but calls. */
+  lastContact(nodeId: string): number {
+    return this.#contactAt.get(nodeId) ?? -Infinity;
+  }
+
+  /** @internal What a new node has to know. */
+  tell(now: number): ToldAbsence[] {
+    return [...this.#absences].map(([id, { heardAt, since }]) => [
+      id,
+      Math.floor(now - since),
+      Math.floor(now - heardAt),
+    ]);
+  }
+
+  /** @internal */
+  learn(absences: readonly ToldAbsence[], at: number): void {
+    this.#told ??= { at, absences };
+  }
+
+  /** @internal The absence of a member that went missing before this node joined, and has not been in touch with it. */
+  inherited(nodeId: string, now: number): Pick<Absence, "heardAt" | "since"> | undefined {
+    const { absences = [], at = -Infinity } = this.#told ?? {};
+    const told = now - at > TOLD_MS || this.#contactAt.has(nodeId) ? undefined : absences.find(([id]) => id === nodeId);
+    return told && { since: at - told[1], heardAt: at - told[2] };
   }
 
   note(change: MemberChange, now: number): void {
@@ -73,6 +108,7 @@ export class MissingMembers {
     this.version++;
     if (member.status !== "joining") this.#joiningSince.delete(id);
     else if (!this.#joiningSince.has(id)) this.#joiningSince.set(id, now);
+    if (member.status === "removed") this.#contactAt.delete(id);
     if (!isLiving(member)) this.#absences.delete(id);
     else if (change.kind === "reachability") {
       if (member.reachability === "unreachable") this.#miss(id, now, undefined);

@@ -1,4 +1,5 @@
 import type { DowningStrategy } from "../settings/downing-strategy.js";
+import type { Arbiter } from "./arbiter.js";
 import { counts, type MissingMembers } from "./missing-members.js";
 import { leaseTimes, type SideTimes } from "./side-times.js";
 
@@ -16,6 +17,8 @@ export interface SuspensionContext {
   readonly wouldLose: (now: number) => boolean;
   /** Whether this node holds the lease of the strategy. */
   readonly holdsLease: () => boolean;
+  /** @internal */
+  readonly arbiter?: () => Arbiter | undefined;
 }
 
 /** The default of `DowningStrategy.decidesWithinMs`. */
@@ -44,6 +47,11 @@ export class Suspension {
     this.#version = -1;
   }
 
+  /** @internal The cluster record may have changed. */
+  reconsider(): void {
+    this.#version = -1;
+  }
+
   review(now: number): void {
     const { holdsLease, missing, strategy, times } = this.#context;
     if (!strategy.keepsOneSide) return;
@@ -51,7 +59,10 @@ export class Suspension {
     this.#version = missing.version;
     this.#heldLease = holdsLease();
     const isWarned = now < this.#warnedUntil;
-    const doubtsAt = isWarned ? now : this.#doubtsAt(now);
+    const arbiter = this.#context.arbiter?.();
+    // Also while leases decide: only a read shows that the record has not taken over from them.
+    const unconfirmedAt = arbiter?.doubtsAt() ?? Infinity;
+    const doubtsAt = Math.min(unconfirmedAt, isWarned ? now : arbiter?.decides ? Infinity : this.#doubtsAt(now));
     if (now < doubtsAt) {
       this.work = "running";
       this.since = undefined;
@@ -64,9 +75,11 @@ export class Suspension {
       const pausedAt = Math.min(...[...missing].map(([, { isAfterPause, since }]) => (isAfterPause ? since : now)));
       this.#stopAt = Math.max(now + times.stopMs, Math.min(now, pausedAt + times.noticeMs) + times.holdMs);
     }
-    const stoppedAt = this.#stopAt + times.stopMs;
+    const byRecord = now >= unconfirmedAt ? arbiter?.times : undefined;
+    if (byRecord !== undefined) this.#stopAt = Math.min(this.#stopAt, now + byRecord.holdMs);
+    const stoppedAt = this.#stopAt + (byRecord ?? times).stopMs;
     this.work = now < this.#stopAt ? "holding" : now < stoppedAt ? "stopping" : "stopped";
-    this.nextAt = Math.min(...[this.#stopAt, stoppedAt, this.#warnedUntil].filter((at) => at > now));
+    this.nextAt = Math.min(...[this.#stopAt, stoppedAt, this.#warnedUntil, unconfirmedAt].filter((at) => at > now));
   }
 
   /** From when the node is suspended, unless something changes. */

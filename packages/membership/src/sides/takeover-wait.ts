@@ -2,6 +2,7 @@ import { Alarm, type Clock, detached } from "@rollcall/core";
 import { isLiving, type MemberChange } from "../members/member.js";
 import type { UniqueNode } from "../members/node.js";
 import type { DowningStrategy } from "../settings/downing-strategy.js";
+import type { Arbiter } from "./arbiter.js";
 import type { MissingMembers } from "./missing-members.js";
 import { leaseTimes, type SideTimes } from "./side-times.js";
 import { DECIDES_WITHIN_MS } from "./suspension.js";
@@ -16,6 +17,7 @@ export interface TakeoverWaitContext {
   readonly missing: MissingMembers;
   readonly times: SideTimes;
   readonly clock: Clock;
+  readonly arbiter?: (() => Arbiter | undefined) | undefined;
   /** See `DowningWatch.gotLateAt`. Another side may have lost the lease only just before. */
   readonly gotLeaseLateAt: () => number;
   readonly hasLeft: (nodeId: string) => boolean;
@@ -65,7 +67,7 @@ export class TakeoverWait {
 
   /** Must be called with each change of a member, before `missing` gets it. */
   note(change: MemberChange): void {
-    const { clock, hasLeft, missing, strategy } = this.#context;
+    const { arbiter, clock, hasLeft, missing, strategy } = this.#context;
     if (change.kind !== "membership") return;
     const { node, upNumber } = change.member;
     const now = clock.now();
@@ -81,7 +83,9 @@ export class TakeoverWait {
       if (this.#joinersDownAt.push(now) > REMEMBERED_JOINERS) this.#joinersDownAt.shift();
       return;
     }
-    const { heardAt = now, since: missingSince = now } = absence ?? {};
+    const { heardAt: missedAt = now, since: missingSince = now } = missing.inherited(node.id, now) ?? absence ?? {};
+    // The record has waited for the member already, unless that has come back in the last moment.
+    const heardAt = arbiter?.()?.decides ? missing.lastContact(node.id) : missedAt;
     this.#awaited.set(node.id, { node, missingSince, heardAt, askAt: now, pauseMs: 0 });
     this.#alarm.ringBy(now);
   }
@@ -92,17 +96,10 @@ export class TakeoverWait {
   }
 
   #review(now: number): void {
-    const { gotLeaseLateAt, onOver, strategy, times } = this.#context;
-    const { decidesWithinMs = DECIDES_WITHIN_MS, lease } = strategy;
-    const { takeoverMs } = lease === undefined ? times : leaseTimes(times, this.#sides(), decidesWithinMs);
-    // All end together, because their number tells how long the other side may go on.
-    const heardAt = Math.max(...[...this.#awaited.values()].map((each) => each.heardAt));
-    const overAt = strategy.keepsOneSide
-      ? Math.max(heardAt + takeoverMs, gotLeaseLateAt() + times.holdMs + 2 * times.stopMs)
-      : heardAt + 2 * times.stopMs;
+    const overAt = this.#overAt();
     if (this.isOver || now >= overAt) {
       this.#awaited.clear();
-      onOver();
+      this.#context.onOver();
       return;
     }
     let nextAt = overAt;
@@ -111,6 +108,19 @@ export class TakeoverWait {
       nextAt = Math.min(nextAt, awaited.askAt);
     }
     this.#alarm.ringBy(nextAt);
+  }
+
+  #overAt(): number {
+    const { gotLeaseLateAt, strategy, times } = this.#context;
+    const { decidesWithinMs = DECIDES_WITHIN_MS, lease } = strategy;
+    const arbiter = this.#context.arbiter?.();
+    // All end together, because their number tells how long the other side may go on.
+    const heardAt = Math.max(...[...this.#awaited.values()].map((each) => each.heardAt));
+    if (arbiter?.decides) return heardAt + arbiter.times.takeoverMs;
+    const { takeoverMs } = lease === undefined ? times : leaseTimes(times, this.#sides(), decidesWithinMs);
+    return strategy.keepsOneSide
+      ? Math.max(heardAt + takeoverMs, gotLeaseLateAt() + times.holdMs + 2 * times.stopMs)
+      : heardAt + 2 * times.stopMs;
   }
 
   /**

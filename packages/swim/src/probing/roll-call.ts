@@ -87,6 +87,15 @@ export class RollCall {
     this.#markAbsent(members);
   }
 
+  /** Asks all members without a sample, and does not pass the doubt on to them. */
+  call(needsAck: boolean): void {
+    const { members } = this.#context;
+    cancel(this.#step);
+    const asked = [...members].filter((member) => member.status !== STATUS.unreachable && !members.isAbsent(member));
+    this.#askAndWait(asked, undefined, 1, (silent) => this.#markAbsent(silent));
+    if (needsAck) for (const question of this.#open.values()) question.needsAck = true;
+  }
+
   /** Must be called in each round. A node in bad health probes slowly, so it asks a few when the pings of others end. */
   watchHealth(): void {
     const { health, options, time, timerQueue } = this.#context;

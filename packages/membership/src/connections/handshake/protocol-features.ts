@@ -29,6 +29,8 @@ const FEATURES = Object.freeze({
   storage: 7,
   /** Hosts of entities wait as spares, and inherit the seats of others. */
   seats: 8,
+  /** Nodes say whether they keep the cluster record, and stand in for a member that lacks the registry. */
+  record: 9,
 });
 
 export type ProtocolFeature = keyof typeof FEATURES;

@@ -1,0 +1,40 @@
+import { createHash } from "node:crypto";
+import { readFileSync, readlinkSync } from "node:fs";
+import { hostname, networkInterfaces } from "node:os";
+import { type Clock, type Endpoint, systemClock } from "@rollcall/core";
+import type { Logger } from "@rollcall/membership";
+
+/**
+ * Names where this process listens. If another process has had one of these places, and its port is free or taken by a
+ * new process, then it has ended. An address alone does not prove that: two machines can have the same one.
+ */
+export function placesOf(
+  advertised: Endpoint,
+  bound: Endpoint,
+  { clock, logger }: { clock: Clock; logger: Logger },
+): string[] {
+  // A proxy can refuse connections for a process that runs. Behind one, only the very same port is proof.
+  const listener = [advertised.host, bound.host, bound.port === advertised.port ? "" : bound.port];
+  try {
+    // A simulation has a host for each node, and must not depend on the machine.
+    const networks = clock === systemClock ? networksOf(advertised.host) : ["simulated"];
+    return networks.map((name) =>
+      createHash("sha256")
+        .update([name, ...listener].join(" "))
+        .digest("base64url")
+        .slice(0, 12),
+    );
+  } catch (err) {
+    logger.info({ err }, "cannot identify this machine, so a restart of all nodes waits for the old lease");
+    return [];
+  }
+}
+
+function networksOf(host: string): string[] {
+  const external = Object.values(networkInterfaces()).flatMap((all = []) => all.filter(({ internal }) => !internal));
+  if (process.platform !== "linux") return [[hostname(), ...new Set(external.map(({ mac }) => mac).sort())].join(" ")];
+  const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8");
+  // A container that Docker restarts gets a new namespace, and keeps its host name.
+  const container = external.some(({ address }) => address === host) ? [`${boot} ${hostname()}`] : [];
+  return [`${boot} ${readlinkSync("/proc/self/ns/net")}`, ...container];
+}

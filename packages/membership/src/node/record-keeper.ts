@@ -1,0 +1,364 @@
+import { Alarm, type Clock, wallTime } from "@rollcall/core";
+import type { VersionedValues } from "@rollcall/core/lease";
+import type { SwimOptions } from "@rollcall/swim";
+import type { Associations } from "../connections/associations.js";
+import type { RecordMessage } from "../downing/downing-codec.js";
+import type { FailureDetector } from "../failure/failure-detector.js";
+import type { KeptLease } from "../lease/kept-lease.js";
+import type { Logger } from "../logging/logger.js";
+import type { UniqueNode } from "../members/node.js";
+import { AccusationClock } from "../record/accusation-clock.js";
+import {
+  type ClusterRecord,
+  formatRecord,
+  founded,
+  isAccused,
+  isListed,
+  parseRecord,
+  type RecordedMember,
+  revised,
+} from "../record/cluster-record.js";
+import { Confirmation } from "../record/confirmation.js";
+import { Dispute, describeDispute } from "../record/dispute.js";
+import { Enrolment } from "../record/enrolment.js";
+import { FormationHolder } from "../record/formation-holder.js";
+import { OwnSide, type Role } from "../record/own-side.js";
+import { RecordClient } from "../record/record-client.js";
+import { RecordPeers } from "../record/record-peers.js";
+import { type RecordTimes, recordTimes } from "../record/record-times.js";
+import { Succession } from "../record/succession.js";
+import type { Arbiter, RecordExplanation } from "../sides/arbiter.js";
+import type { ClusterCore } from "./cluster-core.js";
+
+/** How often a node decides again while anything is open, in milliseconds. */
+const TICK_MS = { speaker: 25, other: 100 };
+/** The time between two reads in milliseconds: of a node that may be taken for ended, and in small and large clusters. */
+const READ_MS = { alert: 100, least: 250, perMember: 10, most: 1_000 };
+/** How long a node follows the record after it has lost a connection, or was asked for its entry. In milliseconds. */
+const ALERT_MS = 1_500;
+/** How many members look after the list in the record, and how long each leaves it to the one before, in milliseconds. */
+const CLERKS = 3;
+const CLERK_MS = 500;
+
+export interface RecordOptions {
+  readonly values: VersionedValues;
+  readonly key: string;
+  readonly formation: KeptLease;
+  /** See `RecordedMember.places`. */
+  readonly places: readonly string[];
+  /** The least time for which a silent member stays, in milliseconds. */
+  readonly leastPatienceMs: number;
+  /** How long the strategy keeps its lease after a downing, in milliseconds. */
+  readonly holdMs: number;
+}
+
+export interface RecordKeeperContext {
+  readonly self: UniqueNode;
+  readonly core: ClusterCore;
+  readonly associations: Associations;
+  readonly detector: FailureDetector;
+  readonly failureDetector: SwimOptions;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly onExpelled: (reason: string) => void;
+}
+
+/** Connects the decisions about the cluster record to the registry and to the members. At rest it has no timer. */
+export class RecordKeeper implements Arbiter {
+  readonly times: RecordTimes;
+  readonly #context: RecordKeeperContext & RecordOptions;
+  readonly #own: RecordedMember;
+  readonly #side: OwnSide;
+  readonly #client: RecordClient;
+  readonly #peers: RecordPeers;
+  readonly #accusations: AccusationClock;
+  readonly #confirmation: Confirmation;
+  readonly #dispute: Dispute;
+  readonly #enrolment: Enrolment;
+  readonly #succession: Succession;
+  readonly #holder: FormationHolder;
+  readonly #alarm: Alarm;
+  /** Whether the record has listed a member of this cluster since leases last decided. */
+  #isOurs = false;
+  /** The id of the record that has last listed this node. */
+  #listedIn: string | undefined;
+  /** The node follows the record until a read that was sent after this time has succeeded. */
+  #doubtedAt = -Infinity;
+  #behindSince = Infinity;
+  #checked = { version: -1, lease: "unused" };
+
+  constructor(context: RecordKeeperContext & RecordOptions) {
+    const { associations, clock, core, detector, formation, places, self } = context;
+    const own = { id: self.id, host: self.host, port: self.port, places };
+    const times = recordTimes(context.failureDetector, context.leastPatienceMs);
+    const side = new OwnSide(self.id, core.table, core.missing);
+    const peers = new RecordPeers(associations, clock);
+    this.#context = context;
+    this.times = times;
+    this.#own = own;
+    this.#side = side;
+    this.#peers = peers;
+    this.#client = new RecordClient({
+      ...context,
+      lease: formation.lease,
+      insists: () => side.isUp(self.id),
+      onRecord: (record, sentAt) => this.#obey(record, sentAt),
+      onSettled: () => this.#changed(),
+    });
+    const accusations = new AccusationClock(times, this.#client);
+    this.#accusations = accusations;
+    this.#confirmation = new Confirmation(side, times);
+    const dial = peers.dial.bind(peers);
+    this.#dispute = new Dispute({
+      side,
+      times,
+      accusations,
+      dial,
+      callRoll: (needsAck) => detector.callRoll(needsAck),
+    });
+    const ask = (node: UniqueNode) => peers.tell(node, { kind: "enrol" });
+    this.#enrolment = new Enrolment({ side, own, ask, isOlder: (nodeId) => peers.isOlder(nodeId) });
+    this.#succession = new Succession({ side, own, accusations, dial, onChange: () => this.#changed() });
+    this.#holder = new FormationHolder(formation);
+    this.#alarm = new Alarm(clock, (now) => this.#review(now));
+  }
+
+  get decides(): boolean {
+    const { selfId, table } = this.#side;
+    const { readAt, record } = this.#client;
+    this.#isOurs ||= record?.members.some(({ id }) => table.get(id) !== undefined) === true;
+    return this.#isOurs || table.lastUpNumber === 0 || (readAt === -Infinity && !this.#side.isUp(selfId));
+  }
+
+  get isInherited(): boolean {
+    return this.#role === "heir";
+  }
+
+  get predecessors(): readonly string[] {
+    return this.#succession.ids;
+  }
+
+  get because(): string {
+    return describeDispute(this.#side, this.#client.record, this.#client.problem);
+  }
+
+  doubtsAt(): number {
+    const { problem, record } = this.#client;
+    return this.#confirmation.doubtsAt(problem === undefined && isAccused(record, this.#own.id));
+  }
+
+  isConfirmed(now: number): boolean {
+    return this.#confirmation.isValid(now);
+  }
+
+  admits(nodeId: string): boolean {
+    const { record } = this.#client;
+    if (!this.decides) return true;
+    return isListed(record, nodeId) && !isAccused(record, this.#own.id) && this.#role !== "outsider";
+  }
+
+  explain(): RecordExplanation {
+    const { problem } = this.#client;
+    return { arbiter: this.decides ? "record" : "leases", ...(problem !== undefined && { problem }) };
+  }
+
+  /** Must be called after each input of the core. */
+  check(): void {
+    const { clock, core, formation } = this.#context;
+    const { version } = core.missing;
+    const lease = formation.standing.state;
+    if (version === this.#checked.version && lease === this.#checked.lease && core.table.lastUpNumber > 0) return;
+    // The registry may have been restored, or another cluster may have formed.
+    const isTrouble = this.#checked.lease === "held" || lease === "failed" || lease === "refused";
+    if (lease !== this.#checked.lease && isTrouble) this.#doubt(0);
+    this.#checked = { version, lease };
+    // A review passes over all members, so a large cluster gathers its changes.
+    this.#alarm.ringBy(clock.now() + core.table.size / 10);
+  }
+
+  /** The members may take this node for ended, for example if its proxy has closed all connections. */
+  connectionLost(nodeId: string): void {
+    if (this.#side.table.get(nodeId)?.status === "up") this.#doubt(ALERT_MS);
+  }
+
+  /** A member that runs can object. But one that has fallen silent before may be behind a partition. */
+  trustsHangUp(nodeId: string): boolean {
+    const { clock, core } = this.#context;
+    const missingForMs = clock.now() - (core.missing.get(nodeId)?.since ?? Infinity);
+    return this.decides && (core.missing.hasEnded(nodeId) || missingForMs < this.times.rollCallMs);
+  }
+
+  /** Another process has the address of a member. Without the registry, it cannot find the cluster by itself. */
+  replaced({ host, port }: UniqueNode): void {
+    if (this.#client.problem !== undefined) void this.#peers.dial({ host, port });
+  }
+
+  forget(nodeId: string): void {
+    this.#enrolment.forget(nodeId);
+  }
+
+  /** The leader cannot keep the lease of the formation. */
+  standIn(): void {
+    this.#holder.standIn(this.#context.clock.now());
+    this.#doubt(0);
+  }
+
+  /** @throws Error if a later release has sent a record */
+  receive(from: UniqueNode, message: RecordMessage): void {
+    if (message.kind === "entry") this.#enrolment.introduced(from.id, message.places);
+    else if (message.kind === "enrol") {
+      this.#peers.tell(from, { kind: "entry", places: this.#own.places });
+      if (!this.decides) this.#doubt(ALERT_MS);
+    } else if (message.kind === "accused") {
+      this.#dispute.checkOwnVoice(this.#context.clock.now());
+      this.#doubt(0);
+    } else {
+      const record = parseRecord(message.text);
+      if (record !== undefined) this.#client.learn(record);
+    }
+    this.#changed();
+  }
+
+  stop(): void {
+    this.#alarm.stop();
+    this.#client.stop();
+  }
+
+  get #role(): Role {
+    return this.#side.roleIn(this.#client.record);
+  }
+
+  #doubt(forMs: number): void {
+    const now = this.#context.clock.now();
+    this.#doubtedAt = Math.max(this.#doubtedAt, now + forMs);
+    this.#alarm.ringBy(now);
+  }
+
+  #changed(): void {
+    this.#context.core.recordChanged();
+    this.#alarm.ringBy(this.#context.clock.now());
+  }
+
+  /** Draws the consequences of a record that this node has read, written or received. */
+  #obey(record: ClusterRecord | undefined, sentAt: number | undefined): void {
+    const { associations, clock, core, onExpelled, self } = this.#context;
+    if (this.#side.isGone(self.id)) return;
+    if (record?.arbiter !== "record") this.#isOurs = false;
+    if (record !== undefined) {
+      const isDropped =
+        record.id === this.#listedIn && this.#isOurs && !isListed(record, self.id) && this.#role === "outsider";
+      if (isDropped || record.tombstones.includes(self.id)) {
+        onExpelled("the other members could not reach this node, and have removed it from the cluster record");
+        return;
+      }
+      if (isListed(record, self.id)) this.#listedIn = record.id;
+      for (const id of this.#accusations.note(record, clock.now())) {
+        const node = core.table.get(id)?.node;
+        if (id === self.id) this.#dispute.checkOwnVoice(clock.now());
+        else if (node !== undefined && associations.isOpen(id)) this.#peers.tell(node, { kind: "accused" });
+      }
+    }
+    if (sentAt !== undefined) this.#confirmation.note(this.decides ? record : undefined, sentAt);
+    core.downAll(record?.tombstones ?? []);
+  }
+
+  #review(now: number): void {
+    const { associations, core, formation, self } = this.#context;
+    const { missing, table } = core;
+    const { readAt, record } = this.#client;
+    if (this.#side.isGone(self.id)) {
+      formation.want(false);
+      this.stop();
+      return;
+    }
+    const role = this.decides ? this.#role : undefined;
+    formation.actAs(role === undefined || role === "outsider" ? undefined : record?.owner);
+    const isBusy = readAt === -Infinity && record === undefined ? true : this.#act(role, record, now);
+
+    if (missing.size > 0) this.#doubtedAt = Math.max(this.#doubtedAt, now);
+    const isSettled = role === undefined ? this.#side.isUp(self.id) : role === "member" && !record?.accusation;
+    const follows = !isSettled || readAt === -Infinity || readAt < this.#doubtedAt;
+    const isAlert = now < this.#doubtedAt && 2 * associations.open < table.living;
+    const usualMs = Math.min(READ_MS.most, Math.max(READ_MS.least, READ_MS.perMember * table.size));
+    if (follows) this.#client.follow(isAlert ? READ_MS.alert : usualMs);
+    const isSpeaker = record?.accusation?.by === self.id && this.#client.problem === undefined;
+    if (follows || isBusy || missing.size > 0) this.#alarm.ringBy(now + TICK_MS[isSpeaker ? "speaker" : "other"]);
+    else this.#client.rest();
+  }
+
+  /** @param role undefined while leases decide. @returns whether something is left to do */
+  #act(role: Role | undefined, record: ClusterRecord | undefined, now: number): boolean {
+    const { core, formation, self } = this.#context;
+    if (role === undefined) return this.#rebuild(record, now);
+    if (role === "outsider" || record === undefined) return this.#found(record, now);
+    if (role === "guest") this.#succession.forget();
+    const standsAccused = isAccused(record, self.id);
+    const rank = this.#side.rank(core.leader?.node.id);
+    const next = role === "member" ? this.#dispute.next(record, rank, now) : undefined;
+    if (record.accusation?.by === self.id) this.#holder.standIn(now);
+    const isSure = !standsAccused && (core.missing.size === 0 || this.isConfirmed(now));
+    if (core.table.lastUpNumber > 0) this.#holder.keep(core.isLeader, isSure, now);
+    // A removed node releases the lease if it is the last that has taken it.
+    if (next !== undefined) this.#write(next, () => next.tombstones !== record.tombstones && formation.retake());
+    return next !== undefined || (role !== "guest" && !standsAccused && this.#enrol(record, rank, now));
+  }
+
+  #enrol(record: ClusterRecord, rank: number, now: number): boolean {
+    const { gone, unlisted } = this.#enrolment.compare(record);
+    const { heldAs: owner = record.owner } = this.#context.formation;
+    const isOurTask =
+      rank < CLERKS ? unlisted.length + gone.length > 0 : unlisted.some(({ upNumber }) => upNumber === 0);
+    const isBehind = isOurTask || owner !== record.owner;
+    this.#behindSince = isBehind ? Math.min(this.#behindSince, now) : Infinity;
+    const turnAt = this.#behindSince + rank * CLERK_MS;
+    if (now < turnAt) return isBehind;
+    if (rank > 0 && this.#client.readAt < Math.max(turnAt, now - this.times.confirmedMs))
+      this.#client.follow(READ_MS.least);
+    else this.#write(owner === record.owner ? this.#enrolment.next(record, now) : revised(record, { owner }));
+    return true;
+  }
+
+  /** Takes the record as the successor of the listed nodes, or as the holder of the lease of the formation. */
+  #found(record: ClusterRecord | undefined, now: number): boolean {
+    const { clock, core, formation } = this.#context;
+    const mayFound = core.table.lastUpNumber === 0 ? core.mayForm : this.#holder.claim(core.isLeader, now);
+    const owner = mayFound ? formation.heldAs : undefined;
+    if (owner === undefined) this.#write(record && this.#succession.next(record, now));
+    else if (record === undefined || this.#succession.hasTriedAll(record, now)) {
+      this.#write(founded(record, owner, [this.#own], wallTime(clock)), () => core.downAll(this.#succession.ids));
+    }
+    return true;
+  }
+
+  /** Lets the record decide again when all members keep it, and no side that has lost by a lease can still ask for one. */
+  #rebuild(record: ClusterRecord | undefined, now: number): boolean {
+    const { clock, core, formation, holdMs } = this.#context;
+    const owner = formation.heldAs;
+    const members = [...core.table.members()];
+    if (owner === undefined || core.missing.size > 0) return false;
+    if (members.some((member) => member.status !== "up" || this.#enrolment.needsLeases(member))) return false;
+    if (core.downing.downings(now).some(({ agoMs }) => agoMs < holdMs)) return true;
+    const entries = this.#enrolment.entriesOf(members, now);
+    if (entries.length === members.length) this.#write(founded(record, owner, entries, wallTime(clock)));
+    return true;
+  }
+
+  /** Afterwards tells the members that have to know, because they may not reach the registry themselves. */
+  #write(next: ClusterRecord | undefined, onWritten?: () => void): void {
+    const { core, logger, self } = this.#context;
+    const before = this.#client.record;
+    if (next === undefined) return;
+    this.#client.write(next, () => {
+      onWritten?.();
+      if (next.members === before?.members) return;
+      const isNew = next.arbiter !== before?.arbiter || next.id !== before.id;
+      if (isNew) logger.info({ arbiter: next.arbiter }, "wrote a new cluster record");
+      const message = { kind: "record", text: formatRecord(next) } as const;
+      for (const { node } of this.#side.present) {
+        const { id } = node;
+        const isConcerned = isNew || id === core.leader?.node.id || (isListed(next, id) && !isListed(before, id));
+        if (isConcerned && id !== self.id) this.#peers.tell(node, message);
+      }
+    });
+  }
+}

@@ -1,0 +1,102 @@
+import type { ClusterRecord } from "./cluster-record.js";
+import type { RecordClient } from "./record-client.js";
+import type { RecordTimes } from "./record-times.js";
+
+/**
+ * How long an accused node has to object, in milliseconds: one that refuses connections, the same if a minority accuses
+ * it, and a silent one whose other waits are over.
+ */
+const OBJECTION_MS = { refusing: 500, byMinority: 1_500, silent: 1_000 };
+/** An objection takes a read that has just missed the accusation, another read and a write. */
+const OBJECTION_REQUESTS = 3;
+/** How often the accuser repeats its accusation, in milliseconds, and after how many missed times others replace it. */
+const BEAT_MS = 1_000;
+const MISSED_BEATS = 2.5;
+
+/** What the accuser knows of an accused node. */
+export interface Charge {
+  readonly id: string;
+  readonly missingSince: number;
+  readonly hasEnded: boolean;
+  readonly isByMinority: boolean;
+}
+
+interface Sighting {
+  readonly revision: number;
+  readonly at: number;
+  /** Since when the record had held no accusation before this one. */
+  readonly calmSince: number;
+}
+
+/** Measures on this node's own clock how long an accusation has stood, and when an accused node may be removed. */
+export class AccusationClock {
+  readonly #times: RecordTimes;
+  readonly #registry: Pick<RecordClient, "latencyMs" | "readAt" | "worksSince">;
+  #sightings = new Map<string, Sighting>();
+  #objectors = new Set<string>();
+  #beat = { revision: 0, at: 0 };
+  #calm: { readonly disputes: number; readonly revision: number; readonly since: number } | undefined;
+
+  constructor(times: RecordTimes, registry: Pick<RecordClient, "latencyMs" | "readAt" | "worksSince">) {
+    this.#times = times;
+    this.#registry = registry;
+  }
+
+  /** When the accuser has to repeat its accusation. */
+  get nextBeatAt(): number {
+    return this.#beat.at + this.#beatMs;
+  }
+
+  /** Whether the accuser has ended, or has lost the registry while this node has had it. */
+  get isAbandoned(): boolean {
+    const { readAt, worksSince } = this.#registry;
+    return readAt > Math.max(this.#beat.at, worksSince) + MISSED_BEATS * this.#beatMs;
+  }
+
+  /** @returns the nodes that are newly accused */
+  note({ accusation, disputes, revision }: ClusterRecord, now: number): string[] {
+    const before = this.#sightings;
+    const calm = this.#calm;
+    this.#sightings = new Map();
+    this.#objectors = new Set(accusation?.objectors);
+    if (accusation === undefined) {
+      this.#calm = { disputes, revision, since: calm?.disputes === disputes ? calm.since : now };
+      return [];
+    }
+    if (accusation.beat !== this.#beat.revision) this.#beat = { revision: accusation.beat, at: now };
+    for (const [id, since] of Object.entries(accusation.accused)) {
+      const known = before.get(id);
+      const calmSince = since - 1 === calm?.revision ? calm.since : now;
+      this.#sightings.set(id, known?.revision === since ? known : { revision: since, at: now, calmSince });
+    }
+    return [...this.#sightings].flatMap(([id, sighting]) => (before.get(id) === sighting ? [] : id));
+  }
+
+  /** Whether a node counts as ended, so that nothing waits for it to stop. */
+  isEnded({ hasEnded, id }: Charge): boolean {
+    return hasEnded && !this.#objectors.has(id);
+  }
+
+  /** From when the node may be removed. Infinite if it is not accused, or while the registry fails. */
+  dueAt(charge: Charge): number {
+    const { id, isByMinority, missingSince } = charge;
+    const { confirmedMs, noticeMs, patienceMs, stoppedMs, undisputedMs } = this.#times;
+    const { latencyMs, worksSince } = this.#registry;
+    const sighting = this.#sightings.get(id);
+    if (sighting === undefined) return Infinity;
+    const heardAt = Math.max(sighting.at, worksSince) + OBJECTION_REQUESTS * latencyMs;
+    if (this.isEnded(charge)) return heardAt + OBJECTION_MS[isByMinority ? "byMinority" : "refusing"];
+    const objects = this.#objectors.has(id);
+    // After a long outage, an unchanged record shows that the node has had no confirmation either.
+    const unconfirmedAt = Math.max(sighting.calmSince + confirmedMs, missingSince + noticeMs + undisputedMs);
+    const stoppedAt = Math.min(sighting.at + confirmedMs, unconfirmedAt) + stoppedMs;
+    // If most nodes run and no side is larger, the whole network has failed. Removing them would gain little.
+    const patientUntil = missingSince + (isByMinority && objects ? 2 : 1) * patienceMs;
+    return Math.max(stoppedAt, patientUntil, heardAt + (isByMinority || objects ? confirmedMs : OBJECTION_MS.silent));
+  }
+
+  /** An objection has to fit between two beats, or its compare-and-set would always fail. */
+  get #beatMs(): number {
+    return BEAT_MS + 2 * OBJECTION_REQUESTS * this.#registry.latencyMs;
+  }
+}

@@ -1,0 +1,166 @@
+import type { UniqueNode } from "../members/node.js";
+import type { AccusationClock, Charge } from "./accusation-clock.js";
+import {
+  type Accusation,
+  accusing,
+  type ClusterRecord,
+  isAccused,
+  revised,
+  type Weight,
+  without,
+} from "./cluster-record.js";
+import type { OwnSide } from "./own-side.js";
+import type { RecordTimes } from "./record-times.js";
+
+/** Each time this has passed without an accusation, twice as many members try to speak. In milliseconds. */
+const TURN_MS = 200;
+/** Members that go missing within this time have had the same fault, and are removed together. In milliseconds. */
+const SAME_FAULT_MS = 1_000;
+/** How long before its removal a silent member is dialled, and how often, in milliseconds. */
+const LAST_CALL = { beforeMs: 1_000, everyMs: 300 };
+/** A member that has just been heard gets this long to refute its suspicion, in milliseconds. */
+const REFUTE_MS = 1_000;
+
+export interface DisputeContext {
+  readonly side: OwnSide;
+  readonly times: RecordTimes;
+  readonly accusations: AccusationClock;
+  /** Pings all members. @param needsAck whether only a response shows that a member is present */
+  readonly callRoll: (needsAck: boolean) => void;
+  /** Opens a new connection, even if an earlier attempt is still waiting. */
+  readonly dial: (node: UniqueNode) => void;
+}
+
+/**
+ * What a member writes into the record while members are missing. One node of a side accuses the missing ones, and later
+ * removes them. An accused side replaces the accusation if it is the larger one, and objects otherwise.
+ */
+export class Dispute {
+  readonly #context: DisputeContext;
+  /** When this node has noticed each missing member. After a pause of this process, that is later than its absence. */
+  #missedAt = new Map<string, number>();
+  #concernedSince = Infinity;
+  #rollCall = { at: -Infinity, needsAck: false };
+  #dialledAt = -Infinity;
+
+  constructor(context: DisputeContext) {
+    this.#context = context;
+  }
+
+  /** Another member says that this node is accused. The node may hear the others without being heard. */
+  checkOwnVoice(now: number): void {
+    const { at, needsAck } = this.#rollCall;
+    if (!needsAck || now > at + this.#context.times.graceMs) this.#callRoll(true, now);
+  }
+
+  /** Has to be called regularly while members are missing, or the record has an accusation. @returns what to write */
+  next(record: ClusterRecord, rank: number, now: number): ClusterRecord | undefined {
+    const { accusations, side, times } = this.#context;
+    const { accusation } = record;
+    const { missing, selfId } = side;
+    this.#missedAt = new Map(
+      Array.from(missing, ([{ node }, { isAfterPause, since }]) => {
+        return [node.id, isAfterPause ? Math.max(since, this.#missedAt.get(node.id) ?? now) : since];
+      }),
+    );
+    const standsAccused = isAccused(record, selfId);
+    const isSpeaker = accusation?.by === selfId;
+    const isConcerned =
+      accusation === undefined
+        ? missing.size > 0
+        : isSpeaker || standsAccused || accusations.isAbandoned || !this.#speaksForThisSide(accusation);
+    this.#concernedSince = isConcerned ? Math.min(this.#concernedSince, now) : Infinity;
+    if (!isSpeaker && now < this.#concernedSince + TURN_MS * Math.log2(1 + rank)) return this.#objection(record);
+
+    // A side that has just been cut off takes itself for the larger one until it has asked all members.
+    const lastMissedAt = Math.max(...this.#missedAt.values());
+    if (lastMissedAt > this.#rollCall.at + times.rollCallMs) this.#callRoll(standsAccused, now);
+    const isCounted = now >= this.#rollCall.at + times.rollCallMs;
+    if (accusation !== undefined && !isSpeaker && !this.#mayReplace(accusation, standsAccused, isCounted)) {
+      return this.#objection(record);
+    }
+    const isDue = (id: string) => isCounted || missing.hasEnded(id) || isAccused(record, id);
+    const ids = [...this.#missedAt.keys()].filter(isDue);
+    if (isSpeaker) return this.#pursue(record, accusation, ids, now);
+    return accusation === undefined && ids.length === 0 ? undefined : accusing(record, selfId, side.weight, ids);
+  }
+
+  #speaksForThisSide({ by, size }: Accusation): boolean {
+    return size > 0 && this.#context.side.has(by);
+  }
+
+  #mayReplace(accusation: Accusation, standsAccused: boolean, isCounted: boolean): boolean {
+    const { accusations, side } = this.#context;
+    const { by, size } = accusation;
+    if (size === 0 || side.isGone(by) || (!standsAccused && side.missing.hasEnded(by))) return true;
+    return isCounted && (accusations.isAbandoned || outweighs(side.weight, accusation));
+  }
+
+  /** One node objects for all that it reaches. */
+  #objection(record: ClusterRecord): ClusterRecord | undefined {
+    const { side } = this.#context;
+    const { accusation } = record;
+    if (accusation?.accused[side.selfId] === undefined || accusation.objectors.includes(side.selfId)) return undefined;
+    const runs = (id: string) => accusation.objectors.includes(id) || (side.has(id) && !side.missing.hasEnded(id));
+    return revised(record, { accusation: { ...accusation, objectors: Object.keys(accusation.accused).filter(runs) } });
+  }
+
+  /** Keeps the own accusation up to date, and removes the members whose time is over. */
+  #pursue(record: ClusterRecord, own: Accusation, ids: readonly string[], now: number): ClusterRecord | undefined {
+    const { accusations, side } = this.#context;
+    const { selfId, table, weight } = side;
+    const due = this.#due(ids, now);
+    const next = accusing(
+      record,
+      selfId,
+      weight,
+      ids.filter((id) => !due.includes(id)),
+    );
+    // A listed node that this side has never met was admitted by the other side. It must not be left to speak for that.
+    const members = next.members.filter(({ id }) => table.get(id) !== undefined);
+    if (due.length > 0) return without({ ...next, members }, due);
+    const isSame = ids.length === Object.keys(own.accused).length && ids.every((id) => id in own.accused);
+    return isSame && weight.size === own.size && now < accusations.nextBeatAt ? undefined : next;
+  }
+
+  #due(ids: readonly string[], now: number): string[] {
+    const { accusations, dial, side, times } = this.#context;
+    const { missing, table } = side;
+    const isByMinority = side.lead < 0;
+    const firstAt = Math.min(...this.#missedAt.values());
+    const mayDial = now >= this.#dialledAt + LAST_CALL.everyMs;
+    return ids.filter((id) => {
+      const missedAt = this.#missedAt.get(id) ?? now;
+      const missingSince = Math.max(firstAt, missedAt - SAME_FAULT_MS);
+      const charge: Charge = { id, missingSince, isByMinority, hasEnded: missing.hasEnded(id) };
+      const dueAt = accusations.dueAt(charge);
+      if (accusations.isEnded(charge)) return now >= dueAt;
+      const node = table.get(id)?.node;
+      if (node !== undefined && mayDial && now >= dueAt - LAST_CALL.beforeMs && now < dueAt) {
+        this.#dialledAt = now;
+        dial(node);
+      }
+      const refutesUntil = Math.min(missing.lastContact(id) + REFUTE_MS, dueAt + times.noticeMs);
+      return now >= Math.max(dueAt, refutesUntil);
+    });
+  }
+
+  #callRoll(needsAck: boolean, at: number): void {
+    this.#rollCall = { at, needsAck };
+    this.#context.callRoll(needsAck);
+  }
+}
+
+/** What a node does about its missing members, for `explain()`. */
+export function describeDispute(side: OwnSide, record: ClusterRecord | undefined, problem: string | undefined): string {
+  if (side.missing.size === 0) return "No member is unreachable.";
+  if (problem !== undefined)
+    return `Members are missing, and none goes down until the cluster record can be used: ${problem}.`;
+  if (isAccused(record, side.selfId))
+    return "Another side misses this node, and removes it unless they reach each other again.";
+  return "Members are missing. The cluster record removes them unless they return, or a larger side objects.";
+}
+
+function outweighs(one: Weight, other: Weight): boolean {
+  return one.size === other.size ? one.oldest < other.oldest : one.size > other.size;
+}

@@ -1,0 +1,73 @@
+import type { Member } from "../members/member.js";
+import type { UniqueNode } from "../members/node.js";
+import { type ClusterRecord, type RecordedMember, rebuilt, revised, without } from "./cluster-record.js";
+import type { OwnSide } from "./own-side.js";
+
+/** How long a member has to introduce itself before it is asked again, in milliseconds. */
+const ASK_AGAIN_MS = 500;
+
+export interface EnrolmentContext {
+  readonly side: OwnSide;
+  readonly own: RecordedMember;
+  /** Whether a member is known to have a protocol without the record. */
+  readonly isOlder: (nodeId: string) => boolean;
+  /** Asks a member to introduce itself. @returns false if there is no connection yet */
+  readonly ask: (node: UniqueNode) => boolean;
+}
+
+/** Keeps the list in the record equal to the membership. A member that does not keep the record leaves all to the leases. */
+export class Enrolment {
+  readonly #context: EnrolmentContext;
+  /** Null for a member that does not keep the record. */
+  readonly #places = new Map<string, readonly string[] | null>();
+  readonly #askedAt = new Map<string, number>();
+
+  constructor(context: EnrolmentContext) {
+    this.#context = context;
+    this.#places.set(context.own.id, context.own.places);
+  }
+
+  introduced(nodeId: string, places: readonly string[] | null): void {
+    if (this.#askedAt.has(nodeId)) this.#places.set(nodeId, places);
+  }
+
+  forget(nodeId: string): void {
+    this.#places.delete(nodeId);
+    this.#askedAt.delete(nodeId);
+  }
+
+  /** How the record differs from the membership. */
+  compare(record: ClusterRecord): { readonly unlisted: Member[]; readonly gone: string[] } {
+    const { side } = this.#context;
+    const listed = new Set(record.members.map(({ id }) => id));
+    const unlisted = side.present.filter(({ node }) => !listed.has(node.id));
+    return { unlisted, gone: [...listed].filter((id) => side.isGone(id)) };
+  }
+
+  /** @returns what to write. Undefined while the new members have not introduced themselves */
+  next(record: ClusterRecord, now: number): ClusterRecord | undefined {
+    const { gone, unlisted } = this.compare(record);
+    const isCalm = record.accusation === undefined && this.#context.side.missing.size === 0;
+    if (unlisted.some((member) => this.needsLeases(member) && (isCalm || member.upNumber > 0))) {
+      return rebuilt(record, { arbiter: "leases", members: [] });
+    }
+    const added = this.entriesOf(unlisted, now);
+    if (added.length === 0 && gone.length === 0) return undefined;
+    return without(revised(record, { members: [...record.members, ...added] }), gone);
+  }
+
+  needsLeases({ node }: Member): boolean {
+    return this.#places.get(node.id) === null || this.#context.isOlder(node.id);
+  }
+
+  /** The entries of those members that have said that they keep the record. Asks the others. */
+  entriesOf(members: readonly Member[], now: number): RecordedMember[] {
+    return members.flatMap(({ node }) => {
+      const { host, id, port } = node;
+      const places = this.#places.get(id);
+      const isDue = places === undefined && now >= (this.#askedAt.get(id) ?? -Infinity) + ASK_AGAIN_MS;
+      if (isDue && this.#context.ask(node)) this.#askedAt.set(id, now);
+      return places ? { id, host, port, places } : [];
+    });
+  }
+}

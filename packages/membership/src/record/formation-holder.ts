@@ -1,0 +1,38 @@
+import type { KeptLease } from "../lease/kept-lease.js";
+import { LateClaim } from "../lease/late-claim.js";
+
+/** How long a member asks for the lease in place of the leader, in milliseconds. */
+const STAND_IN_MS = 5_000;
+
+/**
+ * Keeps the lease of the formation while the record decides. The lease only tells new processes that a cluster runs. All
+ * members take it under the name in the record, so none of them waits for its expiry.
+ */
+export class FormationHolder {
+  readonly #lease: KeptLease;
+  #standsInUntil = -Infinity;
+  #lateClaim: LateClaim | undefined;
+
+  constructor(lease: KeptLease) {
+    this.#lease = lease;
+  }
+
+  /** The leader cannot keep the lease, or may be on the other side. */
+  standIn(now: number): void {
+    this.#standsInUntil = now + STAND_IN_MS;
+  }
+
+  /** @param isSure false if this node may have been removed. It would release the lease of the winner when it learns that */
+  keep(isLeader: boolean, isSure: boolean, now: number): void {
+    this.#lateClaim = undefined;
+    this.#lease.want(this.#lease.standing.state === "held" || (isSure && (isLeader || now < this.#standsInUntil)));
+  }
+
+  /** For a node that has lost its cluster before it was admitted. @returns whether no other cluster holds the lease */
+  claim(isLeader: boolean, now: number): boolean {
+    this.#lateClaim = isLeader ? (this.#lateClaim ?? new LateClaim(this.#lease)) : undefined;
+    if (this.#lateClaim === undefined) this.#lease.want(false);
+    this.#lateClaim?.proceed(now);
+    return this.#lateClaim?.isProven === true;
+  }
+}

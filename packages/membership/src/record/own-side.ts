@@ -1,0 +1,74 @@
+import { isLiving, type Member } from "../members/member.js";
+import type { MembershipTable } from "../members/membership-table.js";
+import { counts, type MissingMembers } from "../sides/missing-members.js";
+import { type ClusterRecord, isListed, type Weight } from "./cluster-record.js";
+
+/**
+ * What a node may do with the record.
+ *
+ * - `member`: it is listed and has been up. It accuses, objects, removes and admits.
+ * - `guest`: it reaches such a member, and waits to be admitted.
+ * - `heir`: it reaches no such member, and misses no listed node. It admits itself and others.
+ * - `outsider`: the record is empty, or lists a cluster that this node does not reach.
+ */
+export type Role = "member" | "guest" | "heir" | "outsider";
+
+/** The members that this node reaches, as the decisions about the record need them. */
+export class OwnSide {
+  readonly selfId: string;
+  readonly table: MembershipTable;
+  readonly missing: MissingMembers;
+
+  constructor(selfId: string, table: MembershipTable, missing: MissingMembers) {
+    this.selfId = selfId;
+    this.table = table;
+    this.missing = missing;
+  }
+
+  /** With this node. */
+  get present(): Member[] {
+    return [...this.table.members()].filter(({ node }) => this.has(node.id));
+  }
+
+  get weight(): Weight {
+    const numbers = this.present.filter(counts).map(({ upNumber }) => upNumber);
+    return { size: numbers.length, oldest: Math.min(...numbers) };
+  }
+
+  /** By how many members this side outnumbers the missing ones. Negative for a minority. */
+  get lead(): number {
+    let lead = 0;
+    for (const member of this.table.members()) if (counts(member)) lead += this.has(member.node.id) ? 1 : -1;
+    return lead;
+  }
+
+  has(nodeId: string): boolean {
+    const member = this.table.get(nodeId);
+    return member !== undefined && isLiving(member) && this.missing.get(nodeId) === undefined;
+  }
+
+  isUp(nodeId: string): boolean {
+    const member = this.table.get(nodeId);
+    return member !== undefined && counts(member);
+  }
+
+  /** Whether this node knows that another one is down. */
+  isGone(nodeId: string): boolean {
+    return this.table.get(nodeId)?.status === "down" || this.table.tombstones.has(nodeId);
+  }
+
+  roleIn(record: ClusterRecord | undefined): Role {
+    if (record === undefined || record.members.length === 0) return "outsider";
+    if (this.isUp(this.selfId) && isListed(record, this.selfId)) return "member";
+    if (record.members.some(({ id }) => this.has(id) && this.isUp(id))) return "guest";
+    return record.members.every(({ id }) => this.has(id) || this.isGone(id)) ? "heir" : "outsider";
+  }
+
+  /** How many nodes have their turn before this one: the leader, and then the others by id, which no zone shares. */
+  rank(leaderId: string | undefined): number {
+    const { selfId } = this;
+    if (leaderId === selfId) return 0;
+    const peers = this.isUp(selfId) ? this.present.filter(counts) : this.present;
+    return peers.filter(({ node }) => node.id === leaderId || node.id < selfId).length;
+  }
+}

@@ -1,0 +1,43 @@
+import { type Clock, detached } from "@rollcall/core";
+import type { Associations } from "../connections/associations.js";
+import { lacks, supports } from "../connections/handshake/protocol-features.js";
+import { isHangUp, isRefusal, isReplacement } from "../connections/reconnector.js";
+import { encodeDowning, type RecordMessage } from "../downing/downing-codec.js";
+import type { UniqueNode } from "../members/node.js";
+import type { Presence } from "./succession.js";
+
+/** What the keeper of the record needs of the connections. */
+export class RecordPeers {
+  readonly #associations: Associations;
+  readonly #clock: Clock;
+
+  constructor(associations: Associations, clock: Clock) {
+    this.#associations = associations;
+    this.#clock = clock;
+  }
+
+  isOlder(nodeId: string): boolean {
+    return lacks(this.#associations.find(nodeId)?.minorVersion ?? 0, "record");
+  }
+
+  /** Sends a message over an open connection, or opens one for the next attempt. @returns whether it was sent */
+  tell(node: UniqueNode, message: RecordMessage): boolean {
+    const { connection, minorVersion = 0 } = this.#associations.find(node.id) ?? {};
+    if (connection === undefined) this.#associations.reach(node);
+    else if (supports(minorVersion, "record")) return this.#associations.send(node, encodeDowning(message));
+    return false;
+  }
+
+  /** Opens a new connection, which replaces a silent one. @param node without an id: any process at that address */
+  async dial(node: { readonly host: string; readonly port: number; readonly id?: string }): Promise<Presence> {
+    const silent = this.#associations.find(node.id ?? "")?.connection;
+    const dialledAt = this.#clock.now();
+    try {
+      const result = await detached(() => this.#associations.dial(node, node.id, undefined, silent));
+      const isDown = result.kind === "rejected" && result.rejection.code === "NODE_DOWN";
+      return isDown || isReplacement(result) ? "replaced" : "responds";
+    } catch (error) {
+      return isRefusal(error) || isHangUp(error, this.#clock.now() - dialledAt) ? "refuses" : "silent";
+    }
+  }
+}

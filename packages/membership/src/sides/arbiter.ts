@@ -1,0 +1,29 @@
+import type { SideTimes } from "./side-times.js";
+
+/** How the cluster record stands, as far as a node has seen it. */
+export interface RecordExplanation {
+  /** `leases` while the cluster has a member that does not keep the record. */
+  readonly arbiter: "record" | "leases";
+  /** Why this node cannot read or write the record, while it needs to. */
+  readonly problem?: string;
+}
+
+/** What the decisions of a node ask of the cluster record. */
+export interface Arbiter {
+  /** Whether the record downs members in place of the strategy. */
+  readonly decides: boolean;
+  readonly times: SideTimes;
+  /** Whether the record lists only nodes that this one reaches, so that no other cluster can be running under it. */
+  readonly isInherited: boolean;
+  /** The nodes of a crashed cluster, whose place this node may be taking. */
+  readonly predecessors: readonly string[];
+  /** What this node does about the missing members, as a sentence. */
+  readonly because: string;
+  /** From when this node is suspended, unless the record confirms it again. */
+  doubtsAt(): number;
+  /** Whether this node has just read the record, and has found nothing against itself. */
+  isConfirmed(now: number): boolean;
+  /** Whether the leader may make a member up. */
+  admits(nodeId: string): boolean;
+  explain(): RecordExplanation;
+}
