@@ -6,6 +6,7 @@ import { runAll } from "./lib/pool.ts";
 import { Progress } from "./lib/progress.ts";
 import type { Report, Task } from "./lib/protocol.ts";
 import { parseRange, parseSeeds, type SeedRange } from "./lib/seed-range.ts";
+import { makeOutagePlan } from "./outages/outage-plan.ts";
 import { makePlan } from "./rude/plan.ts";
 import { makeSidesPlan } from "./sides/sides-plan.ts";
 import { makeStoredPlan } from "./stored/stored-steps.ts";
@@ -19,9 +20,10 @@ const HELP = `npm run simulate -- [options]
   --rude           scenarios whose programs hang, throw, block and give up; counts the kinds of violations
   --stored         scenarios whose actors and job have a store that stalls, fails and loses responses
   --sides          one partition or crash in a cluster of any size, whose supervisor restarts what ends
+  --outages        one fault or two in a cluster with a backend; also checks that keys respond in time
   --check TEXT     checks only the invariants whose name contains this text: "state", "no call"
   --trace          with --seed: prints each event with time and node; for a failing scenario, only the necessary ones
-  --nodes 5-9      size of the clusters (default: 5-9; with --planned 3-6; with --sides 2-200)
+  --nodes 5-9      size of the clusters (default: 5-9; with --planned 3-6; with --sides 2-200; with --outages 1-200)
   --steps 25       events in a scenario besides the first starts (default: 25; with --planned 8)
   --shards 1024    shards of entities: 1024 as in production, which is slower (default: ${FEW_SHARDS}; with --rude 1024)
   --workers 2      number of processes (default: 2)
@@ -40,6 +42,7 @@ const { values: options } = parseArgs({
     rude: { type: "boolean", default: false },
     stored: { type: "boolean", default: false },
     sides: { type: "boolean", default: false },
+    outages: { type: "boolean", default: false },
     check: { type: "string" },
     trace: { type: "boolean", default: false },
     nodes: { type: "string" },
@@ -68,7 +71,10 @@ async function main(): Promise<number> {
     twice: number;
   };
   try {
-    const { check, planned, rude, sides, stored } = options;
+    const { check, outages, planned, rude, sides, stored } = options;
+    if (outages && (sides || rude || planned || stored || options.steps !== undefined)) {
+      throw new Error("--outages excludes --sides, --rude, --planned, --stored and --steps");
+    }
     if (sides && (rude || planned || stored || options.steps !== undefined)) {
       throw new Error("--sides excludes --rude, --planned, --stored and --steps");
     }
@@ -78,8 +84,11 @@ async function main(): Promise<number> {
     if (stored && (rude || planned || options.nodes !== undefined || options.steps !== undefined)) {
       throw new Error("--stored excludes --rude, --planned, --nodes and --steps");
     }
-    const nodes = parseRange("--nodes", options.nodes ?? (planned ? "3-6" : sides ? "2-200" : "5-9"));
-    if (nodes.least < 2) throw new Error(`--nodes takes numbers from 2, not ${options.nodes}`);
+    const nodes = parseRange(
+      "--nodes",
+      options.nodes ?? (planned ? "3-6" : sides ? "2-200" : outages ? "1-200" : "5-9"),
+    );
+    if (nodes.least < 2 && !outages) throw new Error(`--nodes takes numbers from 2, not ${options.nodes}`);
     const steps = parseRange("--steps", options.steps ?? (planned ? "8" : "25")).most;
     plan = {
       seeds: options.seed === undefined ? parseSeeds(options.seeds) : onlySeed(options.seed),
@@ -90,6 +99,7 @@ async function main(): Promise<number> {
         ...(rude ? { rude } : {}),
         ...(stored ? { stored } : {}),
         ...(sides ? { sides } : {}),
+        ...(outages ? { outages } : {}),
         ...(check === undefined ? {} : { check }),
       },
       shards: parseRange("--shards", options.shards ?? `${rude ? 1_024 : FEW_SHARDS}`).most,
@@ -147,6 +157,7 @@ function chooseSeeds({ first, last }: SeedRange, about: string | undefined, task
 
 function describe(seed: number, task: StoryOptions): string {
   if (options.sides) return makeSidesPlan(seed, task.nodes as Task["nodes"]).about;
+  if (options.outages) return makeOutagePlan(seed, task.nodes as Task["nodes"]).about;
   if (options.stored) return makeStoredPlan(seed).about;
   return options.rude ? makePlan(seed).about : describeStory(seed, task);
 }
@@ -154,7 +165,7 @@ function describe(seed: number, task: StoryOptions): string {
 /** The given options that a command needs to repeat a scenario. */
 function scenarioFlags(): string {
   const given = (["nodes", "steps", "shards"] as const).filter((name) => options[name] !== undefined);
-  const profile = (["rude", "stored", "sides", "planned"] as const)
+  const profile = (["rude", "stored", "sides", "outages", "planned"] as const)
     .map((name) => (options[name] ? `--${name} ` : ""))
     .join("");
   return `${profile}${given.map((name) => `--${name} ${options[name]} `).join("")}--trace `;
@@ -185,7 +196,10 @@ async function runMutants(): Promise<number> {
     if (invariant !== mutant.invariant) missed++;
     const detected = invariant === mutant.invariant ? seed : `none; seed ${seed} violated "${invariant}"`;
     const kind =
-      (mutant.plannedMoves && "planned moves") || (mutant.stored && "with a store") || (mutant.sides && "sides");
+      (mutant.plannedMoves && "planned moves") ||
+      (mutant.stored && "with a store") ||
+      (mutant.sides && "sides") ||
+      (mutant.outages && "outages");
     console.log(`| ${mutant.invariant} | ${mutant.fault} | ${detected}${kind ? ` (${kind})` : ""} |`);
   }
   return missed === 0 ? 0 : 1;

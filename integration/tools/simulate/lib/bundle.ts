@@ -25,6 +25,8 @@ export interface Mutant extends Patch {
   readonly stored?: boolean;
   /** Whether scenarios with a supervisor have to detect it. */
   readonly sides?: boolean;
+  /** Whether it needs a cluster with a backend. */
+  readonly outages?: boolean;
 }
 
 /** The default number of shards. Keys share them, and no time goes into the thousand that would stay empty. */

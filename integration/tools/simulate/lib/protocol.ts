@@ -12,6 +12,8 @@ export interface Task {
   readonly stored?: boolean;
   /** Whether one fault strikes a supervised cluster. The seed decides the steps then. */
   readonly sides?: boolean;
+  /** Whether one fault or two strike a cluster with a backend. */
+  readonly outages?: boolean;
   /** Checks only the invariants whose name contains this text. */
   readonly check?: string;
   /** The events of the scenario. Default: generated from the seed. */

@@ -11,8 +11,11 @@ const TWICE = "the same seed gives the same trace";
 
 /** Searches for a seed that detects a fault: `knownSeed`, then from 1 to `lastSeed`. */
 export async function runMutant(mutant: Mutant, lastSeed: number, knownSeed?: number): Promise<Finding> {
-  const { invariant: check, plannedMoves = false, sides = false, stored = false } = mutant;
-  return await run({ lastSeed, knownSeed, twice: check === TWICE, plannedMoves, sides, stored, check }, mutant);
+  const { invariant: check, outages = false, plannedMoves = false, sides = false, stored = false } = mutant;
+  return await run(
+    { lastSeed, knownSeed, twice: check === TWICE, outages, plannedMoves, sides, stored, check },
+    mutant,
+  );
 }
 
 /** Searches for a seed that fails with the unchanged code. */

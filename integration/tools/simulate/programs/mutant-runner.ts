@@ -3,6 +3,7 @@
  * its own process.
  */
 import { runScenario } from "../lib/run-scenario.ts";
+import { runOutages } from "../outages/run-outages.ts";
 import { runSides } from "../sides/run-sides.ts";
 import { runStored } from "../stored/run-stored.ts";
 
@@ -18,6 +19,7 @@ export interface MutantTask {
   readonly stored?: boolean;
   /** Whether one fault strikes a supervised cluster. */
   readonly sides?: boolean;
+  readonly outages?: boolean;
   /** The only invariant to check. Default: all. */
   readonly check?: string;
 }
@@ -34,6 +36,7 @@ process.stdin.on("end", () => process.exit(1)).resume();
 async function firstFailure({
   knownSeed = 1,
   lastSeed,
+  outages,
   plannedMoves,
   sides,
   stored,
@@ -41,11 +44,11 @@ async function firstFailure({
 }: MutantTask): Promise<Finding> {
   const scenario = plannedMoves
     ? ({ nodes: [3, 6], steps: 8, plannedMoves } as const)
-    : ({ nodes: sides ? ([2, 30] as const) : ([5, 9] as const), steps: 25 } as const);
+    : ({ nodes: sides ? ([2, 30] as const) : outages ? ([2, 6] as const) : ([5, 9] as const), steps: 25 } as const);
   for (let turn = 0; turn <= lastSeed; turn++) {
     if (turn === knownSeed) continue;
     const seed = turn === 0 ? knownSeed : turn;
-    const report = await (stored ? runStored : sides ? runSides : runScenario)({
+    const report = await (stored ? runStored : sides ? runSides : outages ? runOutages : runScenario)({
       ...scenario,
       ...task,
       seed,

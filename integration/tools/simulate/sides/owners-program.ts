@@ -17,6 +17,9 @@ interface Instance {
   readonly startedAt: number;
 }
 
+/** Whether a node hosts and calls. */
+export const isBusy = (number: number, size: number) => number <= 2 || number % Math.ceil(size / BUSY_NODES) === 0;
+
 /** A singleton, entities and a job on the nodes, which report when they run. */
 export class OwnersProgram {
   readonly #world: SupervisedWorld;
@@ -34,12 +37,12 @@ export class OwnersProgram {
   }
 
   pause(system: ClusterSystem, ms: number): void {
-    this.#pausedUntil.set(system, this.#world.now + ms);
+    this.#pausedUntil.set(system, Math.max(this.#world.now + ms, this.#pausedUntil.get(system) ?? 0));
     this.#world.cluster.pause(system, ms);
   }
 
   start(system: ClusterSystem, number: number): void {
-    if (number > 2 && number % Math.ceil(this.#world.plan.size / BUSY_NODES) !== 0) return;
+    if (!isBusy(number, this.#world.plan.size)) return;
     const program = this;
     class Owned extends DistributedActor.with("work") {
       #instance: Instance | undefined;

@@ -42,7 +42,7 @@ async function play(plan: SidesPlan, onTrace?: (line: string) => void): Promise<
     world.violate(SIDE_RULES.oneCluster, "no cluster has formed");
   } else {
     await clock.advance(8_000 + 1_000 * random());
-    const staying = await strike(world, program);
+    const staying = await strike(world, program, plan);
     let restsMs = 0;
     const hasRested = () => {
       restsMs = isWhole() ? restsMs + everyMs : 0;
@@ -70,8 +70,7 @@ async function play(plan: SidesPlan, onTrace?: (line: string) => void): Promise<
 }
 
 /** Plays the fault to its end. @returns the processes that have to outlive it */
-async function strike(world: SupervisedWorld, program: OwnersProgram): Promise<ClusterSystem[]> {
-  const { fault } = world.plan;
+async function strike(world: SupervisedWorld, program: OwnersProgram, { fault }: SidesPlan): Promise<ClusterSystem[]> {
   if (fault.kind === "partition") return await partition(world, program, fault);
   if (fault.kind === "ring") return await ring(world);
   const before = world.running;

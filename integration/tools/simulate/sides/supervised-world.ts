@@ -1,4 +1,5 @@
 import {
+  type ClusterSettings,
   type ClusterSystem,
   keepMajority,
   keepOldest,
@@ -9,7 +10,7 @@ import {
 import { staticDiscovery } from "@rollcall/static";
 import { FrameTrace, SimulatedCluster } from "@rollcall/testkit";
 import type { Violation } from "../rude/rules.ts";
-import type { SidesPlan } from "./sides-plan.ts";
+import type { SidesPlan, SidesStrategy } from "./sides-plan.ts";
 
 /** Nodes that join later, at most. The formation guard has to count them. */
 const SPARE_NODES = 2;
@@ -18,9 +19,13 @@ const POLL_MS = 100;
 export const hostOf = (number: number) => `10.0.${Math.floor(number / 250)}.${(number % 250) + 1}`;
 export const isUp = ({ cluster }: ClusterSystem) => cluster.situation.code === "UP";
 
+export interface WorldPlan extends Pick<SidesPlan, "listed" | "restartMs" | "seed" | "size"> {
+  readonly strategy: SidesStrategy | "backend";
+}
+
 /** A cluster whose supervisor restarts each node that ends, at the same address. */
 export class SupervisedWorld {
-  readonly plan: SidesPlan;
+  readonly plan: WorldPlan;
   readonly cluster: SimulatedCluster;
   readonly frames = new FrameTrace();
   readonly violations = new Map<string, Violation>();
@@ -29,24 +34,20 @@ export class SupervisedWorld {
   onStart: (system: ClusterSystem, number: number) => void = () => {};
   readonly #onTrace: ((line: string) => void) | undefined;
 
-  constructor(plan: SidesPlan, onTrace?: (line: string) => void) {
+  constructor(plan: WorldPlan, onTrace?: (line: string) => void) {
     const { listed, seed, size, strategy } = plan;
     this.plan = plan;
     this.#onTrace = onTrace;
-    const quorum = () => staticQuorum({ size: Math.floor(size / 2) + 1 });
-    const strategies = { timeoutDowning, keepMajority, keepOldest, leaseMajority, staticQuorum: quorum };
+    const backend = strategy === "backend";
     this.cluster = new SimulatedCluster({
       seed,
       trace: this.frames,
-      discovery: listed === undefined,
-      leases: strategy !== "timeoutDowning",
+      backend,
+      discovery: !backend && listed === undefined,
+      leases: !backend && strategy !== "timeoutDowning",
       retransmits: true,
       configure: (settings) => {
-        if (listed) settings.discovery = staticDiscovery(listed.map((number) => `${hostOf(number)}:7337`));
-        settings.downing = strategies[strategy]();
-        if (strategy === "keepMajority" && size > 2 * SPARE_NODES) {
-          settings.formation.minimumMembers = Math.floor((size + SPARE_NODES) / 2) + 1;
-        } else if (strategy !== "timeoutDowning") settings.formation.lease = true;
+        this.configure(settings);
         if (onTrace === undefined) return;
         const log = (details: object, message: string) => {
           if (size <= 12 || !/changed$/.test(message))
@@ -121,6 +122,18 @@ export class SupervisedWorld {
     if (this.violations.has(invariant)) return;
     this.tell(`VIOLATED: ${what}`);
     this.violations.set(invariant, { invariant, message: `At ${Math.round(this.now)} ms, ${what}.` });
+  }
+
+  protected configure(settings: ClusterSettings): void {
+    const { listed, size, strategy } = this.plan;
+    if (strategy === "backend") return;
+    const quorum = () => staticQuorum({ size: Math.floor(size / 2) + 1 });
+    const strategies = { timeoutDowning, keepMajority, keepOldest, leaseMajority, staticQuorum: quorum };
+    if (listed) settings.discovery = staticDiscovery(listed.map((number) => `${hostOf(number)}:7337`));
+    settings.downing = strategies[strategy]();
+    if (strategy === "keepMajority" && size > 2 * SPARE_NODES) {
+      settings.formation.minimumMembers = Math.floor((size + SPARE_NODES) / 2) + 1;
+    } else if (strategy !== "timeoutDowning") settings.formation.lease = true;
   }
 
   #restart(number: number, ended: ClusterSystem): void {

@@ -1,0 +1,65 @@
+import { SLOW_MS } from "./faults.ts";
+import type { Fault, OutagePlan } from "./outage-plan.ts";
+import { BOUND_MS } from "./rules.ts";
+
+/** What the guarantees promise for a scenario. */
+export interface Expectations {
+  /** The nodes whose processes must not end by themselves. */
+  readonly staying: readonly number[];
+  /** The nodes that no fault touches. Empty if the database has one. */
+  readonly untouched: readonly number[];
+  /** When all keys have to respond, after the first fault began. */
+  readonly backAfterMs: number;
+}
+
+const SEPARATES = /partition|cut off|stalls|sidecar|blackout/;
+const ENDS = /crash|killed|leaves|machines/;
+/** So many requests for the record and a fence follow each other between a fault and the next owner. */
+const REQUESTS = 10;
+
+export function expectations(plan: OutagePlan): Expectations {
+  const { faults, size } = plan;
+  const all = Array.from({ length: size }, (_, number) => number);
+  const of = (kinds: RegExp) => faults.filter(({ kind }) => kinds.test(kind));
+  const has = (kinds: RegExp) => of(kinds).length > 0;
+  const outside = (some: readonly Fault[]) => all.filter((number) => !some.some(({ nodes }) => nodes.includes(number)));
+
+  // Two short separations in a row count as a long one.
+  const separations = of(SEPARATES);
+  const isLong = Math.max(...separations.map(endOf)) - (separations[0]?.afterMs ?? 0) > BOUND_MS.tolerated;
+  const untouched = outside(faults);
+  // A side that lacks the registry, or stands still, cannot win.
+  const rivals = size - outside(of(/partition|sidecar|blackout/)).length;
+  const wins = untouched.length > rivals;
+  const isByLease = has(/without the record/) && faults.length > 1;
+  const staying = isByLease ? [] : !isLong ? outside(of(ENDS)) : wins ? untouched : [];
+
+  // A successor needs its predecessor in the record, and a response or a refusal from most addresses.
+  const hasNoSurvivor = outside(of(/crash|killed|leaves|machines|stalls|cut off|lacks/)).length === 0;
+  const waitsForLease =
+    isByLease || (hasNoSurvivor && has(/restored|machines|lacks/)) || (hasNoSurvivor && has(SEPARATES));
+  const times = faults.map((fault) => backAfter(fault, plan, wins));
+  const slowMs = has(/slow|loses/) ? REQUESTS * SLOW_MS : 0;
+  return {
+    staying,
+    untouched: wins && !has(/the database (stops|falls)|loses|without the record/) ? untouched : [],
+    backAfterMs: waitsForLease ? Math.max(...faults.map(endOf)) + BOUND_MS.byLease : Math.max(...times) + slowMs,
+  };
+}
+
+function backAfter(fault: Fault, { faults, restartMs }: OutagePlan, wins: boolean): number {
+  const { afterMs, kind, lastsMs } = fault;
+  if (/all crash|most crash/.test(kind)) return afterMs + restartMs + BOUND_MS.restarted;
+  if (/crashes|killed|leaves/.test(kind)) return afterMs + (faults.length > 1 ? BOUND_MS.restarted : BOUND_MS.killed);
+  if (/machines/.test(kind)) return afterMs + BOUND_MS.silent;
+  if (/lacks/.test(kind)) return afterMs + Math.min(BOUND_MS.storeless, lastsMs + BOUND_MS.silent);
+  if (/stops|falls silent/.test(kind)) return endOf(fault) + BOUND_MS.recovered;
+  if (!SEPARATES.test(kind)) return afterMs;
+  const isClean = wins && kind !== "one-way partition" && lastsMs > BOUND_MS.silent;
+  if (isClean) return afterMs + BOUND_MS.silent;
+  return endOf(fault) + (lastsMs > BOUND_MS.tolerated ? BOUND_MS.silent : BOUND_MS.recovered);
+}
+
+export function endOf({ afterMs, lastsMs }: Fault): number {
+  return afterMs + lastsMs;
+}

@@ -1,0 +1,108 @@
+import { seededRandom } from "@rollcall/testkit";
+import { between, pick } from "../rude/plan.ts";
+import type { WorldPlan } from "../sides/supervised-world.ts";
+import { BOUND_MS } from "./rules.ts";
+
+/** The least size of the cluster for each fault. */
+const LEAST_SIZES = {
+  "all crash": 1,
+  "the database stops": 1,
+  "the database falls silent": 1,
+  "the database is slow": 1,
+  "the registry loses responses": 1,
+  "a node joins": 1,
+  "a node without the record visits": 1,
+  "the record is restored": 1,
+  "a node crashes": 2,
+  "a node is killed": 2,
+  "a node leaves": 2,
+  "machines fall silent": 2,
+  "a node stalls": 2,
+  "a sidecar restarts": 2,
+  blackout: 2,
+  partition: 2,
+  "one-way partition": 2,
+  "nodes are cut off from all": 2,
+  "most crash": 3,
+  "the oldest lacks the database": 3,
+} as const;
+
+export type FaultKind = keyof typeof LEAST_SIZES;
+
+export interface Fault {
+  readonly kind: FaultKind;
+  /** When it begins, after the first one. */
+  readonly afterMs: number;
+  readonly lastsMs: number;
+  /** The numbers of the nodes that it strikes. Node 0 is the oldest. */
+  readonly nodes: readonly number[];
+}
+
+export interface OutagePlan extends WorldPlan {
+  readonly about: string;
+  readonly faults: readonly Fault[];
+}
+
+/** Pairs that break a documented condition of the guarantees. */
+const UNCOVERED: readonly (readonly [RegExp, RegExp])[] = [
+  // A node that refuses connections and cannot object counts as ended.
+  [/sidecar/, /stalls|cut off|lacks|loses|without the record|restored/],
+  // The registry keeps its data.
+  [/restored/, /partition|blackout|cut off|stalls/],
+];
+
+/** One fault or two. Sizes are spread evenly on a logarithmic scale, because large clusters take far longer. */
+export function makeOutagePlan(seed: number, [least, most]: readonly [number, number]): OutagePlan {
+  const random = seededRandom(`${seed} outages`);
+  const size = Math.min(most, Math.floor(least * ((most + 1) / least) ** random()));
+  const kinds = (Object.keys(LEAST_SIZES) as FaultKind[]).filter((kind) => LEAST_SIZES[kind] <= size);
+  // One of the hosts outlives both faults.
+  const spared = Math.floor(random() * Math.min(size, 3));
+  const make = (kind: FaultKind, afterMs: number): Fault => {
+    const isShort = random() < 0.4 || /sidecar|blackout/.test(kind);
+    const lastsMs = isShort
+      ? Math.min(between(random, 500, 11_000), BOUND_MS.tolerated)
+      : between(random, 8_000, random() < 0.5 ? 12_000 : 45_000);
+    return {
+      kind,
+      afterMs: Math.round(afterMs),
+      lastsMs: Math.round(lastsMs),
+      nodes: victims(random, kind, size, spared),
+    };
+  };
+  const first = make(pick(random, kinds), 0);
+  const fits = (kind: FaultKind) =>
+    !(/database|registry/.test(kind) && /database|registry/.test(first.kind)) &&
+    !UNCOVERED.some(([a, b]) => (a.test(kind) && b.test(first.kind)) || (b.test(kind) && a.test(first.kind)));
+  const afterMs = between(random, 0, pick(random, [1_000, 12_000, 12_000, 40_000]));
+  const faults = random() < 0.2 ? [first] : [first, make(pick(random, kinds.filter(fits)), afterMs)];
+  const about = `${size} nodes; ${faults.map(describe).join("; ")}`;
+  return {
+    seed,
+    about,
+    size,
+    strategy: "backend",
+    listed: undefined,
+    restartMs: pick(random, [100, 1_000, 5_000]),
+    faults,
+  };
+}
+
+function victims(random: () => number, kind: FaultKind, size: number, spared: number): number[] {
+  const all = Array.from({ length: size }, (_, number) => number);
+  const others = all.filter((number) => number !== spared);
+  const keyed = others.map((number) => [random(), number] as const).sort(([a], [b]) => a - b);
+  const order = random() < 0.5 ? others : keyed.map(([, number]) => number);
+  const half = Math.floor(size / 2);
+  if (kind === "all crash" || kind === "blackout") return all;
+  if (kind === "most crash") return order.slice(0, half + 1);
+  if (kind === "the oldest lacks the database") return [0];
+  if (/partition/.test(kind)) return order.slice(0, pick(random, [1, Math.ceil(size / 5), half]));
+  if (/machines|cut off/.test(kind)) return order.slice(0, pick(random, [1, 1, Math.ceil(size / 3), half, half + 1]));
+  return LEAST_SIZES[kind] === 1 ? [] : order.slice(0, 1);
+}
+
+function describe({ afterMs, kind, lastsMs, nodes }: Fault): string {
+  const which = nodes.length === 0 ? "" : ` [${nodes.length > 4 ? `${nodes.length} nodes` : nodes.join(" ")}]`;
+  return `${kind}${which} at ${afterMs}${/crash|killed|leaves|joins|restored/.test(kind) ? "" : ` for ${lastsMs}`} ms`;
+}

@@ -1,0 +1,24 @@
+/** The invariants of the scenarios with a backend, besides those of the sides. They say that good things happen in time. */
+export const OUTAGE_RULES = Object.freeze({
+  healthyStay: "no healthy node ends",
+  keysReturn: "all keys respond again in time",
+  healthyKeys: "keys of healthy nodes respond while the database works",
+  recorded: "the record lists the members",
+  rest: "no node uses the record at rest",
+});
+
+/** The times of docs/guide/guarantees.md, in milliseconds. */
+export const BOUND_MS = Object.freeze({
+  killed: 1_500,
+  /** From the restart, if all or most processes have crashed. */
+  restarted: 3_000,
+  silent: 12_000,
+  /** From the end of an outage of the database, or of a fault that has removed no node. */
+  recovered: 3_000,
+  /** A fault that is no longer than this removes no node. */
+  tolerated: 8_000,
+  /** The keys of a node without the store move. */
+  storeless: 30_000,
+  /** A lease has to expire, or leases decide. */
+  byLease: 90_000,
+});
