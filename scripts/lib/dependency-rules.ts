@@ -48,7 +48,13 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
   },
   cluster: {
     packages: ["core", "join", "swim", "membership", "actors"],
-    builtins: ["node/composition.ts", "address/address-rules.ts", "address/machine.ts", "shutdown/"],
+    builtins: [
+      "node/composition.ts",
+      "address/address-rules.ts",
+      "address/machine.ts",
+      "address/places.ts",
+      "shutdown/",
+    ],
     // Settings let users register their own implementations in the container.
     external: CONTAINER("tokens.ts", "node/container-composition.ts", "settings.ts"),
     // The grace period of a process passes in real time.

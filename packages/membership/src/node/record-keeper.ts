@@ -295,7 +295,9 @@ export class RecordKeeper implements Arbiter {
     const standsAccused = isAccused(record, self.id);
     const rank = this.#side.rank(core.leader?.node.id);
     const next = role === "member" ? this.#dispute.next(record, rank, now) : undefined;
-    if (record.accusation?.by === self.id) this.#holder.standIn(now);
+    // The holder may be among the accused. Most accusations end too soon for that to matter.
+    const isLasting = [...core.missing].some(([, { since }]) => now - since > this.times.stoppedMs);
+    if (record.accusation?.by === self.id && isLasting) this.#holder.standIn(now);
     const isSure = !standsAccused && (core.missing.size === 0 || this.isConfirmed(now));
     if (core.table.lastUpNumber > 0) this.#holder.keep(core.isLeader, isSure, now);
     // A removed node releases the lease if it is the last that has taken it.
