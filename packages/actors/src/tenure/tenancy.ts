@@ -15,6 +15,8 @@ export const RIVAL_MS = 600_000;
 const WARN_EVERY_MS = 60_000;
 /** How long a node that leaves waits for the store to take its slots back, in milliseconds. */
 const RETURN_MS = 1_000;
+/** The least time between two reads of the record of an absent node, in milliseconds. */
+const WATCH_ABSENT_MS = 1_000;
 /** The time between two polls for alarms, in milliseconds. The first one is a little less than a type's own interval. */
 const POLL_MS = { inUse: 4_900, idle: 3_600_000 };
 
@@ -85,11 +87,17 @@ export class Tenancy {
     });
     const slots = Records.slots(requests, self.system);
     this.holds = new SlotHolds({ node, records: slots, tenure: this.tenure, others: this.#others });
+    node.guard?.().onChange(() => this.#watchAbsent());
   }
 
   /** The tenure of a member can then expire before its slots are needed, such as while the cluster downs it. */
   watch(nodeId: string, atMostEveryMs = 0): void {
     if (this.tenants.size > 0) void this.#others.watch(nodeId + this.#suffix, atMostEveryMs);
+  }
+
+  /** An absent node can go down without ever being unreachable. */
+  #watchAbsent(): void {
+    for (const nodeId of this.#node.guard?.().absent?.() ?? []) this.watch(nodeId, WATCH_ABSENT_MS);
   }
 
   /**
@@ -118,6 +126,7 @@ export class Tenancy {
     const agreement = new StoreAgreement({ ...this.#peers, requests: this.requests, tenant: tenant.name, onAside });
     this.tenants.add(tenant);
     this.#agreements.set(tenant, agreement);
+    this.#watchAbsent();
   }
 
   /** Like {@link SlotHolds.enter}, once the store is known to be that of the other hosts. */

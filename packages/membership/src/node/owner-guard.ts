@@ -31,6 +31,8 @@ export interface OwnerGuard {
   readonly mayHaveRival?: boolean;
   /** Number of living members that this node misses: suspected, unreachable, or absent from a roll call. */
   readonly missing?: number;
+  /** The ids of missing members and of recorded predecessors. `onChange` reports when there are more. */
+  absent?(): readonly string[];
   /** Whether a call, an alarm or an instance may begin. Unlike `work`, this is right in the first moment after a pause. */
   mayBegin(): boolean;
   /** Whether a member is joining, and does not answer this node. */
