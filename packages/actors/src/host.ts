@@ -41,6 +41,7 @@ interface RunningActors extends NonNullable<FramePort["running"]> {
   /** Missing in the runtime of an earlier release. */
   stalled?(): boolean;
   beforeLeaving?(deadline: number): Promise<void>;
+  untilMovable?(deadline: number): Promise<void>;
   readonly handover?: {
     readonly lostStates: number;
     readonly cutActors?: number;

@@ -69,6 +69,7 @@ export class EntityHost {
       about: (name) => ({ type, key: keyOf(type, name) }),
       choose: (shard) => nodes.nextOwnerOf(shard)?.id,
       choices: nodes.refresh,
+      hasSuccessor: () => mayKeep() && nodes.nodes.some(({ node }) => node.id !== self.id),
       onStart: (resident) => idle.starts(resident),
       onKept: nodes.keep,
       mayKeep,

@@ -1,6 +1,7 @@
 import { type ClusterSystem, leaseMajority } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { expect, it } from "vitest";
+import { leaveWithin } from "../../cluster/test/sides/leave-within.js";
 import { cutOff, formed, hostsOf, isUp, worldWith } from "../../cluster/test/sides/support.js";
 import { schedule } from "../src/index.js";
 
@@ -32,7 +33,8 @@ it.each([12_000, 17_000])(
     await world.clock.advance(leavesAfterMs);
     // The heir is too slow.
     world.leases.cutOff(hostsOf([heir]));
-    await world.clock.settle(holder.shutdown());
+    // With more time, the holder would stay until its instances can move.
+    await world.clock.settle(leaveWithin(holder, 1_000));
     await world.clock.advance(15_000);
     const earlier = times.length;
     await world.clock.advance(30_000);

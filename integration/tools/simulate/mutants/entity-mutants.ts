@@ -6,8 +6,8 @@ export const ENTITY_MUTANTS: readonly Mutant[] = [
   {
     invariant: RULES.oneInstance,
     fault: "the new owner of a key does not ask the other members",
-    file: "packages/actors/src/ownership/slot-group.ts",
-    edits: [["others.add(id);", ""]],
+    file: "packages/actors/src/ownership/grantors.ts",
+    edits: [["others.add(id);", "void id;"]],
     plannedMoves: true,
   },
   {

@@ -300,7 +300,7 @@ export class OwnershipMachine {
   }
 
   #ask(now: number): void {
-    const { mayTakeOver, retryMs, send } = this.#context;
+    const { mayStart, mayTakeOver, retryMs, send } = this.#context;
     const last = mayTakeOver !== undefined && this.phase === "claiming" ? this.#former : undefined;
     let missing = this.#missing;
     if (this.#claim.isUncertain && missing.length === 1 && missing[0] === last) {
@@ -312,7 +312,7 @@ export class OwnershipMachine {
     for (const nodeId of missing) {
       this.#wakeAt(now + retryMs);
       if (asked.has(nodeId)) continue;
-      if (nodeId === last && (missing.length > 1 || mayTakeOver?.() === false)) continue;
+      if (nodeId === last && (missing.length > 1 || mayStart?.() === false || mayTakeOver?.() === false)) continue;
       asked.add(nodeId);
       send(nodeId, {
         kind: "claim",

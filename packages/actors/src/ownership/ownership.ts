@@ -1,6 +1,9 @@
 import { isLiving, type OwnerGuard } from "@rollcall/membership/internal";
 import type { ActorServices } from "../lifecycle/actor-services.js";
-import { type ClaimMessage, type OwnershipMessage, viewOf } from "./claim.js";
+import type { ClaimMessage, OwnershipMessage } from "./claim.js";
+import { Clearance, TRIAL_TYPE } from "./clearance.js";
+import { Departure } from "./departure.js";
+import { type Grantors, grantorsOf } from "./grantors.js";
 import { guardOf } from "./guard.js";
 import { HandoverStates, type Recipients } from "./handover-states.js";
 import type { Resident } from "./resident.js";
@@ -17,6 +20,7 @@ export class Ownership {
   readonly #protocol: OwnershipProtocol;
   readonly #groups = new Map<string, SlotGroup>();
   readonly #guard: OwnerGuard;
+  readonly #clearance: Clearance;
   /** The members that have claimed a slot while they were joining here. They may be up already. */
   readonly #claimants = new Set<string>();
   /** The latest claims for types that this node does not host, while it may not grant them. */
@@ -29,6 +33,17 @@ export class Ownership {
     this.#services = services;
     this.#protocol = protocol;
     this.#guard = guardOf(services.node);
+    const departure = Departure.of(services);
+    departure.conditions.add(() => this.#mayLeave());
+    this.#clearance = new Clearance({
+      node: services.node,
+      grantors: () => this.#grantors,
+      send: (to, message) => protocol.send(to, TRIAL_TYPE, 0, message),
+      onChange: () => {
+        for (const group of this.#groups.values()) group.delays?.review();
+        departure.waits.check();
+      },
+    });
     this.states = new HandoverStates({
       clock,
       retryMs: singletons.claimRetryMs,
@@ -54,11 +69,16 @@ export class Ownership {
     fences?.onChange(() => {
       for (const group of this.#groups.values()) group.updateAll((machine, now) => machine.proceed(now));
     });
+    const changed = () => {
+      this.#grantDeferred();
+      this.#clearance.review();
+      departure.waits.check();
+    };
     this.#guard.onChange(() => {
       for (const group of this.#groups.values()) group.obey();
-      this.#grantDeferred();
+      changed();
     });
-    services.onChange(() => this.#grantDeferred());
+    services.onChange(changed);
     services.onLeave(() => this.#leave());
     services.onStop(() => this.#stop());
   }
@@ -76,7 +96,7 @@ export class Ownership {
   /** The group owns nothing before its first `review`. */
   host(type: SlotType<Resident>): SlotGroup {
     this.#services.node.fences?.renew();
-    const group = new SlotGroup(this.#services, this.#protocol, this.states, type, this.#claimants);
+    const group = new SlotGroup(this.#services, this.#protocol, this.states, type, this.#claimants, this.#clearance);
     const { handover } = this.#services;
     handover.longestHookMs = Math.max(handover.longestHookMs, group.hookTimeoutMs);
     this.#groups.set(type.name, group);
@@ -95,6 +115,7 @@ export class Ownership {
   /** Must be called when the members that grant claims, or the choices of owners, may have changed. */
   review(): void {
     for (const group of this.#groups.values()) group.review();
+    this.#clearance.review();
   }
 
   receive(from: string, type: string, messages: readonly (readonly [slot: number, OwnershipMessage])[]): void {
@@ -110,10 +131,11 @@ export class Ownership {
     }
     let view: string | undefined;
     for (const [slot, message] of messages) {
+      if (message.kind === "grant" && type === TRIAL_TYPE) this.#clearance.granted(from, message.claim);
       if (message.kind !== "claim") continue;
       // This node may be the last one that has heard from the former owner.
       if (this.#guard.keepsOneSide && !message.active) {
-        view ??= this.#view;
+        view ??= this.#grantors.view;
         const isDeferred = !this.#guard.mayTakeOver || message.view !== view;
         if (isDeferred) this.#deferred.set(`${from} ${slot} ${type}`, [from, type, slot, message]);
         else this.#deferred.delete(`${from} ${slot} ${type}`);
@@ -128,10 +150,16 @@ export class Ownership {
     }
   }
 
-  get #view(): string {
-    const { members, self } = this.#services.node;
-    const others = [...members()].filter((member) => isLiving(member) && member.node.id !== self.id);
-    return viewOf(self.id, new Set(others.map(({ node }) => node.id)));
+  get #grantors(): Grantors {
+    return grantorsOf(this.#services.node, this.#protocol, this.#claimants);
+  }
+
+  /** Whether the slots of this node can move now, or gain nothing from a wait. */
+  #mayLeave(): boolean {
+    const groups = [...this.#groups.values()];
+    if (!groups.some(({ delays, slots }) => delays?.mayDelay && slots.some(({ runs }) => runs))) return true;
+    this.#clearance.ask();
+    return this.#clearance.state === "clear";
   }
 
   #grantDeferred(): void {
@@ -174,10 +202,11 @@ export class Ownership {
       node.logger.error(details, `states are lost: the time for the handover is up. ${advice}`);
     } else if (states > 0) node.logger.info(details, "states are lost: no member is left that can hold them");
     this.#phase = "stopped";
+    this.#clearance.stop();
     this.states.stop();
   }
 
-  /** In this order: the next owner, other hosts, other members, joining ones, leaving ones, unreachable ones. */
+  /** In this order: the next owner, other hosts, other members, joining ones, leaving ones, silent ones. */
   #recipients(name: string): Recipients {
     const { holdsStates, hosts, nextOwner, slotOf } = this.#protocol;
     const { member, members, self, standing } = this.#services.node;
@@ -190,13 +219,14 @@ export class Ownership {
     const own = member(self.id);
     const isPatient = own !== undefined && isLiving(own);
     const hosting = new Set(hosts(type));
+    const { blockers } = this.#clearance;
     const ranks: [rank: number, nodeId: string][] = [];
     for (const { node, reachability, status } of members()) {
       const { id } = node;
       if (id === self.id || standing(id) !== "member" || !holdsStates(id)) continue;
       const rank = id === next ? 0 : status === "leaving" ? 4 : status === "joining" ? 3 : hosting.has(id) ? 1 : 2;
-      if (reachability === "reachable") ranks.push([rank, id]);
-      else if (isPatient && status !== "leaving") ranks.push([5, id]);
+      if (reachability === "reachable") ranks.push([blockers.has(id) ? rank + 5 : rank, id]);
+      else if (isPatient && status !== "leaving") ranks.push([10, id]);
     }
     return { nodes: ranks.sort(([a], [b]) => a - b).map(([, id]) => id), isExpected: false, isPatient };
   }

@@ -1,5 +1,5 @@
 import { Alarm } from "@rollcall/core";
-import { isLiving, type OwnerGuard } from "@rollcall/membership/internal";
+import type { OwnerGuard } from "@rollcall/membership/internal";
 import type { ActorClass } from "../definition/actor-class.js";
 import { warnOfStoredHosts } from "../identity/store-agreement.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
@@ -7,7 +7,11 @@ import type { ActorServices } from "../lifecycle/actor-services.js";
 import { SlowHooks } from "../lifecycle/slow-hooks.js";
 import { ActorTroubles } from "../repairs/actor-troubles.js";
 import type { StoredInstance } from "../storage/stored-instance.js";
-import { type OwnershipMessage, viewOf } from "./claim.js";
+import type { OwnershipMessage } from "./claim.js";
+import type { Clearance } from "./clearance.js";
+import { DelayedMoves } from "./delayed-moves.js";
+import { Departure, LONGEST_STAY_MS } from "./departure.js";
+import { grantorsOf } from "./grantors.js";
 import { guardOf } from "./guard.js";
 import type { HandoverStates } from "./handover-states.js";
 import type { OwnershipMachine } from "./ownership-machine.js";
@@ -23,6 +27,8 @@ import { TypeStorage, tenantOf } from "./type-storage.js";
 const RETRIES_OF_LEAVING = 4;
 /** The same as a share of the time until a deadline. */
 const SHARE_OF_LEAVING = 0.15;
+/** The share of that time for which it serves slots that cannot move. Hooks have to begin before `Drain` times them. */
+const SHARE_OF_STAYING = 0.3;
 
 /** The slots of one type on a node that hosts it. */
 export class SlotGroup implements SlotHost, ResidentHost {
@@ -39,6 +45,8 @@ export class SlotGroup implements SlotHost, ResidentHost {
   readonly hooks: SlowHooks<Resident>;
   readonly troubles: ActorTroubles;
   readonly takeovers = new Takeovers<Slot>();
+  /** @internal */
+  readonly delays: DelayedMoves | undefined;
   readonly newcomers = new Set<string>();
   /** Number of actors that run. */
   running = 0;
@@ -68,6 +76,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
     states: HandoverStates,
     type: SlotType<Resident>,
     claimants: ReadonlySet<string> = new Set(),
+    clearance?: Clearance,
   ) {
     const { clock, turns } = services.node;
     this.services = services;
@@ -76,6 +85,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.protocol = protocol;
     this.states = states;
     this.type = type;
+    this.delays = clearance && new DelayedMoves(this, clearance);
     this.hookTimeoutMs = type.hookTimeoutMs ?? OWNERSHIP_LIMITS.hookTimeoutMs;
     this.troubles = new ActorTroubles(clock, type.storage?.store !== undefined);
     this.hooks = new SlowHooks(clock, (resident) => resident.abandon(), this.hookTimeoutMs);
@@ -106,21 +116,12 @@ export class SlotGroup implements SlotHost, ResidentHost {
   review(): void {
     const choices = this.type.choices();
     if (this.isStopped) return;
-    const { members, self } = this.services.node;
-    const living = new Set<string>();
-    const others = new Set<string>();
-    for (const member of members()) {
-      const { id } = member.node;
-      if (id === self.id || !isLiving(member)) continue;
-      living.add(id);
-      // A joining member that does not answer owns nothing: it would have needed a grant of this node.
-      if (!this.protocol.grants(id) || (this.guard.isStraggler(id) && !this.#claimants.has(id))) continue;
-      others.add(id);
-      // Nodes own nothing while they are joining.
-      if (member.status !== "joining" && !this.#members.has(id)) this.newcomers.add(id);
-    }
+    const { node } = this.services;
+    const { living, others, view } = grantorsOf(node, this.protocol, this.#claimants);
+    // Nodes own nothing while they are joining.
+    for (const id of others)
+      if (!this.#members.has(id) && node.member(id)?.status !== "joining") this.newcomers.add(id);
     this.#members = living;
-    const view = viewOf(self.id, living);
     const isSame = others.size === this.#others.size && others.isSubsetOf(this.#others);
     if (isSame && view === this.#view && choices === this.#choices) return;
     if (!isSame) this.#others = others;
@@ -152,9 +153,12 @@ export class SlotGroup implements SlotHost, ResidentHost {
   reviewSlots(slots: readonly Slot[]): void {
     const { clock, self } = this.services.node;
     const now = clock.now();
+    const clearance = this.delays?.state;
     for (const slot of slots) {
       const chosen = this.#isUnclaimed ? undefined : this.type.choose(slot.number);
-      slot.move.choose(this.isLeaving && chosen === self.id ? undefined : chosen);
+      const next = this.isLeaving && chosen === self.id ? undefined : chosen;
+      slot.move.choose(next);
+      this.delays?.decide(slot, next, clearance);
       slot.machine.review(slot.move.owner, this.#others, now, this.#view);
     }
     this.#settled(slots);
@@ -232,6 +236,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
   stop(): number {
     this.isStopped = true;
     this.#alarm.stop();
+    this.delays?.stop();
     this.hooks.stop();
     this.storage?.stop();
     for (const alarm of this.#timers) alarm.stop();
@@ -242,6 +247,8 @@ export class SlotGroup implements SlotHost, ResidentHost {
   async #leave(): Promise<void> {
     const { clock, singletons } = this.services.node;
     this.isLeaving = true;
+    const stayMs = Math.min(LONGEST_STAY_MS, SHARE_OF_STAYING * (this.services.handover.deadline - clock.now()));
+    this.delays?.giveUpAt(Math.min(clock.now() + stayMs, Departure.of(this.services).givesUpAt));
     this.type.choices();
     this.reviewSlots(this.slots);
     for (const { move } of this.slots) move.check();

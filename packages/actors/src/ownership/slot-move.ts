@@ -32,6 +32,8 @@ export interface MovingSlot {
  * read here, because the store is unavailable.
  */
 export class SlotMove {
+  /** Set while the move does not begin, because the next owner may not get its grants. See `DelayedMoves`. */
+  delay: "unknown" | "blocked" | undefined;
   readonly #slot: MovingSlot;
   #chosen: string | undefined;
   #keptFor: "actors" | "state" | undefined;
@@ -52,7 +54,8 @@ export class SlotMove {
 
   /** The node that should run the slot now. */
   get owner(): string | undefined {
-    return this.#keptFor === undefined ? this.#chosen : this.#slot.host.services.node.self.id;
+    const isFree = this.#keptFor === undefined && this.delay === undefined;
+    return isFree ? this.#chosen : this.#slot.host.services.node.self.id;
   }
 
   get isPending(): boolean {
@@ -73,6 +76,8 @@ export class SlotMove {
 
   /** What the move waits for, if that takes long. */
   get problem(): string | undefined {
+    if (this.delay === "blocked" && this.#slot.residents.size > 0)
+      return "the move waits until all members respond, or are down";
     if (this.#keptFor === "state" || (this.#keptFor === undefined && this.#slowForMs < PATIENCE_MS)) return undefined;
     const [slow] = this.#awaited ?? [];
     if (slow === undefined && this.#waitsForStore) return "the move waits until the store is available";
@@ -90,6 +95,12 @@ export class SlotMove {
     this.#chosen = chosen;
     if (isHere && this.#slot.machine.phase !== "stopping") this.end();
     else if (mayTryAgain || (this.#keptFor !== undefined && this.isFinal)) this.#release();
+  }
+
+  delayFor(delay: SlotMove["delay"]): void {
+    const hasChanged = (delay === "blocked") !== (this.delay === "blocked");
+    this.delay = delay;
+    if (hasChanged && this.#keptFor === undefined) this.#slot.kept(delay === "blocked");
   }
 
   /** Called by the machine when the slot has to stop. */
@@ -212,7 +223,7 @@ export class SlotMove {
   #release(): void {
     if (this.#keptFor === undefined) return;
     this.#keptFor = undefined;
-    this.#slot.kept(false);
+    this.#slot.kept(this.delay === "blocked");
   }
 
   #checkLater(): void {

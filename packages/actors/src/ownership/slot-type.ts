@@ -97,6 +97,8 @@ export interface SlotType<Resident> extends OwnershipLimits {
   readonly choose: (slot: number) => string | undefined;
   /** Identifies the results of `choose`. Called before each decision, and may call `review` of the group. */
   readonly choices: () => unknown;
+  /** Whether another node can take slots. If not, no move waits for the members. */
+  readonly hasSuccessor?: () => boolean;
   /** Set if the only slot has one actor, which starts without a call. */
   readonly single?: SingleActor;
   /** Set if the actors are workers, which have a task. */

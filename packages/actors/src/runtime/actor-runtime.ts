@@ -30,6 +30,7 @@ import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { CallObserver } from "../lifecycle/actor-group.js";
 import { ActorServices } from "../lifecycle/actor-services.js";
 import { LocalActors } from "../lifecycle/local-actors.js";
+import { Departure } from "../ownership/departure.js";
 import type { PoolOptions } from "../pools/pool-options.js";
 import { NodePools } from "../pools/pools.js";
 import type { ReceptionistExplanation, ReceptionKey } from "../receptionist/reception-key.js";
@@ -347,6 +348,11 @@ export class ActorRuntime extends ActorServices {
     await this.#drain.drain();
     // The last answers must be sent before the other nodes learn that this node is down, which fails pending calls.
     await this.peers.sent();
+  }
+
+  /** @internal Called by the node before it begins to leave. Resolves when its slots can move, or the time is up. */
+  untilMovable(deadline: number): Promise<void> {
+    return Departure.of(this).ready(deadline);
   }
 
   /** @internal Called by the node before it begins to leave with a deadline. */

@@ -71,6 +71,7 @@ export class SingletonHost {
       about: () => ({ singleton: name }),
       choose: () => this.chosen?.id,
       choices: () => this.chosen?.id,
+      hasSuccessor: () => this.#hasSuccessor,
       single: {
         name: instanceName(name),
         mayHideState: () => "onPassivate" in actor.prototype && context.hasOldMembers(),
@@ -114,6 +115,13 @@ export class SingletonHost {
         this.group.storage?.problem ??
         this.#problem,
     };
+  }
+
+  get #hasSuccessor(): boolean {
+    const { receptionist, runtime } = this.#context;
+    const { member, self } = runtime.node;
+    const isOther = (nodeId: string) => nodeId !== self.id && member(nodeId)?.status === "up";
+    return this.chosen !== undefined && receptionist.origins(hostsKey(this.#name)).some(isOther);
   }
 
   /** @returns a function that takes the announcement back */

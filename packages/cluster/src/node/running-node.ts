@@ -329,6 +329,7 @@ export class RunningNode {
     );
     await Promise.all([withdrawn, this.scheduler.stop()]);
     this.sharedAddress.stop();
+    await this.actors.running?.untilMovable?.(actorsEndAt);
     if (actorsEndAt < Infinity) await this.actors.running?.beforeLeaving?.(actorsEndAt);
     const leaveActors = async (onProgress: () => void) => this.actors.running?.leave(onProgress, actorsEndAt);
     const onStall = () => this.actors.running?.stalled?.() ?? false;

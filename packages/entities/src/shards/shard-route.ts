@@ -7,6 +7,8 @@ import type { HostDirectory } from "./host-directory.js";
 
 /** Pause before the same node is asked again whether it owns a shard, in milliseconds. */
 const ASK_AGAIN_MS = 20;
+/** How often waiting calls check whether an absent owner is back, in milliseconds. */
+const ABSENT_MS = 100;
 
 interface Place {
   readonly node: UniqueNode;
@@ -35,6 +37,7 @@ export class ShardRoute implements MovingPlace {
   readonly #refusedBy = new Set<string>();
   #place: Place | undefined;
   #pause: Timer | undefined;
+  #absence: Timer | undefined;
 
   constructor(services: ActorServices, type: string, shard: number, nodes: HostDirectory, host: RouteHost) {
     this.#host = host;
@@ -56,13 +59,15 @@ export class ShardRoute implements MovingPlace {
 
   stop(): void {
     this.#pause?.cancel();
+    this.#absence?.cancel();
     this.calls.stop();
   }
 
   current(): Place | undefined {
     if (this.#place === undefined) {
       const node = this.#host.isHere() ? this.#services.node.self : this.#nodes.ownerOf(this.#shard);
-      if (node !== undefined) this.#place = { node };
+      if (node !== undefined && this.#isAbsent(node)) this.#flushLater();
+      else if (node !== undefined) this.#place = { node };
     }
     return this.#place;
   }
@@ -82,7 +87,7 @@ export class ShardRoute implements MovingPlace {
     this.#refusedBy.add((place as Place).node.id);
     if (place !== this.#place || this.#pause !== undefined) return;
     const next = this.#nodes.ownerOf(this.#shard);
-    if (next !== undefined && next.id !== this.#place.node.id) {
+    if (next !== undefined && next.id !== this.#place.node.id && !this.#isAbsent(next)) {
       this.#place = { node: next };
       return;
     }
@@ -106,4 +111,17 @@ export class ShardRoute implements MovingPlace {
     if (owner === undefined) return `no node hosts ${this.#type}`;
     return `${owner.address} is to own it, and rollcall explain says what it waits for`;
   };
+
+  /** A call that is sent to a silent node fails. One that waits here reaches the next owner. */
+  #isAbsent({ id }: UniqueNode): boolean {
+    const guard = this.#services.node.guard?.();
+    return guard?.keepsOneSide === true && guard.absent?.().includes(id) === true;
+  }
+
+  #flushLater(): void {
+    this.#absence ??= this.#services.node.clock.schedule(ABSENT_MS, () => {
+      this.#absence = undefined;
+      this.calls.flush();
+    });
+  }
 }

@@ -81,7 +81,8 @@ export class Supervisor implements Supervision, WorkerCensus {
   /** A worker waits for the plan, which may assign its shard to another node. */
   mayStartIn({ isOpen, move, number }: Slot): boolean {
     const { isLeaving, services } = this.group;
-    return isOpen && !isLeaving && move.owner === services.node.self.id && this.#plan.has(number);
+    const stays = move.delay === undefined ? !isLeaving : move.delay === "blocked";
+    return isOpen && stays && move.owner === services.node.self.id && this.#plan.has(number);
   }
 
   /** @param shard the name under which it is called */

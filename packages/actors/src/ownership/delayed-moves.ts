@@ -1,0 +1,84 @@
+import { Alarm } from "@rollcall/core";
+import type { OwnerGuard } from "@rollcall/membership/internal";
+import type { ActorServices } from "../lifecycle/actor-services.js";
+import type { Clearance, ClearanceState } from "./clearance.js";
+import type { Slot } from "./slot.js";
+
+/** How often a node that leaves reports that it waits on purpose, in milliseconds. */
+const PROGRESS_MS = 100;
+
+interface MovingGroup {
+  readonly services: ActorServices;
+  readonly guard: OwnerGuard;
+  readonly isLeaving: boolean;
+  readonly type: { readonly single?: unknown; readonly hasSuccessor?: () => boolean };
+  reviewSlots(slots: readonly Slot[]): void;
+}
+
+/** Lets the slots of a type run on this node for as long as their next owners could not start them. */
+export class DelayedMoves {
+  readonly #group: MovingGroup;
+  readonly #clearance: Clearance;
+  /** The slots that run here, and should run on another node. */
+  readonly #outgoing = new Set<Slot>();
+  readonly #alarm: Alarm;
+  #givesUpAt = Infinity;
+
+  constructor(group: MovingGroup, clearance: Clearance) {
+    this.#group = group;
+    this.#clearance = clearance;
+    this.#alarm = new Alarm(group.services.node.clock, () => {
+      this.review();
+      const waiting = [...this.#outgoing].filter(({ move }) => !move.isPending);
+      if (waiting.length > 0 && !clearance.wasClearRecently) clearance.ask();
+      if (group.isLeaving && waiting.some(({ move }) => move.delay !== undefined)) group.services.progressed();
+    });
+  }
+
+  /** Whether this node can serve its slots, and waiting lets another node get them. */
+  get mayDelay(): boolean {
+    const { guard, services, type } = this.#group;
+    const canServe = guard.work === "running" || guard.work === "holding";
+    const isInTime = services.node.clock.now() < this.#givesUpAt;
+    return guard.keepsOneSide && canServe && isInTime && type.hasSuccessor?.() === true;
+  }
+
+  /** Undefined if no move is delayed. Read it once for many slots, because it looks at all members. */
+  get state(): ClearanceState | undefined {
+    return this.mayDelay ? this.#clearance.state : undefined;
+  }
+
+  /** Delays the move of a slot, or ends the delay. @param chosen the node that should run the slot */
+  decide(slot: Slot, chosen: string | undefined, state: ClearanceState | undefined): void {
+    const { isLeaving, services, type } = this.#group;
+    const { clock, self, singletons } = services.node;
+    const { machine, move } = slot;
+    if (state === undefined || chosen === self.id || !slot.runs || machine.hasToEnd) {
+      this.#outgoing.delete(slot);
+      move.delayFor(undefined);
+      return;
+    }
+    this.#outgoing.add(slot);
+    this.#alarm.ringBy(clock.now() + (isLeaving ? PROGRESS_MS : singletons.claimRetryMs));
+    // A shard runs until its next owner claims it. So the members are asked only if that takes long.
+    const stopsUnclaimed = type.single !== undefined || chosen === undefined;
+    const isDelayed = !move.isPending && (state === "blocked" || (state === "unknown" && stopsUnclaimed));
+    if (isDelayed) this.#clearance.ask();
+    move.delayFor(isDelayed ? state : undefined);
+  }
+
+  /** Must be called when the clearance has changed. */
+  review(): void {
+    if (this.#outgoing.size > 0) this.#group.reviewSlots([...this.#outgoing]);
+  }
+
+  /** Delays no move beyond a time. */
+  giveUpAt(at: number): void {
+    this.#givesUpAt = Math.min(this.#givesUpAt, at);
+  }
+
+  stop(): void {
+    this.#alarm.stop();
+    this.#outgoing.clear();
+  }
+}

@@ -1,0 +1,6 @@
+import type { ClusterSystem } from "@rollcall/cluster";
+
+/** Leaves with a deadline, as `gracefulShutdown` does. */
+export function leaveWithin(system: ClusterSystem, withinMs: number): Promise<void> {
+  return (system as unknown as { stopping: { leave(withinMs: number): Promise<void> } }).stopping.leave(withinMs);
+}
