@@ -46,6 +46,7 @@ export interface JobRunnerContext extends Omit<Definition, "expression"> {
   readonly publish: (progress: Progress) => void;
   /**
    * Tells them before a run begins. Resolves with true when all have heard it, and this node still has the job.
+   * With `claims`, the store decides, and the other nodes are not asked.
    *
    * @param fence whether no run is in progress, so that the fence may change; and whether the last run has failed
    */
@@ -295,8 +296,7 @@ export class JobRunner {
       logger.warn({ schedule: name, scheduledAt: new Date(at) }, why);
     });
     const fence = { isUnused: this.#running.size === 0, hasFailed: this.#hasFailed };
-    // With a store, a time has not begun before the store has granted it.
-    const isOwner = await announce(claims === undefined ? progress : this.#progress, fence);
+    const isOwner = await announce(progress, fence);
     this.#timer.cancel();
     if (claims !== undefined && isOwner && !this.#isStopped) return this.#claim(claims, at);
     this.#isAnnouncing = false;

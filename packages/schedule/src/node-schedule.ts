@@ -81,6 +81,7 @@ export class NodeSchedule {
         const isInDoubt = fences !== undefined && (hasFailed || (fences.downs?.() ?? 0) > 0);
         const needsFence = isInDoubt && isUnused && clock.now() >= this.#fencedAt + NEW_FENCE_MS;
         if (needsFence) this.#fencedAt = clock.now();
+        if (this.#tenant !== undefined) return this.#services.singletons.mayBegin(this.singleton, needsFence);
         return this.#services.singletons.confirm(this.singleton, toNote(progress), needsFence);
       },
       onWait: () => this.#services.progressed(),
@@ -145,7 +146,7 @@ export class NodeSchedule {
   /** This node no longer runs the job. */
   stop(): Promise<void> {
     this.#stopping ??= Promise.resolve().then(async () => {
-      await this.#services.singletons.unhost(this.singleton);
+      await this.#services.singletons.unhost(this.singleton, true);
       this.#withdraw();
       this.#tenant?.close();
     });

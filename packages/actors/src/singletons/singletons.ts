@@ -1,4 +1,4 @@
-import { checkOptionNames, checkValues } from "@rollcall/core";
+import { checkOptionNames, checkValues, sleep } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import { compareNodes } from "@rollcall/membership";
 import { supports } from "@rollcall/membership/internal";
@@ -22,6 +22,9 @@ import { fromWire, hostsKey, instanceKey, instanceName, toWire, versionedKey } f
 /** Topics of the messages of singletons, and of those that hand over their states. */
 export const SINGLETON_TOPIC = "$singleton";
 export const HANDOVER_TOPIC = "$handover";
+
+/** How long work under a tenure waits for the members to confirm a new fence, in milliseconds. */
+const FENCE_PATIENCE_MS = 250;
 
 const SPEC_NAMES = [
   "actor",
@@ -125,11 +128,16 @@ export class NodeSingletons {
     return shape.make(target);
   }
 
-  /** This node no longer hosts the singleton. Resolves when an instance on it has stopped. */
-  async unhost(name: string): Promise<void> {
+  /**
+   * This node no longer hosts the singleton. Resolves when an instance on it has stopped.
+   *
+   * @param hasEnded whether the instance has ended its work, so that it need not run until it can move
+   */
+  async unhost(name: string, hasEnded = false): Promise<void> {
     const known = this.#known.get(name);
     const host = known?.host;
     if (known === undefined || host === undefined) return;
+    if (hasEnded) host.group.delays?.giveUpAt(-Infinity);
     host.withdraw();
     known.wasHosted = true;
     await this.#ownership.unhost(name);
@@ -154,6 +162,26 @@ export class NodeSingletons {
     if (known.note === note) known.note = undefined;
     if (isOwner && needsFence) for (const { cell } of residents.values()) cell.fence = undefined;
     return isOwner;
+  }
+
+  /**
+   * Like {@link confirm}, for work that a tenure in a store protects. It needs no response of a member.
+   *
+   * @param needsFence if a member does not respond, the instance keeps its fence for now
+   */
+  async mayBegin(name: string, needsFence: boolean): Promise<boolean> {
+    const { clock, fences } = this.#runtime.node;
+    const host = this.#known.get(name)?.host;
+    if (host === undefined) return false;
+    const { group, slot } = host;
+    if (needsFence) {
+      await fences?.raise?.();
+      const confirmed = new AbortController();
+      void slot.fence.confirm(true).then(() => confirmed.abort());
+      await sleep(clock, FENCE_PATIENCE_MS, confirmed.signal);
+      for (const { cell } of slot.residents.values()) cell.fence = undefined;
+    }
+    return slot.isOpen && group.guard.mayBegin();
   }
 
   /** Replaces the note of {@link confirm} on the members, without waiting for them. An empty note deletes it. */
