@@ -91,6 +91,7 @@ export default defineConfig({
           { text: "Membership and events", link: "/guide/membership-and-events" },
           { text: "Failure detection", link: "/guide/failure-detection" },
           { text: "Downing", link: "/reference/downing" },
+          { text: "The cluster record", link: "/reference/cluster-record" },
           { text: "Leases and fencing", link: "/guide/leases" },
           { text: "Guarantees", link: "/guide/guarantees" },
         ],
