@@ -183,7 +183,7 @@ describe.each([2, 3, 5, 12])("%i nodes with a backend", (size) => {
 
   it.each([
     ["killed", 1_000],
-    ["switched off", 25_000],
+    ["switched off", 11_500],
   ])("down a node that is %s within %i ms", async (fault, limitMs) => {
     for (const seed of SEEDS) {
       const { add, isGone, msUntil, nodes, victim, world } = await form(seed);

@@ -163,10 +163,16 @@ function doubtRow(doubt: Doubt, called: (nodeId: string) => string): string[] {
   return [called(id), reachability, `for ${seconds(sinceMs)}`, details.join("; ")];
 }
 
-function downingState({ strategy, because, suspended, takeoverWaitsFor }: ClusterExplanation["downing"]): string {
+function downingState({
+  strategy,
+  because,
+  record,
+  suspended,
+  takeoverWaitsFor,
+}: ClusterExplanation["downing"]): string {
   const held =
     suspended === undefined ? "" : ` What this node owns has been suspended for ${seconds(suspended.forMs)}.`;
   const awaited =
     takeoverWaitsFor === undefined ? "" : " No instance starts until the members that are down have stopped.";
-  return `${strategy}: ${because}${held}${awaited}`;
+  return `${record?.arbiter === "record" ? "cluster record" : strategy}: ${because}${held}${awaited}`;
 }

@@ -39,7 +39,7 @@ export function explainSystem(node: RunningNode): ClusterExplanation {
     downing: { strategy: node.settings.downing.name, ...shell.guard.explain() },
     ...(differentSettings.length > 0 && { differentSettings }),
     ...(node.backend && { backend: { name: node.backend.name, settings: node.backend.settings } }),
-    leases: node.leases?.explain(),
+    leases: node.leases?.explain(core.arbiter?.explain().problem),
     announcement: { state, lastError: lastError && withoutSecrets(describeThrown(lastError)) },
     rejections: refusals.counts,
     refusals: refusals.explain(),

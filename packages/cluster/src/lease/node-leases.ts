@@ -18,7 +18,7 @@ export interface LeaseExplanation {
   readonly problem: string | undefined;
   /** The keys that this node holds or asks for. */
   readonly keys: readonly { readonly key: string; readonly state: LeaseState }[];
-  /** Why requests for a lease of the program or for a fence fail at present. */
+  /** Why requests for a lease of the program, a fence or the cluster record fail at present. */
   readonly requestProblem?: string;
   /** Absent until the program calls `lease()`. */
   readonly program?: ProgramLeases;
@@ -99,7 +99,8 @@ export class NodeLeases {
     await Promise.all([this.#user?.releaseAll(), this.downing?.stop(), this.formation?.stop(), this.survivors?.stop()]);
   }
 
-  explain(): LeaseExplanation[] {
+  /** @param recordProblem why the cluster record cannot be used, which lies beside the leases */
+  explain(recordProblem?: string): LeaseExplanation[] {
     const { lease } = this.#context.settings;
     return this.#checks.map(({ lease: checked, problem, state }) => {
       const decisions = [this.downing, this.formation].flatMap((kept) => {
@@ -112,7 +113,7 @@ export class NodeLeases {
         ...(user?.waiting ?? []).map((key) => ({ key, state: "asking" as const })),
       ];
       const program = user?.explain();
-      const requestProblem = user && (user.problem ?? this.fences?.problem);
+      const requestProblem = user && (user.problem ?? this.fences?.problem ?? recordProblem);
       const optional = { ...(requestProblem && { requestProblem }), ...(program && { program }) };
       return { name: checked.name, check: state, problem, keys, ...optional };
     });

@@ -158,7 +158,7 @@ export class RecordClient {
       if (!this.#isStopped && (kind === "write" || sentAt >= this.readAt)) {
         // Once for each outage, which can last for hours.
         if (this.problem === undefined)
-          logger.warn({ lease: lease.name, key, err }, `cannot ${kind} the cluster record`);
+          logger.warn({ lease: lease.name, key, request: kind, err }, "cannot use the cluster record");
         this.#problems[kind] = withoutSecrets(describeThrown(err)).replace(/\.$/, "");
         if (sentAt >= this.readAt) this.worksSince = Infinity;
         if (kind === "write") this.#writableAt = this.#clock.now() + RETRY_MS;

@@ -1,0 +1,224 @@
+import { type ClusterSettings, type ClusterSystem, leaseMajority } from "@rollcall/cluster";
+import { DistributedActor } from "@rollcall/cluster/actors";
+import { SimulatedCluster } from "@rollcall/testkit";
+import { describe, expect, it, vi } from "vitest";
+
+const KEY = "simulated/$cluster";
+const hostOf = ({ cluster }: ClusterSystem) => cluster.self.host;
+const isUp = ({ cluster }: ClusterSystem) => cluster.situation.code === "UP";
+const idsOf = (nodes: ClusterSystem[]) => nodes.map(({ cluster }) => cluster.self.id).sort();
+const byLease = (settings: ClusterSettings) => void Object.assign(settings, { downing: leaseMajority() });
+
+/** Nodes that all host a singleton, which runs on the first one. */
+async function form(size: number, hasBackend = true) {
+  const world = new SimulatedCluster(
+    hasBackend ? { backend: true } : { discovery: true, leases: true, configure: byLease },
+  );
+  const warnings: string[] = [];
+  const owners = new Set<ClusterSystem>();
+  const start = async (host?: string, configure?: (settings: ClusterSettings) => void) => {
+    const system = await world.start({
+      ...(host && { host }),
+      configure(settings) {
+        settings.logger = { ...settings.logger, warn: (_, message) => void warnings.push(message) };
+        settings.leadership.minimumMembers = 1;
+        configure?.(settings);
+      },
+    });
+    class Owned extends DistributedActor.with("work") {
+      work() {}
+      onActivate() {
+        owners.add(system);
+      }
+      override onStop() {
+        owners.delete(system);
+      }
+    }
+    system.singleton.host("owned", Owned);
+    return system;
+  };
+  const msUntil = async (holds: () => boolean) => {
+    const since = world.clock.now();
+    while (!holds() && world.clock.now() < since + 90_000) await world.clock.advance(50);
+    return world.clock.now() - since;
+  };
+  for (let count = 0; count < size; count++) await world.clock.settle((await start()).cluster.joined());
+  await world.clock.advance(6_000);
+  const { values } = world.leases.store;
+  const record = () => JSON.parse(values.get(KEY)?.value ?? "{}") as { arbiter: string; members: { id: string }[] };
+  const recorded = () =>
+    record()
+      .members.map(({ id }) => id)
+      .sort();
+  const running = () => [...owners].filter((system) => world.isRunning(system));
+  const nodes = world.running as [ClusterSystem, ClusterSystem, ClusterSystem, ...ClusterSystem[]];
+  return { world, nodes, values, warnings, start, msUntil, record, recorded, running };
+}
+
+describe("the cluster record", () => {
+  it("lists the members, and is not read at rest", async () => {
+    const { nodes, recorded, values, world } = await form(5);
+    await world.clock.settle(nodes[0].shutdown());
+    await world.clock.advance(10_000);
+    const reads = vi.spyOn(values, "get");
+    await world.clock.advance(70_000);
+    expect([reads.mock.calls.length, recorded()]).toEqual([0, idsOf(world.running)]);
+  });
+
+  it("lets a majority go on without the registry after a crash, and explains why no node goes down", async () => {
+    const { msUntil, nodes, running, world } = await form(3);
+    world.leases.fail();
+    world.kill(nodes[2]);
+    await world.clock.advance(120_000);
+    const { downing, leases } = nodes[0].cluster.explain();
+    expect([world.running.map(isUp), running().map(hostOf)]).toEqual([[true, true], ["10.0.0.1"]]);
+    expect(downing.because).toContain("until the cluster record can be used: simulated: the registry is unavailable.");
+    expect(leases?.[0]?.requestProblem).toContain("unavailable");
+    world.leases.recover();
+    expect(await msUntil(() => nodes[0].cluster.membership.size === 2)).toBeLessThan(1_500);
+  });
+
+  it("suspends the nodes while a member is silent and the registry fails, and does not wait again afterwards", async () => {
+    const { msUntil, nodes, running, world } = await form(3);
+    world.leases.fail();
+    world.powerOff(nodes[2]);
+    await world.clock.advance(60_000);
+    expect([world.running.map(isUp), running().length]).toEqual([[true, true], 0]);
+    world.leases.recover();
+    expect(await msUntil(() => nodes[0].cluster.membership.size === 2 && running().length === 1)).toBeLessThan(2_000);
+  });
+
+  it("admits a restarted process in place of its predecessor, which cannot find the cluster in an outage", async () => {
+    const { msUntil, nodes, running, start, world } = await form(2);
+    for (const part of [world.leases, world.registry]) part.fail();
+    world.kill(nodes[0]);
+    await world.clock.advance(1_000);
+    const restarted = await start(hostOf(nodes[0]));
+    expect(await msUntil(() => running().length === 1)).toBeLessThan(5_000);
+    expect(restarted.cluster.situation.message).toContain("cannot use the cluster record");
+    world.leases.recover();
+    expect(await msUntil(() => isUp(restarted))).toBeLessThan(1_500);
+  });
+
+  it("lets new nodes become up, and keeps the lease of the formation, while only the leader lacks the registry", async () => {
+    const { msUntil, nodes, start, world } = await form(3);
+    world.leases.cutOff([hostOf(nodes[0])]);
+    await world.clock.advance(40_000);
+    expect(world.leases.store.ownerOf("simulated/$first")).toBeDefined();
+    const added = await start();
+    expect(await msUntil(() => isUp(added))).toBeLessThan(1_500);
+  });
+
+  it.each(["its tombstone", "its absence"])("downs a node that reads %s long after its removal", async (sign) => {
+    const { msUntil, nodes, record, values, world } = await form(3);
+    world.network.partition([hostOf(nodes[0])], nodes.slice(1).map(hostOf));
+    world.leases.cutOff([hostOf(nodes[0])]);
+    await world.clock.advance(120_000);
+    expect(isUp(nodes[0])).toBe(true);
+    if (sign === "its absence")
+      values.set(KEY, { value: JSON.stringify({ ...record(), tombstones: [] }), version: "x" });
+    world.leases.recover();
+    expect(await msUntil(() => !isUp(nodes[0]))).toBeLessThan(2_000);
+    expect(nodes.map(isUp)).toEqual([false, true, true]);
+  });
+
+  it.each(["has vanished", "has gone back", "is damaged"])(
+    "is written again, with a warning, if it %s",
+    async (what) => {
+      const { recorded, start, values, warnings, world } = await form(2);
+      const backup = values.get(KEY) ?? { value: "", version: "" };
+      await world.clock.settle((await start()).cluster.joined());
+      await world.clock.advance(5_000);
+      if (what === "has vanished") values.delete(KEY);
+      else values.set(KEY, what === "is damaged" ? { ...backup, value: '{"format":1,"members":[7]}' } : backup);
+      world.leases.store.lose();
+      await world.clock.advance(10_000);
+      expect([recorded(), warnings]).toEqual([
+        idsOf(world.systems),
+        [expect.stringContaining(`the cluster record ${what}`)],
+      ]);
+    },
+  );
+
+  it("of a later release is left alone, and the node says why it is not up", async () => {
+    const { start, values, world } = await form(0);
+    values.set(KEY, { value: '{"format":2}', version: "later" });
+    const { cluster } = await start();
+    await world.clock.advance(30_000);
+    expect(cluster.situation.message).toContain("format 2 of a later release. Upgrade this node");
+    expect(values.get(KEY)?.version).toBe("later");
+  });
+
+  it("leaves the decisions to leases while a member has a strategy of its own", async () => {
+    const { nodes, record, recorded, start, world } = await form(3);
+    const arbiters = () =>
+      new Set([record().arbiter, ...nodes.map(({ cluster }) => cluster.explain().downing.record?.arbiter)]);
+    const visitor = await start(undefined, byLease);
+    await world.clock.settle(visitor.cluster.joined());
+    await world.clock.advance(5);
+    expect(arbiters()).toEqual(new Set(["leases"]));
+    await world.clock.settle(visitor.shutdown());
+    await world.clock.advance(1_000);
+    expect([arbiters(), recorded()]).toEqual([new Set(["record"]), idsOf(nodes)]);
+  });
+
+  it("keeps a stalled member for the suspicion that the program has set", async () => {
+    const { start, world } = await form(0);
+    const patient = ({ failureDetector }: ClusterSettings) => ({
+      ...failureDetector,
+      suspicionMinMs: 60_000,
+      suspicionMaxMs: 60_000,
+    });
+    const configure = (settings: ClusterSettings) =>
+      void Object.assign(settings, { failureDetector: patient(settings) });
+    const nodes = [await start(undefined, configure), await start(undefined, configure)] as const;
+    await world.clock.advance(5_000);
+    world.pause(nodes[0], 55_000);
+    await world.clock.advance(70_000);
+    expect(nodes.map(isUp)).toEqual([true, true]);
+  });
+});
+
+describe("after all nodes with a backend have crashed", () => {
+  it.each([
+    [1, 400],
+    [3, 2_300],
+  ])("one of %i is up again in its place within %i ms", async (size, limitMs) => {
+    const { msUntil, nodes, start, world } = await form(size);
+    for (const node of nodes) world.kill(node);
+    const successor = await start(hostOf(nodes.at(-1) ?? nodes[0]));
+    expect(await msUntil(() => isUp(successor))).toBeLessThan(limitMs);
+  });
+
+  it("a process on another machine waits for the lease, because a firewall can refuse connections, too", async () => {
+    const { msUntil, nodes, start, world } = await form(1);
+    world.kill(nodes[0]);
+    const stranger = await start();
+    const tookMs = await msUntil(() => isUp(stranger));
+    expect([tookMs > 10_000, isUp(stranger)]).toEqual([true, true]);
+  });
+});
+
+describe.each([
+  ["a backend", true],
+  ["leaseMajority alone", false],
+])("with %s", (_, hasBackend) => {
+  it("another node decides within 5 s if the oldest one lacks the registry, and all healthy nodes stay", async () => {
+    const { msUntil, nodes, world } = await form(4, hasBackend);
+    world.leases.cutOff([hostOf(nodes[0])]);
+    world.kill(nodes[2]);
+    expect(await msUntil(() => nodes[1].cluster.membership.size === 3)).toBeLessThan(5_000);
+    await world.clock.advance(5_000);
+    world.leases.recover();
+    await world.clock.advance(60_000);
+    expect(world.running.map(isUp)).toEqual([true, true, true]);
+  });
+
+  it.each([2, 4])("the replacement of a silent machine among %i does not delay the next instance", async (size) => {
+    const { msUntil, nodes, running, start, world } = await form(size, hasBackend);
+    world.powerOff(nodes[0]);
+    await world.clock.advance(8_000);
+    await start();
+    expect(await msUntil(() => running().length === 1)).toBeLessThan(4_000);
+  });
+});
