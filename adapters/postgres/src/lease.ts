@@ -10,6 +10,7 @@ import { groupedRenewals } from "./renewals.js";
 import { serverOf } from "./server/server.js";
 import { leaseTable } from "./server/table.js";
 import { statementsOn } from "./statements.js";
+import { valuesOn } from "./values.js";
 
 type Shared =
   | "client"
@@ -68,7 +69,10 @@ export function leaseOn(options: PostgresLeaseOptions, shared?: Connections): De
   );
   const { name, client, table } = server;
   const sessions = client ? sessionsOf(client, server) : sessionsTo(server, 2, shared);
-  const run = statementsOn(sessions, server);
+  // Values have a limit of their own, so that they and the leases do not wait for each other.
+  const valueSessions = client ? sessions : sessionsTo(server, 2, shared);
+  const known = { hasSeenTable: false };
+  const run = statementsOn(sessions, server, known);
   const held = "service = $1 AND key = $2 AND acquisition = $3::uuid";
   // `xmin` is the transaction that has written this version of the row.
   const select = `SELECT owner, token, ttl_ms, held.xmin::text AS version, 1000 * extract(epoch FROM clock_timestamp()) AS time_ms,
@@ -127,12 +131,15 @@ export function leaseOn(options: PostgresLeaseOptions, shared?: Connections): De
         if (error.code !== "FORBIDDEN") throw error;
       });
     },
+    values: valuesOn(statementsOn(valueSessions, server, known), table),
     async check({ signal }) {
       // The server checks the rights even if there is nothing to write.
       const text = `INSERT INTO ${table.sql} AS held SELECT * FROM ${table.sql} WHERE service = $1 AND false
         ON CONFLICT (service, key) DO UPDATE SET owner = held.owner`;
       await run(signal, text);
     },
-    dispose: () => endSessions(sessions),
+    async dispose() {
+      await Promise.all([...new Set([sessions, valueSessions])].map(endSessions));
+    },
   });
 }

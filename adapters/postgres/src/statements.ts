@@ -22,12 +22,13 @@ export type Value = string | number | undefined;
 /**
  * Creates the table if it is missing, unless the options forbid that. A table of leases that has vanished is not created
  * again, because that would free keys that are held. Errors are DiscoveryErrors.
+ *
+ * @param known shared by all users of the table
  */
-export function statementsOn(sessions: Sessions, server: Server): Run {
+export function statementsOn(sessions: Sessions, server: Server, known = { hasSeenTable: false }): Run {
   const { service, table, createTable } = server;
   const settings = settingsOf(server);
   const name = `${literal(table.sql)}::text`;
-  let hasSeenTable = false;
   const attempt = <T>(signal: AbortSignal, act: (ask: Ask) => Promise<T>, retries = MAX_RETRIES): Promise<T> =>
     withSession(sessions, server, signal, act).catch((error) => {
       if (retries === 0 || !CONFLICTS.includes(error?.code)) throw error;
@@ -42,17 +43,17 @@ export function statementsOn(sessions: Sessions, server: Server): Run {
     const values = [service, ...more];
     const run = async (ask: Ask) => {
       const probe = `SELECT row_security_active(${name})::text AS secured,
-        ${hasSeenTable ? "NULL" : exposedTo(`to_regclass(${name})`)} AS exposed`;
+        ${known.hasSeenTable ? "NULL" : exposedTo(`to_regclass(${name})`)} AS exposed`;
       const [[found] = [], rows = []] = await rowsOf(ask, `${probe}; ${withValues(text, values)}`, values);
-      if (!hasSeenTable) warnIfOpen(server.name, [{ ...found, name: table.sql }]);
-      hasSeenTable = true;
+      if (!known.hasSeenTable) warnIfOpen(server.name, [{ ...found, name: table.sql }]);
+      known.hasSeenTable = true;
       if (found?.secured === "true" && rows.length === 0) {
         await checkPolicies(async (check) => (await rowsOf(ask, check, [service]))[0] ?? [], server, text);
       }
       return rows;
     };
     // A request that overlaps the creation may miss the table, although another one has seen it since.
-    const wasSeen = hasSeenTable;
+    const wasSeen = known.hasSeenTable;
     return attempt(signal, run)
       .catch(async (error) => {
         if (error?.code !== "42P01") throw error;

@@ -2,9 +2,11 @@
  * The SQL of a store. The text of a query has no data. It is one message with the commit, and the server sends at most a
  * few kilobytes while it has rows locked. So a client that is paused or cut off never holds a row lock.
  */
+
 import { hash } from "node:crypto";
 import type { DueQuery, KeysQuery, RecordId, RecordWrite } from "@rollcall/core/store";
 import { type Request, setting, value } from "../connections/requests.js";
+import { SYNCHRONOUS, waitForStandbys } from "../server/durability.js";
 import type { StoreTables } from "./tables.js";
 
 /** Versions follow this clock, so that they also grow after a row was deleted or restored from a backup. */
@@ -20,9 +22,6 @@ const NO_SCAN = setting("enable_seqscan", "off");
 const BY_INDEX = [NO_SCAN, setting("jit", "off")];
 /** Reads a range of an index in its order. */
 const IN_ORDER = [...BY_INDEX, setting("enable_sort", "off")];
-/** The application or the administrator may have weakened `synchronous_commit`. Only one value is stricter than `on`. */
-const SYNCHRONOUS = `set_config('synchronous_commit',
-  CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true)`;
 const DURABLE = [...BY_INDEX, SYNCHRONOUS];
 
 export interface Query extends Pick<Request, "text" | "values"> {
@@ -46,11 +45,7 @@ export function claimQuery(tables: StoreTables, ids: readonly RecordId[], maxByt
 
 /** Rows: as {@link loadQuery}. */
 export function readQuery(tables: StoreTables, ids: readonly RecordId[], maxBytes: number | undefined): Query {
-  // A commit whose wait was cancelled is visible, although no standby may have it. Only a transaction that has written
-  // to the WAL waits for the standbys. The weakest lock on any row does that, and blocks no update.
-  const wait = `SELECT FROM ${tables.states} WHERE current_setting('synchronous_standby_names') <> ''
-    LIMIT 1 FOR KEY SHARE SKIP LOCKED`;
-  return { ...loadQuery(tables, ids, maxBytes, wait), needsPrimary: true };
+  return { ...loadQuery(tables, ids, maxBytes, waitForStandbys(tables.states)), needsPrimary: true };
 }
 
 /** Rows, for a prefix of `ids`: `version` or null for a missing record, `state`, and `alarms` as JSON or null. */
