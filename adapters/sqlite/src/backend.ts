@@ -1,6 +1,7 @@
+import { randomInt } from "node:crypto";
 import { defineDiscovery, type InstanceLike, type ServiceInstance } from "@rollcall/core";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
-import { defineLease, LEASE_DEFAULTS, nextToken } from "@rollcall/core/lease";
+import { defineLease, LEASE_DEFAULTS, nextToken, type ValuesDefinition } from "@rollcall/core/lease";
 import type { Database } from "./database.js";
 import { databaseOf, readSqliteOptions, type SqliteStoreOptions, storeOn } from "./store.js";
 import type { Request, Step, Values } from "./thread/messages.js";
@@ -113,5 +114,28 @@ function leaseOn(run: Run, name: string) {
     renew: async (key, token) => (await run("write", renew, { key, token })).length > 0,
     give: async (key, token) =>
       void (await run("write", `UPDATE rollcall_leases SET ends = 0 WHERE ${held}`, { key, token })),
+    values: valuesOn(run),
   });
+}
+
+/** In the row of a value, `owner` is the value and `token` its version, which is random so that no restore repeats it. */
+function valuesOn(run: Run): ValuesDefinition {
+  const select = "SELECT owner, token FROM rollcall_leases WHERE service = :service AND key = :key";
+  const insert = `INSERT INTO rollcall_leases VALUES (:service, :key, :value, :next, 0)
+    ON CONFLICT (service, key) DO NOTHING RETURNING token`;
+  const update = `UPDATE rollcall_leases SET owner = :value, token = :next
+    WHERE service = :service AND key = :key AND token = :version RETURNING token`;
+  return {
+    async read(key) {
+      const [row] = await run("urgent", select, { key });
+      return row && { value: String(row.owner), version: String(row.token) };
+    },
+    async replace(key, value, { version }) {
+      const write = { key, value, next: randomInt(1, 2 ** 48) };
+      const [row] = await (version === undefined
+        ? run("write", insert, write)
+        : run("write", update, { ...write, version }));
+      return row && String(row.token);
+    },
+  };
 }

@@ -13,6 +13,7 @@ export class Database {
   readonly #waitNs: bigint;
   /** The requests in flight, oldest first. */
   readonly #waiting: ((response: Response) => void)[] = [];
+  readonly #urgent: ((response: Response) => void)[] = [];
   #worker: Worker | undefined;
 
   constructor(name: string, path: string, timeoutMs: number) {
@@ -27,7 +28,7 @@ export class Database {
       this.#worker ??= this.#start();
       const until = process.hrtime.bigint() + this.#waitNs;
       this.#worker.postMessage({ mode, steps, maxBytes, until } satisfies Request);
-      this.#waiting.push(resolve);
+      (mode === "urgent" ? this.#urgent : this.#waiting).push(resolve);
       this.#worker.ref();
     }).catch((problem: Problem) => ({ problem }));
     if ("problem" in response) throw toError(this.#name, this.#data.path, response.problem);
@@ -55,15 +56,15 @@ export class Database {
     let problem: Problem = { message: "its thread has ended" };
     worker.on("message", (response: Response | Warning) => {
       if (typeof response === "string") return warn(this.#name, this.#data.path, response);
-      this.#waiting.shift()?.(response);
-      if (this.#waiting.length === 0) worker.unref();
+      (response.isUrgent ? this.#urgent : this.#waiting).shift()?.(response);
+      if (this.#waiting.length + this.#urgent.length === 0) worker.unref();
     });
     worker.on("error", (error: Error) => {
       problem = error;
     });
     worker.on("exit", () => {
       this.#worker = undefined;
-      for (const respond of this.#waiting.splice(0)) respond({ problem });
+      for (const respond of [...this.#urgent.splice(0), ...this.#waiting.splice(0)]) respond({ problem });
     });
     return worker;
   }

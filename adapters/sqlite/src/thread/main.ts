@@ -1,5 +1,5 @@
 /** The worker thread. It only runs transactions, each without a pause, so a busy event loop never prolongs a lock. */
-import { type MessagePort, parentPort, workerData } from "node:worker_threads";
+import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import { DatabaseFile } from "./file.js";
 import { isLocked, type Problem, type Request, type Response, type ThreadData, type Warning } from "./messages.js";
 import { isWritableByAll } from "./permissions.js";
@@ -11,11 +11,26 @@ const SEARCH_MS = { least: 1_000, most: 60_000 };
 const { closing, path } = workerData as ThreadData;
 const port = parentPort as MessagePort;
 const file = new DatabaseFile(path);
+const queue: (Request | null)[] = [];
 let isModeChecked = false;
 let searchAt = 0;
 let searchMs = SEARCH_MS.least;
 
 port.on("message", (request: Request | null) => {
+  accept(request);
+  for (let next = queue.shift(); next !== undefined; next = queue.shift()) serve(next);
+});
+
+function accept(request: Request | null): void {
+  if (request?.mode === "urgent") port.postMessage({ ...respond(request), isUrgent: true } satisfies Response);
+  else queue.push(request);
+}
+
+function acceptArrived(): void {
+  for (let next = receiveMessageOnPort(port); next; next = receiveMessageOnPort(port)) accept(next.message);
+}
+
+function serve(request: Request | null): void {
   if (request === null) {
     file.close();
     port.close();
@@ -25,7 +40,7 @@ port.on("message", (request: Request | null) => {
   checkMode();
   searchSecondCopy();
   port.postMessage(response);
-});
+}
 
 /**
  * Polls for locks. SQLite's busy handler is not called in every case, cannot be interrupted, and backs off so far that a
@@ -34,6 +49,7 @@ port.on("message", (request: Request | null) => {
 function respond(request: Request): Response {
   let problem: Problem = { code: "LATE", message: "" };
   for (let tries = 1; Atomics.load(closing, 0) === 0 && process.hrtime.bigint() < request.until; tries++) {
+    if (request.mode !== "urgent") acceptArrived();
     try {
       return { rows: file.run(request) };
     } catch (error) {

@@ -11,7 +11,8 @@ export interface ThreadData {
 
 /** One transaction. Instead of a request, null ends the thread. */
 export interface Request {
-  readonly mode: "read" | "write";
+  /** `urgent` is a read that overtakes the other requests, also one that waits for a lock. */
+  readonly mode: "read" | "urgent" | "write";
   readonly steps: readonly Step[];
   /**
    * Makes the steps take turns: first the first run of each step, then the second. They end after the turn with which the
@@ -43,8 +44,8 @@ export function fail(code: string, message: string): never {
   throw Object.assign(new Error(message), { code });
 }
 
-/** The rows of each run of each step. Responses have the order of the requests. */
-export type Response = { readonly rows: Values[][][] } | { readonly problem: Problem };
+/** The rows of each run of each step. Responses have the order of the requests, and urgent ones an order of their own. */
+export type Response = ({ readonly rows: Values[][][] } | { readonly problem: Problem }) & { readonly isUrgent?: true };
 
 /** The thread sends each once, between responses: another copy of SQLite has the file open; all users may write to it. */
 export type Warning = "SECOND_COPY" | "OPEN_FILE";
