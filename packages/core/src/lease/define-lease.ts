@@ -127,6 +127,13 @@ export function defineLease<Handle>(definition: LeaseDefinition<Handle>): Define
       requireKey(key);
       const fits = typeof value === "string" && new TextEncoder().encode(value).length <= MAX_VALUE_BYTES;
       requireOption(name, `the value of ${key}`, fits, `a string of at most ${MAX_VALUE_BYTES} bytes`);
+      // Registries refuse or change these. `JSON.stringify` escapes both.
+      requireOption(
+        name,
+        `the value of ${key}`,
+        !/[\0\p{Surrogate}]/u.test(value),
+        "free of U+0000 and lone surrogates",
+      );
       return await ask(`the write of ${key}`, signal, (request) => values.replace(key, value, { ...request, version }));
     },
   });

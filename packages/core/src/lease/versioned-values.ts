@@ -25,9 +25,10 @@ export interface VersionedValues {
   read(key: string, request?: ReadRequest): Promise<VersionedValue | undefined>;
   /**
    * Compare-and-set. Resolves with the new version, or with undefined if the key does not have the expected one. After
-   * a rejection, the outcome is unknown.
+   * a rejection, the outcome is unknown, and the write can take effect for as long as the key has the expected version.
+   * If a client repeats a request by itself, undefined can also mean that the write was applied and then replaced.
    *
-   * @param value at most {@link MAX_VALUE_BYTES}
+   * @param value at most {@link MAX_VALUE_BYTES}, without U+0000 and lone surrogates
    */
   replace(key: string, value: string, request: ReplaceRequest): Promise<string | undefined>;
 }
