@@ -8,6 +8,7 @@ import type { Pool } from "./server/pools.js";
 import { requestsOn } from "./server/requests.js";
 import { IS_PRIMARY, type Value } from "./server/session.js";
 import { leaseTables, MICROSECONDS } from "./server/tables.js";
+import { valuesOn } from "./values.js";
 
 /** Options of {@link mysqlLease}. Durations are milliseconds. */
 export interface MysqlLeaseOptions extends MysqlServerOptions, Pick<MysqlDiscoveryOptions, "service"> {
@@ -45,8 +46,10 @@ export function leaseOn(pool: Pool, options: MysqlLeaseOptions): DefinedLease {
   const { clock = systemClock, random, service, timeoutMs, ttlMs } = checked;
   const name = `mysql(${service})`;
   const tables = leaseTables(checked.tablePrefix);
-  const [table] = tables.names;
-  const run = requestsOn(pool, { ...checked, name, tables, connections: 2 });
+  const [table = ""] = tables.names;
+  const part = { ...checked, name, tables, connections: 2 };
+  const known = { hasTables: false };
+  const run = requestsOn(pool, part, known);
 
   /** Each write raises `beat`. So a matched row is a changed one, and a holder that renews can be told from a dead one. */
   const update = (signal: AbortSignal, set: string, where: string, values: Value[]) =>
@@ -111,6 +114,8 @@ export function leaseOn(pool: Pool, options: MysqlLeaseOptions): DefinedLease {
         if (error.code !== "FORBIDDEN") throw error;
       });
     },
+    // With a limit of their own, so that they and the leases do not wait for each other.
+    values: valuesOn(requestsOn(pool, part, known), { name, service, table }),
     async check({ signal }) {
       await run(signal, async (session) => {
         await session.requirePrimary();

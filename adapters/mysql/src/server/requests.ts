@@ -30,12 +30,13 @@ export type Run = <Result>(
 /** A pool of the application has ten connections by default, and a restart of the server breaks them all. */
 const MOST_ATTEMPTS = 12;
 
-export function requestsOn(pool: Pool, part: Part): Run {
+/** @param known shared by all users of the tables */
+export function requestsOn(pool: Pool, part: Part, known = { hasTables: false }): Run {
   const { clock = systemClock, createTable, tables, timeoutMs } = part;
   const turns = new Turns(part.connections);
   const used = new WeakSet<object>();
   // A table that may be created at any time needs no round trip to look for it.
-  let hasTables = !createTable || tables.isExpendable === true;
+  known.hasTables ||= !createTable || tables.isExpendable === true;
 
   const attempt: Run = async (signal, work, isProof) => {
     const aborted = new Promise<never>((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
@@ -52,8 +53,8 @@ export function requestsOn(pool: Pool, part: Part): Run {
       const session = new Session(connection, pool);
       const perform = async () => {
         await session.begin();
-        if (!hasTables) await createMissing(session, tables);
-        hasTables = true;
+        if (!known.hasTables) await createMissing(session, tables);
+        known.hasTables = true;
         return await work(session);
       };
       const [outcome] = await Promise.allSettled([Promise.race([perform(), aborted])]);
@@ -68,7 +69,7 @@ export function requestsOn(pool: Pool, part: Part): Run {
         return outcome.value;
       }
       const needsTables = error?.code === "ER_NO_SUCH_TABLE" && createTable && tables.isExpendable;
-      if (needsTables) hasTables = false;
+      if (needsTables) known.hasTables = false;
       if (isConnectionLost(error) && session.mayHaveWritten) unresolved ??= error;
       const isWorthIt = needsTables || error?.code === "ER_LOCK_DEADLOCK" || (isUseless && (mayBeStale || count === 1));
       // An error that says "nothing has changed" must not hide an attempt that may have.
