@@ -14,6 +14,7 @@ import {
   ttlRule,
 } from "./client/options.js";
 import type { MongodbDiscoveryOptions } from "./discovery.js";
+import { valuesOn } from "./values.js";
 
 /** Options of {@link mongodbLease}. Durations are milliseconds. */
 export interface MongodbLeaseOptions extends MongodbOptions, Pick<MongodbDiscoveryOptions, "service"> {
@@ -110,6 +111,7 @@ export function leaseOn(
           if (error.code !== "FORBIDDEN") throw error;
         });
     },
+    values: valuesOn(leases, service),
     check: ({ signal }) =>
       leases.askPrepared(signal, async (requests) => {
         await read(requests, "");

@@ -1,4 +1,4 @@
-import type { ReadOptions, Requests } from "../client/collection.js";
+import type { ReadOptions, Requests } from "./collection.js";
 
 /** How to read all confirmed writes. A primary may have been replaced without knowing it. */
 export async function latestReads(requests: Requests): Promise<ReadOptions> {
