@@ -6,6 +6,7 @@ import { longestRequestMs } from "./connect.js";
 import { checkLeaseOptions, type EtcdLeaseOptions } from "./options.js";
 import { LEASE_LIMIT } from "./registration.js";
 import { SharedConnection } from "./shared-connection.js";
+import { valuesOn } from "./values.js";
 
 /** Several servers are tried within this time, or within the longer one that `timeoutMs` needs. */
 const STEP_MS = 5_000;
@@ -77,6 +78,7 @@ export function etcdLease(options: EtcdLeaseOptions): DefinedLease {
     // Deletes the key, unless it belongs to another lease by now.
     give: (_, handle, { signal }) =>
       connection.ask(signal, (etcd) => etcd.revoke(handle)).finally(() => connection.leave(handle)),
+    values: valuesOn(name, connection, keyOf),
     async check({ signal }) {
       // etcd checks the permissions for all operations of a transaction, also for those that it does not carry out.
       const record = { key: recordOf("check"), since: NEVER, value: "" };

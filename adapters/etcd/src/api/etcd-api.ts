@@ -1,5 +1,14 @@
 import { GrpcError, STATUS } from "../grpc/grpc-error.js";
-import type { Claim, ClaimAnswer, KeyValue, RangeAnswer, Summary, WatchAnswer } from "./messages.js";
+import type {
+  Claim,
+  ClaimAnswer,
+  KeyValue,
+  RangeAnswer,
+  Summary,
+  Swap,
+  TransactionAnswer,
+  WatchAnswer,
+} from "./messages.js";
 
 /** A user of etcd, as `etcdctl user add` creates it. */
 export interface EtcdUser {
@@ -35,6 +44,8 @@ export interface EtcdApi {
   put(key: string, value: string, lease: number): Promise<number>;
   /** Writes a key in one transaction with the comparison. */
   claim(claim: Claim): Promise<ClaimAnswer>;
+  /** Writes a key without a lease if the comparison holds, and otherwise reads it. */
+  swap(swap: Swap): Promise<TransactionAnswer>;
   /** @returns the granted TTL in seconds, which may be longer than requested because the server has a minimum */
   grant(lease: number, ttl: number): Promise<number>;
   /** Renews a lease. @returns its TTL in seconds, or 0 if it has expired */

@@ -11,6 +11,7 @@ import {
   decodeRange,
   decodeSummary,
   decodeToken,
+  decodeTransaction,
   decodeWatch,
   encodeAuthenticate,
   encodeClaim,
@@ -20,10 +21,13 @@ import {
   encodePut,
   encodeRange,
   encodeSummary,
+  encodeSwap,
   encodeWatch,
   type KeyValue,
   type RangeAnswer,
   type Summary,
+  type Swap,
+  type TransactionAnswer,
 } from "./messages.js";
 
 /** Makes a member without a leader end the stream instead of keeping it open without answers. */
@@ -97,6 +101,10 @@ export class EtcdConnection implements EtcdApi {
 
   async claim(claim: Claim): Promise<ClaimAnswer> {
     return decodeClaim(await this.#unary("/etcdserverpb.KV/Txn", encodeClaim(claim)));
+  }
+
+  async swap(swap: Swap): Promise<TransactionAnswer> {
+    return decodeTransaction(await this.#unary("/etcdserverpb.KV/Txn", encodeSwap(swap)));
   }
 
   async grant(lease: number, ttl: number): Promise<number> {

@@ -13,6 +13,8 @@ import {
   prefixEnd,
   type RangeAnswer,
   type Summary,
+  type Swap,
+  type TransactionAnswer,
 } from "./messages.js";
 
 /** The requests of one session on a client of the application, which stays open. */
@@ -78,12 +80,22 @@ export class Etcd3Requests implements EtcdApi {
       ],
       failure: [{ request_range: { key } }],
     };
-    // Only leases need this method, and the type of their option has it.
-    const { kv } = this.#client as Etcd3LeaseClient;
-    const { succeeded, responses } = await this.#call((options) => kv.txn(request, options));
-    const found = responses.at(-1)?.response_range?.kvs[0];
-    const read = found && pairOf(found);
-    return succeeded ? { count: read?.version ?? 0, present: undefined } : { count: undefined, present: read };
+    const { hasSucceeded, read } = await this.#transact(request);
+    return hasSucceeded ? { count: read?.version ?? 0, present: undefined } : { count: undefined, present: read };
+  }
+
+  swap({ key: name, value, between }: Swap): Promise<TransactionAnswer> {
+    const key = Buffer.from(name);
+    const byValue = (result: string, other: string) => ({ result, target: "Value", key, value: Buffer.from(other) });
+    const compare = between
+      ? [byValue("Greater", between[0]), byValue("Less", between[1])]
+      : [{ result: "Equal", target: "Mod", key, mod_revision: "0" }];
+    return this.#transact({
+      // The public type has only revisions. A wider one could break programs that wrap their client.
+      compare: compare as Etcd3Transaction["compare"],
+      success: [{ request_put: { key, value: Buffer.from(value) } }],
+      failure: [{ request_range: { key } }],
+    });
   }
 
   async grant(lease: number, ttl: number): Promise<number> {
@@ -152,6 +164,14 @@ export class Etcd3Requests implements EtcdApi {
     };
     begin().catch(fail);
     return { close };
+  }
+
+  async #transact(request: Etcd3Transaction): Promise<TransactionAnswer> {
+    // Only leases need this method, and the type of their option has it.
+    const { kv } = this.#client as Etcd3LeaseClient;
+    const { succeeded, responses } = await this.#call((options) => kv.txn(request, options));
+    const found = responses.at(-1)?.response_range?.kvs[0];
+    return { hasSucceeded: succeeded, read: found && pairOf(found) };
   }
 
   /** The client ends a call at its deadline, but may try it again before it rejects. */

@@ -32,10 +32,22 @@ export interface ClaimAnswer {
   readonly present: KeyValue | undefined;
 }
 
+/** A put that depends on the present value of the key. */
+export interface Swap extends Pick<KeyValue, "key" | "value"> {
+  /** Write only if the value sorts strictly between these two. Undefined: if the key does not exist. */
+  readonly between: readonly [string, string] | undefined;
+}
+
 /** Identifies a state of a folder: the number of keys, and the revision of the latest put. */
 export interface Summary {
   readonly count: number;
   readonly newest: number;
+}
+
+export interface TransactionAnswer {
+  readonly hasSucceeded: boolean;
+  /** The key that the last operation has read. */
+  readonly read: KeyValue | undefined;
 }
 
 export interface RangeAnswer {
@@ -64,8 +76,11 @@ export interface LeaseAnswer {
 export const DESCENDING = 2;
 export const BY_MOD_REVISION = 3;
 
-/** The target of a comparison in a transaction. */
+/** Targets and operators of a comparison in a transaction. */
 const MOD_REVISION = 2;
+const VALUE = 3;
+const GREATER = 1;
+const LESS = 2;
 
 /** The end of the range of all keys with a prefix. */
 export function prefixEnd(prefix: string): Buffer {
@@ -101,6 +116,11 @@ export function encodeClaim({ key, value, lease, since, counter, record }: Claim
 }
 
 export function decodeClaim(bytes: Uint8Array): ClaimAnswer {
+  const { hasSucceeded, read } = decodeTransaction(bytes);
+  return hasSucceeded ? { count: read?.version ?? 0, present: undefined } : { count: undefined, present: read };
+}
+
+export function decodeTransaction(bytes: Uint8Array): TransactionAnswer {
   let hasSucceeded = false;
   let read: KeyValue | undefined;
   for (const [number, value] of decodeMessage(bytes)) {
@@ -111,7 +131,20 @@ export function decodeClaim(bytes: Uint8Array): ClaimAnswer {
       }
     }
   }
-  return hasSucceeded ? { count: read?.version ?? 0, present: undefined } : { count: undefined, present: read };
+  return { hasSucceeded, read };
+}
+
+export function encodeSwap({ key, value, between }: Swap): Buffer {
+  const byValue = (operator: number, other: string) => encodeMessage([1, operator], [2, VALUE], [3, key], [7, other]);
+  const comparisons = between
+    ? [byValue(GREATER, between[0]), byValue(LESS, between[1])]
+    : [encodeMessage([2, MOD_REVISION], [3, key])];
+  const put = encodeMessage([2, encodePut(key, value, 0)]);
+  return encodeMessage(
+    ...comparisons.map((comparison) => [1, comparison] as const),
+    [2, put],
+    [3, encodeMessage([1, encodeGet(key)])],
+  );
 }
 
 export function decodeRange(bytes: Uint8Array): RangeAnswer {
