@@ -5,32 +5,11 @@ import { ConsulCalls } from "./calls.js";
 import { openClient } from "./client.js";
 import { LeaseSessions } from "./lease-sessions.js";
 import { type ConsulLeaseOptions, checkLeaseOptions } from "./options.js";
+import { type Operation, transactionsIn } from "./transactions.js";
+import { valuesOn } from "./values.js";
 
 /** Limit for the requests of one step, unless `timeoutMs` needs a longer one. */
 const STEP_MS = 5_000;
-/** What Consul says, with the name of the key, when a transaction does not fit the state of that key. */
-const CONDITION = /\((failed to (lock|unlock|set) key|key) "/;
-
-/** An operation on a key, as in `/v1/txn`. */
-interface Operation {
-  readonly Verb: "cas" | "check-not-exists" | "get" | "lock" | "unlock";
-  readonly Key: string;
-  readonly Session?: string;
-  readonly Value?: string;
-  readonly Index?: number;
-  readonly Flags?: number;
-}
-
-interface Entry {
-  readonly Session?: string;
-  /** In base64. */
-  readonly Value?: string;
-  /** How often the key has been locked. */
-  readonly LockIndex?: number;
-  readonly ModifyIndex?: number;
-  /** A number for the client. */
-  readonly Flags?: number;
-}
 
 /**
  * Leases in Consul: each is a key that a session has locked.
@@ -49,17 +28,7 @@ export function consulLease(options: ConsulLeaseOptions): DefinedLease {
   const recordOf = (key: string) => `${folder}tokens/${createHash("sha256").update(key).digest("hex").slice(0, 2)}`;
   const sessions = new LeaseSessions(calls, service, ttlMs, clock);
 
-  /** Resolves with undefined, without an effect, if the keys are not in the state that an operation needs. */
-  const transact = async (what: string, operations: readonly Operation[], signal: AbortSignal) => {
-    const put = operations.map((operation) => ({ KV: operation }));
-    const asked = { what, needs: `key_prefix "${folder}" { policy = "write" }`, put, query: { consistent: 1 } };
-    const answer = await calls.ask("/txn", asked, signal).catch((error: Error) => {
-      if (CONDITION.test(error.message)) return undefined;
-      throw error;
-    });
-    const results: unknown = answer && Object(answer.body).Results;
-    return answer && (Array.isArray(results) ? results : []).map((result): Entry => Object(Object(result).KV));
-  };
+  const transact = transactionsIn(folder, calls);
   const entryOf = async (Key: string, signal: AbortSignal) =>
     (await transact("the query of a key", [{ Verb: "get", Key }], signal))?.[0];
   let lastCount = 0;
@@ -119,6 +88,7 @@ export function consulLease(options: ConsulLeaseOptions): DefinedLease {
       await transact("the release", [{ Verb: "unlock", Key: keyOf(key), Session: session }], signal);
       await sessions.end(session, signal);
     },
+    values: valuesOn(name, transact, keyOf),
     async check({ signal }) {
       // No key has this index, so nothing is written.
       await transact("the permission check", [{ Verb: "cas", Key: keyOf("check"), Index: 1 }], signal);
