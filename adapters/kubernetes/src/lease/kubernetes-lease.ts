@@ -17,6 +17,7 @@ import {
   tokenOf,
   versionOf,
 } from "./lease-record.js";
+import { valuesOn } from "./lease-values.js";
 
 /** A part of an object's name as Kubernetes allows it, which does not look like one that has a hash. */
 const SIMPLE = /^(?!(.*-)?[\da-f]{16}$)(?=.{1,100}$)[a-z\d]([-a-z\d]*[a-z\d])?$/;
@@ -98,6 +99,7 @@ export function kubernetesLease(options: KubernetesLeaseOptions): DefinedLease {
     async give(key, handle, { signal }) {
       await update(key, handle, released, signal);
     },
+    values: valuesOn(objects, (key) => leaseName(service, key)),
     check: ({ signal }) => objects.check(leaseName(service, "check"), signal),
     async dispose() {
       objects[Symbol.dispose]();
@@ -126,6 +128,7 @@ export function leaseName(service: string, key: string): string {
  * credential command may take longer. A renewal that waits for the command is repeated.
  */
 function loggingInFirst(lease: DefinedLease, load: LoadConnection): DefinedLease {
+  const { values } = lease;
   let isDisposed = false;
   /** Resolves also after an abort or dispose, for which the lease has the error. */
   const logIn = (signal: AbortSignal | undefined) =>
@@ -139,6 +142,10 @@ function loggingInFirst(lease: DefinedLease, load: LoadConnection): DefinedLease
   return {
     ...lease,
     acquire: (key, request) => logIn(request?.signal).then(() => lease.acquire(key, request)),
+    values: values && {
+      read: (key, request) => logIn(request?.signal).then(() => values.read(key, request)),
+      replace: (key, value, request) => logIn(request.signal).then(() => values.replace(key, value, request)),
+    },
     check: (request) => logIn(request?.signal).then(() => lease.check?.(request)),
     [Symbol.asyncDispose]() {
       isDisposed = true;

@@ -38,6 +38,12 @@ export class LeaseObjects implements Disposable {
     return this.#send("get", { object: name }, [NOT_FOUND], signal);
   }
 
+  /** Like `find`, but only the API server can say that the object is missing. A proxy without a route sends 404, too. */
+  async read(name: string, signal: AbortSignal): Promise<LeaseObject | undefined> {
+    const namesObject = (text: string) => Object(parseJson(text)).details?.name === name;
+    return (await this.#send("get", { object: name }, [NOT_FOUND], signal, namesObject)).object;
+  }
+
   /**
    * Creates an object, or replaces exactly the version in `metadata`. Resolves with the written object, or with
    * undefined if it was changed, created or deleted meanwhile.
@@ -64,12 +70,24 @@ export class LeaseObjects implements Disposable {
     this.#requests[Symbol.dispose]();
   }
 
-  /** @param missing statuses that mean that there is no such object or version */
-  async #send(verb: string, request: ApiRequest, missing: readonly number[], signal: AbortSignal): Promise<Found> {
+  /**
+   * @param missing statuses that mean that there is no such object or version
+   * @param isCredible checks the body of such a status
+   */
+  async #send(
+    verb: string,
+    request: ApiRequest,
+    missing: readonly number[],
+    signal: AbortSignal,
+    isCredible: (text: string) => boolean = () => true,
+  ): Promise<Found> {
     const asked = await this.#requests.asking(verb);
     const { status, seconds, body } = await this.#requests.send(asked, request, signal);
     const text = await textOf(body, asked);
-    if (missing.includes(status)) return { seconds };
+    if (missing.includes(status)) {
+      if (!isCredible(text)) throw invalidAnswer(asked, text);
+      return { seconds };
+    }
     if (status !== 200 && status !== 201) throw refusalOf(asked, status, text);
     const object = parseJson(text) as LeaseObject | undefined;
     if (!object?.metadata) throw invalidAnswer(asked, text);

@@ -15,7 +15,7 @@ export interface LeaseSpec {
   readonly renewTime?: string | null;
 }
 
-const KEY = "rollcall/key";
+export const KEY = "rollcall/key";
 const TOKEN = "rollcall/token";
 const ACQUISITION = "rollcall/acquisition";
 
