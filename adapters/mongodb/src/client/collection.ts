@@ -17,8 +17,15 @@ const OWN_SETTINGS = {
 const NAMESPACE_NOT_FOUND = 26;
 const NAMESPACE_EXISTS = 48;
 
-/** Survives a crash and a failover. A standalone server takes it as its own journal. */
+/** Survives a crash and a failover. */
 export const DURABLE = Object.freeze({ w: "majority", j: true });
+/** Replaces it on a standalone server. With "majority", MongoDB 8.0 responds there before it has flushed its journal. */
+const JOURNALED = Object.freeze({ w: 1, j: true });
+
+/** What the requests of a collection have last seen of the server. */
+interface Seen {
+  isStandalone?: boolean;
+}
 
 export interface CollectionOptions {
   /** The name of the adapter, for errors. */
@@ -36,6 +43,7 @@ export class Collection {
   readonly outerTimeoutMs: number;
   readonly #connection: Connection;
   readonly #options: CollectionOptions;
+  readonly #seen: Seen = {};
   #isPrepared = false;
 
   constructor(connection: Connection, options: CollectionOptions) {
@@ -66,7 +74,7 @@ export class Collection {
       const timer = clock.schedule((timeoutMs * 7) / 6, abort);
       parent.addEventListener("abort", abort);
       this.#connection
-        .use((database) => act(new Requests(database, this.#options, controller.signal)))
+        .use((database) => act(new Requests(database, this.#options, controller.signal, this.#seen)))
         .then(resolve, fail)
         .finally(end);
     });
@@ -91,8 +99,10 @@ export class Requests {
   readonly #options: CollectionOptions;
   readonly #signal: AbortSignal;
   readonly #maxTimeMS: number;
+  readonly #seen: Seen;
 
-  constructor(database: Db, options: CollectionOptions, signal: AbortSignal) {
+  constructor(database: Db, options: CollectionOptions, signal: AbortSignal, seen: Seen) {
+    this.#seen = seen;
     this.#database = database;
     this.#options = options;
     this.#signal = signal;
@@ -110,11 +120,19 @@ export class Requests {
     return admin.command({ ...command, maxTimeMS: this.#maxTimeMS }, OWN_SETTINGS);
   }
 
+  async isStandalone(): Promise<boolean> {
+    const { msg, setName } = await this.command({ hello: 1 });
+    this.#seen.isStandalone = setName === undefined && msg !== "isdbgrid";
+    return this.#seen.isStandalone;
+  }
+
   /** @throws Error with `applied`, the number of changed documents, if the server has rejected one */
   async write(verb: string, fields: Document): Promise<Document> {
     const { name, writeConcern } = this.#options;
     const wtimeout = Math.ceil(0.9 * this.#maxTimeMS);
-    const response = await this.command({ [verb]: name, ...fields, writeConcern: { ...writeConcern, wtimeout } });
+    const send = (concern: Document) =>
+      this.command({ [verb]: name, ...fields, writeConcern: { ...concern, wtimeout } });
+    const response = await (writeConcern === DURABLE ? this.#durably(send) : send(writeConcern));
     const { n: applied, writeConcernError, writeErrors: [rejection] = [] } = response;
     if (writeConcernError) throw Object.assign(new Error(writeConcernError.errmsg), { code: writeConcernError.code });
     if (rejection === undefined) return response;
@@ -148,6 +166,17 @@ export class Requests {
   /** Call it before an insert, which would create a dropped collection again. */
   async requireCollection(): Promise<void> {
     if (!(await this.#exists())) throw new Error(`The collection ${this.#fullName} or one of its indexes has vanished`);
+  }
+
+  async #durably(send: (concern: Document) => Promise<Document>): Promise<Document> {
+    const isStandalone = this.#seen.isStandalone ?? (await this.isStandalone());
+    const response = await send(isStandalone ? JOURNALED : DURABLE);
+    // Only replica sets and sharded clusters send this time.
+    const mayHaveChanged = isStandalone !== (response.operationTime === undefined);
+    if (mayHaveChanged && isStandalone !== (await this.isStandalone())) {
+      throw new Error("The server has joined or left a replica set, so the write may not be durable");
+    }
+    return response;
   }
 
   get #fullName(): string {

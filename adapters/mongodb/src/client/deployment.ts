@@ -2,9 +2,8 @@ import type { ReadOptions, Requests } from "./collection.js";
 
 /** How to read all confirmed writes. A primary may have been replaced without knowing it. */
 export async function latestReads(requests: Requests): Promise<ReadOptions> {
-  const { msg, setName } = await requests.command({ hello: 1 });
   // A standalone server refuses this level.
-  return { level: setName !== undefined || msg === "isdbgrid" ? "linearizable" : "local" };
+  return { level: (await requests.isStandalone()) ? "local" : "linearizable" };
 }
 
 /** Describes the settings under which the server can lose confirmed writes, as far as the user may see them. */
