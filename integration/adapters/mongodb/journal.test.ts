@@ -11,7 +11,7 @@ it.skipIf(!mongodb)("a standalone server confirms no write while it cannot flush
   const id = { collection: "shop/cart", key: "alice" };
   const [record] = (await store?.claim([id])) ?? [];
   await lease?.check?.();
-  const point = "pauseJournalFlusherThread";
+  const point = "pauseJournalFlusherBeforeFlush";
   const { count } = await server.admin({ configureFailPoint: point, mode: "alwaysOn" });
   await server.admin({ waitForFailPoint: point, timesEntered: count + 1, maxTimeMS: 30_000 });
   const outcomes = await Promise.allSettled([
