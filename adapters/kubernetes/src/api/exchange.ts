@@ -36,6 +36,12 @@ export class Agents implements Disposable {
       : { request: httpsRequest, agent: this.#secure };
   }
 
+  closeIdle(): void {
+    for (const { freeSockets } of [this.#plain, this.#secure]) {
+      for (const socket of Object.values(freeSockets).flat()) socket?.destroy();
+    }
+  }
+
   [Symbol.dispose](): void {
     this.#plain.destroy();
     this.#secure.destroy();
@@ -132,6 +138,8 @@ export async function exchange(asked: Asked, options: ExchangeOptions): Promise<
     };
   } catch (cause) {
     over();
+    // They may be as dead as this one, and each would cost a request.
+    agents.closeIdle();
     throw trouble(cause);
   }
 }

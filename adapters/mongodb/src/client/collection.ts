@@ -58,6 +58,7 @@ export class Collection {
     return new Promise((resolve, reject) => {
       parent.throwIfAborted();
       const controller = new AbortController();
+      let onSilence: (() => void) | undefined;
       const fail = (error: unknown) => reject(toMongodbError(error, adapter, this.#connection.address));
       const end = () => {
         timer.cancel();
@@ -68,13 +69,17 @@ export class Collection {
         if (parent.aborted) reject(parent.reason);
         else
           fail(this.#connection.obstacle?.() ?? new Error(`The request timed out after ${Math.round(timeoutMs)} ms`));
+        if (!parent.aborted) onSilence?.();
         controller.abort();
       };
       // Later than the timeouts of the driver, whose errors have the cause.
       const timer = clock.schedule((timeoutMs * 7) / 6, abort);
       parent.addEventListener("abort", abort);
       this.#connection
-        .use((database) => act(new Requests(database, this.#options, controller.signal, this.#seen)))
+        .use((database, retire) => {
+          onSilence = retire;
+          return act(new Requests(database, this.#options, controller.signal, this.#seen));
+        })
         .then(resolve, fail)
         .finally(end);
     });

@@ -8,7 +8,8 @@ export interface Connection {
   /** For messages. */
   readonly address: string;
   readonly hosts: readonly string[];
-  use<Result>(act: (database: Db) => Promise<Result>): Promise<Result>;
+  /** @param act calls `retire` if the server is silent. Later requests then get new connections */
+  use<Result>(act: (database: Db, retire?: () => void) => Promise<Result>): Promise<Result>;
   /** Why the client has not connected yet. The driver says that only when its own wait ends. */
   obstacle?(): Error | undefined;
   close(): Promise<void>;
@@ -98,9 +99,16 @@ function ownConnection(url: MongodbUrl, { database, password, tls }: MongodbOpti
       inFlight++;
       clearTimeout(idle);
       let client: MongoClient | undefined;
+      // The driver would try each of its other connections, which a router may have forgotten, too.
+      const retire = () => {
+        if (current !== used || client === undefined) return;
+        current = undefined;
+        // By then, its other requests have ended.
+        detached(() => setTimeout(discard, 2 * waitMs, client as MongoClient).unref());
+      };
       try {
         client = await used;
-        return await act(client.db(database));
+        return await act(client.db(database), retire);
       } catch (error) {
         // A client keeps its password.
         const isOutdated = typeof password === "function" && AUTHENTICATION_FAILED.test(String(error));
@@ -108,6 +116,7 @@ function ownConnection(url: MongodbUrl, { database, password, tls }: MongodbOpti
           current = undefined;
           if (client) void discard(client);
         }
+        if (Object(error).name === "MongoNetworkTimeoutError") retire();
         throw error;
       } finally {
         if (--inFlight === 0 && !isClosed) idle = detached(() => setTimeout(discardAll, IDLE_MS).unref());

@@ -3,6 +3,7 @@ import type { ConnectionOptions } from "node:tls";
 import type { Client, Pool, PoolClient } from "pg";
 import type { PostgresClient } from "../server/server.js";
 import { Cancellations } from "./cancellations.js";
+import { checkOutsFrom } from "./check-outs.js";
 import type { Route } from "./dial.js";
 import { send } from "./requests.js";
 import { hangUp, limited, type Session, type Sessions, type Timing } from "./sessions.js";
@@ -15,20 +16,7 @@ export function sessionsOf(client: PostgresClient, timing: Timing): Sessions {
 function ofPool(pool: Pool, timing: Timing): Sessions {
   const { clock, timeoutMs } = timing;
   const cancellations = new Cancellations(timing);
-  /** The pool cannot forget a request. So the next caller takes over one that was given up, and its queue stays short. */
-  const givenUp = new Set<Promise<PoolClient>>();
-  const checkOut = (signal: AbortSignal) => {
-    const [request = pool.connect()] = givenUp;
-    givenUp.delete(request);
-    signal.addEventListener("abort", () => {
-      givenUp.add(request);
-      request.then(
-        (client) => givenUp.delete(request) && client.release(),
-        () => givenUp.delete(request),
-      );
-    });
-    return request;
-  };
+  const checkOut = checkOutsFrom(pool);
   const lend = (client: PoolClient): Session => ({
     client,
     query(request) {

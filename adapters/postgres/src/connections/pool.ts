@@ -14,7 +14,8 @@ const IDLE_MS = 10_000;
 export class Connections {
   readonly sockets = new Sockets();
   readonly open = failover();
-  readonly idle = new Set<Connection>();
+  /** With the time of their last use. */
+  readonly idle = new Map<Connection, number>();
 
   close(connection: Connection): void {
     this.idle.delete(connection);
@@ -23,7 +24,7 @@ export class Connections {
 
   /** @param cancelled resolves when no statement runs any more */
   async end(cancelled?: Promise<unknown>): Promise<void> {
-    for (const each of this.idle) this.close(each);
+    for (const each of this.idle.keys()) this.close(each);
     await cancelled;
     await this.sockets.destroy();
   }
@@ -66,7 +67,7 @@ export function sessionsTo(server: Server, max: number, shared?: Connections): S
   const close = (connection: Connection) => connections.close(connection);
   const reuse = () => {
     // The newest one, so that a second connection becomes idle.
-    const kept = [...idle].at(-1);
+    const kept = [...idle.keys()].at(-1);
     if (!kept) return undefined;
     idle.delete(kept);
     kept.socket.ref().setTimeout(0);
@@ -80,15 +81,17 @@ export function sessionsTo(server: Server, max: number, shared?: Connections): S
     opened.socket.on("timeout", () => close(opened));
     return opened;
   };
-  const lend = (connection: Connection): Session => ({
+  const lend = (connection: Connection, lentAt = clock.now()): Session => ({
     client: connection.client,
     query: (request) => send(connection.client, request),
     release() {
       connection.socket.unref().setTimeout(IDLE_MS);
-      idle.add(connection);
+      idle.set(connection, clock.now());
       passTurn();
     },
     discard(running) {
+      // Those that have not responded since may be dead, too, and each would cost a request.
+      if (running) for (const [other, usedAt] of idle) if (usedAt <= lentAt) close(other);
       // The next request need not wait for a connection that is dead, unless callers give up faster than that ends.
       const keepsTurn = cancellations.size >= max;
       cancellations.start(connection.client, connection.route, running, () => {
