@@ -40,6 +40,8 @@ for (const { name: version, program, withClient } of variants) {
     without: withClient ? { connecting: "the sockets belong to the client, whose close() leaves them" } : {},
     // etcd checks twice a second for expired leases.
     expiryMs: TTL_MS + 3_000,
+    // After three failures, the circuit breaker of the client refuses all requests for 5 s.
+    ...(withClient && { settleMs: 10_000 }),
     open() {
       const service = `c${++places}`;
       const create = async (pass: PassOptions, auth: typeof WRITER) => {

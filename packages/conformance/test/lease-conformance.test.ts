@@ -3,6 +3,7 @@ import { systemClock } from "@rollcall/core";
 import { inMemoryLease } from "@rollcall/core/lease";
 import { afterAll, describe, expect, it } from "vitest";
 import { faultProxy, LEASE_CONFORMANCE_GROUPS, type LeaseHarness, leaseConformance } from "../src/index.js";
+import { leaseValues } from "./broken/lease-values.js";
 import { leases } from "./broken/leases.js";
 import { runLeaseSuite } from "./support/collecting-runner.js";
 import { storeHarness } from "./support/store-lease.js";
@@ -11,6 +12,7 @@ import { inVirtualTime } from "./support/virtual-time.js";
 const HANDLES = "a disposed lease leaves no handles open";
 const CONNECTING = "a lease that is disposed while it connects leaves no handles open";
 const without = { handles: "real timers cannot be counted in virtual time" };
+const broken = [...leases, ...leaseValues];
 const names = LEASE_CONFORMANCE_GROUPS.flatMap(({ cases }) => cases.map(({ name }) => name));
 
 describe("the suite for leases", () => {
@@ -20,7 +22,15 @@ describe("the suite for leases", () => {
     expect(results.map(({ name }) => name)).toEqual(names.filter((name) => ![HANDLES, CONNECTING].includes(name)));
   });
 
-  for (const { that, rejectedBy, says, ...defect } of leases) {
+  it("skips the cases for values if the lease has none", async () => {
+    const harness = storeHarness({ definition: () => ({ values: undefined }) }, { without });
+    const { failed, skipped } = await inVirtualTime(() => runLeaseSuite(harness));
+    expect(failed).toEqual([]);
+    const { cases = [] } = LEASE_CONFORMANCE_GROUPS.find(({ name }) => name === "values") ?? {};
+    expect(skipped.filter(({ capability }) => capability === "values")).toHaveLength(cases.length);
+  });
+
+  for (const { that, rejectedBy, says, ...defect } of broken) {
     it(`rejects a lease that ${that}`, async () => {
       const harness = storeHarness(defect, { without });
       const { failed } = await inVirtualTime(() => runLeaseSuite(harness, (name) => name === rejectedBy));
@@ -72,7 +82,7 @@ describe("the suite for leases", () => {
   });
 
   it("has a broken lease for each case", () => {
-    const rejecting = new Set([HANDLES, CONNECTING, ...leases.map(({ rejectedBy }) => rejectedBy)]);
+    const rejecting = new Set([HANDLES, CONNECTING, ...broken.map(({ rejectedBy }) => rejectedBy)]);
     expect(names.filter((name) => !rejecting.has(name))).toEqual([]);
   });
 

@@ -5,11 +5,20 @@ import { owners } from "./cases/owners.js";
 import { release } from "./cases/release.js";
 import { time } from "./cases/time.js";
 import { tokens } from "./cases/tokens.js";
+import { values } from "./cases/values.js";
 import { type LeaseCase, LeaseContext, type LeaseGroup } from "./context/context.js";
 import { checkLeaseHarness, type LeaseCapability, type LeaseHarness, type LeaseTiming } from "./context/harness.js";
+import { NoValues } from "./context/tested-values.js";
 
 /** All cases, in the order in which an author should fix failures. */
-export const LEASE_CONFORMANCE_GROUPS: readonly LeaseGroup[] = Object.freeze([owners, release, tokens, time, failures]);
+export const LEASE_CONFORMANCE_GROUPS: readonly LeaseGroup[] = Object.freeze([
+  owners,
+  release,
+  tokens,
+  time,
+  failures,
+  values,
+]);
 
 /** A skipped case with the missing capability. */
 export interface SkippedLeaseCase extends Skipped<LeaseCapability> {}
@@ -35,7 +44,11 @@ export function leaseConformance(
     groups: LEASE_CONFORMANCE_GROUPS,
     timeoutMs: limitMs + timing.settleMs,
     print,
-    run: (one) => runCase(one, harness, timing, limitMs),
+    run: (one, skip) =>
+      runCase(one, harness, timing, limitMs).catch((error) => {
+        if (!(error instanceof NoValues)) throw error;
+        skip("values", error.message);
+      }),
   });
 }
 

@@ -27,6 +27,15 @@ const taking = (change: (taken: Taken<number>) => Taken<number>) =>
 
 export const leases: readonly BrokenLease[] = [
   {
+    that: "takes the same name in another process for another owner",
+    definition({ take }) {
+      const process = crypto.randomUUID();
+      return { take: (key, request) => take(key, { ...request, owner: request.owner + process }) };
+    },
+    rejectedBy: "a successor gets the key at once under the name of an owner that has crashed",
+    says: /must compare the owner's name/,
+  },
+  {
     that: "counts its tokens in the registry",
     ...taking(({ handle }) => ({ token: handle, handle })),
     rejectedBy: "tokens grow after the registry has lost all its data",

@@ -53,7 +53,10 @@ export function storeHarness(defect: Defect = {}, overrides: Partial<LeaseHarnes
       return {
         create: () => create(true),
         createWithoutRights: () => create(false),
-        forget: (key) => registry.store.lose(key),
+        forget(key) {
+          registry.store.lose(key);
+          registry.store.values.delete(key);
+        },
         restart() {
           registry.restarts++;
           defect.restart?.(registry);
@@ -117,5 +120,9 @@ function definitionOf(registry: Registry, door: StoreDoor, mayWrite: boolean): L
       store.give(key, handle);
     },
     check: write,
+    values: {
+      read: (key) => door.pass().then(() => store.values.get(key)),
+      replace: (key, value, { version }) => write().then(() => store.replace(key, value, version)),
+    },
   };
 }

@@ -4,7 +4,7 @@ import { check, fail, outcome, timeOut } from "../../verdict.js";
 import { group, KEY, type LeaseContext } from "../context/context.js";
 
 /** The error of a request that has to fail. */
-async function errorOf(asking: Promise<unknown>, what: string, limitMs: number): Promise<DiscoveryError> {
+export async function errorOf(asking: Promise<unknown>, what: string, limitMs: number): Promise<DiscoveryError> {
   const result = await outcome(asking, limitMs);
   if (result.state === "pending") return timeOut(`${what} did not settle within ${limitMs} ms.`);
   if (result.state === "fulfilled") return fail(`${what} resolved instead of failing.`);
@@ -16,7 +16,11 @@ async function errorOf(asking: Promise<unknown>, what: string, limitMs: number):
   return reason;
 }
 
-async function lacksRights(context: LeaseContext, ask: (lease: Lease) => Promise<unknown>, what: string) {
+export async function lacksRights(
+  context: LeaseContext,
+  ask: (lease: Lease) => Promise<unknown>,
+  what: string,
+): Promise<void> {
   const { code, retryable } = await errorOf(ask(await context.createWithoutRights()), what, context.timing.settleMs);
   check(
     ["FORBIDDEN", "UNAUTHENTICATED"].includes(code) && !retryable,

@@ -2,9 +2,9 @@ import { check } from "../../verdict.js";
 import { group, KEY, pause } from "../context/context.js";
 
 /** Owners that ask at the same time. */
-const RIVALS = 8;
+export const RIVALS = 8;
 /** Keys that differ only in characters that a registry could treat specially. */
-const SIMILAR_KEYS = ["a", "A", "a/b", "a%2Fb", "a b", "a+b", "ä", "a.", "a?b=c", "a#b"];
+export const SIMILAR_KEYS = ["a", "A", "a/b", "a%2Fb", "a b", "a+b", "ä", "a.", "a?b=c", "a#b"];
 
 /** One owner at a time. */
 export const owners = group("owners", (it) => {
@@ -51,5 +51,15 @@ export const owners = group("owners", (it) => {
       "the earlier lease of the same owner released it: give must compare the acquisition, not only the owner",
     );
     await after.release();
+  });
+
+  it("a successor gets the key at once under the name of an owner that has crashed", ["door"], async (context) => {
+    const { lease, door } = await context.createWithDoor();
+    const before = await context.take(lease, "a");
+    await door.refuse();
+    const after = await context.ask(await context.create(), "a");
+    check(after, "the successor did not get the key: take must compare the owner's name, not its process or session.");
+    check(after.token > before.token, `the token ${after.token} must be higher than the earlier one, ${before.token}.`);
+    await context.staysHeld(await context.create(), "the successor must hold it");
   });
 });

@@ -10,6 +10,7 @@ export const LEASE_CAPABILITIES = Object.freeze({
   restart: "the backend has restart()",
   rights: "the backend has createWithoutRights()",
   check: "the lease has check()",
+  values: "the lease has values; the suite finds that out by itself",
   calendar: "tokens follow the calendar, as those of nextToken() do",
   handles: "the suite can count the open handles of the process",
   connecting: "dispose can close sockets that are still connecting, which some client libraries cannot",
@@ -43,7 +44,7 @@ export interface LeaseBackend {
   create(pass: PassOptions): Awaitable<TestedLease>;
   /** Creates a lease whose user may not write, and with a registry that checks that. Needs `rights`. */
   createWithoutRights?(pass: PassOptions): Awaitable<TestedLease>;
-  /** Makes the registry lose the lease of this key, as if an operator had deleted it. Needs `forget`. */
+  /** Makes the registry lose the lease or the value of this key, as if an operator had deleted it. Needs `forget`. */
   forget?(key: string): Awaitable<void>;
   /** Restarts the registry, which keeps its data. Resolves when it answers. Needs `restart`. */
   restart?(): Awaitable<void>;
