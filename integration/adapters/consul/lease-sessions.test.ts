@@ -78,6 +78,15 @@ describe.skipIf(!consul)("a lease in Consul", { concurrent: true }, () => {
     expect(nodes).toMatchObject([[{ Node: "agent-1" }], [{ Node: "orders:rollcall-leases" }]]);
   });
 
+  it("does not take a value that its token may not read for a missing one", async ({ onTestFinished }) => {
+    const { client, open } = await start(onTestFinished, { managementToken: randomUUID() });
+    const [writer, other] = [randomUUID(), randomUUID()];
+    await client.createToken(writer, KEY_RULE);
+    await client.createToken(other, SESSION_RULE);
+    await open({ token: writer }).values?.replace("record", "hidden", { version: undefined });
+    await expect(open({ token: other }).values?.read("record")).rejects.toMatchObject({ code: "FORBIDDEN" });
+  });
+
   it("works with a client of the program", async ({ onTestFinished }) => {
     const { server, client } = await start(onTestFinished);
     const given = new Consul({ host: "127.0.0.1", port: server.port }) as unknown as Client;

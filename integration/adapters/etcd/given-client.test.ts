@@ -1,5 +1,5 @@
 import { systemClock } from "@rollcall/core";
-import { etcdDiscovery } from "@rollcall/etcd";
+import { etcdDiscovery, etcdLease } from "@rollcall/etcd";
 import { Etcd3 } from "etcd3";
 import { describe, expect, it } from "vitest";
 import { Etcd3Requests } from "../../../adapters/etcd/src/api/etcd3-requests.ts";
@@ -32,6 +32,15 @@ for (const { name, program } of await etcdVersions()) {
       };
       return { server, admin, open };
     }
+
+    it("confirms a value whose write the client has sent twice", async ({ onTestFinished }) => {
+      const { client } = (await begin(onTestFinished)).open();
+      const send = client.kv.txn.bind(client.kv);
+      client.kv.txn = (...request) => send(...request).then(() => send(...request));
+      await using lease = etcdLease({ service: "orders", client, ttlMs: 60_000, timeoutMs: 10_000 });
+      const version = await lease.values?.replace("record", "once", { version: undefined });
+      expect(await lease.values?.read("record")).toEqual({ value: "once", version });
+    });
 
     it("serves all operations, and stays open with the watches of the program", async ({ onTestFinished }) => {
       const { admin, open } = await begin(onTestFinished);

@@ -8,6 +8,7 @@ import { findKubectl } from "../../harness/servers/kube-apiserver.ts";
 import { run } from "../../harness/servers/run.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
 import { until } from "../../harness/until.ts";
+import { survivesForgottenConnections } from "../forgotten-connections.ts";
 import { atEnd, once } from "./support/at-end.ts";
 import { findKubernetes, realServer } from "./support/real-server.ts";
 
@@ -45,6 +46,37 @@ describe.skipIf(!programs)("a lease in Kubernetes", { concurrent: true, timeout:
     expect(metadata).toMatchObject({ annotations: { "rollcall/key": "billing", "rollcall/token": `${held?.token}` } });
     await held?.release();
     expect((await writer.send("GET", `${path}/orders.billing`)).spec).not.toHaveProperty("holderIdentity");
+  });
+
+  it("keeps a value and its version when another program adds a label", async ({ onTestFinished }) => {
+    const { lease, writer, path } = await place(onTestFinished);
+    const { values } = await lease();
+    const version = await values?.replace("record", "first", { version: undefined });
+    const object = await writer.send("GET", `${path}/orders.record`);
+    const labels = { team: "shop" };
+    await writer.send("PUT", `${path}/orders.record`, { ...object, metadata: { ...Object(object.metadata), labels } });
+    await values?.replace("record", "second", { version });
+    const { metadata } = await writer.send("GET", `${path}/orders.record`);
+    expect(metadata).toMatchObject({ labels, annotations: { "rollcall/value": "second" } });
+  });
+
+  it("does not take the 404 of a wrong path for a missing value", async ({ onTestFinished }) => {
+    const { adminToken: token, ca, port } = await start();
+    const parts = { server: `https://127.0.0.1:${port}/wrong`, ca, token };
+    const kubeconfig = await kubeconfigFile(await folder(onTestFinished), parts);
+    await using lease = kubernetesLease({ service: "orders", kubeconfig, ...PATIENT });
+    await expect(lease.values?.read("record")).rejects.toMatchObject({ code: "INVALID_RESPONSE" });
+  });
+
+  it("loses only one request to connections that a router has forgotten", async ({ onTestFinished }) => {
+    const { adminToken: token, ca, port } = await start();
+    await survivesForgottenConnections(port, async (door) => {
+      const parts = { server: `https://127.0.0.1:${door}`, ca, token };
+      return kubernetesLease({
+        service: "orders",
+        kubeconfig: await kubeconfigFile(await folder(onTestFinished), parts),
+      });
+    });
   });
 
   it("is taken with the rights of the user in the field as", async ({ onTestFinished }) => {

@@ -3,6 +3,7 @@ import type { RecordWrite, Store, StoredRecord } from "@rollcall/core/store";
 import { mongodbBackend, mongodbLease, mongodbStore } from "@rollcall/mongodb";
 import { afterAll, describe, expect, it } from "vitest";
 import { ReplicaSet } from "../../harness/servers/mongodb.ts";
+import { survivesForgottenConnections } from "../forgotten-connections.ts";
 import { mongodb } from "./programs.ts";
 import { WEAK } from "./stores.ts";
 
@@ -29,7 +30,7 @@ describe.skipIf(!mongodb)("on a replica set, with weak concerns in the URL", () 
   });
 
   // "Write Concern": less than a majority can be rolled back. 'Read Concern "linearizable"': the read waits for a majority.
-  it("a primary without a majority confirms no commit, claim, read or lease", async () => {
+  it("a primary without a majority confirms no commit, claim, read, lease or value", async () => {
     await using parts = mongodbBackend({ url: set.url("alone", `&${WEAK}`) }).open({ system: "orders" });
     const store = parts.store as Store;
     const write = await prepare(store, "unconfirmed");
@@ -41,6 +42,8 @@ describe.skipIf(!mongodb)("on a replica set, with weak concerns in the URL", () 
         store.claim([other]),
         store.read?.([ID, other]),
         parts.lease?.acquire("key", { owner: "one" }),
+        parts.lease?.values?.replace("written", "unconfirmed", { version: undefined }),
+        parts.lease?.values?.read("read"),
       ];
       const codes = await Promise.all(requests.map((request) => request?.catch(({ code }) => code)));
       expect(codes).toEqual(requests.map(() => "TIMED_OUT"));
@@ -62,6 +65,12 @@ describe.skipIf(!mongodb)("on a replica set, with weak concerns in the URL", () 
     await (await set.primary()).admin({ configureFailPoint: "failCommand", mode: { times: 1 }, data });
     await expect(store.commit([write])).rejects.toMatchObject({ code: "UNAVAILABLE" });
     expect(await store.read?.([ID])).toEqual([{ version: write.version + 1, state: "once", alarms: [] }]);
+  });
+
+  it("connections that a router has forgotten cost only one request", async () => {
+    await survivesForgottenConnections((await set.primary()).port, (port) =>
+      mongodbLease({ service: "orders", url: `mongodb://127.0.0.1:${port}/forgotten?directConnection=true` }),
+    );
   });
 
   it("a confirmed write and a lease survive the crash of the primary", async () => {

@@ -2,7 +2,7 @@
 import { inspect } from "node:util";
 import { faultProxy } from "@rollcall/conformance";
 import type { RecordWrite, Store } from "@rollcall/core/store";
-import { createTablesSql, type MysqlStoreOptions, mysqlBackend, mysqlStore } from "@rollcall/mysql";
+import { createTablesSql, type MysqlStoreOptions, mysqlBackend, mysqlLease, mysqlStore } from "@rollcall/mysql";
 import { createConnection, createPool, type RowDataPacket } from "mysql2/promise";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { Authority } from "../../harness/certificates.ts";
@@ -244,10 +244,31 @@ for (const program of [mariadb, mysql]) {
         await using backend = mysqlBackend({ url }).open({ system: "shop" });
         await backend.discovery.lookup();
         await backend.lease?.acquire("key", { owner: "one" });
+        const version = await backend.lease?.values?.replace("value", "long".repeat(1_000), { version: undefined });
+        expect(await backend.lease?.values?.replace("value", "short", { version })).toBeDefined();
         await prepare(backend.store as Store, "a");
         expect(await connections()).toHaveLength(1);
       }
       await expect.poll(connections, { timeout: 5_000 }).toEqual([]);
+    });
+
+    it("a value is kept through a pool of the application, and is not read from a replica or in part", async () => {
+      const pool = createPool({ socketPath: server.socket, user: "root", database: "shop", charset: "latin1" });
+      onTestFinished(() => pool.end());
+      await using lease = mysqlLease({
+        service: "orders",
+        pool,
+        tablePrefix: "parts",
+        ttlMs: 60_000,
+        timeoutMs: 10_000,
+      });
+      const value = "a語😀".repeat(500);
+      const version = await lease.values?.replace("key", value, { version: undefined });
+      expect(await lease.values?.read("key")).toEqual({ value, version });
+      await server.run("DELETE FROM parts_leases WHERE `key` LIKE '%/001'");
+      await expect(lease.values?.read("key")).rejects.toThrow(/lacks parts/);
+      await setGlobal("read_only = 1", "read_only = 0");
+      await expect(lease.values?.read("missing")).rejects.toThrow(/read-only/);
     });
 
     it("a store does not replace a vanished table of states while alarms remain", async () => {

@@ -44,6 +44,12 @@ describe.skipIf(!postgres)("with a synchronous standby that is unavailable", asy
     await cancelled(undefined);
   });
 
+  it("a value whose wait is cancelled is neither confirmed nor read", async () => {
+    const { values } = leaseWith({ url: server.url() });
+    expect(await cancelled(values?.replace("value", "unreplicated", { version: undefined }))).toMatch(CANCELLED);
+    expect(await cancelled(values?.read("value"))).toMatch(CANCELLED);
+  });
+
   it("a store keeps remote_apply", async () => {
     await admin.query(`CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS
         $$ BEGIN NEW.state = current_setting('synchronous_commit'); RETURN NEW; END $$;

@@ -196,7 +196,7 @@ export class StandIn implements AsyncDisposable {
       const { status: _, ...object } = body;
       return json(response, 201, this.store.put(path, object as Written));
     }
-    if (existing === undefined) return refuse(response, 404, "not found");
+    if (existing === undefined) return json(response, 404, { ...statusObject(404, "not found"), details: { name } });
     if (request.method === "GET") return json(response, 200, existing);
     const { resourceVersion } = body.metadata ?? {};
     const isOutdated = resourceVersion !== undefined && resourceVersion !== existing.metadata.resourceVersion;
