@@ -14,6 +14,20 @@ export interface Entities {
    * Lets this node own entities of a type, as long as it is up.
    *
    * @param type the same on all nodes: letters, digits, `_` and `-`
+   * @param actor an actor class with options
+   * @param args the arguments of its constructor after the key
+   * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION`, `NAME_TAKEN` if the node hosts the type already, or `SHUT_DOWN`
+   */
+  host<Class extends EntityClass>(
+    type: string,
+    actor: EntitySpec<Class & Sound<Class>>,
+    ...args: FurtherArguments<Class>
+  ): EntityType<InstanceType<Class>>;
+  // TypeScript 5 and 6 cannot infer the class from this union if the options have a derived type.
+  /**
+   * Lets this node own entities of a type, as long as it is up.
+   *
+   * @param type the same on all nodes: letters, digits, `_` and `-`
    * @param actor an actor class, which may have the hooks of `EntityHooks`; or a class with options
    * @param args the arguments of its constructor after the key
    * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION`, `NAME_TAKEN` if the node hosts the type already, or `SHUT_DOWN`

@@ -60,9 +60,25 @@ export function InjectSingleton(name: string): PropertyDecorator & ParameterDeco
  * Providers for a singleton whose constructor takes providers. Spread them into the `providers` of a module. The node
  * hosts it when every `onModuleInit` has finished.
  *
+ * @param actor an actor class with options
+ * @throws ActorError `INVALID_ACTOR`
+ */
+export function provideSingleton<Class extends ActorClass>(
+  name: string,
+  actor: SingletonOptions<Class & Sound<Class>> & HostOption,
+): Provider[];
+// TypeScript 5 and 6 cannot infer the class from this union if the options have a derived type.
+/**
+ * Providers for a singleton whose constructor takes providers. Spread them into the `providers` of a module. The node
+ * hosts it when every `onModuleInit` has finished.
+ *
  * @param actor a class, or a class with the options of `system.singleton.host`
  * @throws ActorError `INVALID_ACTOR`
  */
+export function provideSingleton<Class extends ActorClass>(
+  name: string,
+  actor: (Class & Sound<Class>) | (SingletonOptions<Class & Sound<Class>> & HostOption),
+): Provider[];
 export function provideSingleton<Class extends ActorClass>(
   name: string,
   actor: (Class & Sound<Class>) | (SingletonOptions<Class & Sound<Class>> & HostOption),

@@ -47,6 +47,21 @@ export interface Singletons {
    * any node. Further calls with the same name only return the reference.
    *
    * @param name the same on all nodes: letters, digits and `_ - . : $`
+   * @param actor an actor class with options
+   * @param args the arguments of its constructor
+   * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION` or `SHUT_DOWN`
+   */
+  host<Class extends ActorClass>(
+    name: string,
+    actor: SingletonOptions<Class & Sound<Class>>,
+    ...args: ArgumentsOf<Class>
+  ): ActorRef<InstanceType<Class>>;
+  // TypeScript 5 and 6 cannot infer the class from this union if the options have a derived type.
+  /**
+   * Lets this node run the instance, as long as the node is up. Returns a reference to the instance, which may run on
+   * any node. Further calls with the same name only return the reference.
+   *
+   * @param name the same on all nodes: letters, digits and `_ - . : $`
    * @param actor an actor class, which may have the hooks of `SingletonHooks`; or a class with options
    * @param args the arguments of its constructor
    * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION` or `SHUT_DOWN`

@@ -25,9 +25,25 @@ export function InjectEntities(type: string): PropertyDecorator & ParameterDecor
  * Providers for a type of entities. Spread them into the `providers` of one module. The node hosts the type when every
  * `onModuleInit` has finished.
  *
+ * @param actor an actor class with options
+ * @throws ActorError `INVALID_ACTOR`
+ */
+export function provideEntities<Class extends EntityClass>(
+  type: string,
+  actor: EntitySpec<Class & Sound<Class>> & HostOption,
+): Provider[];
+// TypeScript 5 and 6 cannot infer the class from this union if the options have a derived type.
+/**
+ * Providers for a type of entities. Spread them into the `providers` of one module. The node hosts the type when every
+ * `onModuleInit` has finished.
+ *
  * @param actor a class whose constructor takes the key and then providers, or such a class with the options of `host`
  * @throws ActorError `INVALID_ACTOR`
  */
+export function provideEntities<Class extends EntityClass>(
+  type: string,
+  actor: (Class & Sound<Class>) | (EntitySpec<Class & Sound<Class>> & HostOption),
+): Provider[];
 export function provideEntities<Class extends EntityClass>(
   type: string,
   actor: (Class & Sound<Class>) | (EntitySpec<Class & Sound<Class>> & HostOption),
