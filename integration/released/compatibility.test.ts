@@ -51,6 +51,23 @@ const CHANGES: readonly (readonly [what: string, then: string, now: string, said
     /Cluster .* is not what it was: .*'join'/s,
   ],
   [
+    "a new required member of a constructor's parameter",
+    "interface Host { a: 1 } export declare class Slot { constructor(host: Host) } export {};",
+    "interface Host { a: 1; b: 1 } export declare class Slot { constructor(host: Host) } export {};",
+    /constructor of Slot .* does not accept what it did: .*'b'/s,
+  ],
+  [
+    "a new required member for the constructor of a class that is exported as a type",
+    "declare class Shard { #private; constructor(host: { a: 1 }) } export type { Shard };",
+    "declare class Shard { #private; constructor(host: { a: 1; b: 1 }) } export type { Shard };",
+    /constructor of Shard .* does not accept what it did: .*'b'/s,
+  ],
+  [
+    "a new optional member and a new optional parameter of a constructor",
+    "export declare class Seat { constructor(host: { a: 1 }) }",
+    "export declare class Seat { constructor(host: { a: 1; b?: 1 }, more?: 1) }",
+  ],
+  [
     "a removed overload of a method",
     "export declare class Cluster { join(): void; join(to: string): void }",
     "export declare class Cluster { join(to: string): void }",

@@ -10,6 +10,8 @@ export interface Place {
   readonly module: string;
   readonly name: string;
   readonly isValue: boolean;
+  /** Set for a class that no entry exports. Programs cannot name its constructor. */
+  readonly isUnexported?: true;
 }
 
 /** A function or constant on one line that only compiles if the declaration is compatible. */
@@ -68,7 +70,8 @@ export function comparisonModule(
     }
     imports.push(`import { ${place.name} as ${one.name} } from "${place.module}"; export { ${one.name} };`);
     for (const node of one.nodes) edits.push(...editsOf(one, node, text, exceptions));
-    if (!(one.name in exceptions.notForPrograms)) comparisons.push(...comparisonsOf(one, place, uses, text));
+    if (one.name in exceptions.notForPrograms) continue;
+    comparisons.push(...comparisonsOf(one, place, uses, text), ...constructorComparisons(one, place, exceptions));
   }
   const head = [edited(text, edits), ...imports].join("\n");
   const from = head.split("\n").length + 1;
@@ -105,6 +108,17 @@ function comparisonsOf(declared: Declared, place: Place, { given, made }: Uses, 
         ]
       : []),
   ];
+}
+
+/** The comparison of two classes accepts a constructor that asks for more, so its parameters need one of their own. */
+function constructorComparisons(declared: Declared, place: Place, exceptions: Exceptions): Comparison[] {
+  const { name, nodes } = declared;
+  const members: SyntaxNode[] = nodes[0]?.type === "ClassDeclaration" ? nodes[0].body.body : [];
+  const own = members.find(({ kind }) => kind === "constructor");
+  if (place.isUnexported || !own || own.accessibility || !isForPrograms(declared, own, exceptions)) return [];
+  const taking = (version: string) => `(...args: ConstructorParameters<typeof ${version}>) => void`;
+  const code = `function ${name}$new(value: ${taking(name)}): ${taking(name + RELEASED)} { return value; }`;
+  return [{ code, fault: `the constructor of ${place.name} of ${place.module} does not accept what it did` }];
 }
 
 /** Renames a declaration, makes it local to its module, and removes members that programs cannot use. */

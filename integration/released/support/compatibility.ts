@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { REPOSITORY, workspacePackages } from "../../../scripts/lib/workspace.ts";
+import { REPOSITORY, SCOPE, workspacePackages } from "../../../scripts/lib/workspace.ts";
 import { type Exceptions, NO_EXCEPTIONS } from "../intended-changes.ts";
 import { comparisonModule, HELPERS, type Place, RELEASED } from "./comparison.ts";
 import { DeclarationFiles, type Declared, withNamedSymbols } from "./declaration-files.ts";
@@ -50,7 +50,7 @@ export function incompatibilities(
   // A program gets instances of an unexported class from Rollcall alone, so it has today's instances.
   for (const declared of [...files.all.values()].flatMap((file) => [...file.declared.values()])) {
     const module = declared.isNominal && !places.has(declared) ? moduleOfClass(declared, program) : undefined;
-    if (module !== undefined) places.set(declared, { module, name: declared.name, isValue: false });
+    if (module !== undefined) places.set(declared, { module, name: declared.name, isValue: false, isUnexported: true });
   }
   program.set("exports.ts", [...exports, PROOF].join("\n"));
   program.set("helpers.ts", HELPERS);
@@ -86,12 +86,14 @@ function installedDeclarations(root: string): Map<string, string> {
   return installed;
 }
 
-/** The module that declares a class of this name today; undefined unless there is exactly one. */
-function moduleOfClass({ name, nodes }: Declared, installed: ReadonlyMap<string, string>): string | undefined {
+/** The module that declares a class of this name today. Of several, it is the one with the path of the release. */
+function moduleOfClass({ file, name, nodes }: Declared, installed: ReadonlyMap<string, string>): string | undefined {
   // A class that has become generic needs type arguments, so it is compared by its members where it is used.
   const next = nodes[0]?.typeParameters ? "<" : " ";
   const declaration = new RegExp(`^export declare (abstract )?class ${name}${next}`, "m");
-  const [path, another] = [...installed].filter(([, text]) => declaration.test(text)).map(([path]) => path);
+  const paths = [...installed].filter(([, text]) => declaration.test(text)).map(([path]) => path);
+  const isUnmoved = (path: string) => file.endsWith(path.replace(`node_modules/${SCOPE}`, "/"));
+  const [path, another] = paths.length > 1 ? paths.filter(isUnmoved) : paths;
   return another === undefined ? path?.replace(/^node_modules\/(.*)\.d\.ts$/, "$1.js") : undefined;
 }
 

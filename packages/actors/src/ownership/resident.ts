@@ -6,6 +6,7 @@ import type { ActorServices } from "../lifecycle/actor-services.js";
 import { movingWork, type SlowHooks } from "../lifecycle/slow-hooks.js";
 import type { ActorTroubles } from "../repairs/actor-troubles.js";
 import type { StoredInstance } from "../storage/stored-instance.js";
+import { guardOf } from "./guard.js";
 import type { ResidentTask } from "./resident-task.js";
 import type { SlotStates } from "./slot-states.js";
 import type { OwnershipProtocol, SlotType } from "./slot-type.js";
@@ -30,15 +31,15 @@ export interface ResidentHooks {
 /** What the actors of one type share. */
 export interface ResidentHost {
   readonly services: ActorServices;
-  readonly guard: OwnerGuard;
+  readonly guard?: OwnerGuard;
   readonly protocol: OwnershipProtocol;
   readonly type: SlotType<Resident>;
   readonly hooks: SlowHooks<Resident>;
-  readonly troubles: ActorTroubles;
+  readonly troubles?: ActorTroubles;
   readonly hookTimeoutMs: number;
   readonly isLeaving: boolean;
   readonly isStopped: boolean;
-  readonly storage: { readonly isUnavailable: boolean } | undefined;
+  readonly storage?: { readonly isUnavailable: boolean } | undefined;
   /** Undefined if the instance needs no storage. */
   loadStorage(cell: ActorCell, instance: ResidentHooks): Promise<StoredInstance> | undefined;
   /** Calls `act` after a time, unless the type has stopped by then. */
@@ -134,7 +135,7 @@ export class Resident {
     if (this.stored !== undefined) this.stored.alarms.isStarting = false;
     if (this.cell.hasEnded) return;
     states.delete(this.name);
-    host.troubles.end(this.name, STARTS);
+    host.troubles?.end(this.name, STARTS);
     this.holdsState = instance.onPassivate !== undefined;
     this.#slot.serves(this);
   }
@@ -236,7 +237,8 @@ function goOn(resident: Resident, slot: Residence, err: unknown): boolean {
   const limitMs = host.isLeaving ? Math.min(host.hookTimeoutMs, LEAVING_RETRIES_MS) : host.hookTimeoutMs;
   const { hasEnded, hasStoppedItself } = resident.cell;
   const mustEnd = hasEnded || hasStoppedItself || !resident.isPassivating || host.isStopped || move.isFinal;
-  const isHalted = host.guard.work !== "running" && host.guard.work !== "holding";
+  const { work } = host.guard ?? guardOf(host.services.node);
+  const isHalted = work !== "running" && work !== "holding";
   if (mustEnd || isHalted || failedForMs >= limitMs) return false;
   if (resident.failingSince === undefined) {
     logger.warn(

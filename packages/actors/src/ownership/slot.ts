@@ -2,6 +2,8 @@ import { ActorError } from "../actor-error.js";
 import { titleOf } from "../actor-title.js";
 import type { ActorClass } from "../definition/actor-class.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
+import { ActorTroubles } from "../repairs/actor-troubles.js";
+import { guardOf } from "./guard.js";
 import type { HandoverStates } from "./handover-states.js";
 import { OwnershipMachine } from "./ownership-machine.js";
 import { type Residence, Resident, type ResidentHost } from "./resident.js";
@@ -17,19 +19,33 @@ const YIELD_MS = 20;
 /** After an entity could not start, its calls fail with the error for so long, in milliseconds. */
 const RESTART_AFTER_MS = 1_000;
 
-/** The group of a slot. */
-export interface SlotHost extends ResidentHost {
+/** The group of a slot, as the constructor accepts it. New members are optional. */
+interface GivenHost extends ResidentHost {
   readonly states: HandoverStates;
   readonly actor: ActorClass;
   readonly takeovers: Takeovers<Slot>;
   /** Members that may have run actors before this node knew them, because two clusters have merged. */
   readonly newcomers: ReadonlySet<string>;
-  readonly mayStart: () => boolean;
-  readonly mayGrant: () => boolean;
+  readonly mayStart?: () => boolean;
+  readonly mayGrant?: () => boolean;
   running: number;
   update(slots: readonly Slot[], change: (machine: OwnershipMachine, now: number) => void): void;
   reviewSlots(slots: readonly Slot[]): void;
   keep(slot: number, isKept: boolean): void;
+}
+
+/** The group of a slot. */
+export type SlotHost = Required<GivenHost>;
+
+/** Adds the missing members to the host itself, because all of its slots share them. */
+function completed(host: { -readonly [Name in keyof GivenHost]: GivenHost[Name] }): SlotHost {
+  const { node } = host.services;
+  host.guard ??= guardOf(node);
+  host.troubles ??= new ActorTroubles(node.clock, host.type.storage?.store !== undefined);
+  const { guard } = host;
+  host.mayStart ??= () => guard.mayTakeOver && guard.mayBegin();
+  host.mayGrant ??= () => guard.mayTakeOver;
+  return host as SlotHost;
 }
 
 /** A singleton, or one shard of entities, on a node that hosts it. Runs actors while its machine allows that. */
@@ -50,7 +66,8 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   /** Whether its owner has been asked to stop workers. No call makes a repeated claim urgent, so this does. */
   #hasStoppedWorkers = false;
 
-  constructor(host: SlotHost, number: number) {
+  constructor(given: GivenHost, number: number) {
+    const host = completed(given);
     const { protocol, services, type } = host;
     const { clock, fences, member, self, singletons } = services.node;
     this.host = host;
