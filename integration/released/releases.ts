@@ -7,8 +7,11 @@ export const SECOND_RELEASE = "2357357";
 /** The last release whose nodes keep their singletons running while they are cut off. */
 export const THIRD_RELEASE = "c6e39c23";
 
+/** The first release with backends, workers, pools, and stores in MySQL and MongoDB. */
+export const FOURTH_RELEASE = "22bdf717";
+
 /**
  * The commits of all releases, oldest first. Tests check that today's nodes can join their clusters, and that
  * programs for them still compile. Each release adds a line.
  */
-export const RELEASES: readonly string[] = [FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE];
+export const RELEASES: readonly string[] = [FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE];

@@ -5,12 +5,11 @@ import type * as Sqlite from "@rollcall/sqlite";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { numbersTo } from "../harness/registries/numbers.ts";
-import { THIRD_RELEASE } from "./releases.ts";
+import { FOURTH_RELEASE, THIRD_RELEASE } from "./releases.ts";
 import { type CounterNode, CounterWorld } from "./support/counter-world.ts";
 import { load } from "./support/mixed-world.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
-const release = (await findRelease(THIRD_RELEASE)) ?? TODAY;
 const KEYS = numbersTo(20).map((number) => `key-${number}`);
 
 /** Starts a node with the actors of one release and the SQLite store of another, and counts up once. */
@@ -33,72 +32,76 @@ async function countUp(actors: Packages, adapter: Packages, path: string): Promi
   return await system.singleton.host("counter", { actor: Counter, store }).add();
 }
 
-describe.skipIf(release === TODAY)(`nodes of release ${THIRD_RELEASE} and of today on one store`, () => {
-  it.for(["leave", "kill"] as const)("lose no write or alarm in an upgrade and a rollback by %s", async (how) => {
-    await using world = new CounterWorld(1, "timeoutDowning");
-    const { clock } = world.simulated;
-    const nodes: CounterNode[] = [];
-    for (const number of numbersTo(3)) nodes.push(await world.add(release, `10.0.0.${number}`));
-    await clock.advance(10_000);
-    await clock.settle(Promise.all(KEYS.map((key, at) => nodes[0]?.counter(key).remind(2_000 * at))));
-    const tallies = KEYS.map((key) => ({ key, confirmed: 0, failed: 0 }));
-    const callFor = async (ms: number, caller: CounterNode) => {
-      for (let left = ms; left > 0; left -= 100) {
-        for (const tally of tallies) {
-          const adding = caller.counter(tally.key).add(1);
-          void adding.then(
-            () => tally.confirmed++,
-            () => tally.failed++,
-          );
+for (const commit of [THIRD_RELEASE, FOURTH_RELEASE]) {
+  const release = (await findRelease(commit)) ?? TODAY;
+
+  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today on one store`, () => {
+    it.for(["leave", "kill"] as const)("lose no write or alarm in an upgrade and a rollback by %s", async (how) => {
+      await using world = new CounterWorld(1, "timeoutDowning");
+      const { clock } = world.simulated;
+      const nodes: CounterNode[] = [];
+      for (const number of numbersTo(3)) nodes.push(await world.add(release, `10.0.0.${number}`));
+      await clock.advance(10_000);
+      await clock.settle(Promise.all(KEYS.map((key, at) => nodes[0]?.counter(key).remind(2_000 * at))));
+      const tallies = KEYS.map((key) => ({ key, confirmed: 0, failed: 0 }));
+      const callFor = async (ms: number, caller: CounterNode) => {
+        for (let left = ms; left > 0; left -= 100) {
+          for (const tally of tallies) {
+            const adding = caller.counter(tally.key).add(1);
+            void adding.then(
+              () => tally.confirmed++,
+              () => tally.failed++,
+            );
+          }
+          await clock.advance(100);
         }
-        await clock.advance(100);
+      };
+      for (const packages of [TODAY, release]) {
+        for (const [at, { host, system }] of nodes.entries()) {
+          const caller = nodes[(at + 1) % nodes.length] as CounterNode;
+          if (how === "leave") void system.shutdown();
+          else world.kill(system);
+          await callFor(5_000, caller);
+          nodes[at] = await world.add(packages, host);
+          await callFor(3_000, caller);
+          await clock.advance(5_000);
+        }
       }
-    };
-    for (const packages of [TODAY, release]) {
-      for (const [at, { host, system }] of nodes.entries()) {
-        const caller = nodes[(at + 1) % nodes.length] as CounterNode;
-        if (how === "leave") void system.shutdown();
-        else world.kill(system);
-        await callFor(5_000, caller);
-        nodes[at] = await world.add(packages, host);
-        await callFor(3_000, caller);
-        await clock.advance(5_000);
+      for (const { confirmed, failed, key } of tallies) {
+        const count = (await clock.settle((nodes[0] as CounterNode).counter(key).add(0))) - 1_000_000;
+        expect(count, key).toBeGreaterThanOrEqual(confirmed);
+        expect(count, key).toBeLessThanOrEqual(confirmed + failed);
+        expect(failed, key).toBeLessThanOrEqual(how === "leave" ? 0 : confirmed / 10);
       }
-    }
-    for (const { confirmed, failed, key } of tallies) {
-      const count = (await clock.settle((nodes[0] as CounterNode).counter(key).add(0))) - 1_000_000;
-      expect(count, key).toBeGreaterThanOrEqual(confirmed);
-      expect(count, key).toBeLessThanOrEqual(confirmed + failed);
-      expect(failed, key).toBeLessThanOrEqual(how === "leave" ? 0 : confirmed / 10);
-    }
-  });
+    });
 
-  it("fire an alarm once after a rollback, whose attempts have failed today", async () => {
-    await using world = new CounterWorld(1, "timeoutDowning");
-    const { clock } = world.simulated;
-    const [today, other] = [await world.add(TODAY, "10.0.0.1"), await world.add(TODAY, "10.0.0.2")];
-    await clock.advance(10_000);
-    world.alarms.fail = true;
-    await clock.settle(Promise.all(KEYS.map((key) => today.counter(key).remind(1_000))));
-    await clock.advance(10_000);
-    const released = await world.add(release, "10.0.0.3");
-    await clock.advance(10_000);
-    for (const { system } of [today, other]) await clock.settle(system.shutdown());
-    world.alarms.fail = false;
-    await clock.advance(120_000);
-    const counts = await clock.settle(Promise.all(KEYS.map((key) => released.counter(key).add(0))));
-    expect(counts).toEqual(KEYS.map(() => 1_000_000));
-  });
+    it("fire an alarm once after a rollback, whose attempts have failed today", async () => {
+      await using world = new CounterWorld(1, "timeoutDowning");
+      const { clock } = world.simulated;
+      const [today, other] = [await world.add(TODAY, "10.0.0.1"), await world.add(TODAY, "10.0.0.2")];
+      await clock.advance(10_000);
+      world.alarms.fail = true;
+      await clock.settle(Promise.all(KEYS.map((key) => today.counter(key).remind(1_000))));
+      await clock.advance(10_000);
+      const released = await world.add(release, "10.0.0.3");
+      await clock.advance(10_000);
+      for (const { system } of [today, other]) await clock.settle(system.shutdown());
+      world.alarms.fail = false;
+      await clock.advance(120_000);
+      const counts = await clock.settle(Promise.all(KEYS.map((key) => released.counter(key).add(0))));
+      expect(counts).toEqual(KEYS.map(() => 1_000_000));
+    });
 
-  it("take turns on a SQLite file, and today's nodes work with the adapter of that release", async () => {
-    const folder = temporaryFolder("released", onTestFinished);
-    const path = join(folder, "orders.db");
-    const counts = [
-      await countUp(release, release, path),
-      await countUp(TODAY, release, path),
-      await countUp(TODAY, TODAY, path),
-      await countUp(release, release, path),
-    ];
-    expect(counts).toEqual([1, 2, 3, 4]);
+    it("take turns on a SQLite file, and today's nodes work with the adapter of that release", async () => {
+      const folder = temporaryFolder("released", onTestFinished);
+      const path = join(folder, "orders.db");
+      const counts = [
+        await countUp(release, release, path),
+        await countUp(TODAY, release, path),
+        await countUp(TODAY, TODAY, path),
+        await countUp(release, release, path),
+      ];
+      expect(counts).toEqual([1, 2, 3, 4]);
+    });
   });
-});
+}
