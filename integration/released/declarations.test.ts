@@ -3,13 +3,14 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, it } from "vitest";
-import { checkExamples, markdownFiles } from "../../scripts/lib/example-check.ts";
-import { REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
+import { COMPILERS } from "../../scripts/lib/compilers.ts";
+import { workspacePackages } from "../../scripts/lib/workspace.ts";
 import { exceptionsOf, NO_EXCEPTIONS } from "./intended-changes.ts";
 import { FIRST_RELEASE, RELEASES } from "./releases.ts";
 import { COMPILER_OPTIONS, incompatibilities } from "./support/compatibility.ts";
 import { DeclarationFiles } from "./support/declaration-files.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
+import { problemsOfExamples, problemsOfPrograms } from "./support/released-programs.ts";
 import { usesOf } from "./support/type-uses.ts";
 
 /** The exceptions that the first release may have. Remove entries, but never add one. */
@@ -22,13 +23,14 @@ const GRANTED = [
   "SimulationFailure.constructor",
 ];
 
-/** The compiler options that a NestJS project has. */
-const NEST_OPTIONS = { emitDecoratorMetadata: true, experimentalDecorators: true, isolatedModules: true };
-
 it.for(RELEASES)("the list of exceptions for release %s has not grown", (commit) => {
   const { notForPrograms, madeByRollcall } = exceptionsOf(commit);
   const names = [...Object.keys(notForPrograms), ...Object.keys(madeByRollcall)];
   expect(names.sort()).toEqual(commit === FIRST_RELEASE ? GRANTED : []);
+});
+
+it.for([5, 6, 7] as const)("the programs of the releases compile with TypeScript %i", (version) => {
+  expect(problemsOfPrograms(COMPILERS[version])).toEqual([]);
 });
 
 for (const commit of RELEASES) {
@@ -47,16 +49,8 @@ for (const commit of RELEASES) {
       expect(members.filter((name) => reached.includes(name.replace(/\..*/, "")))).toEqual([]);
     });
 
-    it("compile with today's packages, like the examples of that release's documentation", ({ onTestFinished }) => {
-      const workFolder = join(REPOSITORY, `.cache/released-examples-${commit}`);
-      onTestFinished(() => rmSync(workFolder, { recursive: true, force: true }));
-      const files = markdownFiles(release.folder);
-      const forNest = files.filter((file) => file.includes("nestjs"));
-      const others = files.filter((file) => !forNest.includes(file));
-      const { examples, problems } = checkExamples(release.folder, others, workFolder);
-      expect(examples).toBeGreaterThan(0);
-      expect(problems).toEqual([]);
-      expect(checkExamples(release.folder, forNest, workFolder, NEST_OPTIONS).problems).toEqual([]);
+    it("compile with today's packages, like the examples of that release's documentation", () => {
+      expect(problemsOfExamples(release, COMPILERS[7])).toEqual([]);
     });
 
     if (commit !== FIRST_RELEASE) return;
@@ -88,7 +82,7 @@ async function runWholeSystem(packages: Packages): Promise<{ results: unknown; m
   try {
     copyFileSync(new URL("programs/whole-system.ts", import.meta.url), join(cwd, "program.mts"));
     writeFileSync(join(cwd, "tsconfig.json"), JSON.stringify({ compilerOptions: COMPILER_OPTIONS }));
-    await run(join(REPOSITORY, "node_modules/.bin/tsc"), "-p", ".");
+    await run(COMPILERS[7], "-p", ".");
     return JSON.parse((await run(process.execPath, "program.mts")).stdout);
   } finally {
     rmSync(cwd, { recursive: true, force: true });

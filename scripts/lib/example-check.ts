@@ -1,9 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { COMPILERS } from "./compilers.ts";
 import type { Problem } from "./dependency-check.ts";
 import { type Example, examplesIn } from "./examples.ts";
-import { filesOf, REPOSITORY } from "./workspace.ts";
+import { filesOf } from "./workspace.ts";
 
 /** How many examples there are, and a line `file:line:column: message` for each error. */
 export interface ExampleReport {
@@ -25,6 +26,7 @@ export function checkExamples(
   files: readonly string[],
   workFolder: string,
   compilerOptions: Readonly<Record<string, boolean>> = {},
+  tsc = COMPILERS[7],
 ): ExampleReport {
   rmSync(workFolder, { recursive: true, force: true });
   mkdirSync(workFolder, { recursive: true });
@@ -45,7 +47,6 @@ export function checkExamples(
   writeFileSync(join(workFolder, "tsconfig.json"), JSON.stringify(tsconfig));
   if (written.size === 0) return { examples: 0, problems: [] };
 
-  const tsc = join(REPOSITORY, "node_modules/.bin/tsc");
   const { stdout, status, error } = spawnSync(tsc, ["-p", ".", "--pretty", "false"], {
     cwd: workFolder,
     encoding: "utf8",

@@ -92,6 +92,8 @@ export const SERVER_TESTS: Readonly<Record<string, readonly string[]>> = {
   "integration/extensions/prometheus/rolling-restarts.test.ts": ["prometheus"],
   "integration/adapters/redis/": ["redis", "valkey"],
   "integration/released/": ["consul", "etcd-old", "nats-old", "postgres", "redis"],
+  "integration/released/older-compilers.test.ts": [],
+  "integration/released/stored-form.test.ts": ["postgres", "mariadb", "mongodb"],
   "integration/system/rolling-restart/": [],
   "integration/system/shutdown/": [],
   "integration/tools/simulate/command-line.test.ts": [],
@@ -143,6 +145,8 @@ export const NIGHTLY_TESTS: readonly string[] = [
   "integration/adapters/mongodb/linearizability.test.ts",
   "integration/adapters/mongodb/replicated-store-conformance.test.ts",
   "integration/adapters/mongodb/whole-system.test.ts",
+  // Every run compiles the released programs with all compilers, and these examples with the newest one.
+  "integration/released/older-compilers.test.ts",
   // These test the checks, not the product.
   "integration/system/linearizability/refusals.test.ts",
   "packages/conformance/test/broken-adapters.test.ts",
