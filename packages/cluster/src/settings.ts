@@ -78,7 +78,8 @@ export interface ClusterSettings extends MembershipSettings {
   tls: TlsSettings | undefined;
   /**
    * Allows the node to listen beyond this machine although neither `secret` nor `tls` restricts access. Otherwise such
-   * a node fails to start with `INSECURE`. Default `false`.
+   * a node fails to start with `INSECURE`. A backend that chooses `node.host` turns this on, unless the program assigns
+   * `secret` or `insecure`, or the node has a secret or TLS. Default `false`.
    */
   insecure: boolean;
   /**
