@@ -47,13 +47,14 @@ export function expectations(plan: OutagePlan): Expectations {
   };
 }
 
-function backAfter(fault: Fault, { faults, restartMs }: OutagePlan, wins: boolean): number {
+function backAfter(fault: Fault, { faults, restartMs, size }: OutagePlan, wins: boolean): number {
   const { afterMs, kind, lastsMs } = fault;
   if (/all crash|most crash/.test(kind)) return afterMs + restartMs + BOUND_MS.restarted;
   if (/crashes|killed|leaves/.test(kind)) return afterMs + (faults.length > 1 ? BOUND_MS.restarted : BOUND_MS.killed);
   if (/machines/.test(kind)) return afterMs + BOUND_MS.silent;
   if (/lacks/.test(kind)) return afterMs + Math.min(BOUND_MS.storeless, lastsMs + BOUND_MS.silent);
-  if (/stops|falls silent/.test(kind)) return endOf(fault) + BOUND_MS.recovered;
+  const isMostSilent = faults.some((each) => /machines|cut off/.test(each.kind) && 2 * each.nodes.length > size);
+  if (/stops|falls silent/.test(kind)) return endOf(fault) + BOUND_MS.recovered * (isMostSilent ? 2 : 1);
   if (!SEPARATES.test(kind)) return afterMs;
   const isClean = wins && kind !== "one-way partition" && lastsMs > BOUND_MS.silent;
   if (isClean) return afterMs + BOUND_MS.silent;

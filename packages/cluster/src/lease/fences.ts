@@ -9,7 +9,7 @@ import { guardedAcquire, guardedRelease } from "@rollcall/membership/internal";
 const RANGE = 2 ** 20;
 /** How long singletons and entities wait for the registry before they start without a fence, in milliseconds. */
 const PATIENCE_MS = 2_000;
-const RETRY = exponentialBackoff({ initialMs: 100, maxMs: 5_000 });
+const RETRY = exponentialBackoff({ initialMs: 100, maxMs: PATIENCE_MS });
 
 export interface FencesContext {
   readonly lease: Lease;

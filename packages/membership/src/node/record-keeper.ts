@@ -105,7 +105,7 @@ export class RecordKeeper implements Arbiter {
       onRecord: (record, sentAt) => this.#obey(record, sentAt),
       onSettled: () => this.#changed(),
     });
-    const accusations = new AccusationClock(times, this.#client);
+    const accusations = new AccusationClock(times, this.#client.health);
     this.#accusations = accusations;
     this.#confirmation = new Confirmation(side, times);
     const dial = peers.dial.bind(peers);

@@ -1,6 +1,6 @@
 import type { ClusterRecord } from "./cluster-record.js";
-import type { RecordClient } from "./record-client.js";
 import type { RecordTimes } from "./record-times.js";
+import type { RegistryHealth } from "./registry-health.js";
 
 /**
  * How long an accused node has to object, in milliseconds: one that refuses connections, the same if a minority accuses
@@ -26,31 +26,33 @@ interface Sighting {
   readonly at: number;
   /** Since when the record had held no accusation before this one. */
   readonly calmSince: number;
+  /** `RegistryHealth.failedMs` when the time to object began. */
+  failedMs?: number;
 }
 
 /** Measures on this node's own clock how long an accusation has stood, and when an accused node may be removed. */
 export class AccusationClock {
   readonly #times: RecordTimes;
-  readonly #registry: Pick<RecordClient, "latencyMs" | "readAt" | "worksSince">;
+  readonly #registry: RegistryHealth;
   #sightings = new Map<string, Sighting>();
   #objectors = new Set<string>();
-  #beat = { revision: 0, at: 0 };
+  #beat = { revision: 0, at: 0, everyMs: 0 };
   #calm: { readonly disputes: number; readonly revision: number; readonly since: number } | undefined;
 
-  constructor(times: RecordTimes, registry: Pick<RecordClient, "latencyMs" | "readAt" | "worksSince">) {
+  constructor(times: RecordTimes, registry: RegistryHealth) {
     this.#times = times;
     this.#registry = registry;
   }
 
   /** When the accuser has to repeat its accusation. */
   get nextBeatAt(): number {
-    return this.#beat.at + this.#beatMs;
+    return this.#beat.at + Math.min(this.beatMs, this.#beat.everyMs);
   }
 
   /** Whether the accuser has ended, or has lost the registry while this node has had it. */
   get isAbandoned(): boolean {
-    const { readAt, worksSince } = this.#registry;
-    return readAt > Math.max(this.#beat.at, worksSince) + MISSED_BEATS * this.#beatMs;
+    const { askedAt, worksSince } = this.#registry;
+    return askedAt > Math.max(this.#beat.at, worksSince) + MISSED_BEATS * Math.max(this.beatMs, this.#beat.everyMs);
   }
 
   /** @returns the nodes that are newly accused */
@@ -63,7 +65,8 @@ export class AccusationClock {
       this.#calm = { disputes, revision, since: calm?.disputes === disputes ? calm.since : now };
       return [];
     }
-    if (accusation.beat !== this.#beat.revision) this.#beat = { revision: accusation.beat, at: now };
+    if (accusation.beat !== this.#beat.revision)
+      this.#beat = { revision: accusation.beat, at: now, everyMs: accusation.beatMs };
     for (const [id, since] of Object.entries(accusation.accused)) {
       const known = before.get(id);
       const calmSince = since - 1 === calm?.revision ? calm.since : now;
@@ -81,10 +84,12 @@ export class AccusationClock {
   dueAt(charge: Charge): number {
     const { id, isByMinority, missingSince } = charge;
     const { confirmedMs, noticeMs, patienceMs, stoppedMs, undisputedMs } = this.#times;
-    const { latencyMs, worksSince } = this.#registry;
+    const { failedMs, latencyMs, worksSince } = this.#registry;
     const sighting = this.#sightings.get(id);
-    if (sighting === undefined) return Infinity;
-    const heardAt = Math.max(sighting.at, worksSince) + OBJECTION_REQUESTS * latencyMs;
+    if (sighting === undefined || worksSince === Infinity) return Infinity;
+    sighting.failedMs ??= failedMs;
+    // The time to object stands still while the registry fails.
+    const heardAt = sighting.at + failedMs - sighting.failedMs + OBJECTION_REQUESTS * latencyMs;
     if (this.isEnded(charge)) return heardAt + OBJECTION_MS[isByMinority ? "byMinority" : "refusing"];
     const objects = this.#objectors.has(id);
     // After a long outage, an unchanged record shows that the node has had no confirmation either.
@@ -92,11 +97,13 @@ export class AccusationClock {
     const stoppedAt = Math.min(sighting.at + confirmedMs, unconfirmedAt) + stoppedMs;
     // If most nodes run and no side is larger, the whole network has failed. Removing them would gain little.
     const patientUntil = missingSince + (isByMinority && objects ? 2 : 1) * patienceMs;
-    return Math.max(stoppedAt, patientUntil, heardAt + (isByMinority || objects ? confirmedMs : OBJECTION_MS.silent));
+    const objectedAt = heardAt + (isByMinority || objects ? confirmedMs : OBJECTION_MS.silent);
+    // The network may have come back together with the registry.
+    return Math.max(stoppedAt, patientUntil, objectedAt, worksSince + OBJECTION_MS.silent);
   }
 
   /** An objection has to fit between two beats, or its compare-and-set would always fail. */
-  get #beatMs(): number {
-    return BEAT_MS + 2 * OBJECTION_REQUESTS * this.#registry.latencyMs;
+  get beatMs(): number {
+    return Math.ceil(BEAT_MS + 2 * OBJECTION_REQUESTS * this.#registry.usualLatencyMs);
   }
 }

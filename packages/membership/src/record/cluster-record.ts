@@ -21,11 +21,16 @@ export interface Weight {
   readonly oldest: number;
 }
 
-/** One side says which members it misses. The record holds at most one accusation. */
-export interface Accusation extends Weight {
-  /** The node that speaks for the side. */
+/** The node that speaks for a side. */
+export interface Speaker extends Weight {
   readonly by: string;
-  /** The revision in which that node has last repeated the accusation. */
+  /** How soon it will repeat its accusation, in milliseconds. */
+  readonly beatMs: number;
+}
+
+/** One side says which members it misses. The record holds at most one accusation. */
+export interface Accusation extends Speaker {
+  /** The revision in which the speaker has last repeated the accusation. */
   readonly beat: number;
   /** For each accused node, the revision since which it has been accused without a break. */
   readonly accused: Readonly<Record<string, number>>;
@@ -114,14 +119,14 @@ export function founded(
 }
 
 /** The next revision, in which a side accuses exactly these nodes. */
-export function accusing(record: ClusterRecord, by: string, weight: Weight, ids: readonly string[]): ClusterRecord {
+export function accusing(record: ClusterRecord, speaker: Speaker, ids: readonly string[]): ClusterRecord {
   if (ids.length === 0) return revised(record, { accusation: undefined });
   const before = record.accusation;
   const beat = record.revision + 1;
   const accused = Object.fromEntries(ids.map((id) => [id, before?.accused[id] ?? beat]));
   const objectors = before?.objectors.filter((id) => id in accused) ?? [];
   const disputes = record.disputes + Number(before === undefined);
-  return revised(record, { disputes, accusation: { ...weight, by, beat, accused, objectors } });
+  return revised(record, { disputes, accusation: { ...speaker, beat, accused, objectors } });
 }
 
 /** The same revision, with tombstones in place of these nodes. */
@@ -136,9 +141,9 @@ function isMember(value: unknown): boolean {
   return areStrings([id, host]) && isHost(host) && isPort(port) && areStrings(places);
 }
 
-function isAccusation({ accused, beat, by, objectors, oldest, size }: Accusation): boolean {
+function isAccusation({ accused, beat, beatMs, by, objectors, oldest, size }: Accusation): boolean {
   if (typeof by !== "string" || !areStrings(objectors) || Object(accused) !== accused) return false;
-  return [beat, oldest, size, ...Object.values(accused)].every(Number.isSafeInteger);
+  return [beat, beatMs, oldest, size, ...Object.values(accused)].every(Number.isSafeInteger);
 }
 
 function areStrings(values: unknown): boolean {

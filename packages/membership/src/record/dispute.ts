@@ -6,6 +6,7 @@ import {
   type ClusterRecord,
   isAccused,
   revised,
+  type Speaker,
   type Weight,
   without,
 } from "./cluster-record.js";
@@ -82,7 +83,12 @@ export class Dispute {
     const isDue = (id: string) => isCounted || missing.hasEnded(id) || isAccused(record, id);
     const ids = [...this.#missedAt.keys()].filter(isDue);
     if (isSpeaker) return this.#pursue(record, accusation, ids, now);
-    return accusation === undefined && ids.length === 0 ? undefined : accusing(record, selfId, side.weight, ids);
+    return accusation === undefined && ids.length === 0 ? undefined : accusing(record, this.#speaker, ids);
+  }
+
+  get #speaker(): Speaker {
+    const { accusations, side } = this.#context;
+    return { ...side.weight, by: side.selfId, beatMs: accusations.beatMs };
   }
 
   #speaksForThisSide({ by, size }: Accusation): boolean {
@@ -108,12 +114,11 @@ export class Dispute {
   /** Keeps the own accusation up to date, and removes the members whose time is over. */
   #pursue(record: ClusterRecord, own: Accusation, ids: readonly string[], now: number): ClusterRecord | undefined {
     const { accusations, side } = this.#context;
-    const { selfId, table, weight } = side;
+    const { table, weight } = side;
     const due = this.#due(ids, now);
     const next = accusing(
       record,
-      selfId,
-      weight,
+      this.#speaker,
       ids.filter((id) => !due.includes(id)),
     );
     // A listed node that this side has never met was admitted by the other side. It must not be left to speak for that.

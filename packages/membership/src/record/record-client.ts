@@ -3,6 +3,7 @@ import { withoutSecrets } from "@rollcall/core/internal";
 import type { VersionedValue, VersionedValues } from "@rollcall/core/lease";
 import type { LeaseCaller } from "../lease/guarded-calls.js";
 import { type ClusterRecord, formatRecord, parseRecord, rebuilt } from "./cluster-record.js";
+import { RegistryHealth, type RequestKind } from "./registry-health.js";
 
 /** A read without a response does not hold up the next one for longer than this, in milliseconds. */
 const OVERTAKE_MS = 1_000;
@@ -24,14 +25,12 @@ export interface RecordClientContext extends LeaseCaller {
 /** Reads and writes the cluster record, and keeps the latest revision that this node has seen. */
 export class RecordClient {
   record: ClusterRecord | undefined;
-  /** When the last successful request was sent. */
+  /** When the last request was sent that has found or written {@link record}. */
   readAt = -Infinity;
-  /** Since when the registry has responded to each request. Infinite while it fails. */
-  worksSince = Infinity;
+  readonly health = new RegistryHealth();
   readonly #context: RecordClientContext;
   readonly #clock: Clock;
   readonly #requests = new Set<AbortController>();
-  readonly #tookMs = { read: 0, write: 0 };
   readonly #problems: { read?: string | undefined; write?: string | undefined } = {};
   /** What the next write expects. Undefined until a read has settled a conflict or an unknown outcome. */
   #expected: { readonly version: string | undefined } | undefined;
@@ -51,15 +50,10 @@ export class RecordClient {
     return this.#problems.read ?? this.#problems.write;
   }
 
-  /** How long the registry has lately taken for a request, in milliseconds. */
-  get latencyMs(): number {
-    return Math.max(this.#tookMs.read, this.#tookMs.write);
-  }
-
   /** The node needs nothing of the registry. The next incident begins without the faults of this one. */
   rest(): void {
     this.#problems.read = this.#problems.write = undefined;
-    this.#tookMs.write = 0;
+    this.health.rest();
   }
 
   /** Starts a read, unless the last request was sent less than `everyMs` ago. */
@@ -137,7 +131,7 @@ export class RecordClient {
     this.#context.onRecord(record, sentAt);
   }
 
-  async #request(kind: "read" | "write", send: (signal: AbortSignal, sentAt: number) => Promise<void>): Promise<void> {
+  async #request(kind: RequestKind, send: (signal: AbortSignal, sentAt: number) => Promise<void>): Promise<void> {
     const { key, lease, logger, onSettled } = this.#context;
     const request = new AbortController();
     const { signal } = request;
@@ -151,16 +145,15 @@ export class RecordClient {
         signal.addEventListener("abort", () => reject(signal.reason));
         detached(() => send(signal, sentAt)).then(resolve, reject);
       });
-      this.#tookMs[kind] = this.#clock.now() - sentAt;
       this.#problems[kind] = undefined;
-      this.worksSince = Math.min(this.worksSince, this.#clock.now());
+      this.health.succeeded(kind, sentAt, this.#clock.now());
     } catch (err) {
       if (!this.#isStopped && (kind === "write" || sentAt >= this.readAt)) {
         // Once for each outage, which can last for hours.
         if (this.problem === undefined)
           logger.warn({ lease: lease.name, key, request: kind, err }, "cannot use the cluster record");
         this.#problems[kind] = withoutSecrets(describeThrown(err)).replace(/\.$/, "");
-        if (sentAt >= this.readAt) this.worksSince = Infinity;
+        this.health.failed(sentAt);
         if (kind === "write") this.#writableAt = this.#clock.now() + RETRY_MS;
       }
     }

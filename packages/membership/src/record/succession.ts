@@ -5,8 +5,10 @@ import type { OwnSide } from "./own-side.js";
 
 /** How often a listed node is dialled, and how long a founder waits for the first result. In milliseconds. */
 const DIAL_EVERY_MS = 500;
+/** How often a node without a predecessor tries to join a listed node, in milliseconds. */
+const KNOCK_EVERY_MS = 1_000;
 /** Any member outweighs a successor. */
-const NO_WEIGHT = { size: 0, oldest: 0 };
+const NO_WEIGHT = { size: 0, oldest: 0, beatMs: 0 };
 
 /** The result of a dial. `replaced`: another process has the address, or the node has said that it is down. */
 export type Presence = "responds" | "refuses" | "replaced" | "silent";
@@ -36,6 +38,7 @@ interface Predecessor {
 export class Succession {
   readonly #context: SuccessionContext;
   #predecessors = new Map<string, Predecessor>();
+  #knocks: { count: number; at: number } | undefined;
 
   constructor(context: SuccessionContext) {
     this.#context = context;
@@ -60,7 +63,10 @@ export class Succession {
   /** @returns what to write */
   next(record: ClusterRecord, now: number): ClusterRecord | undefined {
     const { accusations, own } = this.#context;
-    if (!record.members.some((member) => member.id !== own.id && this.#isNeighbour(member))) return undefined;
+    if (!record.members.some((member) => member.id !== own.id && this.#isNeighbour(member))) {
+      this.#knock(record, now);
+      return undefined;
+    }
     const all = this.#dial(record, now);
     const isProven = ({ member, presence }: Predecessor) =>
       this.#isNeighbour(member) && (presence === "refuses" || presence === "replaced");
@@ -73,10 +79,21 @@ export class Succession {
     const { accusation } = record;
     const isMemberSpeaking = open.some(({ member }) => member.id === accusation?.by) && !accusations.isAbandoned;
     if (isMemberSpeaking) return undefined;
-    if (!open.every(({ member }) => isAccused(record, member.id))) return accusing(record, own.id, NO_WEIGHT, ids);
+    if (!open.every(({ member }) => isAccused(record, member.id)))
+      return accusing(record, { ...NO_WEIGHT, by: own.id }, ids);
     const isDue = ({ member: { id }, missingSince, presence }: Predecessor) =>
       now >= accusations.dueAt({ id, missingSince, hasEnded: presence === "refuses", isByMinority: true });
     return open.every(isDue) ? without(founded(record, record.owner, [own], 0), ids) : undefined;
+  }
+
+  /** Tries the listed nodes in turn. After an outage of the registry, discovery can take half a minute to list them. */
+  #knock({ members }: ClusterRecord, now: number): void {
+    this.#knocks ??= { count: 0, at: now };
+    const { at, count } = this.#knocks;
+    const member = members[count % members.length];
+    if (member === undefined || now < at + KNOCK_EVERY_MS * Math.log2(2 + count)) return;
+    this.#knocks = { count: count + 1, at: now };
+    if (addressKey(member) !== addressKey(this.#context.own)) void this.#context.dial(member);
   }
 
   /** Whether a node has listened in this node's network namespace, so that nothing stands between the two. */
