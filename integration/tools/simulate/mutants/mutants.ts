@@ -1,6 +1,7 @@
 import type { Mutant } from "../lib/bundle.ts";
 import { ENTITY_MUTANTS } from "./entity-mutants.ts";
 import { LEASE_MUTANTS } from "./lease-mutants.ts";
+import { RECORD_MUTANTS } from "./record-mutants.ts";
 import { SIDE_MUTANTS } from "./side-mutants.ts";
 import { STORE_MUTANTS } from "./store-mutants.ts";
 import { TENURE_MUTANTS } from "./tenure-mutants.ts";
@@ -9,6 +10,7 @@ import { TENURE_MUTANTS } from "./tenure-mutants.ts";
 export const MUTANTS: readonly Mutant[] = [
   ...ENTITY_MUTANTS,
   ...LEASE_MUTANTS,
+  ...RECORD_MUTANTS,
   ...SIDE_MUTANTS,
   ...STORE_MUTANTS,
   ...TENURE_MUTANTS,

@@ -6,7 +6,7 @@ import { BOUND_MS } from "./rules.ts";
 export interface Expectations {
   /** The nodes whose processes must not end by themselves. */
   readonly staying: readonly number[];
-  /** The nodes that no fault touches. Empty if the database has one. */
+  /** The nodes that no fault touches, and those that only leave. Empty if the database has one. */
   readonly untouched: readonly number[];
   /** When all keys have to respond, after the first fault began. */
   readonly backAfterMs: number;
@@ -42,7 +42,10 @@ export function expectations(plan: OutagePlan): Expectations {
   const slowMs = has(/slow|loses/) ? REQUESTS * SLOW_MS : 0;
   return {
     staying,
-    untouched: wins && !has(/the database (stops|falls)|loses|without the record/) ? untouched : [],
+    untouched:
+      wins && !has(/the database (stops|falls)|loses|without the record/)
+        ? outside(faults.filter(({ kind }) => kind !== "a node leaves"))
+        : [],
     backAfterMs: waitsForLease ? Math.max(...faults.map(endOf)) + BOUND_MS.byLease : Math.max(...times) + slowMs,
   };
 }

@@ -1,6 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
+import { schedule } from "@rollcall/schedule";
 import { isBusy } from "../sides/owners-program.ts";
 import { isUp, type SupervisedWorld } from "../sides/supervised-world.ts";
 
@@ -15,8 +16,11 @@ class Counter extends DistributedActor.with("add") {
 
 const host = (system: ClusterSystem) => entities(system).host("counter", { actor: Counter, store: true });
 
-/** Stored entities, whose calls show how long a fault is felt. */
+/** Stored entities and a stored job, which show how long a fault is felt. */
 export class KeysProgram {
+  /** Called when the job of each second runs on the same node as before, with the time between the two runs. */
+  onRun: (system: ClusterSystem, gapMs: number) => void = () => {};
+  #lastRun: { readonly system: ClusterSystem; readonly at: number } | undefined;
   readonly #world: SupervisedWorld;
   readonly #counters = new Map<ClusterSystem, ReturnType<typeof host>>();
 
@@ -25,7 +29,13 @@ export class KeysProgram {
   }
 
   start(system: ClusterSystem, number: number): void {
-    if (isBusy(number, this.#world.plan.size)) this.#counters.set(system, host(system));
+    if (!isBusy(number, this.#world.plan.size)) return;
+    this.#counters.set(system, host(system));
+    const run = () => {
+      if (this.#lastRun?.system === system) this.onRun(system, this.#world.now - this.#lastRun.at);
+      this.#lastRun = { system, at: this.#world.now };
+    };
+    schedule(system, "stored", "* * * * * *", run, { store: true });
   }
 
   /** Those of the nodes that are up, and have the program. */

@@ -75,7 +75,10 @@ export function makeOutagePlan(seed: number, [least, most]: readonly [number, nu
     !(/database|registry/.test(kind) && /database|registry/.test(first.kind)) &&
     !UNCOVERED.some(([a, b]) => (a.test(kind) && b.test(first.kind)) || (b.test(kind) && a.test(first.kind)));
   const afterMs = between(random, 0, pick(random, [1_000, 12_000, 12_000, 40_000]));
-  const faults = random() < 0.2 ? [first] : [first, make(pick(random, kinds.filter(fits)), afterMs)];
+  // A deployment goes on while a machine is silent.
+  const isDeployed = /machines|cut off/.test(first.kind) && random() < 0.25;
+  const second = make(isDeployed ? "a node leaves" : pick(random, kinds.filter(fits)), afterMs);
+  const faults = random() < 0.2 ? [first] : [first, second];
   const about = `${size} nodes; ${faults.map(describe).join("; ")}`;
   return {
     seed,

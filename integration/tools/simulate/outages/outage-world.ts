@@ -1,4 +1,11 @@
-import { CLUSTER_TOKENS, ClusterError, type ClusterSettings, leaseMajority, type Transport } from "@rollcall/cluster";
+import {
+  CLUSTER_TOKENS,
+  ClusterError,
+  type ClusterSettings,
+  type ClusterSystem,
+  leaseMajority,
+  type Transport,
+} from "@rollcall/cluster";
 import type { VersionedValue } from "@rollcall/core/lease";
 import { SimulatedLeases, seededRandom } from "@rollcall/testkit";
 import { hostOf, SupervisedWorld } from "../sides/supervised-world.ts";
@@ -19,6 +26,8 @@ export class OutageWorld extends SupervisedWorld {
   /** All versions of the record, from before the first. */
   readonly backups: (VersionedValue | undefined)[] = [undefined];
   readonly #cutOff = new Set<readonly string[]>();
+  /** Each node that the record has ever listed, and `leases` once those have decided. */
+  readonly #admitted = new Set<string>();
   #numbers: number;
 
   constructor(plan: OutagePlan, onTrace?: (line: string) => void) {
@@ -41,6 +50,7 @@ export class OutageWorld extends SupervisedWorld {
           .slice(0, 300)}`,
       );
       this.backups.push(stored);
+      for (const id of [arbiter, ...this.recorded]) this.#admitted.add(id);
       return set(key, stored);
     };
   }
@@ -54,6 +64,12 @@ export class OutageWorld extends SupervisedWorld {
   /** Also those of nodes that start later. */
   get hosts(): string[] {
     return Array.from({ length: 3 * this.plan.size + 2 }, (_, number) => hostOf(number));
+  }
+
+  /** Whether a node may be up. After a restore, a cluster may begin without a record. */
+  isAdmitted({ cluster: { self } }: ClusterSystem): boolean {
+    if (this.#admitted.has("leases") || this.backups.lastIndexOf(undefined) > 0) return true;
+    return this.#admitted.has(self.id) && !this.withoutRecord.has(self.host);
   }
 
   newNumber(): number {

@@ -3,6 +3,8 @@ export const OUTAGE_RULES = Object.freeze({
   healthyStay: "no healthy node ends",
   keysReturn: "all keys respond again in time",
   healthyKeys: "keys of healthy nodes respond while the database works",
+  healthyJob: "a stored job on a healthy node is on time while the database works",
+  inBeforeUp: "a node is in the record before it is up, or leases decide",
   recorded: "the record lists the members",
   rest: "no node uses the record at rest",
 });

@@ -19,6 +19,8 @@ const REST_MS = 8_000;
 /** How long before their deadline all keys are called, and how often one is called before that. In milliseconds. */
 const LAST_CALLS_MS = 200;
 const CALL_EVERY_MS = 200;
+/** The job runs each second, and a run may wait for its fence. */
+const JOB_GAP_MS = 3_000;
 
 /** Runs one fault or two on a cluster with a backend, and reports each rule that it violates. */
 export function runOutages(task: Task, onTrace?: (line: string) => void): Promise<Report> {
@@ -47,6 +49,10 @@ async function play(plan: OutagePlan, onTrace?: (line: string) => void): Promise
   const [staying, untouched] = [expected.staying, expected.untouched].map((numbers) =>
     numbers.map((number) => world.node(number)),
   ) as [ClusterSystem[], ClusterSystem[]];
+  keys.onRun = (system, gapMs) => {
+    if (gapMs > JOB_GAP_MS && untouched.includes(system))
+      world.violate(OUTAGE_RULES.healthyJob, `it has paused for ${Math.round(gapMs)} ms`);
+  };
   for (const fault of plan.faults) {
     clock.schedule(fault.afterMs, () => {
       world.tell(`BEGINS: ${fault.kind}`);
@@ -74,11 +80,13 @@ async function callUntil(world: OutageWorld, keys: KeysProgram, untouched: reado
   const healthy = new Set(KEYS);
   while (world.now < dueAt - LAST_CALLS_MS) {
     const [caller, key] = [pick(random, keys.callers(world.running)), pick(random, KEYS)];
-    const [witness] = keys.callers(untouched);
+    const early = world.running.find((system) => isUp(system) && !world.isAdmitted(system));
+    if (early !== undefined) world.violate(OUTAGE_RULES.inBeforeUp, `${early.cluster.self} is up`);
+    const [witness] = keys.callers(untouched.filter((system) => world.running.includes(system)));
     for (const each of healthy)
       if (witness === undefined || !names.has(keys.ownerOf(witness, each))) healthy.delete(each);
     void (caller && keys.write(caller, key))?.then((error) => {
-      if (error !== undefined && healthy.has(key) && untouched.includes(caller)) {
+      if (error !== undefined && healthy.has(key) && untouched.includes(caller) && world.running.includes(caller)) {
         world.violate(OUTAGE_RULES.healthyKeys, `a call of ${caller.cluster.self} has failed: ${error}`);
       }
     });
