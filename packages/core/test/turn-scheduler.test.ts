@@ -64,6 +64,30 @@ describe("a turn scheduler", () => {
     expect([done, clock.now()]).toEqual([1_000, 0]);
   });
 
+  it.each([3, 20])("input does not pile up behind an actor whose calls compute for %d ms", async (callMs) => {
+    const { clock, turns, until } = setUp();
+    let read = 0;
+    let handled = 0;
+    const actor: Work = {
+      work: (steps) => {
+        let left = steps;
+        for (; left > 0 && handled < read; left--, handled++) clock.work(callMs);
+        return handled < read ? 0 : Math.max(1, left);
+      },
+    };
+    let handledMeanwhile = 0;
+    // Slow input first, so that its pace is low.
+    turns.take(times(3, () => clock.work(callMs)));
+    turns.take(
+      times(500, () => {
+        handledMeanwhile = handled;
+        if (read++ === handled) turns.act(actor);
+      }),
+    );
+    await until(() => read === 500);
+    expect(handledMeanwhile).toBeLessThan(30);
+  });
+
   it("input is processed while an actor has much to do", async () => {
     const { clock, turns, until } = setUp();
     let handled = 0;

@@ -167,6 +167,8 @@ export class TurnScheduler {
           this.#steps -= steps - left;
           if (left === 0) line.push(work);
         }
+        // The clock is read before slow input goes on. Otherwise the time of the actors would keep its pace low.
+        if (line.length === 0 && this.#input.length > 0 && this.#input.pace < MAX_STEPS) this.#steps = 0;
       }
       this.#isWorking = false;
     } catch (error) {
@@ -208,9 +210,10 @@ export class TurnScheduler {
     this.#turn++;
     this.#since = now;
     this.#readAt = now;
-    this.#steps = 1;
     this.#isOver = false;
     const wasInterrupted = this.#isWorking;
+    // If each step of an actor fills a turn, one step of input for each turn would let the input pile up unread.
+    this.#steps = wasInterrupted && this.#line === this.#input && !this.isFree ? this.#input.pace : 1;
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const act of waiting) act();
