@@ -5,7 +5,7 @@ export const ACTOR_ERROR_CODES = Object.freeze({
   UNKNOWN_ACTOR: "the node runs no actor of that name: the actor has stopped, or never existed",
   UNKNOWN_METHOD: "the actor has no distributed method of that name",
   ACTOR_STOPPED: "the actor stopped before it handled the call",
-  MAILBOX_FULL: "the mailbox of the actor is full",
+  MAILBOX_FULL: "the calls that wait for the actor are too many, are too large, or would take too long",
   TOO_MANY_CALLS: "too many calls to one node are in flight",
   CONGESTED: "too much data waits to be sent to the node",
   NOT_SENDABLE: "an argument or a result cannot be sent; the message says why",

@@ -28,7 +28,7 @@ export const ENTITY_MUTANTS: readonly Mutant[] = [
     invariant: RULES.keepsOrder,
     fault: "calls that wait for the next instance of an entity reach it in the opposite order",
     file: "packages/actors/src/ownership/slot-calls.ts",
-    edits: [["else line.push(held);", "else line.unshift(held);"]],
+    edits: [["line.calls.push(held);", "line.calls.unshift(held);"]],
     plannedMoves: true,
   },
   {
@@ -55,7 +55,7 @@ export const ENTITY_MUTANTS: readonly Mutant[] = [
     invariant: RULES.once,
     fault: "a node keeps calls that it has refused, and handles them when it owns the key",
     file: "packages/actors/src/ownership/slot-calls.ts",
-    edits: [["this.#lines.clear();\n    this.size = 0;", ""]],
+    edits: [["for (const [name, line] of lines) this.#remove(name, line);", ""]],
     plannedMoves: true,
   },
   {

@@ -17,8 +17,14 @@ export interface Delivery extends CallEnd {
   readonly method: string;
   /** Whether it is only for this instance of the actor, and not for the next one of that name. */
   readonly isPersonal?: boolean;
-  /** Approximate memory use while the delivery waits. 0 for deliveries of this node, which are not limited. */
+  /** Approximate size of a call of another node. 0 for deliveries of this node. */
   readonly bytes: number;
+  /** @internal Approximate memory use of a call of any node. Undefined for notifications, which are not limited. */
+  readonly heldBytes?: number;
+  /** @internal How long the caller waits. Undefined for notifications, and for calls of nodes that do not say it. */
+  readonly timeoutMs?: number | undefined;
+  /** @internal When the first queue of this node accepted the call. Further queues do not refuse it for its size. */
+  waitsSince?: number | undefined;
   /** Aborts when the caller does not wait for the answer any more. Undefined for notifications. */
   readonly signal?: AbortSignal;
   /**

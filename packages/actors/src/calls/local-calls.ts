@@ -9,7 +9,7 @@ import { type CallContext, CallerContext, checkContext } from "../interception/c
 import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
 import { enterScope, type OutputScope } from "../interception/output-scope.js";
-import { checkSize } from "../values/check-size.js";
+import { checkSize, sizeOfCall } from "../values/check-size.js";
 import { copyValue } from "../values/value-codec.js";
 import { wholeBytes } from "../wire/outgoing.js";
 import {
@@ -73,7 +73,8 @@ export class LocalCalls implements Calls, CallSender, Work {
       try {
         const given = this.pass(args) as readonly unknown[];
         if (context !== undefined) checkContext(context, wholeBytes(settings.maxMessageBytes, maxFrameBytes));
-        this.#waiting.push(new LocalCall(this, number, to.name, method, given, context && { ...context }));
+        const timeoutMs = options?.timeoutMs ?? settings.callTimeoutMs;
+        this.#waiting.push(new LocalCall(this, number, to.name, method, given, context && { ...context }, timeoutMs));
         // Outside the caller's AsyncLocalStorage context, so that it does not leak into other work of the actor.
         if (!this.#isDelivering) detached(() => queueMicrotask(this.#begin));
         this.#isDelivering = true;
@@ -89,6 +90,10 @@ export class LocalCalls implements Calls, CallSender, Work {
     if (settings.copyLocalCalls) return copyValue(wire, value, settings);
     checkSize(wire, value, settings.maxMessageBytes);
     return value;
+  }
+
+  sizeOf({ args }: LocalCall): number {
+    return sizeOfCall(this.#context.wire, args, this.#context.settings.maxMessageBytes);
   }
 
   /** The error that the caller gets. With `copyLocalCalls`, it is the one that a caller on another node would get. */
@@ -154,8 +159,11 @@ class LocalCall extends CallerContext implements Delivery {
   readonly method: string;
   readonly args: readonly unknown[];
   readonly context: CallContext | undefined;
+  readonly timeoutMs: number;
+  waitsSince: number | undefined;
   readonly #calls: LocalCalls;
   readonly #number: number;
+  #heldBytes: number | undefined;
 
   constructor(
     calls: LocalCalls,
@@ -164,8 +172,10 @@ class LocalCall extends CallerContext implements Delivery {
     method: string,
     args: readonly unknown[],
     context: CallContext | undefined,
+    timeoutMs: number,
   ) {
     super();
+    this.timeoutMs = timeoutMs;
     this.actor = actor;
     this.method = method;
     this.#calls = calls;
@@ -177,6 +187,11 @@ class LocalCall extends CallerContext implements Delivery {
   invoke(actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown {
     const calls = this.#calls;
     return this.runInAsyncScope(calls.handle, calls, this, actor, table, name, scope);
+  }
+
+  get heldBytes(): number {
+    this.#heldBytes ??= this.#calls.sizeOf(this);
+    return this.#heldBytes;
   }
 
   get signal(): AbortSignal {

@@ -56,6 +56,8 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
   readonly #onWritten: (() => void)[] = [];
   /** Runs while an answer of the peer is expected. */
   #silence: Timer | undefined;
+  /** The timeout of the calls that arrive. Older nodes do not say it. */
+  #peerTimeoutMs: number | undefined;
 
   /** @param firstEpoch later than all epochs of earlier channels to the peer */
   constructor(peer: UniqueNode, context: PeerChannelContext, firstEpoch = 0) {
@@ -81,7 +83,8 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
       const number = this.pending.add(to, method, options, resolve, reject, tally);
       if (number === 0) return;
       try {
-        this.outgoing.call(number, to.name, method, args, context);
+        const timeoutMs = options?.timeoutMs ?? this.#context.settings.callTimeoutMs;
+        this.outgoing.call(number, to.name, method, args, context, timeoutMs);
         this.#silence ??= this.#listen();
       } catch (error) {
         this.pending.refuse(number, error);
@@ -159,7 +162,7 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
   onCall(number: number, actor: string, method: string, args: unknown, bytes: number, context?: CallContext): void {
     const { actors, onUndecodable } = this.#context;
     if (Array.isArray(args)) {
-      const call = new RemoteCall(this.#answers, number, actor, method, args, bytes, context);
+      const call = new RemoteCall(this.#answers, number, actor, method, args, bytes, context, this.#peerTimeoutMs);
       if (!actors.receive(actor, call, this.peer)) this.#hold(actor, call);
       if (call.state === "new") this.#answers.keep(call);
       return;
@@ -168,6 +171,10 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
     onUndecodable(this.peer, why);
     const message = `${titleOf(actor)} cannot decode the arguments of ${method}: ${why}.`;
     this.#answers.fail(number, new Refusal("UNDECODABLE", message));
+  }
+
+  onTimeout(timeoutMs: number): void {
+    this.#peerTimeoutMs = timeoutMs;
   }
 
   onAnswer(number: number, value: unknown, isFailure: boolean): void {

@@ -8,6 +8,7 @@ import type { WireContext } from "../definition/wire-types.js";
 import { type CallContext, CallerContext } from "../interception/call-context.js";
 import type { Interception } from "../interception/interception.js";
 import { inScope, type OutputScope } from "../interception/output-scope.js";
+import { CALL_BYTES } from "../values/check-size.js";
 import type { Outbox } from "../wire/outbox.js";
 import type { Outgoing } from "../wire/outgoing.js";
 import { Backpressure } from "./backpressure.js";
@@ -15,9 +16,6 @@ import { toFailure, toUnsentFailure, unsentResult } from "./call-errors.js";
 import { CallSignals } from "./call-signals.js";
 import type { Delivery } from "./delivery.js";
 import { NumberedCalls } from "./numbered-calls.js";
-
-/** Approximate memory use of a call without its arguments. */
-const CALL_BYTES = 256;
 
 /** A call from another node to an actor of this node. */
 export class RemoteCall implements Delivery {
@@ -27,6 +25,8 @@ export class RemoteCall implements Delivery {
   readonly args: readonly unknown[];
   readonly context: CallContext | undefined;
   readonly bytes: number;
+  readonly timeoutMs: number | undefined;
+  waitsSince: number | undefined;
   readonly #answers: Answers;
   /** `open`: the answers keep the call, so that its caller can give it up. */
   state: "new" | "open" | "answered" | "given up" = "new";
@@ -40,7 +40,9 @@ export class RemoteCall implements Delivery {
     args: readonly unknown[],
     bytes: number,
     context: CallContext | undefined,
+    timeoutMs?: number,
   ) {
+    this.timeoutMs = timeoutMs;
     this.method = method;
     this.bytes = CALL_BYTES + bytes;
     this.#answers = answers;
@@ -54,6 +56,10 @@ export class RemoteCall implements Delivery {
     const { handling, peer } = this.#answers;
     if (scope === undefined) return handleCall(handling, peer, this, actor, table, name);
     return inScope(scope, handleCall, handling, peer, this, actor, table, name);
+  }
+
+  get heldBytes(): number {
+    return this.bytes;
   }
 
   get signal(): AbortSignal {

@@ -7,6 +7,11 @@ export interface ActorSettings {
   callTimeoutMs: number;
   /** Maximum number of calls that wait for one actor. Further calls fail with `MAILBOX_FULL`. Default 10,000. */
   mailboxSize: number;
+  /**
+   * Size of the arguments of all calls that wait on this node. The calls for one actor can use 3/8 of it. Further calls
+   * fail with `MAILBOX_FULL`. Default: 1/8 of the heap limit.
+   */
+  maxWaitingCallBytes?: number | undefined;
   /** Maximum number of unanswered calls to one node. Further calls fail with `TOO_MANY_CALLS`. Default 100,000. */
   maxCallsInFlight: number;
   /**

@@ -1,3 +1,4 @@
+import type { Clock } from "@rollcall/core";
 import type { TurnScheduler, Work } from "@rollcall/core/internal";
 import { callSafely } from "@rollcall/core/internal";
 import { Refusal } from "../actor-error.js";
@@ -7,14 +8,20 @@ import type { AnyActor } from "../definition/distributed-actor.js";
 import type { Behaviour } from "../definition/distributed-methods.js";
 import { isGenerator } from "../definition/stream-part.js";
 import type { ActorGroup, CallObserver } from "./actor-group.js";
+import { hasWaitedLong, LoadShedder } from "./load-shedder.js";
 import { Mailbox } from "./mailbox.js";
 import type { OpenStreams } from "./open-streams.js";
+import type { WaitingBytes } from "./waiting-bytes.js";
 
 /** What all actors of a node share. */
 export interface CellOwner {
   readonly turns: TurnScheduler;
   /** See `ActorServices.turnTime`. */
   readonly time: number;
+  /** @internal */
+  readonly clock: Clock;
+  /** @internal */
+  readonly waitingBytes: WaitingBytes;
   readonly callTimeoutMs: number;
   readonly observer: CallObserver | undefined;
   readonly hooks: { began(cell: ActorCell): void; ended(cell: ActorCell): void };
@@ -25,6 +32,9 @@ export interface CellOwner {
   /** Passes calls that wait for an actor that stops to its next instance. @returns the calls that have to fail */
   readonly passOn: (cell: ActorCell, waiting: readonly Delivery[]) => readonly Delivery[];
 }
+
+/** Why a call cannot wait: the number of waiting calls, their size, or the time that they will take. */
+type Limit = "calls" | "bytes" | "time";
 
 /** A stop that was requested. */
 interface Stopping extends PromiseWithResolvers<void> {
@@ -47,6 +57,8 @@ export class ActorCell implements Work {
   readonly #owner: CellOwner;
   /** Created when a call has to wait. Most actors never need it. */
   #mailbox: Mailbox | undefined;
+  /** Exists while calls wait long. */
+  #shedder: LoadShedder | undefined;
   /** Number of calls that wait for room for their answers. They count as in progress. */
   #delayed = 0;
   /** Number of calls in progress: at most one, unless the actor is reentrant. */
@@ -188,14 +200,7 @@ export class ActorCell implements Work {
       this.#run(delivery);
       this.#proceed();
     } else {
-      if (this.waiting >= this.#mailboxSize && this.#mailbox?.hasGivenUp === true) this.#mailbox.sweep();
-      const isFull = this.waiting >= this.#mailboxSize && this.#isBusy();
-      if (isFull || (this.#mailbox?.bytes ?? 0) > MAX_WAITING_BYTES) {
-        // A call that started in this turn may end before the next one.
-        if (!this.#isBusy() || this.#startedInTurn === this.#owner.turns.turn) return false;
-      }
-      if (isFull) this.#observed(delivery).fail(this.#isFull());
-      else this.#wait(delivery);
+      return this.#enqueue(delivery);
     }
     return true;
   }
@@ -313,21 +318,49 @@ export class ActorCell implements Work {
     return this.#mailbox !== undefined && !this.#isBusy();
   }
 
+  /** Queues or refuses a call that cannot start now. @returns like {@link deliver} */
+  #enqueue(delivery: Delivery): boolean {
+    const { time, turns } = this.#owner;
+    if (this.#mailbox?.hasGivenUp === true && this.#limitFor(delivery) !== undefined) this.dropGivenUp();
+    const limit = this.#limitFor(delivery);
+    if (limit !== undefined || (this.#mailbox?.bytes ?? 0) > MAX_WAITING_BYTES) {
+      // A call that started in this turn may end before the next one.
+      if (!this.#isBusy() || this.#startedInTurn === turns.turn) return false;
+    }
+    if (limit !== undefined) this.#refuse(delivery, limit);
+    else if (this.#shedder?.admits(delivery, time) === false) this.#refuse(delivery, "time");
+    else {
+      delivery.waitsSince ??= time;
+      this.#wait(delivery);
+    }
+    return true;
+  }
+
+  /** The limit that keeps a call out of the mailbox. */
+  #limitFor(delivery: Delivery): Limit | undefined {
+    if (this.waiting >= this.#mailboxSize && this.#isBusy()) return "calls";
+    if (this.#owner.waitingBytes.admits(this.#mailbox, delivery)) return undefined;
+    return this.#mailbox === undefined && !this.#isBusy() ? undefined : "bytes";
+  }
+
   #run(delivery: Delivery): void {
     if (delivery.mustWait !== true) this.#start(delivery);
-    else if (this.#delayed < this.#mailboxSize) this.#delay(delivery);
-    else this.#observed(delivery).fail(this.#isFull());
+    else if (this.#delayed >= this.#mailboxSize) this.#refuse(delivery, "calls");
+    else if (this.#owner.waitingBytes.admits(undefined, delivery)) this.#delay(delivery);
+    else this.#refuse(delivery, "bytes");
   }
 
   /** The call counts as in progress, so that no later one overtakes it. */
   #delay(delivery: Delivery): void {
     this.#delayed++;
+    this.#owner.waitingBytes.add(delivery.bytes);
     this.#active++;
     this.current = delivery.method;
     if (this.#reentrant) this.#track(delivery);
     else this.call = delivery;
     delivery.wait?.(() => {
       this.#delayed--;
+      this.#owner.waitingBytes.add(-delivery.bytes);
       this.#ended(delivery);
       if (delivery.isGivenUp !== true) this.#start(delivery);
       this.#proceed();
@@ -415,15 +448,28 @@ export class ActorCell implements Work {
   }
 
   #wait(delivery: Delivery): void {
-    this.#mailbox ??= new Mailbox(this.group);
+    this.#mailbox ??= new Mailbox(this.group, this.#owner.waitingBytes);
     this.#mailbox.push(delivery);
     if (!this.#isBusy()) this.#proceed();
   }
 
   #runNext(): void {
-    const delivery = (this.#mailbox as Mailbox).shift();
+    if (this.#shedder !== undefined) this.#shed(this.#shedder, this.#mailbox as Mailbox);
+    const delivery = this.#mailbox?.shift();
     this.#dropEmptyMailbox();
-    if (delivery.isGivenUp !== true) this.#run(delivery);
+    if (delivery === undefined || delivery.isGivenUp === true) return;
+    if (hasWaitedLong(delivery, this.#owner.time)) this.#shedder ??= new LoadShedder();
+    this.#shedder?.began(delivery, this.#owner.clock.now());
+    this.#run(delivery);
+  }
+
+  #shed(shedder: LoadShedder, mailbox: Mailbox): void {
+    const refused = shedder.review(mailbox, this.#owner.clock.now());
+    if (refused.size === 0) return;
+    mailbox.sweep(refused);
+    this.#dropEmptyMailbox();
+    // Later, because the scheduler may run other work at once, and no call must overtake the next one.
+    queueMicrotask(() => this.#owner.turns.each([...refused], (delivery) => this.#refuse(delivery, "time")));
   }
 
   #dropEmptyMailbox(): void {
@@ -447,8 +493,11 @@ export class ActorCell implements Work {
     }
   }
 
-  /** Completes a stop, unless the actor still has something to do. */
+  /** Ends an overload and completes a stop, unless the actor still has something to do. */
   #finishIfIdle(): void {
+    if (this.#shedder !== undefined && this.#mailbox === undefined && !this.#isBusy()) {
+      if (!this.#shedder.rest(this.#owner.clock.now())) this.#shedder = undefined;
+    }
     if (this.#stopping === undefined || this.#stopping.hasCalledOnStop) return;
     if (this.#mailbox !== undefined || this.#active > 0 || this.#isHookRunning) return;
     if (this.streams > 0) {
@@ -497,10 +546,18 @@ export class ActorCell implements Work {
     return new Refusal("ACTOR_STOPPED", message, { actor: this.name, cause: this.#cause });
   }
 
-  #isFull(): Refusal {
-    this.#keptWaiting();
+  #refuse(delivery: Delivery, limit: Limit): void {
+    const { current, name } = this;
+    if (limit === "time") this.group.watcher?.keptWaiting({ name, current, isOverloaded: true });
+    else this.#keptWaiting();
+    this.#observed(delivery).fail(new Refusal("MAILBOX_FULL", this.#whyRefused(limit), { actor: name }));
+  }
+
+  #whyRefused(limit: Limit): string {
+    const title = titleOf(this.name);
+    if (limit === "bytes") return this.#owner.waitingBytes.whyFull(title);
+    if (limit === "time") return `${title} gets more calls than it can handle within their timeouts. ${LESS_LOAD}`;
     const advice = `${LESS_LOAD} For bursts, raise settings.actors.mailboxSize.`;
-    const message = `${this.waiting + this.#delayed} calls wait for ${titleOf(this.name)}. ${advice}`;
-    return new Refusal("MAILBOX_FULL", message, { actor: this.name });
+    return `${this.waiting + this.#delayed} calls wait for ${title}. ${advice}`;
   }
 }

@@ -14,6 +14,7 @@ import { Interception } from "../interception/interception.js";
 import type { BatchReader, BatchWriter } from "../values/value-batch.js";
 import { wholeBytes } from "../wire/outgoing.js";
 import type { ActorCell } from "./actor-cell.js";
+import { WaitingBytes } from "./waiting-bytes.js";
 
 /** Handles the messages of one topic. */
 export type MessageHandler = (from: UniqueNode, message: unknown) => void;
@@ -87,6 +88,8 @@ export abstract class ActorServices {
   /** @internal */
   readonly handover = new HandoverTally();
   /** @internal */
+  readonly waitingBytes: WaitingBytes;
+  /** @internal */
   protected abstract readonly peers: Peers;
   /** @internal */
   abstract readonly wire: WireContext;
@@ -111,6 +114,7 @@ export abstract class ActorServices {
   /** @internal */
   constructor(node: ActorRuntimeContext) {
     this.node = node;
+    this.waitingBytes = new WaitingBytes(node);
     this.wholeBytes = wholeBytes(node.settings.maxMessageBytes, node.maxFrameBytes);
     this.interception = new Interception("call", node);
   }

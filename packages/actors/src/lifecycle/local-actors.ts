@@ -25,10 +25,13 @@ import { GeneratorRun } from "./generator-run.js";
 import { OpenStreams } from "./open-streams.js";
 import { MOVING_HOOKS, SlowHooks } from "./slow-hooks.js";
 import { StreamSource } from "./stream-source.js";
+import type { WaitingBytes } from "./waiting-bytes.js";
 
 /** The actors of this node. */
 export class LocalActors implements CalledActors, CellOwner {
   readonly turns: TurnScheduler;
+  readonly clock: Clock;
+  readonly waitingBytes: WaitingBytes;
   readonly callTimeoutMs: number;
   readonly streams = new OpenStreams();
   readonly hooks: SlowHooks<ActorCell>;
@@ -44,6 +47,8 @@ export class LocalActors implements CalledActors, CellOwner {
   constructor(runtime: ActorServices) {
     this.#runtime = runtime;
     this.turns = runtime.node.turns;
+    this.clock = runtime.node.clock;
+    this.waitingBytes = runtime.waitingBytes;
     this.callTimeoutMs = runtime.node.settings.callTimeoutMs;
     this.hooks = new SlowHooks<ActorCell>(runtime.node.clock, (cell, afterMs) => {
       if (runtime.virtual(cell.name)?.hasSlowHooks?.(cell.name)) return;

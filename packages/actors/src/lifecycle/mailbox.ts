@@ -1,17 +1,21 @@
 import { Queue } from "@rollcall/core/internal";
 import type { Delivery } from "../calls/delivery.js";
+import type { WaitingBytes } from "./waiting-bytes.js";
 
 /** The calls that wait for one actor, in order. */
 export class Mailbox {
-  /** Approximate memory use of the calls. */
+  /** Approximate memory use of the calls of other nodes, and of all calls. */
   bytes = 0;
+  heldBytes = 0;
+  readonly #memory: WaitingBytes;
   readonly #calls = new Queue<Delivery>();
   /** Counts the calls in the mailboxes of all actors of a class. */
   readonly #total: { waiting: number };
   /** Number of calls that were given up behind the first one. Too high if some were in progress already. */
   #givenUp = 0;
 
-  constructor(total: { waiting: number }) {
+  constructor(total: { waiting: number }, memory: WaitingBytes) {
+    this.#memory = memory;
     this.#total = total;
   }
 
@@ -19,10 +23,19 @@ export class Mailbox {
     return this.#calls.length;
   }
 
+  /** The calls that were not given up. */
+  *[Symbol.iterator](): Iterator<Delivery> {
+    for (let at = 0; at < this.length; at++) {
+      const call = this.#calls.at(at);
+      if (call.isGivenUp !== true) yield call;
+    }
+  }
+
   push(call: Delivery): void {
     this.#calls.push(call);
     this.#total.waiting++;
     this.bytes += call.bytes;
+    this.#hold(call.heldBytes ?? 0);
   }
 
   /** The mailbox must not be empty. */
@@ -30,6 +43,7 @@ export class Mailbox {
     const call = this.#calls.shift() as Delivery;
     this.#total.waiting--;
     this.bytes -= call.bytes;
+    this.#hold(0 - (call.heldBytes ?? 0));
     return call;
   }
 
@@ -37,6 +51,7 @@ export class Mailbox {
   drain(): Delivery[] {
     this.#total.waiting -= this.length;
     this.bytes = 0;
+    this.#hold(0 - this.heldBytes);
     this.#givenUp = 0;
     return this.#calls.drain().filter((call) => call.isGivenUp !== true);
   }
@@ -54,8 +69,13 @@ export class Mailbox {
     return this.#givenUp > 0;
   }
 
-  /** Removes the calls that were given up. */
-  sweep(): void {
-    for (const call of this.drain()) this.push(call);
+  /** Removes the calls that were given up, and the refused ones. */
+  sweep(refused?: ReadonlySet<Delivery>): void {
+    for (const call of this.drain()) if (refused?.has(call) !== true) this.push(call);
+  }
+
+  #hold(bytes: number): void {
+    this.heldBytes += bytes;
+    this.#memory.add(bytes);
   }
 }

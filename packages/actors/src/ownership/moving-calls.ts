@@ -7,6 +7,7 @@ import type { ActorCall } from "../interception/call-channels.js";
 import { CallerContext } from "../interception/call-context.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import { sizeOfCall } from "../values/check-size.js";
 import { guardOf, whyGuarded } from "./guard.js";
 
 interface MadeCall {
@@ -23,7 +24,7 @@ interface MovingCall extends MadeCall {
   readonly until: number;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
-  /** Ends the time limit while the call waits for an instance. */
+  /** Ends the time limit and frees the memory of a call that waits for an instance. */
   release: (() => void) | undefined;
   /** The caller's AsyncLocalStorage context, set when the call has to wait. */
   context: CallerContext | undefined;
@@ -64,6 +65,7 @@ export class MovingCalls {
   readonly place: MovingPlace;
   /** In the order in which the calls were made. */
   #waiting: MovingCall[] = [];
+  readonly #memory = { heldBytes: 0 };
   #lastNumber = 0;
   /** The place that received the last call, the number of its calls in flight, and whether it has refused one. */
   #current: object | undefined;
@@ -105,7 +107,8 @@ export class MovingCalls {
     const number = ++this.#lastNumber;
     const begunAt = this.runtime.turnTime;
     if (this.#waiting.length > 0 || !this.#canSend()) {
-      return tallied(this.#defer({ number, to, method, args, options, intercepted }, begunAt), tally, to.name, options);
+      const call = { number, to, method, args, options, intercepted };
+      return tallied(this.#defer(call, begunAt, true), tally, to.name, options);
     }
     const place = this.#enter();
     return to
@@ -193,14 +196,15 @@ export class MovingCalls {
     return true;
   }
 
-  #defer(call: MadeCall, begunAt: number): Promise<unknown> {
+  #defer(call: MadeCall, begunAt: number, isNew = false): Promise<unknown> {
     const until = begunAt + (call.options?.timeoutMs ?? this.runtime.node.settings.callTimeoutMs);
     return new Promise((resolve, reject) => {
-      this.#wait({ ...call, until, resolve, reject, release: undefined, context: undefined });
+      this.#wait({ ...call, until, resolve, reject, release: undefined, context: undefined }, isNew);
     });
   }
 
-  #wait(call: MovingCall): void {
+  /** @param isNew false if the call returns from an owner. It had room there, and a move must not fail it for its size */
+  #wait(call: MovingCall, isNew = false): void {
     const { describe, limit } = this.place;
     const { number, options, to, until } = call;
     const [calls, setting] = limit;
@@ -208,6 +212,12 @@ export class MovingCalls {
     if (this.#waiting.length >= calls + this.#underWay) {
       const waiting = `${this.#waiting.length} calls wait for an instance of ${describe(to.name)}`;
       fail(call, "MAILBOX_FULL", `${waiting}, and ${setting} allows no more.`);
+      return;
+    }
+    const { node, waitingBytes, wire } = this.runtime;
+    const bytes = sizeOfCall(wire, call.args, node.settings.maxMessageBytes);
+    if (isNew && !waitingBytes.hasRoom(this.#memory, bytes)) {
+      fail(call, "MAILBOX_FULL", waitingBytes.whyFull(describe(to.name)));
       return;
     }
     // Refused calls return roughly in the order in which they were made, and go before later ones.
@@ -223,7 +233,12 @@ export class MovingCalls {
     const timeOut = giveUp(() => this.#timeOut(call));
     const abort = giveUp(() => call.reject(options?.signal?.reason));
     const leftMs = Math.max(0, until - this.runtime.node.clock.now());
-    call.release = limitWait(this.runtime.node.clock, leftMs, timeOut, options?.signal, abort);
+    const free = waitingBytes.hold(this.#memory, bytes);
+    const endLimit = limitWait(this.runtime.node.clock, leftMs, timeOut, options?.signal, abort);
+    call.release = () => {
+      free();
+      endLimit();
+    };
   }
 
   #timeOut(call: MovingCall): void {

@@ -12,6 +12,12 @@ export interface HeldCall {
   readonly query?: () => unknown;
 }
 
+/** The calls that wait for one actor. */
+interface Line {
+  calls: HeldCall[];
+  heldBytes: number;
+}
+
 export interface CalledSlot {
   readonly host: { readonly services: ActorServices };
   /** Whether this node runs the slot, or is going to. */
@@ -29,7 +35,7 @@ export class SlotCalls {
   /** Number of calls that wait. */
   size = 0;
   readonly #slot: CalledSlot;
-  readonly #lines = new Map<string, HeldCall[]>();
+  readonly #lines = new Map<string, Line>();
   /** Nodes whose calls are refused, because an earlier one was: they would overtake it. */
   readonly #behind = new Set<string>();
 
@@ -42,23 +48,30 @@ export class SlotCalls {
       this.#refuse(name, held);
       return;
     }
-    const { mailboxSize } = this.#slot.host.services.node.settings;
-    const waiting = () => (this.#slot.isOpen ? (this.#lines.get(name)?.length ?? 0) : this.size);
+    const { services } = this.#slot.host;
+    const { mailboxSize } = services.node.settings;
+    const waiting = () => (this.#slot.isOpen ? (this.#lines.get(name)?.calls.length ?? 0) : this.size);
     if (waiting() >= mailboxSize) this.#dropGivenUp();
     if (waiting() >= mailboxSize) {
       const message = `${waiting()} calls wait for ${titleOf(name)}, and settings.actors.mailboxSize allows no more.`;
       held.call.fail(new Refusal("MAILBOX_FULL", message, { actor: name }));
       return;
     }
-    const line = this.#lines.get(name);
-    if (line === undefined) this.#lines.set(name, [held]);
-    else line.push(held);
-    this.size++;
-    this.release(name, held.from.id === this.#slot.host.services.node.self.id);
+    const isOwn = held.from.id === services.node.self.id;
+    if (services.waitingBytes.admits(this.#lines.get(name), held.call)) held.call.waitsSince ??= services.turnTime;
+    else if (!this.#slot.isReady(name, isOwn)) {
+      held.call.fail(new Refusal("MAILBOX_FULL", services.waitingBytes.whyFull(titleOf(name)), { actor: name }));
+      return;
+    }
+    const line = this.#lines.get(name) ?? { calls: [], heldBytes: 0 };
+    this.#lines.set(name, line);
+    line.calls.push(held);
+    this.#count(line, 1, held.call.heldBytes ?? 0);
+    this.release(name, isOwn);
   }
 
   waitingFor(name: string): number {
-    return this.#lines.get(name)?.filter(({ call }) => call.isGivenUp !== true).length ?? 0;
+    return this.#lines.get(name)?.calls.filter(({ call }) => call.isGivenUp !== true).length ?? 0;
   }
 
   /** A node repeats the calls that were refused, before later ones; or it is gone. */
@@ -71,10 +84,9 @@ export class SlotCalls {
     const { services } = this.#slot.host;
     const line = this.#lines.get(name);
     const isOwn = ({ from }: HeldCall) => from.id === services.node.self.id;
-    if (line === undefined || !this.#slot.isReady(name, hasOwn ?? line.some(isOwn))) return;
-    this.#lines.delete(name);
-    this.size -= line.length;
-    const calls = line.filter(({ call }) => call.isGivenUp !== true);
+    if (line === undefined || !this.#slot.isReady(name, hasOwn ?? line.calls.some(isOwn))) return;
+    this.#remove(name, line);
+    const calls = line.calls.filter(({ call }) => call.isGivenUp !== true);
     if (calls[0]?.query !== undefined) for (const held of calls.splice(0)) this.#answer(held);
     if (calls.length === 0) return;
     try {
@@ -97,9 +109,8 @@ export class SlotCalls {
       return;
     }
     const lines = [...this.#lines];
-    this.#lines.clear();
-    this.size = 0;
-    for (const [name, line] of lines) for (const held of line) this.#refuse(name, held);
+    for (const [name, line] of lines) this.#remove(name, line);
+    for (const [name, line] of lines) for (const held of line.calls) this.#refuse(name, held);
   }
 
   #answer({ call, query }: HeldCall): void {
@@ -109,13 +120,26 @@ export class SlotCalls {
     );
   }
 
-  #dropGivenUp(): void {
+  readonly #dropGivenUp = (): void => {
     for (const [name, line] of this.#lines) {
-      const waiting = line.filter(({ call }) => call.isGivenUp !== true);
-      this.size -= line.length - waiting.length;
-      if (waiting.length === 0) this.#lines.delete(name);
-      else this.#lines.set(name, waiting);
+      for (const { call } of line.calls) if (call.isGivenUp === true) this.#count(line, -1, -(call.heldBytes ?? 0));
+      line.calls = line.calls.filter(({ call }) => call.isGivenUp !== true);
+      if (line.calls.length === 0) this.#lines.delete(name);
     }
+  };
+
+  #remove(name: string, line: Line): void {
+    this.#lines.delete(name);
+    this.#count(line, -line.calls.length, -line.heldBytes);
+  }
+
+  #count(line: Line, calls: number, bytes: number): void {
+    const { waitingBytes } = this.#slot.host.services;
+    this.size += calls;
+    line.heldBytes += bytes;
+    waitingBytes.add(bytes);
+    if (this.size === 0) waitingBytes.sweepers.delete(this.#dropGivenUp);
+    else waitingBytes.sweepers.add(this.#dropGivenUp);
   }
 
   #refuse(name: string, { call, from }: HeldCall): void {

@@ -6,6 +6,7 @@ import type { ActorCall } from "../interception/call-channels.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { guardOf } from "../ownership/guard.js";
+import { sizeOfCall } from "../values/check-size.js";
 import type { Preference } from "./balancer.js";
 import type { PoolActors, PooledActor } from "./pool-actors.js";
 import { Withdrawal } from "./withdrawal.js";
@@ -47,6 +48,7 @@ export class Pool {
   readonly #guard: OwnerGuard;
   /** Each function lets a waiting call look for an actor again. */
   readonly #waiting = new Set<() => void>();
+  readonly #memory = { heldBytes: 0 };
   #isStopped = false;
 
   constructor(runtime: ActorServices, key: string, actors: PoolActors) {
@@ -146,15 +148,21 @@ export class Pool {
 
   /** Waits for {@link changed} or the signal. @returns false if the time is up before */
   #change(call: PoolCall, until: number): Promise<boolean> {
-    const { clock, singletons } = this.runtime.node;
+    const { clock, settings, singletons } = this.runtime.node;
     const { size } = this.#waiting;
     if (size >= singletons.bufferSize) {
       const limit = `${size} calls wait for ${this.#title}, and settings.singletons.bufferSize allows no more`;
       throw this.#error(call, "MAILBOX_FULL", `${limit}: ${this.actors.whyNone()}.`);
     }
+    const { waitingBytes, wire } = this.runtime;
+    const bytes = sizeOfCall(wire, call.args, settings.maxMessageBytes);
+    if (!waitingBytes.hasRoom(this.#memory, bytes))
+      throw this.#error(call, "MAILBOX_FULL", waitingBytes.whyFull(this.#title));
+    const free = waitingBytes.hold(this.#memory, bytes);
     return new Promise((resolve) => {
       const end = (isInTime: boolean) => {
         this.#waiting.delete(wake);
+        free();
         release();
         resolve(isInTime);
       };

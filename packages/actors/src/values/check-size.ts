@@ -11,6 +11,9 @@ const LEVELS = 32;
 const UNIT_BYTES = 3;
 const NUMBER_BYTES = 9;
 
+/** Approximate memory use of a call without its arguments. */
+export const CALL_BYTES = 256;
+
 let steps = 0;
 let unitBytes = UNIT_BYTES;
 
@@ -19,6 +22,17 @@ export function sizeOf(value: unknown): number {
   steps = STEPS;
   unitBytes = 1;
   return estimate(value, LEVELS);
+}
+
+/** The approximate memory use of a call of this node, in bytes. @param maxBytes a higher estimate is verified */
+export function sizeOfCall(context: WireContext, args: readonly unknown[], maxBytes: number): number {
+  try {
+    const bytes = Math.ceil(sizeOf(args));
+    return CALL_BYTES + (bytes <= maxBytes ? bytes : packValue(context, args).length);
+  } catch {
+    // What cannot be encoded, such as a cycle, has no size. It is passed by reference, or refused when it is sent.
+    return CALL_BYTES;
+  }
 }
 
 /**

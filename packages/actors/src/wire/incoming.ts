@@ -16,6 +16,8 @@ export interface IncomingContext {
 export interface RecordHandler {
   /** @param bytes size of the arguments and the context in the frame */
   onCall(number: number, actor: string, method: string, args: unknown, bytes: number, context?: CallContext): void;
+  /** The timeout of the calls that follow. */
+  onTimeout?(timeoutMs: number): void;
   onAnswer(number: number, value: unknown, isFailure: boolean): void;
   /** The caller does not wait for the answer to a call any more. @param isAborted false after its time limit */
   onGivenUp(number: number, isAborted: boolean): void;
@@ -72,6 +74,8 @@ export class Incoming {
     const reader = this.#reader;
     // If this throws, the epoch stays lost.
     this.#expected = -1;
+    // A timeout is no step of its own.
+    if (!reader.isAtEnd && reader.bytes[reader.at] === RECORD.timeout) this.#record(reader);
     if (!reader.isAtEnd) this.#record(reader);
     this.#expected = this.#sequence;
     if (!reader.isAtEnd) return true;
@@ -154,6 +158,12 @@ export class Incoming {
       case RECORD.expired: {
         const end = reader.block();
         handler.onGivenUp(reader.bytes.readUInt32BE(reader.at), kind === RECORD.abort);
+        reader.at = end;
+        break;
+      }
+      case RECORD.timeout: {
+        const end = reader.block();
+        handler.onTimeout?.(reader.bytes.readUInt32BE(reader.at));
         reader.at = end;
         break;
       }

@@ -71,6 +71,8 @@ export class Outgoing {
   #quick = new QuickWriter();
   /** The records `shapes` of this epoch. */
   #shapes: string[] = [];
+  /** The last timeout that was written in this epoch. */
+  #timeoutMs: number | undefined;
   #sequence = 0;
   #isScheduled = false;
   #mustAcknowledge = false;
@@ -108,15 +110,22 @@ export class Outgoing {
   }
 
   /** @throws ActorError `NOT_SENDABLE`, `TOO_LARGE`, `CONGESTED`, or `INVALID_OPTION` for the context */
-  call(number: number, actor: string, method: string, args: readonly unknown[], context?: CallContext): void {
+  call(
+    number: number,
+    actor: string,
+    method: string,
+    args: readonly unknown[],
+    context?: CallContext,
+    timeoutMs?: number,
+  ): void {
     if (context !== undefined) checkContext(context, this.#wholeBytes);
     this.#prepare();
     const mustWait = this.backlog.has(actor);
     const size = mustWait ? Number.POSITIVE_INFINITY : this.#quick.encode(args);
     if (size <= this.#wholeBytes) {
-      this.#beginCall(number, actor, method, context);
+      this.#beginCall(number, actor, method, context, timeoutMs);
       writeEncoded(this.#writer, size);
-    } else this.#packCall(number, actor, method, this.#pack(args), context);
+    } else this.#packCall(number, actor, method, this.#pack(args), context, timeoutMs);
   }
 
   /** @throws ActorError as {@link call} */
@@ -266,6 +275,7 @@ export class Outgoing {
     this.epoch = (this.epoch + 1) >>> 0;
     this.#sequence = 0;
     this.#names.clear();
+    this.#timeoutMs = undefined;
     if (this.backlog.size === 0) {
       this.#values = new ValueWriter(this.#context.wire, this.#maxRecordBytes);
       this.#quick = new QuickWriter();
@@ -327,10 +337,17 @@ export class Outgoing {
   }
 
   /** Not part of `call`, where the function would cost memory for each call. */
-  #packCall(number: number, actor: string, method: string, args: Encoded, given: CallContext | undefined): void {
+  #packCall(
+    number: number,
+    actor: string,
+    method: string,
+    args: Encoded,
+    given: CallContext | undefined,
+    timeoutMs?: number,
+  ): void {
     const context = given && { ...given };
     const write = ({ bytes, end, start }: Packed) => {
-      this.#beginCall(number, actor, method, context);
+      this.#beginCall(number, actor, method, context, timeoutMs);
       this.#writer.block(bytes, start, end);
     };
     if (this.#isWhole(args) && !this.backlog.has(actor)) write(args);
@@ -338,7 +355,14 @@ export class Outgoing {
   }
 
   /** Writes all of a call but its arguments. */
-  #beginCall(number: number, actor: string, method: string, context: CallContext | undefined): void {
+  #beginCall(
+    number: number,
+    actor: string,
+    method: string,
+    context: CallContext | undefined,
+    timeoutMs?: number,
+  ): void {
+    if (timeoutMs !== this.#timeoutMs) this.#writeTimeout(timeoutMs);
     const actorNumber = this.#name(actor);
     const methodNumber = this.#name(method);
     if (context !== undefined) {
@@ -350,6 +374,13 @@ export class Outgoing {
     writer.number(methodNumber);
     // A call from the backlog has a lower number, and counts as written from now on.
     if (number > this.#outbox.encoded) this.#outbox.encoded = number;
+  }
+
+  #writeTimeout(timeoutMs = Infinity): void {
+    this.#timeoutMs = timeoutMs;
+    this.#begin(RECORD.timeout, 4);
+    const wholeMs = Math.max(0, Math.min(Math.ceil(timeoutMs), 2 ** 32 - 1));
+    this.#writer.length = this.#writer.bytes.writeUInt32BE(wholeMs, this.#writer.length);
   }
 
   #writeValue(kind: number, number: number, { bytes, end, start }: Packed): void {

@@ -27,6 +27,8 @@ export const RECORD = Object.freeze({
   expired: 37,
   /** A part of a large value. The record that the value belongs to follows the last part, with an empty value. */
   part: 38,
+  /** The timeout of all further calls, in four bytes of milliseconds. Each epoch repeats it. Older nodes skip it. */
+  timeout: 39,
 });
 
 /** Maximum number of numbered names. Beyond it, a new epoch begins, so that neither node has to keep more. */

@@ -204,7 +204,8 @@ describe("the error of a call that times out", () => {
     await using world = new StoredWorld();
     const system = await world.start();
     const box = world.host(system).get(KEY);
-    const slowly: Script = (_storage, { clock }) => sleep(clock, 200);
+    // Too few of these calls end in time for the node to learn their duration and refuse the rest.
+    const slowly: Script = (_storage, { clock }) => sleep(clock, 2_000);
     const messages = await world.outcome(Promise.all(keysUpTo(60).map(() => messageOf(world.call(box, slowly)))));
     expect(messages[40]).toMatch(
       /^box "初日 🎭" on \S+ did not respond to run within 5000 ms.* more calls than it can/,
