@@ -9,7 +9,7 @@ import { type CallContext, CallerContext, checkContext } from "../interception/c
 import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
 import { enterScope, type OutputScope } from "../interception/output-scope.js";
-import { checkSize, sizeOfCall } from "../values/check-size.js";
+import { CALL_BYTES, checkSize, sizeOfCall } from "../values/check-size.js";
 import { copyValue } from "../values/value-codec.js";
 import { wholeBytes } from "../wire/outgoing.js";
 import {
@@ -26,6 +26,9 @@ import type { CalledActors, Delivery } from "./delivery.js";
 import type { OutgoingTotals } from "./outgoing-totals.js";
 import { type CallSender, type PendingCall, PendingCalls } from "./pending-calls.js";
 import { handleCall } from "./received-calls.js";
+
+/** For arguments up to this size, a rough estimate is enough. That saves most waiting calls a second one. */
+const SMALL_BYTES = 1_024;
 
 export interface LocalCallsContext extends ActorRuntimeContext {
   readonly wire: WireContext;
@@ -64,17 +67,20 @@ export class LocalCalls implements Calls, CallSender, Work {
     context: CallContext | undefined,
     tally?: CallTally,
   ): Promise<unknown> {
-    const { maxFrameBytes, settings, totals } = this.#context;
+    const { maxFrameBytes, settings, totals, wire } = this.#context;
     if (this.#isStopped) return tallied(Promise.reject(totals.refused(notBegun(shutDown()))), tally, to.name, options);
     return new Promise((resolve, reject) => {
       if (!this.pending.isInTurn) process.nextTick(this.pending.turned);
       const number = this.pending.add(to, method, options, resolve, reject, tally);
       if (number === 0) return;
       try {
-        const given = this.pass(args) as readonly unknown[];
+        const given = settings.copyLocalCalls ? (this.pass(args) as readonly unknown[]) : args;
+        const roughBytes = settings.copyLocalCalls ? Infinity : checkSize(wire, args, settings.maxMessageBytes);
         if (context !== undefined) checkContext(context, wholeBytes(settings.maxMessageBytes, maxFrameBytes));
         const timeoutMs = options?.timeoutMs ?? settings.callTimeoutMs;
-        this.#waiting.push(new LocalCall(this, number, to.name, method, given, context && { ...context }, timeoutMs));
+        this.#waiting.push(
+          new LocalCall(this, number, to.name, method, given, context && { ...context }, timeoutMs, roughBytes),
+        );
         // Outside the caller's AsyncLocalStorage context, so that it does not leak into other work of the actor.
         if (!this.#isDelivering) detached(() => queueMicrotask(this.#begin));
         this.#isDelivering = true;
@@ -173,8 +179,10 @@ class LocalCall extends CallerContext implements Delivery {
     args: readonly unknown[],
     context: CallContext | undefined,
     timeoutMs: number,
+    roughBytes: number,
   ) {
     super();
+    if (roughBytes <= SMALL_BYTES) this.#heldBytes = CALL_BYTES + Math.ceil(roughBytes);
     this.timeoutMs = timeoutMs;
     this.actor = actor;
     this.method = method;

@@ -39,12 +39,14 @@ export function sizeOfCall(context: WireContext, args: readonly unknown[], maxBy
  * Refuses a value that stays on this node if it would be too large for another one. Encodes it only if an estimate is
  * above the limit. What cannot be encoded passes, because values stay on a node by reference.
  *
+ * @returns the estimate, which counts three bytes for each character
  * @throws ActorError `TOO_LARGE`
  */
-export function checkSize(context: WireContext, value: unknown, maxBytes: number): void {
+export function checkSize(context: WireContext, value: unknown, maxBytes: number): number {
   steps = STEPS;
   unitBytes = UNIT_BYTES;
-  if (estimate(value, LEVELS) <= maxBytes) return;
+  const estimated = estimate(value, LEVELS);
+  if (estimated <= maxBytes) return estimated;
   let bytes = 0;
   try {
     bytes = packValue(context, value).length;
@@ -52,6 +54,7 @@ export function checkSize(context: WireContext, value: unknown, maxBytes: number
     if (isActorError(error) && error.code === "TOO_LARGE") throw error;
   }
   if (bytes > maxBytes) throw tooLarge(bytes, maxBytes);
+  return estimated;
 }
 
 /** In bytes. Of long collections, the first elements stand for the rest. */
