@@ -109,6 +109,29 @@ describe("the cluster record", () => {
     expect(await msUntil(() => isUp(added))).toBeLessThan(1_500);
   });
 
+  it("lets suspended nodes resume without the registry when the silent member returns", async () => {
+    const { msUntil, nodes, running, world } = await form(3);
+    world.leases.fail();
+    world.pause(nodes[2], 20_000);
+    await world.clock.advance(19_900);
+    expect(running().length).toBe(0);
+    expect(await msUntil(() => running().length === 1)).toBeLessThan(3_000);
+  });
+
+  it("keeps a suspended majority stopped when the member that has removed it refuses connections", async () => {
+    const { nodes, running, start, world } = await form(3);
+    const majority = nodes.slice(0, 2).map(hostOf);
+    world.leases.cutOff(majority);
+    world.network.cut(majority, ["10.0.0.4"]);
+    const heal = world.network.cut(majority, [hostOf(nodes[2])]);
+    await world.clock.advance(15_000);
+    await world.clock.settle((await start()).cluster.joined());
+    world.kill(nodes[2]);
+    heal();
+    await world.clock.advance(15_000);
+    expect(running().map(hostOf)).toEqual(["10.0.0.4"]);
+  });
+
   it.each(["its tombstone", "its absence"])("downs a node that reads %s long after its removal", async (sign) => {
     const { msUntil, nodes, record, values, world } = await form(3);
     world.network.partition([hostOf(nodes[0])], nodes.slice(1).map(hostOf));

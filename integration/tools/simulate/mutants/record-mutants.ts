@@ -67,10 +67,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: SIDE_RULES.oneInstance,
     fault: "the record confirms an accused node",
     file: `${RECORD}/confirmation.ts`,
-    edits: [
-      [" || isAccused(record, selfId)", ""],
-      ["standsAccused ? this.#doubtsAt : Infinity", "Infinity"],
-    ],
+    edits: [[" || isAccused(record, selfId)", ""]],
   },
   {
     invariant: SIDE_RULES.oneInstance,

@@ -31,7 +31,10 @@ export type RecordMessage =
   /** The sender has written this record. */
   | { readonly kind: "record"; readonly text: string }
   /** The record accuses the receiver. */
-  | { readonly kind: "accused" };
+  | { readonly kind: "accused" }
+  /** Asks whether the sender is still a member, and says so. `since` is a time on the clock of the node that asks. */
+  | { readonly kind: "doubt"; readonly since: number }
+  | { readonly kind: "vouch"; readonly since: number };
 
 /** The sender does not reach the registry, or does, or has appointed another member to decide. */
 export type StandInMessage =
@@ -100,6 +103,7 @@ export function decodeDowning(frame: Uint8Array, toNode: NodeReader): DowningMes
     const fits = Array.isArray(places) && JSON.stringify(places).length <= MAX_PLACES_LENGTH;
     return { kind, places: places === null ? null : fits ? places.map(toText) : [] };
   }
+  if (kind === "doubt" || kind === "vouch") return { kind, since: toDuration(fields.since) };
   if (kind === "record") return { kind, text: toText(fields.text) };
   if (kind === "speaker") return { kind, id: toText(fields.id) };
   if (kind === "unproven" || kind === "enrol" || kind === "accused" || kind === "unable" || kind === "able")

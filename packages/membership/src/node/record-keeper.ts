@@ -85,6 +85,7 @@ export class RecordKeeper implements Arbiter {
   /** The node follows the record until a read that was sent after this time has succeeded. */
   #doubtedAt = -Infinity;
   #behindSince = Infinity;
+  #askedWitnessesAt = -Infinity;
   #checked = { version: -1, lease: "unused" };
 
   constructor(context: RecordKeeperContext & RecordOptions) {
@@ -142,9 +143,10 @@ export class RecordKeeper implements Arbiter {
     return describeDispute(this.#side, this.#client.record, this.#client.problem);
   }
 
-  doubtsAt(): number {
-    const { problem, record } = this.#client;
-    return this.#confirmation.doubtsAt(problem === undefined && isAccused(record, this.#own.id));
+  doubtsAt(now: number): number {
+    // Nodes without the record vouch for no member.
+    if (!this.decides) this.#confirmation.witnesses.clear();
+    return this.#confirmation.doubtsAt(now);
   }
 
   isConfirmed(now: number): boolean {
@@ -212,6 +214,12 @@ export class RecordKeeper implements Arbiter {
     } else if (message.kind === "accused") {
       this.#dispute.checkOwnVoice(this.#context.clock.now());
       this.#doubt(0);
+    } else if (message.kind === "doubt") {
+      if (!this.#side.isGone(from.id)) this.#peers.tell(from, { kind: "vouch", since: message.since });
+    } else if (message.kind === "vouch") {
+      // The member now waits for this node before it grants a slot, but not for ever.
+      const isFresh = this.#context.clock.now() - message.since < this.times.graceMs;
+      if (isFresh) this.#confirmation.witnesses.delete(from.id);
     } else {
       const record = parseRecord(message.text);
       if (record !== undefined) this.#client.learn(record);
@@ -258,7 +266,7 @@ export class RecordKeeper implements Arbiter {
         else if (node !== undefined && associations.isOpen(id)) this.#peers.tell(node, { kind: "accused" });
       }
     }
-    if (sentAt !== undefined) this.#confirmation.note(this.decides ? record : undefined, sentAt);
+    if (sentAt !== undefined) this.#confirmation.note(this.decides ? record : undefined, sentAt, clock.now());
     core.downAll(record?.tombstones ?? []);
   }
 
@@ -275,15 +283,24 @@ export class RecordKeeper implements Arbiter {
     formation.actAs(role === undefined || role === "outsider" ? undefined : record?.owner);
     const isBusy = readAt === -Infinity && record === undefined ? true : this.#act(role, record, now);
 
-    if (missing.size > 0) this.#doubtedAt = Math.max(this.#doubtedAt, now);
+    this.#askWitnesses(now);
+    if (missing.size + this.#confirmation.witnesses.size > 0) this.#doubtedAt = Math.max(this.#doubtedAt, now);
     const isSettled = role === undefined ? this.#side.isUp(self.id) : role === "member" && !record?.accusation;
     const follows = !isSettled || readAt === -Infinity || readAt < this.#doubtedAt;
     const isAlert = now < this.#doubtedAt && 2 * associations.open < table.living;
     const usualMs = Math.min(READ_MS.most, Math.max(READ_MS.least, READ_MS.perMember * table.size));
     if (follows) this.#client.follow(isAlert ? READ_MS.alert : usualMs);
     const isSpeaker = record?.accusation?.by === self.id && this.#client.problem === undefined;
-    if (follows || isBusy || missing.size > 0) this.#alarm.ringBy(now + TICK_MS[isSpeaker ? "speaker" : "other"]);
+    if (follows || isBusy || now <= this.#doubtedAt) this.#alarm.ringBy(now + TICK_MS[isSpeaker ? "speaker" : "other"]);
     else this.#client.rest();
+  }
+
+  #askWitnesses(now: number): void {
+    if (now < this.#askedWitnessesAt + READ_MS.least) return;
+    for (const id of this.#confirmation.witnesses) {
+      const node = this.#side.has(id) ? this.#side.table.get(id)?.node : undefined;
+      if (node !== undefined && this.#peers.tell(node, { kind: "doubt", since: now })) this.#askedWitnessesAt = now;
+    }
   }
 
   /** @param role undefined while leases decide. @returns whether something is left to do */

@@ -90,16 +90,18 @@ export class AccusationClock {
     sighting.failedMs ??= failedMs;
     // The time to object stands still while the registry fails.
     const heardAt = sighting.at + failedMs - sighting.failedMs + OBJECTION_REQUESTS * latencyMs;
-    if (this.isEnded(charge)) return heardAt + OBJECTION_MS[isByMinority ? "byMinority" : "refusing"];
+    // After an outage, the node may notice later that the registry is back. The network may have come back with it.
+    const earliest = worksSince + OBJECTION_MS.silent;
+    if (this.isEnded(charge))
+      return Math.max(earliest, heardAt + OBJECTION_MS[isByMinority ? "byMinority" : "refusing"]);
     const objects = this.#objectors.has(id);
     // After a long outage, an unchanged record shows that the node has had no confirmation either.
     const unconfirmedAt = Math.max(sighting.calmSince + confirmedMs, missingSince + noticeMs + undisputedMs);
     const stoppedAt = Math.min(sighting.at + confirmedMs, unconfirmedAt) + stoppedMs;
     // If most nodes run and no side is larger, the whole network has failed. Removing them would gain little.
     const patientUntil = missingSince + (isByMinority && objects ? 2 : 1) * patienceMs;
-    const objectedAt = heardAt + (isByMinority || objects ? confirmedMs : OBJECTION_MS.silent);
-    // The network may have come back together with the registry.
-    return Math.max(stoppedAt, patientUntil, objectedAt, worksSince + OBJECTION_MS.silent);
+    const objectedAt = heardAt + (isByMinority ? confirmedMs : OBJECTION_MS.silent);
+    return Math.max(stoppedAt, patientUntil, objectedAt, earliest);
   }
 
   /** An objection has to fit between two beats, or its compare-and-set would always fail. */

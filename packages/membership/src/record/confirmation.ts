@@ -8,12 +8,16 @@ import type { RecordTimes } from "./record-times.js";
  * it for a while. `AccusationClock` is the counterpart on the other side, and waits for these times.
  */
 export class Confirmation {
+  /**
+   * The members that this node has missed while it was suspended. They may have removed it, and can seem to be back all
+   * the same: a new node passes probes on between the sides. So each has to vouch for this node, or the record has to.
+   */
+  readonly witnesses = new Set<string>();
   readonly #side: OwnSide;
   readonly #times: RecordTimes;
   #until = -Infinity;
   /** By a record without any accusation. */
   #undisputedUntil = -Infinity;
-  #doubtsAt = Infinity;
 
   constructor(side: OwnSide, times: RecordTimes) {
     this.#side = side;
@@ -21,33 +25,26 @@ export class Confirmation {
   }
 
   /** @param record undefined if the response has shown that leases decide */
-  note(record: ClusterRecord | undefined, sentAt: number): void {
+  note(record: ClusterRecord | undefined, sentAt: number, now: number): void {
     const { selfId } = this.#side;
     if (record !== undefined && (!isListed(record, selfId) || isAccused(record, selfId))) return;
     const until = sentAt + this.#times.confirmedMs;
     if (record === undefined || record.accusation !== undefined) this.#until = Math.max(this.#until, until);
     else this.#undisputedUntil = Math.max(this.#undisputedUntil, until);
+    if (now < until) this.witnesses.clear();
   }
 
   isValid(now: number): boolean {
     return now < Math.max(this.#until, this.#undisputedUntil);
   }
 
-  /**
-   * From when the node is suspended.
-   *
-   * @param standsAccused an accused node may be removed at any moment, even if the members have just returned
-   */
-  doubtsAt(standsAccused: boolean): number {
-    this.#doubtsAt = Math.min(this.#byMissingMembers(), standsAccused ? this.#doubtsAt : Infinity);
-    return this.#doubtsAt;
-  }
-
-  #byMissingMembers(): number {
-    const { missing } = this.#side;
+  /** From when the node is suspended. */
+  doubtsAt(now: number): number {
+    const { missing, selfId } = this.#side;
     const { graceMs, undisputedMs } = this.#times;
-    if (missing.size === 0) return Infinity;
-    const isMajority = this.#side.lead > 0;
+    // A node that was never up owns nothing.
+    if (!this.#side.isUp(selfId)) return Infinity;
+    const isMajority = missing.size === 0 || this.#side.lead > 0;
     let doubtsAt = Infinity;
     for (const [member, { isAfterPause, since }] of missing) {
       // A node that stood still may have been removed by members that have ended since.
@@ -55,8 +52,11 @@ export class Confirmation {
       if (!counts(member) || (hasEnded && isMajority)) continue;
       const undisputedUntil = Math.min(this.#undisputedUntil, since + undisputedMs);
       // If this node is refused by a proxy of its own, the others take it for ended, and do not wait.
-      doubtsAt = Math.min(doubtsAt, Math.max(since + (hasEnded ? 0 : graceMs), undisputedUntil, this.#until));
+      const until = Math.max(since + (hasEnded ? 0 : graceMs), undisputedUntil, this.#until);
+      if (until <= now) this.witnesses.add(member.node.id);
+      doubtsAt = Math.min(doubtsAt, until);
     }
-    return doubtsAt;
+    for (const id of this.witnesses) if (this.#side.isGone(id)) this.witnesses.delete(id);
+    return this.witnesses.size > 0 ? Math.min(doubtsAt, now) : doubtsAt;
   }
 }

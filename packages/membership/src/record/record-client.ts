@@ -6,8 +6,8 @@ import { type ClusterRecord, formatRecord, parseRecord, rebuilt } from "./cluste
 import { RegistryHealth, type RequestKind } from "./registry-health.js";
 
 /** A read without a response does not hold up the next one for longer than this, in milliseconds. */
-const OVERTAKE_MS = 1_000;
-const MAX_OPEN_READS = 4;
+const OVERTAKE_MS = 700;
+const MAX_OPEN_READS = 6;
 /** The pause after a write has failed, in milliseconds. */
 const RETRY_MS = 250;
 
@@ -30,13 +30,15 @@ export class RecordClient {
   readonly health = new RegistryHealth();
   readonly #context: RecordClientContext;
   readonly #clock: Clock;
-  readonly #requests = new Set<AbortController>();
+  /** The requests without a response, oldest first. */
+  readonly #requests = new Map<AbortController, { readonly kind: RequestKind; readonly sentAt: number }>();
   readonly #problems: { read?: string | undefined; write?: string | undefined } = {};
   /** What the next write expects. Undefined until a read has settled a conflict or an unknown outcome. */
   #expected: { readonly version: string | undefined } | undefined;
   #learntAt = -Infinity;
   #askedAt = -Infinity;
-  #isWriting = false;
+  /** Open requests that were sent before this time count as lost. They are left to their timeouts. */
+  #lostBefore = -Infinity;
   #writableAt = -Infinity;
   #isStopped = false;
 
@@ -60,7 +62,7 @@ export class RecordClient {
   follow(everyMs: number): void {
     const { key, values } = this.#context;
     const open = this.#requests.size;
-    const pauseMs = Math.max(everyMs, open > 0 ? OVERTAKE_MS : 0, this.#problems.read ? RETRY_MS : 0);
+    const pauseMs = Math.max(everyMs, this.#awaited.length > 0 ? OVERTAKE_MS : 0, this.#problems.read ? RETRY_MS : 0);
     if (open >= MAX_OPEN_READS || this.#clock.now() < this.#askedAt + pauseMs) return;
     void this.#request("read", async (signal, sentAt) => {
       const stored = await values.read(key, { signal });
@@ -72,12 +74,11 @@ export class RecordClient {
   write(next: ClusterRecord, onWritten?: () => void): void {
     const { key, values } = this.#context;
     const expected = this.#expected;
-    if (this.#isWriting || this.#clock.now() < this.#writableAt) return;
+    if (this.#awaited.some(({ kind }) => kind === "write") || this.#clock.now() < this.#writableAt) return;
     if (expected === undefined) {
       this.follow(0);
       return;
     }
-    this.#isWriting = true;
     this.#expected = undefined;
     void this.#request("write", async (signal, sentAt) => {
       const version = await values.replace(key, formatRecord(next), { ...expected, signal });
@@ -94,7 +95,11 @@ export class RecordClient {
 
   stop(): void {
     this.#isStopped = true;
-    for (const request of this.#requests) request.abort();
+    for (const request of this.#requests.keys()) request.abort();
+  }
+
+  get #awaited(): { readonly kind: RequestKind; readonly sentAt: number }[] {
+    return [...this.#requests.values()].filter(({ sentAt }) => sentAt >= this.#lostBefore);
   }
 
   #found(stored: VersionedValue | undefined, sentAt: number): void {
@@ -137,7 +142,7 @@ export class RecordClient {
     const { signal } = request;
     const sentAt = this.#clock.now();
     this.#askedAt = sentAt;
-    this.#requests.add(request);
+    this.#requests.set(request, { kind, sentAt });
     // The program may have written the lease without `defineLease`, which has a shorter timeout.
     const timer = this.#clock.schedule(lease.ttlMs, () => request.abort(new Error(`${lease.name} did not respond`)));
     try {
@@ -145,10 +150,14 @@ export class RecordClient {
         signal.addEventListener("abort", () => reject(signal.reason));
         detached(() => send(signal, sentAt)).then(resolve, reject);
       });
+      if (this.#awaited.some((other) => other.kind === "read" && other.sentAt <= sentAt - OVERTAKE_MS)) {
+        this.#lostBefore = sentAt;
+        this.health.failed(sentAt);
+      }
       this.#problems[kind] = undefined;
-      this.health.succeeded(kind, sentAt, this.#clock.now());
+      if (sentAt >= this.#lostBefore) this.health.succeeded(kind, sentAt, this.#clock.now());
     } catch (err) {
-      if (!this.#isStopped && (kind === "write" || sentAt >= this.readAt)) {
+      if (!this.#isStopped && sentAt >= (kind === "write" ? this.#lostBefore : this.readAt)) {
         // Once for each outage, which can last for hours.
         if (this.problem === undefined)
           logger.warn({ lease: lease.name, key, request: kind, err }, "cannot use the cluster record");
@@ -159,7 +168,6 @@ export class RecordClient {
     }
     timer.cancel();
     this.#requests.delete(request);
-    if (kind === "write") this.#isWriting = false;
     onSettled();
   }
 }

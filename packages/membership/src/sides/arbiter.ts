@@ -20,7 +20,7 @@ export interface Arbiter {
   /** What this node does about the missing members, as a sentence. */
   readonly because: string;
   /** From when this node is suspended, unless the record confirms it again. */
-  doubtsAt(): number;
+  doubtsAt(now: number): number;
   /** Whether this node has just read the record, and has found nothing against itself. */
   isConfirmed(now: number): boolean;
   /** Whether the leader may make a member up. */
