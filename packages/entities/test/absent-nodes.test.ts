@@ -45,3 +45,27 @@ it("calls wait on their node if the next owner of their key is silent", async ()
   await clock.settle(leaveWithin(owner, 7_000));
   expect(await clock.settle(add(40))).toEqual([...Array(20).fill(2), ...Array(20).fill(1)]);
 });
+
+it("a node that joins after a crash does not wait for the tenure of the crashed node", async () => {
+  await using world = new StoredWorld({}, { backend: true });
+  const [first, owner] = [await world.add(), await world.add()];
+  await world.outcome(first.boxes.get("a").add());
+  world.kill(owner.system);
+  await world.clock.advance(1_500);
+  const { boxes } = await world.add();
+  expect(await world.clock.settle(boxes.get("a").add(), 300)).toBe(2);
+  // The registry keeps a timer until the announcement of the crashed node expires.
+  await world.clock.advance(15_000);
+});
+
+it("the tenure of a node that crashes during an outage of the store expires from when the store is back", async () => {
+  await using world = new StoredWorld({}, { backend: true });
+  const [first, owner] = [await world.add(), await world.add()];
+  await world.outcome(first.boxes.get("a").add());
+  world.store.fail();
+  world.kill(owner.system);
+  await world.clock.advance(10_000);
+  world.store.recover();
+  await world.clock.advance(2_000);
+  expect(await world.clock.settle(first.boxes.get("a").add(), 300)).toBe(2);
+});

@@ -151,6 +151,7 @@ export class NodeStorage {
     if (change.kind === "reachability") {
       if (reachability === "unreachable") for (const { tenancy } of this.#uses.values()) tenancy.watch(node.id);
     } else if (change.to === "down" && !this.#services.node.hasLeft(node.id)) {
+      for (const { tenancy } of this.#uses.values()) tenancy.follow(node.id);
       for (const alarms of this.alarms) alarms.doubt();
     }
   }

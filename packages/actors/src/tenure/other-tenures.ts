@@ -48,23 +48,45 @@ export class OtherTenures {
     this.#context = context;
   }
 
-  /** Begins to count the time of a member whose slots may soon be needed. */
-  async watch(tenure: string, atMostEveryMs: number): Promise<void> {
-    const { records } = this.#context;
-    if (this.#now < (this.#watchedAt.get(tenure) ?? -Infinity) + atMostEveryMs) return;
+  /** Begins to count the time of nodes whose slots may soon be needed. Rejects if the request fails. */
+  async watch(tenures: readonly string[], atMostEveryMs: number): Promise<void> {
+    const due = tenures.filter((tenure) => this.#now - (this.#watchedAt.get(tenure) ?? -Infinity) >= atMostEveryMs);
     if (this.#watchedAt.size >= REMEMBERED) this.#watchedAt.clear();
-    this.#watchedAt.set(tenure, this.#now);
+    for (const tenure of due) this.#watchedAt.set(tenure, this.#now);
     try {
-      const [state = null] = await records.read([tenure]);
-      this.#see(tenure, records.parse(tenure, state), false);
-    } catch {
-      // The node that needs a slot of it reads the record again, and reports the error.
+      await this.#look(due);
+    } catch (error) {
+      for (const tenure of due) this.unwatch(tenure);
+      throw error;
     }
+  }
+
+  /** The next {@link watch} reads the record again. */
+  unwatch(tenure: string): void {
+    this.#watchedAt.delete(tenure);
+  }
+
+  /**
+   * Revokes the expired tenures of nodes that are gone, before a slot of them is needed. If that is fenced, another node
+   * is doing the same.
+   *
+   * @returns when the other tenures expire, except for those of another cluster
+   */
+  async retire(tenures: readonly string[]): Promise<Map<string, number>> {
+    const seen = await this.#look(tenures.filter((tenure) => this.#sightings.get(tenure)?.isRival !== true));
+    const expiries = new Map<string, number>();
+    for (const [tenure, sighting] of seen) {
+      const expiresAt = expiryOf({ ...sighting, isForeign: true });
+      if (expiresAt > this.#now) expiries.set(tenure, expiresAt);
+    }
+    await this.#revoke(seen.filter(([tenure]) => !expiries.has(tenure)));
+    return expiries;
   }
 
   /** After a failed request. The other nodes may not have been able to renew either, so each gets its time again. */
   forget(): void {
     this.#sightings.clear();
+    this.#watchedAt.clear();
   }
 
   /**
@@ -123,6 +145,21 @@ export class OtherTenures {
   /** A read without `peek` fences the next renewal, so the node must get the time for two requests in between. */
   #nextReadAt({ isRival, readAt, record }: Sighting): number {
     return this.#context.records.canPeek ? -Infinity : readAt + (isRival ? BUSY_MS : DRIFT * record.trustMs);
+  }
+
+  async #look(tenures: readonly string[]): Promise<(readonly [string, Sighting])[]> {
+    const { records } = this.#context;
+    const states = tenures.length === 0 ? [] : await records.read(tenures);
+    return tenures.flatMap((tenure, at) => {
+      try {
+        const isForeign = this.#sightings.get(tenure)?.isForeign === true && !this.#isMember(tenure);
+        const sighting = this.#see(tenure, records.parse(tenure, states[at] ?? null), isForeign);
+        return sighting === undefined ? [] : [[tenure, sighting] as const];
+      } catch {
+        // The node that needs a slot of it reads the record again, and reports the error.
+        return [];
+      }
+    });
   }
 
   #see(tenure: string, record: TenureRecord | undefined, isForeign: boolean): Sighting | undefined {

@@ -2,6 +2,7 @@ import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js
 import type { StoreExplanation } from "../definition/actor-storage.js";
 import { StoreAgreement, type StoreAgreementContext } from "../identity/store-agreement.js";
 import type { StoreRequests } from "../requests/store-requests.js";
+import { AbsentTenures } from "./absent-tenures.js";
 import { OtherTenures } from "./other-tenures.js";
 import type { Tenant } from "./slot-hold.js";
 import { SlotHolds } from "./slot-holds.js";
@@ -15,8 +16,6 @@ export const RIVAL_MS = 600_000;
 const WARN_EVERY_MS = 60_000;
 /** How long a node that leaves waits for the store to take its slots back, in milliseconds. */
 const RETURN_MS = 1_000;
-/** The least time between two reads of the record of an absent node, in milliseconds. */
-const WATCH_ABSENT_MS = 1_000;
 /** The time between two polls for alarms, in milliseconds. The first one is a little less than a type's own interval. */
 const POLL_MS = { inUse: 4_900, idle: 3_600_000 };
 
@@ -41,6 +40,7 @@ export class Tenancy {
   rivalAt = -Infinity;
   readonly #node: ActorRuntimeContext;
   readonly #others: OtherTenures;
+  readonly #absent: AbsentTenures;
   readonly #agreements = new Map<Tenant, StoreAgreement>();
   readonly #peers: TenancyPeers;
   readonly #suffix: string;
@@ -65,6 +65,7 @@ export class Tenancy {
       promisedAt: (nodeId, tenant) => witnesses.promisedAt(nodeId, tenant),
       onRival: (other) => this.#noteRival(other),
     });
+    this.#absent = new AbsentTenures({ node, others: this.#others });
     this.tenure = new Tenure({
       node,
       records,
@@ -92,12 +93,18 @@ export class Tenancy {
 
   /** The tenure of a member can then expire before its slots are needed, such as while the cluster downs it. */
   watch(nodeId: string, atMostEveryMs = 0): void {
-    if (this.tenants.size > 0) void this.#others.watch(nodeId + this.#suffix, atMostEveryMs);
+    // The requests have logged and counted the error.
+    if (this.tenants.size > 0) this.#others.watch([nodeId + this.#suffix], atMostEveryMs).catch(() => {});
+  }
+
+  /** For a node that is absent, or down without having left. */
+  follow(nodeId: string): void {
+    if (this.tenants.size > 0) this.#absent.follow(nodeId + this.#suffix);
   }
 
   /** An absent node can go down without ever being unreachable. */
   #watchAbsent(): void {
-    for (const nodeId of this.#node.guard?.().absent?.() ?? []) this.watch(nodeId, WATCH_ABSENT_MS);
+    for (const nodeId of this.#node.guard?.().absent?.() ?? []) this.follow(nodeId);
   }
 
   /**
@@ -176,6 +183,7 @@ export class Tenancy {
 
   stop(): void {
     for (const agreement of this.#agreements.values()) agreement.stop();
+    this.#absent.stop();
     this.holds.stop();
     this.tenure.stop();
   }
