@@ -13,8 +13,10 @@ import type { StoreExplanation } from "../definition/actor-storage.js";
 import { CommitQueue, type TakenWrite, unknownOutcome, type Writer } from "./commit-queue.js";
 import { isTimeout, type Judge, judge } from "./failed-requests.js";
 import { IdentifiedStore } from "./identified-store.js";
+import { originalOf } from "./identity-record.js";
 import type { LiveBytes, Starter } from "./live-bytes.js";
 import { LoadQueue } from "./load-queue.js";
+import { repeatingStore } from "./repeating-store.js";
 import type { StoreRequests } from "./store-requests.js";
 
 /** Minimum time between two warnings of one kind, in milliseconds. */
@@ -52,7 +54,8 @@ export class StoreQueue implements StoreRequests {
     const judge = this.#judge;
     this.#node = node;
     this.#request = { signal: this.#stopping.signal, logger };
-    this.store = new IdentifiedStore(guarded(store, node), node);
+    const repeating = { clock, probed: originalOf(node.self.system), stopped: this.stopped };
+    this.store = new IdentifiedStore(repeatingStore(guarded(store, node), repeating), node);
     const { read } = this.store;
     const claim = async (ids: readonly RecordId[], maxBytes: number) => {
       const records = await this.ask((store, request) => store.claim(ids, { ...request, maxBytes }));

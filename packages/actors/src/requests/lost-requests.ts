@@ -1,0 +1,102 @@
+import { Alarm, type Clock, detached } from "@rollcall/core";
+
+/** The least time after which a request is late, and the time that each probe gets. In milliseconds. */
+const LATE_MS = 750;
+/** How long late requests may still respond after a probe has, as at the end of a stall. In milliseconds. */
+const GRACE_MS = 100;
+/** How long a slow response makes the next requests more patient, in milliseconds. */
+const SLOW_FOR_MS = 5_000;
+
+export interface OpenRequest {
+  readonly sentAt: number;
+  readonly lateAt: number;
+  /** Whether its size cannot be why it is late. */
+  readonly isSmall: () => boolean;
+  readonly onLost: () => void;
+}
+
+/**
+ * Tells lost requests from slow ones before their timeout. While a request is late, one probe at a time asks the store.
+ * The request is lost if a probe overtakes it, and the store has also left a probe or a small request without a response.
+ */
+export class LostRequests {
+  readonly #clock: Clock;
+  readonly #probe: (signal: AbortSignal) => Promise<unknown>;
+  readonly #open = new Set<OpenRequest>();
+  readonly #next: Alarm;
+  readonly #grace: Alarm;
+  #probing: AbortController | undefined;
+  /** When the last probe was sent that has succeeded. */
+  #probedAt = -Infinity;
+  /** Requests from before this time may have met an outage. */
+  #silentAt = -Infinity;
+  #slowest = { ms: 0, at: -Infinity };
+
+  constructor(clock: Clock, probe: (signal: AbortSignal) => Promise<unknown>) {
+    this.#clock = clock;
+    this.#probe = probe;
+    this.#next = new Alarm(clock, (now) => this.#review(now));
+    this.#grace = new Alarm(clock, () => this.#reportLost());
+  }
+
+  /** {@link ended} has to follow. `onLost` is called at most once. */
+  sent(isSmall: () => boolean, onLost: () => void): OpenRequest {
+    const sentAt = this.#clock.now();
+    const request = { sentAt, lateAt: sentAt + Math.max(LATE_MS, 2 * this.#slowestMs(sentAt)), isSmall, onLost };
+    this.#open.add(request);
+    this.#next.ringBy(request.lateAt);
+    return request;
+  }
+
+  ended(request: OpenRequest, hasSucceeded: boolean): void {
+    const at = this.#clock.now();
+    const ms = at - request.sentAt;
+    this.#open.delete(request);
+    if (hasSucceeded && 2 * ms > Math.max(LATE_MS, this.#slowestMs(at))) this.#slowest = { ms, at };
+  }
+
+  stop(): void {
+    this.#next.stop();
+    this.#grace.stop();
+    this.#probing?.abort();
+  }
+
+  #slowestMs(now: number): number {
+    return now < this.#slowest.at + SLOW_FOR_MS ? this.#slowest.ms : 0;
+  }
+
+  #review(now: number): void {
+    if (this.#probing !== undefined) this.#silentAt = now;
+    this.#probing?.abort();
+    this.#probing = undefined;
+    const lateAt = [...this.#open].reduce((first, each) => Math.min(first, each.lateAt), Infinity);
+    this.#next.ringAt(lateAt <= now ? now + LATE_MS : lateAt);
+    if (lateAt <= now) void detached(() => this.#sendProbe(now));
+  }
+
+  async #sendProbe(sentAt: number): Promise<void> {
+    const probing = new AbortController();
+    this.#probing = probing;
+    try {
+      await this.#probe(probing.signal);
+    } catch {
+      // The late requests report their own errors.
+      return;
+    }
+    if (this.#probing !== probing) return;
+    const now = this.#clock.now();
+    this.#probing = undefined;
+    this.#probedAt = sentAt;
+    this.#grace.ringAt(now + Math.max(GRACE_MS, now - sentAt));
+  }
+
+  #reportLost(): void {
+    const overtaken = [...this.#open].filter(({ lateAt }) => lateAt <= this.#probedAt);
+    if (overtaken.some(({ isSmall }) => isSmall())) this.#silentAt = this.#probedAt;
+    for (const request of this.#open) {
+      if (request.sentAt >= this.#silentAt) continue;
+      if (request.lateAt > this.#probedAt) this.#next.ringBy(request.lateAt);
+      else if (this.#open.delete(request)) request.onLost();
+    }
+  }
+}

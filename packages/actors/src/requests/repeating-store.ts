@@ -1,0 +1,88 @@
+import { type Clock, DiscoveryError, sleep } from "@rollcall/core";
+import type { RecordId, Store, WriteResult } from "@rollcall/core/store";
+import { isTimeout } from "./failed-requests.js";
+import { LostRequests } from "./lost-requests.js";
+
+/** How long the response to a commit may take after its repetition was fenced, in milliseconds. */
+const FIRST_RESPONSE_MS = 500;
+
+/** Makes one outcome of those of a request and its repetition. */
+type Join<Result> = (first: Promise<Result>, second: Promise<Result>) => Promise<Result>;
+
+export interface RepeatingStoreContext {
+  readonly clock: Clock;
+  /** The small record that probes read. */
+  readonly probed: RecordId;
+  readonly stopped: AbortSignal;
+}
+
+/**
+ * Sends a request once more if an outage has swallowed it and the store responds again, so that nothing waits for its
+ * timeout. The first attempt goes on, and the request still fails when that attempt times out.
+ */
+export function repeatingStore(store: Store, { clock, probed, stopped }: RepeatingStoreContext): Store {
+  const { name } = store;
+  const [peek, read] = [store.peek?.bind(store), store.read?.bind(store)];
+  const listing = { collection: probed.collection, from: probed.key, limit: 1 };
+  const lost = new LostRequests(clock, (signal) => peek?.([probed], { signal }) ?? store.keys(listing, { signal }));
+  stopped.addEventListener("abort", () => lost.stop());
+  const isInternal = ({ collection }: RecordId) => collection === probed.collection || collection.includes("/$/");
+
+  const send = <Result>(attempt: () => Promise<Result>, join: Join<Result>, ids?: readonly RecordId[]) =>
+    new Promise<Result>((resolve, reject) => {
+      const first = attempt();
+      const open = lost.sent(
+        () => ids?.every(isInternal) === true,
+        () => resolve(join(first, attempt())),
+      );
+      first.then(
+        (result) => {
+          lost.ended(open, true);
+          resolve(result);
+        },
+        (error: unknown) => {
+          lost.ended(open, false);
+          reject(error);
+        },
+      );
+    });
+
+  /** The version lets only one attempt apply a write. So a refusal of one attempt says nothing about the write. */
+  const joinCommits: Join<readonly WriteResult[]> = (first, second) =>
+    new Promise((resolve, reject) => {
+      const unknown = () => {
+        reject(new DiscoveryError("UNAVAILABLE", `${name}: the response to a commit was lost.`, { adapter: name }));
+      };
+      const confirm = (results: readonly WriteResult[]) => {
+        if (!results.includes("fenced")) resolve(results);
+      };
+      first.then(confirm, (error: unknown) => (isTimeout(error) ? reject(error) : unknown()));
+      second.then(
+        (results) => {
+          confirm(results);
+          if (results.includes("fenced")) void sleep(clock, FIRST_RESPONSE_MS, stopped).then(unknown);
+          first.then((earlier) => resolve(results.map((each, at) => (earlier[at] === "ok" ? "ok" : each))), unknown);
+        },
+        () => first.then(unknown, unknown),
+      );
+    });
+
+  return {
+    name,
+    claim: (ids, request) => send(() => store.claim(ids, request), joinClaims, ids),
+    commit: (writes, request) => send(() => store.commit(writes, request), joinCommits, writes),
+    due: (query, request) => send(() => store.due(query, request), joinReads),
+    keys: (query, request) => send(() => store.keys(query, request), joinReads),
+    ...(peek && { peek: (ids, request) => send(() => peek(ids, request), joinReads, ids) }),
+    ...(read && { read: (ids, request) => send(() => read(ids, request), joinReads, ids) }),
+  };
+}
+
+function joinReads<Result>(first: Promise<Result>, second: Promise<Result>): Promise<Result> {
+  return Promise.race([first, second.catch(() => first)]);
+}
+
+/** The second claim fences the versions of the first. */
+function joinClaims<Result>(first: Promise<Result>, second: Promise<Result>): Promise<Result> {
+  return Promise.race([first.then(() => second), second.catch(() => first)]);
+}
