@@ -14,8 +14,10 @@ import type { JobRunner, JobRunnerContext, RunClaims } from "./job-runner.js";
 import type { Progress } from "./progress.js";
 import { describeError } from "./run-history.js";
 
-/** The range of the backoff after a failed request, in milliseconds. */
+/** The range of the backoff after a fenced commit, in milliseconds. */
 const RETRY_MS = { least: 100, most: 5_000 };
+/** The longest backoff after a failed request, so that the job returns soon after its store. In milliseconds. */
+const FAILED_RETRY_MS = 1_500;
 /** The pause after this node did not get the slot of the job, in milliseconds. */
 const HOLD_AGAIN_MS = 1_000;
 /** This many fenced commits in a row are reported. */
@@ -150,20 +152,23 @@ export class StoredJob implements RunClaims {
     const { clock, random } = this.#context;
     const { signal } = this.#closed;
     let attempts = 0;
+    let conflicts = 0;
     while (!signal.aborted && (attempts > 0 || this.#isDue(runner))) {
       const startedAt = clock.now();
       let mostMs = RETRY_MS.most;
       try {
         if (await this.#step(runner)) {
           this.problem = undefined;
-          attempts = 0;
+          attempts = conflicts = 0;
         } else {
           // Two instances stop fencing each other only if one of them waits for longer than a step takes.
           mostMs = Math.max(mostMs, 8 * (clock.now() - startedAt));
-          if (++attempts >= MAX_CONFLICTS) this.#report(new Error("The store fences each commit of the job."));
+          attempts = ++conflicts;
+          if (conflicts >= MAX_CONFLICTS) this.#report(new Error("The store fences each commit of the job."));
         }
       } catch (error) {
         attempts++;
+        mostMs = FAILED_RETRY_MS;
         if (!signal.aborted) this.#report(error);
       }
       if (this.hasStarted || this.problem !== undefined) this.#firstStep.resolve();

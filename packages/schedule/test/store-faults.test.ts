@@ -37,6 +37,19 @@ describe("while its store is away, a job", () => {
     expect(world.said).toEqual([WAITS]);
   });
 
+  it("tries often enough to run within two seconds of the store's return", async () => {
+    await using world = new StoredJobWorld("* * * * * *");
+    await world.startHosts(2);
+    for (let outage = 0; outage < 8; outage++) {
+      world.store.fail();
+      await world.clock.advance(15_000);
+      const before = world.times.length;
+      world.store.recover();
+      await world.clock.advance(2_000);
+      expect(world.times.length).toBeGreaterThan(before);
+    }
+  });
+
   it.each([
     ["runs it if the store is back within lateMs", "08:01:03", "skip", ["08:01:00"], []],
     ["reports it as missed if the store is back later", "08:01:40", "skip", [], ["a scheduled job was missed"]],

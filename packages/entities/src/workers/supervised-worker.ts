@@ -47,6 +47,8 @@ export class SupervisedWorker {
   /** Changes with the state, which cancels a pause. */
   #step = 0;
   #mayDelayMove = true;
+  /** Number of failures up to the last one that an outage of the store has caused. They raise no later backoff. */
+  #excused = 0;
 
   constructor(supervision: Supervision, slot: Slot, name: string) {
     this.#supervision = supervision;
@@ -62,7 +64,7 @@ export class SupervisedWorker {
 
   /** An operator has stopped it, so its backoff ends. */
   repaired(): void {
-    this.failures = 0;
+    this.failures = this.#excused = 0;
     if (this.state === "backoff") this.#enqueue();
   }
 
@@ -152,7 +154,7 @@ export class SupervisedWorker {
       services.node.logger.warn({ ...type.about(this.name), err: thrown.error }, "a worker failed while it stopped");
     }
     if (this.state !== "running") return;
-    if (this.#now - this.since >= this.#supervision.maxBackoffMs) this.failures = 0;
+    if (this.#now - this.since >= this.#supervision.maxBackoffMs) this.failures = this.#excused = 0;
     if (lost !== undefined) this.#failed("run", lost);
     else if (cell.hasStoppedItself) this.#failed("run", new Error("it has stopped itself; remove() ends it for good"));
     else if (wasAborted) {
@@ -166,10 +168,10 @@ export class SupervisedWorker {
   #failed(during: "start" | "run", error: unknown): void {
     const { backoff, group, maxBackoffMs } = this.#supervision;
     const isStore = isActorError(error) && (error.code === "STORE_UNAVAILABLE" || error.code === "NOT_CONFIRMED");
-    const backoffMs = backoff.delayMs(++this.failures, group.services.node.random);
-    const delayMs = Math.round(
-      Math.min(backoffMs, maxBackoffMs, isStore && during === "start" ? STORE_BACKOFF_MS : Infinity),
-    );
+    const isOutage = isStore && (during === "start" || group.storage?.isUnavailable === true);
+    const backoffMs = backoff.delayMs(++this.failures - (isOutage ? 0 : this.#excused), group.services.node.random);
+    const delayMs = Math.round(Math.min(backoffMs, maxBackoffMs, isOutage ? STORE_BACKOFF_MS : Infinity));
+    if (isOutage) this.#excused = this.failures;
     if (during === "run") group.troubles.failed(this.name, during, error);
     this.#pause("backoff", delayMs);
     this.#supervision.failed(this, error, delayMs);

@@ -50,6 +50,24 @@ describe("a worker that fails", () => {
     expect(Math.max(...world.gapsOf("0"))).toBeLessThan(11_300);
   });
 
+  it("because of an outage of its store runs soon after it, and after the next one", async () => {
+    await using world = new WorkerWorld({ count: 1, store: true });
+    world.work = async (signal, _, { clock, storage }) => {
+      for (; !signal.aborted; await sleep(clock, 100, signal)) {
+        storage.set("at", clock.now());
+        await storage.flush();
+      }
+    };
+    await alone(world);
+    for (const outageMs of [20_000, 2_000, 2_000]) {
+      world.store.fail();
+      await world.clock.advance(outageMs);
+      world.store.recover();
+      await world.clock.advance(3_000);
+      expect(world.activeKeys).toEqual(["0"]);
+    }
+  });
+
   it("in onActivate is tried again until it starts", async () => {
     await using world = new WorkerWorld({ count: 1 });
     world.onActivate = () => Promise.reject(new Error("no password"));
