@@ -69,3 +69,18 @@ it("the tenure of a node that crashes during an outage of the store expires from
   await world.clock.advance(2_000);
   expect(await world.clock.settle(first.boxes.get("a").add(), 300)).toBe(2);
 });
+
+it.for([1, 2, 3, 4])("a new host asks another one about its store if the first goes down (seed %i)", async (seed) => {
+  await using world = new StoredWorld({}, { seed });
+  const [first, silent] = [await world.add(), await world.add()];
+  await world.outcome(first.boxes.get("a").add());
+  const joiner = await world.start();
+  await world.join([joiner], first.system);
+  await world.clock.advance(1_000);
+  unplug(world, silent.system);
+  const box = world.host(joiner).get("b");
+  await world.clock.advance(500);
+  first.system.cluster.down(silent.system.cluster.self);
+  await world.clock.advance(2_000);
+  expect(await world.clock.settle(box.add(), 300)).toBe(1);
+});

@@ -1,4 +1,5 @@
 import type { RecordId } from "@rollcall/core/store";
+import { isLiving } from "@rollcall/membership/internal";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { originalOf } from "../requests/identity-record.js";
 import type { StoreRequests } from "../requests/store-requests.js";
@@ -16,15 +17,19 @@ export class Sightings {
   readonly #services: ActorServices;
   readonly #storeOf: (tenant: string) => StoreRequests | undefined;
   readonly #send: (to: string, message: Message) => boolean;
-  readonly #open = new Map<number, (signer: string | undefined) => void>();
+  readonly #open = new Map<number, { readonly host: string; readonly end: (signer: string | undefined) => void }>();
   #questions = 0;
 
   constructor(services: ActorServices, storeOf: (tenant: string) => StoreRequests | undefined) {
     this.#services = services;
     this.#storeOf = storeOf;
     this.#send = services.connect(TOPIC, { receive: (from, message) => this.#receive(from, message as Message) });
+    services.onChange((change) => {
+      if (change.kind !== "membership" || isLiving(change.member)) return;
+      for (const { end, host } of this.#open.values()) if (host === change.member.node.id) end(undefined);
+    });
     services.onStop(() => {
-      for (const end of this.#open.values()) end(undefined);
+      for (const { end } of this.#open.values()) end(undefined);
     });
   }
 
@@ -39,14 +44,14 @@ export class Sightings {
         else resolve(signer);
       };
       const timer = this.#services.node.clock.schedule(RESPONSE_MS, () => end(undefined));
-      this.#open.set(number, end);
+      this.#open.set(number, { host, end });
       if (!this.#send(host, { kind: "question", number, tenant, key })) end(undefined);
     });
   }
 
   #receive(from: string, message: Message): void {
     const { number } = message;
-    if (message.kind === "response") this.#open.get(number)?.(message.signer);
+    if (message.kind === "response") this.#open.get(number)?.end(message.signer);
     if (message.kind !== "question") return;
     const requests = this.#storeOf(message.tenant);
     const copy = { ...originalOf(this.#services.node.self.system), key: message.key };

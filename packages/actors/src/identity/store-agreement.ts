@@ -6,7 +6,7 @@ import { choose, formatOffer, type Offer, offersKey, parseOffer, storeIdOf, type
 
 /** How long the first load waits for other hosts that do not say which store they have, in milliseconds. */
 const WAIT_MS = 2_000;
-/** The time between two attempts: while the store fails, and while it is not known to be the cluster's. In milliseconds. */
+/** The time between two attempts: while they fail, and while the store is known not to be the cluster's. In milliseconds. */
 const RETRY_MS = 1_000;
 const PROVE_EVERY_MS = 5_000;
 
@@ -109,7 +109,8 @@ export class StoreAgreement {
     if (isSameId && user === undefined && !this.#isCopy) this.#own = tag;
     if (this.#own === tag) this.#isCopy = false;
     else if (!isSameId) this.#attempt(now, PROVE_EVERY_MS, () => this.#sign());
-    else if (user !== undefined) this.#attempt(now, PROVE_EVERY_MS, () => this.#prove(user, tag));
+    else if (user !== undefined)
+      this.#attempt(now, this.#isCopy ? PROVE_EVERY_MS : RETRY_MS, () => this.#prove(user, tag));
     this.#noteProblem(isSameId && !this.#isCopy ? undefined : this.#describe(tag, user), user !== undefined);
     this.isAgreed = this.#isSettled && this.problem === undefined && (this.#own === tag || hasWaited);
     if (this.problem !== undefined) this.#advertise(this.#isSettled ? { kind: "refused", tag } : undefined);
