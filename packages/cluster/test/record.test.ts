@@ -213,6 +213,16 @@ describe("after all nodes with a backend have crashed", () => {
     expect(await msUntil(() => isUp(successor))).toBeLessThan(limitMs);
   });
 
+  it("a process on the same machine does not take closed connections for the proof that a node has ended", async () => {
+    const { nodes, start, world } = await form(1);
+    const { host, port } = nodes[0].cluster.self;
+    world.kill(nodes[0]);
+    await world.network.transport(host).listen({ host, port }, (connection) => connection.destroy());
+    const neighbour = await start(host, (settings) => void Object.assign(settings.node, { port: port + 1 }));
+    await world.clock.advance(8_000);
+    expect(neighbour.cluster.situation.code).toBe("AWAITING_FORMATION");
+  });
+
   it("a process on another machine waits for the lease, because a firewall can refuse connections, too", async () => {
     const { msUntil, nodes, start, world } = await form(1);
     world.kill(nodes[0]);

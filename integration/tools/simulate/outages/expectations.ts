@@ -52,6 +52,10 @@ export function expectations(plan: OutagePlan): Expectations {
 
 function backAfter(fault: Fault, { faults, restartMs, size }: OutagePlan, wins: boolean): number {
   const { afterMs, kind, lastsMs } = fault;
+  const isDuring = (other: Fault) =>
+    other.afterMs < afterMs + BOUND_MS.killed && afterMs < endOf(other) + BOUND_MS.recovered;
+  if (ENDS.test(kind) && faults.some((other) => SEPARATES.test(other.kind) && isDuring(other)))
+    return afterMs + BOUND_MS.silent;
   if (/all crash|most crash/.test(kind)) return afterMs + restartMs + BOUND_MS.restarted;
   if (/crashes|killed|leaves/.test(kind)) return afterMs + (faults.length > 1 ? BOUND_MS.restarted : BOUND_MS.killed);
   if (/machines/.test(kind)) return afterMs + BOUND_MS.silent;

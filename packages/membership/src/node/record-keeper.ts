@@ -1,4 +1,4 @@
-import { Alarm, type Clock, wallTime } from "@rollcall/core";
+import { Alarm, type Clock } from "@rollcall/core";
 import type { VersionedValues } from "@rollcall/core/lease";
 import type { SwimOptions } from "@rollcall/swim";
 import type { Associations } from "../connections/associations.js";
@@ -8,27 +8,16 @@ import type { KeptLease } from "../lease/kept-lease.js";
 import type { Logger } from "../logging/logger.js";
 import type { UniqueNode } from "../members/node.js";
 import { AccusationClock } from "../record/accusation-clock.js";
-import {
-  type ClusterRecord,
-  formatRecord,
-  founded,
-  isAccused,
-  isListed,
-  parseRecord,
-  type RecordedMember,
-  revised,
-} from "../record/cluster-record.js";
+import { type ClusterRecord, isAccused, isListed, parseRecord, type RecordedMember } from "../record/cluster-record.js";
 import { Confirmation } from "../record/confirmation.js";
-import { Dispute, describeDispute } from "../record/dispute.js";
-import { Enrolment } from "../record/enrolment.js";
-import { FormationHolder } from "../record/formation-holder.js";
+import { describeDispute } from "../record/dispute.js";
 import { OwnSide, type Role } from "../record/own-side.js";
 import { RecordClient } from "../record/record-client.js";
 import { RecordPeers } from "../record/record-peers.js";
 import { type RecordTimes, recordTimes } from "../record/record-times.js";
-import { Succession } from "../record/succession.js";
 import type { Arbiter, RecordExplanation } from "../sides/arbiter.js";
 import type { ClusterCore } from "./cluster-core.js";
+import { RecordWriter } from "./record-writer.js";
 
 /** How often a node decides again while anything is open, in milliseconds. */
 const TICK_MS = { speaker: 25, other: 100 };
@@ -36,9 +25,6 @@ const TICK_MS = { speaker: 25, other: 100 };
 const READ_MS = { alert: 100, least: 250, perMember: 10, most: 1_000 };
 /** How long a node follows the record after it has lost a connection, or was asked for its entry. In milliseconds. */
 const ALERT_MS = 1_500;
-/** How many members look after the list in the record, and how long each leaves it to the one before, in milliseconds. */
-const CLERKS = 3;
-const CLERK_MS = 500;
 
 export interface RecordOptions {
   readonly values: VersionedValues;
@@ -63,7 +49,7 @@ export interface RecordKeeperContext {
   readonly onExpelled: (reason: string) => void;
 }
 
-/** Connects the decisions about the cluster record to the registry and to the members. At rest it has no timer. */
+/** Follows the cluster record while this node has a reason to, and draws the consequences. At rest it has no timer. */
 export class RecordKeeper implements Arbiter {
   readonly times: RecordTimes;
   readonly #context: RecordKeeperContext & RecordOptions;
@@ -73,10 +59,7 @@ export class RecordKeeper implements Arbiter {
   readonly #peers: RecordPeers;
   readonly #accusations: AccusationClock;
   readonly #confirmation: Confirmation;
-  readonly #dispute: Dispute;
-  readonly #enrolment: Enrolment;
-  readonly #succession: Succession;
-  readonly #holder: FormationHolder;
+  readonly #writer: RecordWriter;
   readonly #alarm: Alarm;
   /** Whether the record has listed a member of this cluster since leases last decided. */
   #isOurs = false;
@@ -84,12 +67,11 @@ export class RecordKeeper implements Arbiter {
   #listedIn: string | undefined;
   /** The node follows the record until a read that was sent after this time has succeeded. */
   #doubtedAt = -Infinity;
-  #behindSince = Infinity;
   #askedWitnessesAt = -Infinity;
   #checked = { version: -1, lease: "unused" };
 
   constructor(context: RecordKeeperContext & RecordOptions) {
-    const { associations, clock, core, detector, formation, places, self } = context;
+    const { associations, clock, core, formation, places, self } = context;
     const own = { id: self.id, host: self.host, port: self.port, places };
     const times = recordTimes(context.failureDetector, context.leastPatienceMs);
     const side = new OwnSide(self.id, core.table, core.missing);
@@ -109,18 +91,8 @@ export class RecordKeeper implements Arbiter {
     const accusations = new AccusationClock(times, this.#client.health);
     this.#accusations = accusations;
     this.#confirmation = new Confirmation(side, times);
-    const dial = peers.dial.bind(peers);
-    this.#dispute = new Dispute({
-      side,
-      times,
-      accusations,
-      dial,
-      callRoll: (needsAck) => detector.callRoll(needsAck),
-    });
-    const ask = (node: UniqueNode) => peers.tell(node, { kind: "enrol" });
-    this.#enrolment = new Enrolment({ side, own, ask, isOlder: (nodeId) => peers.isOlder(nodeId) });
-    this.#succession = new Succession({ side, own, accusations, dial, onChange: () => this.#changed() });
-    this.#holder = new FormationHolder(formation);
+    const parts = { own, times, side, peers, accusations, client: this.#client, confirmation: this.#confirmation };
+    this.#writer = new RecordWriter({ ...context, ...parts, onChange: () => this.#changed() });
     this.#alarm = new Alarm(clock, (now) => this.#review(now));
   }
 
@@ -136,7 +108,7 @@ export class RecordKeeper implements Arbiter {
   }
 
   get predecessors(): readonly string[] {
-    return this.#succession.ids;
+    return this.#writer.succession.tried(this.#context.clock.now());
   }
 
   get because(): string {
@@ -196,23 +168,23 @@ export class RecordKeeper implements Arbiter {
   }
 
   forget(nodeId: string): void {
-    this.#enrolment.forget(nodeId);
+    this.#writer.enrolment.forget(nodeId);
   }
 
   /** The leader cannot keep the lease of the formation. */
   standIn(): void {
-    this.#holder.standIn(this.#context.clock.now());
+    this.#writer.holder.standIn(this.#context.clock.now());
     this.#doubt(0);
   }
 
   /** @throws Error if a later release has sent a record */
   receive(from: UniqueNode, message: RecordMessage): void {
-    if (message.kind === "entry") this.#enrolment.introduced(from.id, message.places);
+    if (message.kind === "entry") this.#writer.enrolment.introduced(from.id, message.places);
     else if (message.kind === "enrol") {
       this.#peers.tell(from, { kind: "entry", places: this.#own.places });
       if (!this.decides) this.#doubt(ALERT_MS);
     } else if (message.kind === "accused") {
-      this.#dispute.checkOwnVoice(this.#context.clock.now());
+      this.#writer.dispute.checkOwnVoice(this.#context.clock.now());
       this.#doubt(0);
     } else if (message.kind === "doubt") {
       if (!this.#side.isGone(from.id)) this.#peers.tell(from, { kind: "vouch", since: message.since });
@@ -262,7 +234,7 @@ export class RecordKeeper implements Arbiter {
       if (isListed(record, self.id)) this.#listedIn = record.id;
       for (const id of this.#accusations.note(record, clock.now())) {
         const node = core.table.get(id)?.node;
-        if (id === self.id) this.#dispute.checkOwnVoice(clock.now());
+        if (id === self.id) this.#writer.dispute.checkOwnVoice(clock.now());
         else if (node !== undefined && associations.isOpen(id)) this.#peers.tell(node, { kind: "accused" });
       }
     }
@@ -281,7 +253,7 @@ export class RecordKeeper implements Arbiter {
     }
     const role = this.decides ? this.#role : undefined;
     formation.actAs(role === undefined || role === "outsider" ? undefined : record?.owner);
-    const isBusy = readAt === -Infinity && record === undefined ? true : this.#act(role, record, now);
+    const isBusy = (readAt === -Infinity && record === undefined) || this.#writer.act(role, record, now);
 
     this.#askWitnesses(now);
     if (missing.size + this.#confirmation.witnesses.size > 0) this.#doubtedAt = Math.max(this.#doubtedAt, now);
@@ -301,83 +273,5 @@ export class RecordKeeper implements Arbiter {
       const node = this.#side.has(id) ? this.#side.table.get(id)?.node : undefined;
       if (node !== undefined && this.#peers.tell(node, { kind: "doubt", since: now })) this.#askedWitnessesAt = now;
     }
-  }
-
-  /** @param role undefined while leases decide. @returns whether something is left to do */
-  #act(role: Role | undefined, record: ClusterRecord | undefined, now: number): boolean {
-    const { core, formation, self } = this.#context;
-    if (role === undefined) return this.#rebuild(record, now);
-    if (role === "outsider" || record === undefined) return this.#found(record, now);
-    if (role === "guest") this.#succession.forget();
-    const standsAccused = isAccused(record, self.id);
-    const rank = this.#side.rank(core.leader?.node.id);
-    const next = role === "member" ? this.#dispute.next(record, rank, now) : undefined;
-    // The holder may be among the accused. Most accusations end too soon for that to matter.
-    const isLasting = [...core.missing].some(([, { since }]) => now - since > this.times.stoppedMs);
-    if (record.accusation?.by === self.id && isLasting) this.#holder.standIn(now);
-    const isSure = !standsAccused && (core.missing.size === 0 || this.isConfirmed(now));
-    if (core.table.lastUpNumber > 0) this.#holder.keep(core.isLeader, isSure, now);
-    // A removed node releases the lease if it is the last that has taken it.
-    if (next !== undefined) this.#write(next, () => next.tombstones !== record.tombstones && formation.retake());
-    return next !== undefined || (role !== "guest" && !standsAccused && this.#enrol(record, rank, now));
-  }
-
-  #enrol(record: ClusterRecord, rank: number, now: number): boolean {
-    const { gone, unlisted } = this.#enrolment.compare(record);
-    const { heldAs: owner = record.owner } = this.#context.formation;
-    const isOurTask =
-      rank < CLERKS ? unlisted.length + gone.length > 0 : unlisted.some(({ upNumber }) => upNumber === 0);
-    const isBehind = isOurTask || owner !== record.owner;
-    this.#behindSince = isBehind ? Math.min(this.#behindSince, now) : Infinity;
-    const turnAt = this.#behindSince + rank * CLERK_MS;
-    if (now < turnAt) return isBehind;
-    if (rank > 0 && this.#client.readAt < Math.max(turnAt, now - this.times.confirmedMs))
-      this.#client.follow(READ_MS.least);
-    else this.#write(owner === record.owner ? this.#enrolment.next(record, now) : revised(record, { owner }));
-    return true;
-  }
-
-  /** Takes the record as the successor of the listed nodes, or as the holder of the lease of the formation. */
-  #found(record: ClusterRecord | undefined, now: number): boolean {
-    const { clock, core, formation } = this.#context;
-    const mayFound = core.table.lastUpNumber === 0 ? core.mayForm : this.#holder.claim(core.isLeader, now);
-    const owner = mayFound ? formation.heldAs : undefined;
-    if (owner === undefined) this.#write(record && this.#succession.next(record, now));
-    else if (record === undefined || this.#succession.hasTriedAll(record, now)) {
-      this.#write(founded(record, owner, [this.#own], wallTime(clock)), () => core.downAll(this.#succession.ids));
-    }
-    return true;
-  }
-
-  /** Lets the record decide again when all members keep it, and no side that has lost by a lease can still ask for one. */
-  #rebuild(record: ClusterRecord | undefined, now: number): boolean {
-    const { clock, core, formation, holdMs } = this.#context;
-    const owner = formation.heldAs;
-    const members = [...core.table.members()];
-    if (owner === undefined || core.missing.size > 0) return false;
-    if (members.some((member) => member.status !== "up" || this.#enrolment.needsLeases(member))) return false;
-    if (core.downing.downings(now).some(({ agoMs }) => agoMs < holdMs)) return true;
-    const entries = this.#enrolment.entriesOf(members, now);
-    if (entries.length === members.length) this.#write(founded(record, owner, entries, wallTime(clock)));
-    return true;
-  }
-
-  /** Afterwards tells the members that have to know, because they may not reach the registry themselves. */
-  #write(next: ClusterRecord | undefined, onWritten?: () => void): void {
-    const { core, logger, self } = this.#context;
-    const before = this.#client.record;
-    if (next === undefined) return;
-    this.#client.write(next, () => {
-      onWritten?.();
-      if (next.members === before?.members) return;
-      const isNew = next.arbiter !== before?.arbiter || next.id !== before.id;
-      if (isNew) logger.info({ arbiter: next.arbiter }, "wrote a new cluster record");
-      const message = { kind: "record", text: formatRecord(next) } as const;
-      for (const { node } of this.#side.present) {
-        const { id } = node;
-        const isConcerned = isNew || id === core.leader?.node.id || (isListed(next, id) && !isListed(before, id));
-        if (isConcerned && id !== self.id) this.#peers.tell(node, message);
-      }
-    });
   }
 }

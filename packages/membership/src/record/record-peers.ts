@@ -37,7 +37,8 @@ export class RecordPeers {
       const isDown = result.kind === "rejected" && result.rejection.code === "NODE_DOWN";
       return isDown || isReplacement(result) ? "replaced" : "responds";
     } catch (error) {
-      return isRefusal(error) || isHangUp(error, this.#clock.now() - dialledAt) ? "refuses" : "silent";
+      if (isRefusal(error)) return "refuses";
+      return isHangUp(error, this.#clock.now() - dialledAt) ? "closes" : "silent";
     }
   }
 }

@@ -7,7 +7,7 @@ export interface RecordTimes extends SideTimes {
   readonly graceMs: number;
   /** How long a confirmation lasts, from when its request was sent: 4 s. */
   readonly confirmedMs: number;
-  /** For how long after a member went missing a record without any accusation confirms a node: 5 s. */
+  /** For how long after a member went missing a record without any accusation confirms a node: 3.6 s. */
   readonly undisputedMs: number;
   /** From the end of its confirmations until a node has stopped its instances, with a margin: 2.5 s. */
   readonly stoppedMs: number;
@@ -25,7 +25,7 @@ export function recordTimes(options: SwimOptions, leastPatienceMs = 0): RecordTi
     graceMs: holdMs - stopMs,
     holdMs: stopMs,
     confirmedMs: noticeMs,
-    undisputedMs: 1.25 * noticeMs,
+    undisputedMs: 0.9 * noticeMs,
     stoppedMs: 2.5 * stopMs,
     patienceMs: Math.max(2.2 * noticeMs, leastPatienceMs),
     rollCallMs: options.probeIntervalMs + 60,

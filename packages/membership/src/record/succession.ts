@@ -7,11 +7,16 @@ import type { OwnSide } from "./own-side.js";
 const DIAL_EVERY_MS = 500;
 /** How often a node without a predecessor tries to join a listed node, in milliseconds. */
 const KNOCK_EVERY_MS = 1_000;
+/** How long after the last attempt the listed nodes count as predecessors, in milliseconds. */
+const LATELY_MS = 5_000;
 /** Any member outweighs a successor. */
 const NO_WEIGHT = { size: 0, oldest: 0, beatMs: 0 };
 
-/** The result of a dial. `replaced`: another process has the address, or the node has said that it is down. */
-export type Presence = "responds" | "refuses" | "replaced" | "silent";
+/**
+ * The result of a dial. `replaced`: another process has the address, or the node has said that it is down. `closes` is
+ * no proof: besides a proxy, a running node with other settings of TLS closes connections.
+ */
+export type Presence = "responds" | "refuses" | "closes" | "replaced" | "silent";
 
 export interface SuccessionContext {
   readonly side: OwnSide;
@@ -38,6 +43,7 @@ interface Predecessor {
 export class Succession {
   readonly #context: SuccessionContext;
   #predecessors = new Map<string, Predecessor>();
+  #triedAt = -Infinity;
   #knocks: { count: number; at: number } | undefined;
 
   constructor(context: SuccessionContext) {
@@ -45,8 +51,8 @@ export class Succession {
   }
 
   /** The listed nodes that this node has lately tried to reach. */
-  get ids(): string[] {
-    return [...this.#predecessors.keys()];
+  tried(now: number): string[] {
+    return now < this.#triedAt + LATELY_MS ? [...this.#predecessors.keys()] : [];
   }
 
   forget(): void {
@@ -73,7 +79,7 @@ export class Succession {
     if (!all.some(isProven) || all.some(({ presence }) => presence === "responds")) return undefined;
     const open = all.filter((each) => !isProven(each) && each.presence !== "replaced");
     // A majority goes on without a confirmation if all that it misses have ended.
-    if (2 * open.filter(({ presence }) => presence !== "refuses").length > record.members.length) return undefined;
+    if (2 * open.filter(({ presence }) => !seemsEnded(presence)).length > record.members.length) return undefined;
 
     const ids = all.map(({ member }) => member.id);
     const { accusation } = record;
@@ -82,7 +88,7 @@ export class Succession {
     if (!open.every(({ member }) => isAccused(record, member.id)))
       return accusing(record, { ...NO_WEIGHT, by: own.id }, ids);
     const isDue = ({ member: { id }, missingSince, presence }: Predecessor) =>
-      now >= accusations.dueAt({ id, missingSince, hasEnded: presence === "refuses", isByMinority: true });
+      now >= accusations.dueAt({ id, missingSince, hasEnded: seemsEnded(presence), isByMinority: true });
     return open.every(isDue) ? without(founded(record, record.owner, [own], 0), ids) : undefined;
   }
 
@@ -108,6 +114,7 @@ export class Succession {
       .map((member): Predecessor => {
         return this.#predecessors.get(member.id) ?? { member, presence: undefined, missingSince: now, dialAt: now };
       });
+    this.#triedAt = now;
     this.#predecessors = new Map(all.map((each) => [each.member.id, each]));
     for (const each of all) {
       const { member } = each;
@@ -127,4 +134,8 @@ export class Succession {
     }
     return all;
   }
+}
+
+function seemsEnded(presence: Presence | undefined): boolean {
+  return presence === "refuses" || presence === "closes";
 }
