@@ -22,6 +22,7 @@ const FAULTS: Readonly<Record<Strategy, readonly Fault[]>> = {
     { kind: "kill", victims: "job", ms: 100 },
     { kind: "partition", victims: "job", ms: 8_000 },
   ],
+  record: [FAILOVER, { kind: "kill", victims: "job", ms: 100 }, { kind: "partition", victims: "job", ms: 13_000 }],
 };
 
 interface Stored {
@@ -62,7 +63,7 @@ async function startReplicaSet(site: Site, atEnd: Cleanup): Promise<OtherDatabas
 }
 
 describe.skipIf(!tools || !mongodb)("three processes with mongodbBackend on a replica set", () => {
-  it.for(["default", "leaseMajority"] as const)(
+  it.for(["default", "leaseMajority", "record"] as const)(
     "stay linearizable in a failover of the primary and in faults of their own, with the strategy %s",
     { timeout: 360_000 },
     async (strategy, { signal }) => {
@@ -70,6 +71,7 @@ describe.skipIf(!tools || !mongodb)("three processes with mongodbBackend on a re
       const trial = await runTrial({ ...(tools as Tools), startOther: startReplicaSet }, options);
       printSummary("Linearizability with MongoDB", [trial]);
       await expectNoViolations([trial]);
+      if (strategy === "record") expect(trial.arbiters).toEqual(["record"]);
       expect(trial.firedAlarms).toBeGreaterThan(0);
       expect(trial.rounds[0]?.writesInFault).toBeGreaterThan(100);
     },

@@ -7,6 +7,7 @@ import type { OtherDatabase } from "../../system/linearizability/support/databas
 import type { Fault } from "../../system/linearizability/support/faults.ts";
 import { chooseSeed, expectNoViolations, printSummary } from "../../system/linearizability/support/report.ts";
 import { findTools, type Tools } from "../../system/linearizability/support/trial.ts";
+import { expectLinearizableWithRecord } from "../../system/linearizability/support/with-record.ts";
 import { startPair } from "./replication.ts";
 
 const FAULTS: readonly Fault[] = [
@@ -44,13 +45,17 @@ async function startDatabase(program: Mysql, atEnd: Cleanup): Promise<OtherDatab
 export async function trialWithFailover(program: Mysql | undefined): Promise<void> {
   const tools = await findTools();
   describe.skipIf(!tools || !program)(`three processes with mysqlBackend on ${program?.kind}`, () => {
+    const all: Tools = { ...(tools as Tools), startOther: (_site, atEnd) => startDatabase(program as Mysql, atEnd) };
     const name = "stay linearizable in a failover to a semisynchronous replica, a kill, a pause and a partition";
     it(name, { timeout: 600_000 }, async ({ signal }) => {
-      const all: Tools = { ...(tools as Tools), startOther: (_site, atEnd) => startDatabase(program as Mysql, atEnd) };
       const trials = await runBothStrategies(all, chooseSeed(), () => FAULTS, signal);
       printSummary(`Linearizability on ${program?.kind}`, trials);
       await expectNoViolations(trials);
       for (const { firedAlarms } of trials) expect(firedAlarms).toBeGreaterThan(0);
+    });
+
+    it(`${name}, when the cluster record decides`, { timeout: 600_000 }, async ({ signal }) => {
+      await expectLinearizableWithRecord(all, { seed: chooseSeed(), faults: FAULTS, signal });
     });
   });
 }

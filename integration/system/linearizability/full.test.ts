@@ -3,6 +3,7 @@ import { runBothStrategies } from "./support/both-strategies.ts";
 import { randomFaults } from "./support/faults.ts";
 import { chooseSeed, expectNoViolations, printSummary } from "./support/report.ts";
 import { findTools, type Tools } from "./support/trial.ts";
+import { expectLinearizableWithRecord } from "./support/with-record.ts";
 
 const tools = await findTools();
 
@@ -25,5 +26,12 @@ describe.skipIf(!tools)("three processes with postgresStore, with the default st
     for (const { firedAlarms } of trials) expect(firedAlarms).toBeGreaterThan(0);
     const splits = trials.flatMap(({ rounds }) => rounds.filter(({ wasSplit }) => wasSplit));
     expect(splits, "rounds in which both sides of a partition went on").not.toEqual([]);
+  });
+});
+
+describe.skipIf(!tools)("three processes with postgresBackend", { timeout: 300_000 + ROUNDS * 90_000 }, () => {
+  it(`stay linearizable and one cluster in ${ROUNDS} rounds of faults`, async ({ signal }) => {
+    const seed = chooseSeed();
+    await expectLinearizableWithRecord(tools as Tools, { seed, faults: randomFaults(seed, ROUNDS), signal });
   });
 });

@@ -4,6 +4,7 @@ import type { Fault } from "./support/faults.ts";
 import type { Strategy } from "./support/protocol.ts";
 import { chooseSeed, expectNoViolations, printSummary } from "./support/report.ts";
 import { findTools, type Tools } from "./support/trial.ts";
+import { expectLinearizableWithRecord } from "./support/with-record.ts";
 
 const tools = await findTools();
 
@@ -19,6 +20,10 @@ const FAULTS: Readonly<Record<Strategy, readonly Fault[]>> = {
     { kind: "pause", victims: "job", ms: 8_000 },
     { kind: "partition", victims: "job", ms: 8_000 },
   ],
+  record: [
+    { kind: "kill", victims: [1, 2, 3], ms: 100 },
+    { kind: "partition", victims: "job", ms: 13_000 },
+  ],
 };
 
 describe.skipIf(!tools)("three processes with postgresStore, with the default strategy and with leaseMajority", () => {
@@ -28,5 +33,11 @@ describe.skipIf(!tools)("three processes with postgresStore, with the default st
     printSummary("Linearizability", trials);
     await expectNoViolations(trials);
     for (const { firedAlarms } of trials) expect(firedAlarms).toBeGreaterThan(0);
+  });
+});
+
+describe.skipIf(!tools)("three processes with postgresBackend", { timeout: 360_000 }, () => {
+  it("stay linearizable and one cluster in a kill of all and a partition", async ({ signal }) => {
+    await expectLinearizableWithRecord(tools as Tools, { seed: chooseSeed(), faults: FAULTS.record, signal });
   });
 });

@@ -8,7 +8,8 @@ import type { ActorRef } from "@rollcall/cluster/actors";
 import type { Backend } from "@rollcall/core/backend";
 import type { Store } from "@rollcall/core/store";
 import { entities } from "@rollcall/entities";
-import { postgresDiscovery, postgresLease, postgresStore } from "@rollcall/postgres";
+// Earlier releases run this program too, and do not export `postgresBackend`.
+import * as postgres from "@rollcall/postgres";
 import { schedule } from "@rollcall/schedule";
 import pg from "pg";
 import { emitSync, openAdapter, readSetup, serve } from "../../../harness/processes/parent.ts";
@@ -33,20 +34,24 @@ const say = emitSync<NodeLine>;
 const caller = new Caller(setup, perform, say);
 serve({ beginRound: (round) => caller.beginRound(round) } satisfies NodeHandlers);
 
-const other = setup.backend && (await openAdapter<Backend>(setup.backend)).open({ system: SYSTEM });
+const backend = setup.backend && (await openAdapter<Backend>(setup.backend));
+const other = strategy === "record" ? undefined : backend?.open({ system: SYSTEM });
 const system = await ClusterSystem.start(SYSTEM, (settings) => {
   settings.node.host = host;
   // The other machines are in the test's own network.
   settings.insecure = true;
-  settings.discovery = other?.discovery ?? postgresDiscovery({ service: SYSTEM, url });
+  if (strategy === "record") {
+    settings.backend = backend ?? postgres.postgresBackend({ url });
+    return;
+  }
+  settings.discovery = other?.discovery ?? postgres.postgresDiscovery({ service: SYSTEM, url });
   if (strategy === "default") return;
-  settings.lease = other?.lease ?? postgresLease({ service: SYSTEM, url });
+  settings.lease = other?.lease ?? postgres.postgresLease({ service: SYSTEM, url });
   settings.downing = leaseMajority();
 });
 void system.terminated.then(() => process.exit(1));
 
-const intact = other?.store ?? postgresStore({ url });
-const store = setup.ignoresVersions ? ignoringVersions(intact) : intact;
+const store = strategy === "record" ? true : openStore();
 // The server's default is `off`.
 const pool = new pg.Pool({ connectionString: url, max: 4, options: "-c synchronous_commit=on" }).on("error", () => {});
 const accountOf = (key: string): ActorRef<Account> => accounts.get(key);
@@ -56,18 +61,19 @@ const lists = entities(system).host("list", { actor: List, store });
 const fencedLists = entities(system).host("fenced", FencedList, pool);
 const singleton = system.singleton.host("registers", { actor: Registers, store });
 
-function scheduleJob(job: string, options: { readonly store?: Store }): void {
+function scheduleJob(job: string, options: { readonly store?: Store | true }): void {
   const run = (time: Date) => say({ kind: "run", run: { job, host, time: time.toISOString() } });
   schedule(system, job, "* * * * * *", ({ scheduledAt }) => run(scheduledAt), options);
 }
 scheduleJob("stored", { store });
 // With the default strategy, each side of a partition would run this job.
-if (strategy === "leaseMajority") scheduleJob("plain", {});
+if (strategy !== "default") scheduleJob("plain", {});
 
 await system.cluster.joined();
 setInterval(() => {
   const up = [...system.cluster.membership].filter(({ status }) => status === "up").map(({ node }) => node.id);
-  say({ kind: "members", up: up.sort(), at: now() });
+  const arbiter = strategy === "record" ? system.cluster.explain().downing.record?.arbiter : undefined;
+  say({ kind: "members", up: up.sort(), at: now(), arbiter });
 }, 100);
 caller.start();
 
@@ -97,6 +103,11 @@ async function perform(call: Invocation): Promise<Result> {
     case "transfer":
       return accountOf(key).transfer(id, call.amount, call.to);
   }
+}
+
+function openStore(): Store {
+  const intact = other?.store ?? postgres.postgresStore({ url });
+  return setup.ignoresVersions ? ignoringVersions(intact) : intact;
 }
 
 /** A broken store, which applies the writes that it has to refuse. */

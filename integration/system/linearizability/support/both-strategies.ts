@@ -4,7 +4,7 @@ import { runTrial, type Tools, type TrialResult } from "./trial.ts";
 
 const STRATEGIES: readonly Strategy[] = ["default", "leaseMajority"];
 
-/** Runs one trial for each strategy, at the same time. If one throws, the other still ends and cleans up first. */
+/** Runs one trial for each strategy without a backend, at the same time. If one throws, the other still cleans up first. */
 export async function runBothStrategies(
   tools: Tools,
   seed: string,

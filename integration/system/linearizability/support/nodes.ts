@@ -21,6 +21,8 @@ export class Nodes implements AsyncDisposable {
   /** In the order in which the invocations have arrived. A call gets its outcome later. */
   readonly calls: Call[] = [];
   readonly runs: JobRun[] = [];
+  /** What has decided on partitions, by all reports of all nodes. */
+  readonly arbiters = new Set<string | undefined>();
   /** The number of processes so far. */
   started = 0;
   readonly #site: Site;
@@ -98,8 +100,10 @@ export class Nodes implements AsyncDisposable {
   }
 
   #record(machine: number, line: NodeLine): void {
-    if (line.kind === "members") this.#reports.set(machine, line);
-    else if (line.kind === "run") this.runs.push(line.run);
+    if (line.kind === "members") {
+      this.#reports.set(machine, line);
+      this.arbiters.add(line.arbiter);
+    } else if (line.kind === "run") this.runs.push(line.run);
     else if (line.kind === "invocation") {
       this.calls.push(line.invocation);
       this.#inFlight.set(line.invocation.id, line.invocation);

@@ -7,7 +7,8 @@ export const INSUFFICIENT_FUNDS = "insufficient funds";
 /** The monotonic clock of the machine, which all its processes share, in whole microseconds. */
 export const now = () => Number(process.hrtime.bigint() / 1_000n);
 
-export type Strategy = "default" | "leaseMajority";
+/** With `record`, a node has `settings.backend` and no strategy of its own. The other two get the parts one by one. */
+export type Strategy = "default" | "leaseMajority" | "record";
 
 /**
  * The number of keys of each type in a round. `singleton` is a register in the stored singleton. `fenced` is a list in a
@@ -20,7 +21,7 @@ export type KeyType = keyof typeof KEY_COUNTS;
 /** The keys that only this round uses, such as `list-3.0`. Fences need a lease, so the default strategy has none. */
 export function keysOf(round: number, strategy: Strategy): string[] {
   return Object.entries(KEY_COUNTS)
-    .filter(([type]) => type !== "fenced" || strategy === "leaseMajority")
+    .filter(([type]) => type !== "fenced" || strategy !== "default")
     .flatMap(([type, count]) => Array.from({ length: count }, (_, number) => `${type}-${round}.${number}`));
 }
 
@@ -96,7 +97,12 @@ export type NodeLine =
   | { readonly kind: "invocation"; readonly invocation: Invocation }
   | { readonly kind: "outcome"; readonly id: string; readonly outcome: Outcome }
   | { readonly kind: "run"; readonly run: JobRun }
-  | { readonly kind: "members"; readonly up: readonly string[]; readonly at: number };
+  | {
+      readonly kind: "members";
+      readonly up: readonly string[];
+      readonly at: number;
+      readonly arbiter: string | undefined;
+    };
 
 export const isRead = ({ method }: Request) => method === "read" || method === "balance";
 

@@ -45,6 +45,7 @@ export interface TrialResult {
   readonly rounds: readonly RoundResult[];
   readonly calls: readonly Call[];
   readonly histories: readonly (History & Verdict)[];
+  readonly arbiters: readonly (string | undefined)[];
   readonly processes: number;
   readonly firedAlarms: number;
   readonly jobRuns: number;
@@ -102,6 +103,7 @@ export async function runTrial(tools: Tools, options: TrialOptions): Promise<Tri
       rounds,
       calls,
       histories: histories.map((history, at) => ({ ...(verdicts[at] as Verdict), ...history })),
+      arbiters: [...nodes.arbiters],
       processes: nodes.started,
       firedAlarms: calls.filter(hasSetAlarm).length - unfired(calls, stored).length,
       jobRuns: runs.length,
