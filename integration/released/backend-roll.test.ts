@@ -49,7 +49,7 @@ describe.skipIf(release === TODAY || !postgres)(`processes of release ${FOURTH_R
 
     const nodes = [...all.keys()];
     const instances = instancesOn(nodes);
-    expect(instances.all.length).toBeGreaterThan(6);
+    expect(instances.all.length, "instances before, between and after the rolls").toBeGreaterThanOrEqual(3);
     expect(instances.overlaps()).toEqual([]);
     expect(nodes.flatMap(({ lines }) => lines).filter((line) => /invalid|differ/.test(line))).toEqual([]);
   });

@@ -31,7 +31,8 @@ async function createTls(): Promise<NodeSetup["tls"]> {
 async function startMesh(hasTls: boolean) {
   const backend = await startPostgresBackend(postgres as Postgres);
   const tls = hasTls ? await createTls() : undefined;
-  const ports = [await freePort(), await freePort(), await freePort()];
+  // The first node is also the leader, and runs the singleton.
+  const ports = [await freePort(), await freePort(), await freePort()].sort((a, b) => a - b);
   const [nodes, sidecars]: [BackendNode[], Sidecar[]] = [[], []];
   for (const port of ports) {
     const bindPort = await freePort();
