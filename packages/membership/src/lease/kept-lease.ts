@@ -43,6 +43,8 @@ export interface KeptLeaseContext extends LeaseCaller {
  */
 export class KeptLease implements DecidingLease {
   onChange: () => void = () => {};
+  /** The name under which the registry has last refused the lease. */
+  refusedAs: string | undefined;
   readonly #context: KeptLeaseContext;
   #state: LeaseState = "unused";
   #problem: string | undefined;
@@ -117,7 +119,10 @@ export class KeptLease implements DecidingLease {
         let held = await guardedAcquire(this.#context, key, { owner, signal });
         if (held !== undefined) failures = 0;
         else if (owner !== this.#owner) continue;
-        else if (!signal.aborted) this.#become("refused");
+        else if (!signal.aborted) {
+          this.refusedAs = owner;
+          this.#become("refused");
+        }
         while (held !== undefined) held = await this.#hold(held, signal);
       } catch (err) {
         if (signal.aborted) return;

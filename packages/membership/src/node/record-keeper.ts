@@ -104,7 +104,8 @@ export class RecordKeeper implements Arbiter {
   }
 
   get isInherited(): boolean {
-    return this.#role === "heir";
+    // Nodes that do not keep the record may have formed a cluster since. They hold the lease under another name.
+    return this.#role === "heir" && this.#context.formation.refusedAs !== this.#client.record?.owner;
   }
 
   get predecessors(): readonly string[] {
