@@ -132,6 +132,18 @@ describe("the cluster record", () => {
     expect(running().map(hostOf)).toEqual(["10.0.0.4"]);
   });
 
+  it("downs one end of a broken link within 20 s, and admits its restart only when the link works", async () => {
+    const { msUntil, nodes, start, world } = await form(3);
+    const heal = world.network.cut([hostOf(nodes[1])], [hostOf(nodes[2])]);
+    expect(await msUntil(() => !isUp(nodes[2]))).toBeLessThan(20_000);
+    await world.clock.settle(nodes[2].terminated);
+    const restarted = await start(hostOf(nodes[2]));
+    await world.clock.advance(5_000);
+    expect(restarted.cluster.situation.message).toContain("no connection to 10.0.0.2:7337");
+    heal();
+    expect(await msUntil(() => isUp(restarted))).toBeLessThan(5_000);
+  });
+
   it.each(["its tombstone", "its absence"])("downs a node that reads %s long after its removal", async (sign) => {
     const { msUntil, nodes, record, values, world } = await form(3);
     world.network.partition([hostOf(nodes[0])], nodes.slice(1).map(hostOf));

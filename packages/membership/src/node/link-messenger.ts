@@ -42,7 +42,6 @@ export class LinkMessenger {
   readonly watch: LinkWatch | undefined;
   readonly #context: LinkMessengerContext;
   readonly #arbiter: LinkArbiter;
-  readonly #brokenMs: number;
   readonly #passedOn = new Set<string>();
   #passedOnUntil = 0;
 
@@ -50,7 +49,6 @@ export class LinkMessenger {
     const { associations, clock, core, settings } = context;
     this.#context = context;
     this.#arbiter = new LinkArbiter(core.table);
-    this.#brokenMs = Math.max(LEAST_MS, SUSPICIONS * (settings.failureDetector.suspicionMaxMs ?? 0));
     const onSilent = (nodeId: string, forMs: number) => this.#report(nodeId, forMs);
     if (settings.downing.resolvesBrokenLinks)
       this.watch = new LinkWatch({ table: core.table, associations, clock, onSilent });
@@ -79,6 +77,13 @@ export class LinkMessenger {
     const { clock, core } = this.#context;
     const verdict = core.isLeader ? this.#arbiter.decide((id) => !this.#isOlder(id), clock.now()) : undefined;
     if (verdict !== undefined) this.#send({ kind: "down", from: core.selfId, to: verdict.loser, peer: verdict.peer });
+  }
+
+  get #brokenMs(): number {
+    const { core, settings } = this.#context;
+    // The record has removed a failed member by then, whatever the failure detector says.
+    if (core.arbiter?.decides) return Math.max(LEAST_MS, core.arbiter.times.patienceMs + core.arbiter.times.noticeMs);
+    return Math.max(LEAST_MS, SUSPICIONS * (settings.failureDetector.suspicionMaxMs ?? 0));
   }
 
   /** Reports begin early, so that the leader knows all links of a member when the first one is due. */

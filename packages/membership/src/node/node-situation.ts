@@ -43,7 +43,9 @@ export function nodeSituation(
   }
   const problem = core.arbiter?.explain().problem;
   const unrecorded = problem === undefined ? "" : `; this node cannot use the cluster record: ${problem}`;
-  if (!core.isLeader) return situation("AWAITING_LEADER", `: ${core.leader.node}${unrecorded}`);
+  const unmet = core.arbiter?.unmet.slice(0, 5).map(({ address }) => address) ?? [];
+  const unconnected = unmet.length === 0 ? "" : `; this node has no connection to ${unmet.join(", ")} yet`;
+  if (!core.isLeader) return situation("AWAITING_LEADER", `: ${core.leader.node}${unconnected}${unrecorded}`);
   const hold = core.formationHold;
   if (hold !== undefined) return situation("AWAITING_FORMATION", `: ${hold.because}`);
   if (core.convergence.converged && core.arbiter?.admits(core.selfId) === false) {

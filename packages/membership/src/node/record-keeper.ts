@@ -67,6 +67,8 @@ export class RecordKeeper implements Arbiter {
   #listedIn: string | undefined;
   /** The node follows the record until a read that was sent after this time has succeeded. */
   #doubtedAt = -Infinity;
+  /** The members that wait for the entry of this node. */
+  readonly #enrolledBy = new Map<string, UniqueNode>();
   #askedWitnessesAt = -Infinity;
   #checked = { version: -1, lease: "unused" };
 
@@ -110,6 +112,16 @@ export class RecordKeeper implements Arbiter {
 
   get predecessors(): readonly string[] {
     return this.#writer.succession.tried(this.#context.clock.now());
+  }
+
+  get unmet(): readonly UniqueNode[] {
+    const { missing, selfId, table } = this.#side;
+    // While a large cluster forms, all its connections would be opened at once.
+    if (this.#side.isUp(selfId) || table.isFilling) return [];
+    const unmet = this.#side.present.filter(
+      ({ node, status }) => status === "up" && missing.lastContact(node.id) === -Infinity,
+    );
+    return unmet.map(({ node }) => node).filter(({ id }) => !this.#context.associations.isOpen(id));
   }
 
   get because(): string {
@@ -169,6 +181,7 @@ export class RecordKeeper implements Arbiter {
   }
 
   forget(nodeId: string): void {
+    this.#enrolledBy.delete(nodeId);
     this.#writer.enrolment.forget(nodeId);
   }
 
@@ -182,7 +195,7 @@ export class RecordKeeper implements Arbiter {
   receive(from: UniqueNode, message: RecordMessage): void {
     if (message.kind === "entry") this.#writer.enrolment.introduced(from.id, message.places);
     else if (message.kind === "enrol") {
-      this.#peers.tell(from, { kind: "entry", places: this.#own.places });
+      this.#enrolledBy.set(from.id, from);
       if (!this.decides) this.#doubt(ALERT_MS);
     } else if (message.kind === "accused") {
       this.#writer.dispute.checkOwnVoice(this.#context.clock.now());
@@ -256,6 +269,7 @@ export class RecordKeeper implements Arbiter {
     formation.actAs(role === undefined || role === "outsider" ? undefined : record?.owner);
     const isBusy = (readAt === -Infinity && record === undefined) || this.#writer.act(role, record, now);
 
+    this.#introduce(now);
     this.#askWitnesses(now);
     if (missing.size + this.#confirmation.witnesses.size > 0) this.#doubtedAt = Math.max(this.#doubtedAt, now);
     const isSettled = role === undefined ? this.#side.isUp(self.id) : role === "member" && !record?.accusation;
@@ -266,6 +280,20 @@ export class RecordKeeper implements Arbiter {
     const isSpeaker = record?.accusation?.by === self.id && this.#client.problem === undefined;
     if (follows || isBusy || now <= this.#doubtedAt) this.#alarm.ringBy(now + TICK_MS[isSpeaker ? "speaker" : "other"]);
     else this.#client.rest();
+  }
+
+  /** A node with a broken link stays out. Otherwise it would fail calls again after each restart. */
+  #introduce(now: number): void {
+    const { associations } = this.#context;
+    if (this.#enrolledBy.size === 0) return;
+    const { unmet } = this;
+    for (const node of unmet) if (associations.find(node.id) === undefined) associations.reach(node);
+    if (unmet.length > 0) {
+      this.#alarm.ringBy(now + TICK_MS.speaker);
+      return;
+    }
+    for (const node of this.#enrolledBy.values()) this.#peers.tell(node, { kind: "entry", places: this.#own.places });
+    this.#enrolledBy.clear();
   }
 
   #askWitnesses(now: number): void {

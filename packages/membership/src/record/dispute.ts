@@ -21,6 +21,8 @@ const SAME_FAULT_MS = 1_000;
 const LAST_CALL = { beforeMs: 1_000, everyMs: 300 };
 /** A member that has just been heard gets this long to refute its suspicion, in milliseconds. */
 const REFUTE_MS = 1_000;
+/** Less than it takes to miss a silent member, in milliseconds. */
+const JUST_HEARD_MS = 300;
 
 export interface DisputeContext {
   readonly side: OwnSide;
@@ -71,14 +73,14 @@ export class Dispute {
         ? missing.size > 0
         : isSpeaker || standsAccused || accusations.isAbandoned || !this.#speaksForThisSide(accusation);
     this.#concernedSince = isConcerned ? Math.min(this.#concernedSince, now) : Infinity;
-    if (!isSpeaker && now < this.#concernedSince + TURN_MS * Math.log2(1 + rank)) return this.#objection(record);
+    if (!isSpeaker && now < this.#concernedSince + TURN_MS * Math.log2(1 + rank)) return this.#objection(record, now);
 
     // A side that has just been cut off takes itself for the larger one until it has asked all members.
     const lastMissedAt = Math.max(...this.#missedAt.values());
     if (lastMissedAt > this.#rollCall.at + times.rollCallMs) this.#callRoll(standsAccused, now);
     const isCounted = now >= this.#rollCall.at + times.rollCallMs;
     if (accusation !== undefined && !isSpeaker && !this.#mayReplace(accusation, standsAccused, isCounted)) {
-      return this.#objection(record);
+      return this.#objection(record, now);
     }
     const isDue = (id: string) => isCounted || missing.hasEnded(id) || isAccused(record, id);
     const ids = [...this.#missedAt.keys()].filter(isDue);
@@ -102,12 +104,13 @@ export class Dispute {
     return isCounted && (accusations.isAbandoned || outweighs(side.weight, accusation));
   }
 
-  /** One node objects for all that it reaches. */
-  #objection(record: ClusterRecord): ClusterRecord | undefined {
+  /** One node objects for all that it has just heard. */
+  #objection(record: ClusterRecord, now: number): ClusterRecord | undefined {
     const { side } = this.#context;
     const { accusation } = record;
     if (accusation?.accused[side.selfId] === undefined || accusation.objectors.includes(side.selfId)) return undefined;
-    const runs = (id: string) => accusation.objectors.includes(id) || (side.has(id) && !side.missing.hasEnded(id));
+    const isHeard = (id: string) => now < side.missing.lastContact(id) + JUST_HEARD_MS && !side.missing.hasEnded(id);
+    const runs = (id: string) => accusation.objectors.includes(id) || id === side.selfId || isHeard(id);
     return revised(record, { accusation: { ...accusation, objectors: Object.keys(accusation.accused).filter(runs) } });
   }
 

@@ -1,3 +1,4 @@
+import type { UniqueNode } from "../members/node.js";
 import type { SideTimes } from "./side-times.js";
 
 /** How the cluster record stands, as far as a node has seen it. */
@@ -12,7 +13,9 @@ export interface RecordExplanation {
 export interface Arbiter {
   /** Whether the record downs members in place of the strategy. */
   readonly decides: boolean;
-  readonly times: SideTimes;
+  readonly times: SideTimes & { readonly patienceMs: number };
+  /** The members to which this node has to connect before it can be admitted. */
+  readonly unmet: readonly UniqueNode[];
   /** Whether the record lists only nodes that this one reaches, so that no other cluster can be running under it. */
   readonly isInherited: boolean;
   /** The nodes of a crashed cluster, whose place this node may be taking. */
