@@ -74,6 +74,7 @@ export class Resident {
   /** What a worker does besides its calls. */
   task: ResidentTask | undefined;
   readonly #slot: Residence;
+  #awaitsStopHook = false;
 
   constructor(slot: Residence, cell: ActorCell, fence: number | undefined) {
     this.#slot = slot;
@@ -93,6 +94,7 @@ export class Resident {
   /** The method or hook that it began last, as the program names it. */
   get work(): string {
     if (this.task !== undefined && this.cell.current === "onStop") return "run";
+    if (this.stored !== undefined && this.cell.current === "onStop" && !this.#awaitsStopHook) return "storing";
     return movingWork(this.cell, this.#slot.host.type.storage?.store !== undefined);
   }
 
@@ -150,7 +152,7 @@ export class Resident {
     try {
       if (this.task !== undefined) await this.task.stop();
       if (!this.holdsState || this.cell.hasEnded || stored?.failure !== undefined) return;
-      const state = await this.#run(() => instance.onPassivate?.());
+      const state = await this.#run(() => this.#watch(instance.onPassivate?.()));
       if (this.cell.hasEnded) return;
       states.set(this.name, state);
       this.holdsState = false;
@@ -216,12 +218,23 @@ export class Resident {
 
   async #finish(stored: StoredInstance, onStop: () => unknown): Promise<void> {
     try {
-      await stored.finish(onStop);
+      await stored.finish(() => this.#watch(onStop()));
     } catch (error) {
       // A node that leaves counts what `onStop` could not store as a lost state.
       this.holdsState ||= isStoreRefusal(error);
       throw error;
     }
+  }
+
+  /** Notes how long the result of `onPassivate` or `onStop` is pending. The rest of a stop waits for the store. */
+  #watch(result: unknown): unknown {
+    if (!(result instanceof Promise)) return result;
+    this.#awaitsStopHook = true;
+    const ended = () => {
+      this.#awaitsStopHook = false;
+    };
+    result.then(ended, ended);
+    return result;
   }
 
   #run(hook: () => unknown): unknown {
