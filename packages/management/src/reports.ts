@@ -48,6 +48,8 @@ export interface MemberReport {
   readonly address: string;
   readonly status: MemberStatus;
   readonly reachability: Reachability;
+  /** Set in lists of members if it still counts as reachable, but has been suspected for 2 s or more. */
+  readonly isSilent?: boolean;
   readonly isLeader: boolean;
   readonly isSelf: boolean;
   /** Its roles, zone and version, if it has any. */

@@ -66,6 +66,7 @@ function problemsOf({ leader, members }: MembersReport): string[] {
     ...(self === undefined || self.status === "up" ? [] : [`This node (${self.address}) is ${self.status}.`]),
     ...(leader === undefined ? ["No member leads."] : []),
     ...named(({ reachability, status }) => reachability === "unreachable" && status !== "down", "unreachable"),
+    ...named(({ isSilent, status }) => isSilent === true && status !== "down", "not responding"),
     ...named(({ status }) => status === "down", "down"),
   ];
 }
@@ -73,11 +74,12 @@ function problemsOf({ leader, members }: MembersReport): string[] {
 function membersText(report: MembersReport, problems: readonly string[], session: LiveSession): string {
   const { paint } = session;
   const { members, self } = report;
-  const rows = members.map(({ address, attributes, isLeader, isSelf, reachability, status }) => {
+  const rows = members.map(({ address, attributes, isLeader, isSelf, isSilent, reachability, status }) => {
     const { roles = [], zone, version } = attributes ?? {};
     const notes = [isLeader && "leader", isSelf && "this node", ...roles, zone, version].filter(Boolean);
-    const cells = [address, status, reachability, notes.join(", ")];
-    return status === "up" && reachability === "reachable" ? cells : cells.map((cell) => paint("yellow", cell));
+    const shown = isSilent ? "not responding" : reachability;
+    const cells = [address, status, shown, notes.join(", ")];
+    return status === "up" && shown === "reachable" ? cells : cells.map((cell) => paint("yellow", cell));
   });
   const heading = ["ADDRESS", "STATUS", "REACHABILITY"].map((text) => paint("dim", text));
   return [

@@ -29,7 +29,7 @@ export async function leave(session: LiveSession, { node, yes }: OptionValues): 
 
 export async function down(session: LiveSession, { force, node, yes }: OptionValues): Promise<number> {
   const { client, member, report } = await find(session, node);
-  const isReachable = member.reachability === "reachable" && member.status !== "down";
+  const isReachable = member.reachability === "reachable" && !member.isSilent && member.status !== "down";
   if (isReachable && force !== true) {
     const advice = "rollcall leave lets it finish its calls. To remove it at once, add --force.";
     throw new LiveFailure("failed", `${member.address} is reachable. ${advice}`);

@@ -43,14 +43,17 @@ export function entityFindings(clusterReport: ClusterReport): Finding[] {
   const failing = clusterReport.reports
     .flatMap(entitiesOf)
     .filter(({ problem, host }) => problem || host?.problems?.length);
+  const hasFailed = (type: string) => failing.some((each) => each.type === type);
   // A wait for members follows from a change or a loss, which has its own finding.
-  const onlyWaits = (type: string) => isUnsettled(clusterReport) && !failing.some((each) => each.type === type);
+  const onlyWaits = (type: string) => isUnsettled(clusterReport) && !hasFailed(type);
   return findEntities(clusterReport)
     .filter(({ problem, waitingCalls }) => problem !== undefined && waitingCalls > 0)
     .map(({ type, problem, waitingCalls }) => ({
       severity: onlyWaits(type) ? "notice" : "warning",
       what: `Some entities of the type ${type} are not available: ${problem}.`,
-      todo: "Bring back the awaited members, or down them. Otherwise read the log of the nodes that host the type.",
+      todo: hasFailed(type)
+        ? "Correct that cause, if it lasts. The log of the nodes that host the type has more."
+        : "Bring back the awaited members, or down them. Otherwise read the log of the nodes that host the type.",
       more: `${count(waitingCalls, "call waits", "calls wait")} for them.`,
     }));
 }

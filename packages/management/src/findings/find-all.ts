@@ -4,7 +4,7 @@ import { entityFindings } from "./entities.js";
 import { callFindings } from "./failing-calls.js";
 import { jobFindings } from "./jobs.js";
 import { joinFindings, ownEnd, registryFindings } from "./join-findings.js";
-import { leaseFindings } from "./leases.js";
+import { leaseFindings, leaseOutages } from "./leases.js";
 import { loadFindings } from "./load-findings.js";
 import { lossFindings } from "./losses.js";
 import { mergeOutages, ofMembers } from "./outages.js";
@@ -12,6 +12,7 @@ import { reachabilityFindings } from "./reachability-findings.js";
 import { sideFindings } from "./sides.js";
 import { singletonFindings } from "./singletons.js";
 import { alarmFindings, storageFindings } from "./storage.js";
+import { suspensionFindings } from "./suspensions.js";
 import { enumerate } from "./text.js";
 import { topicFindings } from "./topics.js";
 import { workerFindings } from "./workers.js";
@@ -24,11 +25,13 @@ export function findAll(clusterReport: ClusterReport): Finding[] {
     ...addressFindings(clusterReport),
     ...joinFindings(clusterReport),
     ...ofMembers([
+      ...suspensionFindings(clusterReport),
       ...reachabilityFindings(clusterReport),
       ...sideFindings(clusterReport),
       ...lossFindings(clusterReport),
     ]),
     ...storageFindings(clusterReport),
+    ...leaseOutages(clusterReport),
     ...singletonFindings(clusterReport),
     ...entityFindings(clusterReport),
     ...workerFindings(clusterReport),

@@ -10,6 +10,8 @@ import { enumerate } from "./text.js";
 /** A node that starts needs no attention before this time has passed. */
 const START_MS = 30_000;
 
+const JOIN_FAILURES: readonly string[] = ["REJECTED", "UNREACHABLE", "DISCOVERY_FAILING"];
+
 /** If the node that reports is no member any more, its view of the others is outdated, and this is the only finding. */
 export function ownEnd(clusterReport: ClusterReport): Finding | undefined {
   const { members, self } = clusterReport.cluster;
@@ -55,6 +57,12 @@ function notUp({ node, explanation }: NodeReport, severity: Finding["severity"])
   if (explanation === undefined || explanation.situation.code === "UP") return [];
   const { situation, join } = explanation;
   const address = addressOf(node);
+  if (situation.code === "AWAITING_FORMATION" && JOIN_FAILURES.includes(join.situation.code)) {
+    const [why, todo] = JOIN_ADVICE[join.situation.code];
+    // The message begins by saying that no cluster exists, which this node cannot know.
+    const more = `${join.situation.message} It forms no cluster of its own yet: ${situation.message.replace(/^.*?: /, "")}.`;
+    return [{ severity, what: `${address} has found no other members: ${why}.`, todo, more }];
+  }
   switch (situation.code) {
     // A member that is down has left, or is reported as a loss.
     case "DOWN":
@@ -67,7 +75,10 @@ function notUp({ node, explanation }: NodeReport, severity: Finding["severity"])
       return [{ severity, what: `${address} has found no other members: ${why}.`, todo, more: join.situation.message }];
     }
     default: {
-      const todo = "Wait a moment. If it lasts, look for members that cannot be reached.";
+      const todo =
+        explanation.downing.record?.problem === undefined
+          ? "Wait a moment. If it lasts, look for members that cannot be reached."
+          : "Check that the registry runs, and the rights of this node.";
       return [{ severity, what: `${address} is not up yet: ${situation.message}.`, todo }];
     }
   }
@@ -80,7 +91,7 @@ function alone(report: NodeReport): Finding[] {
   if (changesOf(report).some((change) => change.node !== undefined && change.node !== node)) return [];
   if (explanation?.situation.code !== "UP" || explanation.members.length > 1) return [];
   const { code, message } = explanation.join.situation;
-  if (code !== "REJECTED" && code !== "UNREACHABLE" && code !== "DISCOVERY_FAILING") return [];
+  if (!JOIN_FAILURES.includes(code)) return [];
   const [why, todo] = JOIN_ADVICE[code];
   const what = `${addressOf(node)} has formed a cluster alone, because it found no other members: ${why}.`;
   return [{ severity: "critical", what, todo, more: message }];

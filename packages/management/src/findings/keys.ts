@@ -65,6 +65,15 @@ export function troubleFinding(trouble: Trouble, failures = ""): RelatedFinding 
         todo: `Limit its callers, or spread its work over more keys. If ${excerpt(during)} waits for I/O, make the class reentrant. More nodes do not help.`,
       };
     case "slow":
+      // No code of the entity has run yet, so a restart would not help.
+      if (named.every((each) => each.during === "loading")) {
+        return {
+          ...common,
+          what: `Calls to ${keys > 1 ? `entities of the type ${type}` : title} time out, because loading takes too long.`,
+          todo: "Check the store, and whether members are missing. A node loads a state only when it is sure to be the owner.",
+          follows: ["members", "the store"],
+        };
+      }
       return {
         ...common,
         what: `Calls to ${title} time out, because ${excerpt(during)} takes too long.`,

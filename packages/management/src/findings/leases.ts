@@ -52,9 +52,10 @@ export function isRecent(loss: LeaseSummary["loss"]): boolean {
   return loss !== undefined && loss.agoMs < RECENT_MS;
 }
 
-export function leaseFindings(clusterReport: ClusterReport): Finding[] {
+/** Registries that give no leases. */
+export function leaseOutages(clusterReport: ClusterReport): Finding[] {
   const failing = registriesOf(clusterReport).filter((registry) => problemOf(registry) !== undefined);
-  const registries = [...Map.groupBy(failing, ({ name }) => name)].map(
+  return [...Map.groupBy(failing, ({ name }) => name)].map(
     ([name, known]): RelatedFinding => ({
       outage: { service: "leases", name },
       severity: "warning",
@@ -63,6 +64,9 @@ export function leaseFindings(clusterReport: ClusterReport): Finding[] {
       more: excerpt(known.map(problemOf)[0] ?? "", MAX_MESSAGE),
     }),
   );
+}
+
+export function leaseFindings(clusterReport: ClusterReport): Finding[] {
   const losses = findLeases(clusterReport).flatMap(({ heldBy, key, loss }): RelatedFinding[] => {
     if (loss === undefined || !isRecent(loss)) return [];
     const isHeld = heldBy.length > 0;
@@ -78,5 +82,5 @@ export function leaseFindings(clusterReport: ClusterReport): Finding[] {
   });
   losses.sort((a, b) => Number(a.severity === "notice") - Number(b.severity === "notice"));
   const todo = "rollcall_leases_lost_total has their number.";
-  return [...registries, ...firstFindings(losses, "More leases were lost.", todo)];
+  return firstFindings(losses, "More leases were lost.", todo);
 }

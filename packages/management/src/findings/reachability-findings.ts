@@ -2,6 +2,7 @@ import { addressOf } from "@rollcall/core/internal";
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
 import { causeOf } from "./history.js";
 import { type ReachabilityMatrix, reachabilityMatrix } from "./reachability.js";
+import { silentIdsOf } from "./silence.js";
 import { enumerate, idOf, withShortTimes } from "./text.js";
 
 /** Members that others cannot reach, from the most to the least serious. */
@@ -11,9 +12,13 @@ export function reachabilityFindings(clusterReport: ClusterReport): Finding[] {
   const seenAs = (sight: string) => nodes.filter((_, column) => rows.some((row) => row[column] === sight));
   // Members that are down have left, or are reported as a loss. Some observers may not know that yet.
   const down = seenAs("down");
-  const unreachable = seenAs("unreachable").filter((node) => !down.includes(node));
+  const hasNoReport = (node: string) => reportOf(clusterReport, node)?.explanation === undefined;
+  const silentIds = new Set(clusterReport.reports.flatMap(({ explanation }) => silentIdsOf(explanation)));
+  const silent = nodes.filter((node) => silentIds.has(idOf(node)) && hasNoReport(node));
+  const missed = new Set([...seenAs("unreachable"), ...silent]);
+  const unreachable = nodes.filter((node) => missed.has(node) && !down.includes(node));
   // Members that still answer this node are not lost, whatever others see.
-  const lost = unreachable.filter((node) => reportOf(clusterReport, node)?.explanation === undefined);
+  const lost = unreachable.filter(hasNoReport);
   const partly = unreachable.filter((node) => !lost.includes(node));
   // A member that has only missed the request for its report may be paused, which is no fault of a link.
   const indirect = clusterReport.reports.flatMap(({ explanation }) => explanation?.failureDetector.indirect ?? []);

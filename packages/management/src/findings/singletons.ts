@@ -43,6 +43,12 @@ export function findSingletons({ reports }: ClusterReport): SingletonSummary[] {
     });
 }
 
+function adviceFor(hasFailed: boolean, problem: string | undefined): string {
+  if (hasFailed) return "Correct that cause, if it lasts. The log of the nodes that host it has more.";
+  if (problem === undefined) return "Wait a moment. If it lasts, see the other findings, and the log of its hosts.";
+  return "It starts when every member has agreed, or is down. Bring back the awaited members, or down them.";
+}
+
 export function singletonFindings(clusterReport: ClusterReport): Finding[] {
   return findSingletons(clusterReport)
     .filter(({ runsOn }) => runsOn === undefined)
@@ -52,7 +58,7 @@ export function singletonFindings(clusterReport: ClusterReport): Finding[] {
       const todo =
         hosts.length === 0
           ? "Start a node whose program hosts it (system.singleton.host)."
-          : "It starts when every member has agreed, or is down. Bring back the awaited members, or down them.";
+          : adviceFor(hasFailed, problem);
       // The wait follows from a change or a loss, which has its own finding.
       const severity = hosts.length > 0 && !hasFailed && isUnsettled(clusterReport) ? "notice" : "warning";
       return { severity, what: `The singleton ${name} does not run: ${why}.`, todo, more };

@@ -1,4 +1,5 @@
 import type { ClusterSystem, Member, SnapshotEvent } from "@rollcall/cluster";
+import { silentIdsOf } from "../findings/silence.js";
 import type { MemberReport, MembersReport } from "../reports.js";
 
 /**
@@ -10,11 +11,16 @@ export function membersReport(
   { cluster }: ClusterSystem,
   { leader, membership }: Pick<SnapshotEvent, "leader" | "membership"> = cluster,
 ): MembersReport {
+  const explanation = cluster.explain();
+  const silent = new Set(silentIdsOf(explanation));
   return {
     self: cluster.self.toString(),
     ...(leader === undefined ? {} : { leader: leader.node.toString() }),
-    converged: cluster.explain().converged,
-    members: [...membership].map((member) => memberReport(member, cluster.self.id, leader?.node.id)),
+    converged: explanation.converged,
+    members: [...membership].map((member) => ({
+      ...memberReport(member, cluster.self.id, leader?.node.id),
+      ...(member.reachability === "reachable" && silent.has(member.node.id) && { isSilent: true }),
+    })),
   };
 }
 

@@ -1,3 +1,4 @@
+import { silentIdsOf } from "../findings/silence.js";
 import type { ManagementRequest } from "../http/exchange.js";
 import { pageAnswer } from "../http/page-answer.js";
 import { ManagementError } from "../management-error.js";
@@ -110,7 +111,8 @@ const ROUTES: readonly Route[] = [
       const member = requireMember(system, node);
       // In the query, because older nodes refuse other fields in the body.
       const isForced = request.query.get("force") === "true";
-      if (!isForced && member.reachability === "reachable" && member.status !== "down") {
+      const isSilent = silentIdsOf(system.cluster.explain()).includes(member.node.id);
+      if (!isForced && !isSilent && member.reachability === "reachable" && member.status !== "down") {
         const message = `${member.node.address} is reachable. POST /leave lets it finish its calls. To remove it at once, use POST /down?force=true.`;
         throw new ManagementError("NODE_REACHABLE", message);
       }

@@ -123,7 +123,8 @@ function attributesOf({ attributes }: MemberReport): string[] {
   return [...roles, zone, version].filter((text) => text !== undefined);
 }
 
-function status({ status, reachability }: MemberReport): Child {
+function status({ isSilent, status, reachability }: MemberReport): Child {
+  if (isSilent) return element("span", { class: "bad" }, `${status}, not responding`);
   if (reachability === "reachable") return element("span", { class: status === "up" ? "good" : "unsure" }, status);
   return element("span", { class: "bad" }, status === "up" ? "unreachable" : `${status}, unreachable`);
 }

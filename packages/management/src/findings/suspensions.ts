@@ -1,0 +1,16 @@
+import { addressOf, excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
+import type { ClusterReport, Finding } from "./cluster-report.js";
+import { enumerate } from "./text.js";
+
+/** Nodes that would continue if the record confirmed them. Other suspensions follow from the findings on members. */
+export function suspensionFindings({ reports }: ClusterReport): Finding[] {
+  const affected = reports.flatMap(({ explanation, node }) => {
+    const { record, suspended } = explanation?.downing ?? {};
+    return suspended === undefined || record?.problem === undefined ? [] : [{ node, problem: record.problem }];
+  });
+  if (affected[0] === undefined) return [];
+  const names = enumerate(affected.map(({ node }) => addressOf(node)).sort());
+  const what = `Singletons, entities and jobs are suspended on ${names}, because the cluster record cannot be used while members are missing.`;
+  const todo = "Check that the registry runs, and the rights of these nodes. The work resumes by itself.";
+  return [{ severity: "critical", what, todo, more: excerpt(affected[0].problem, MAX_MESSAGE) }];
+}
