@@ -7,7 +7,7 @@ export const NODE_SITUATIONS = Object.freeze({
   NOBODY_FOUND: "no other member is known yet; `explain().join` shows what was tried",
   TOO_FEW_MEMBERS: "fewer members are reachable than settings.leadership.minimumMembers",
   AWAITING_CONVERGENCE: "the leader waits until all members hold the same membership",
-  AWAITING_FORMATION: "no cluster exists yet, and this node waits before it forms one",
+  AWAITING_FORMATION: "this node has found no cluster, and waits before it forms one",
   AWAITING_LEADER: "another node leads and has not made this one up yet",
   LEAVING: "the node is leaving",
   DOWN: "the node has been downed; only a new incarnation may join",
