@@ -24,7 +24,9 @@ function responding(
     return result;
   };
   return ({ claim, commit, due, keys, name, peek }) => ({
-    ...{ name, due, keys },
+    name,
+    due,
+    keys,
     claim: (ids, request) => delayed("claim", ids, claim(ids), request?.signal),
     commit: (writes, request) => delayed("commit", writes, commit(writes), request?.signal),
     ...(peek && { peek: (ids, request) => delayed("peek", ids, peek(ids), request?.signal) }),
