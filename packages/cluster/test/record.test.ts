@@ -144,6 +144,29 @@ describe("the cluster record", () => {
     expect(await msUntil(() => isUp(restarted))).toBeLessThan(5_000);
   });
 
+  it("keeps a new node with a broken link out while it takes the other end for missing", async () => {
+    const { nodes, recorded, start, world } = await form(3);
+    world.network.cut([hostOf(nodes[1])], ["10.0.0.4"]);
+    await start();
+    world.pause(nodes[1], 4_000);
+    await world.clock.advance(8_000);
+    expect(recorded()).toEqual(idsOf(nodes));
+  });
+
+  it("keeps a node from becoming up alone whose cluster has left before it could read the record", async () => {
+    const { nodes, running, start, world } = await form(1);
+    world.leases.cutOff(["10.0.0.1", "10.0.0.2"]);
+    const orphan = await start();
+    await world.clock.advance(1_000);
+    await world.clock.settle(nodes[0].shutdown());
+    world.network.cut(["10.0.0.1"], ["10.0.0.2"]);
+    world.leases.cutOff(["10.0.0.2"]);
+    await world.clock.settle((await start("10.0.0.1")).cluster.joined());
+    world.leases.recover();
+    await world.clock.advance(40_000);
+    expect([isUp(orphan), running().map(hostOf)]).toEqual([false, ["10.0.0.1"]]);
+  });
+
   it.each(["its tombstone", "its absence"])("downs a node that reads %s long after its removal", async (sign) => {
     const { msUntil, nodes, record, values, world } = await form(3);
     world.network.partition([hostOf(nodes[0])], nodes.slice(1).map(hostOf));

@@ -16,6 +16,7 @@ import { RecordClient } from "../record/record-client.js";
 import { RecordPeers } from "../record/record-peers.js";
 import { type RecordTimes, recordTimes } from "../record/record-times.js";
 import type { Arbiter, RecordExplanation } from "../sides/arbiter.js";
+import { counts } from "../sides/missing-members.js";
 import type { ClusterCore } from "./cluster-core.js";
 import { RecordWriter } from "./record-writer.js";
 
@@ -102,7 +103,9 @@ export class RecordKeeper implements Arbiter {
     const { selfId, table } = this.#side;
     const { readAt, record } = this.#client;
     this.#isOurs ||= record?.members.some(({ id }) => table.get(id) !== undefined) === true;
-    return this.#isOurs || table.lastUpNumber === 0 || (readAt === -Infinity && !this.#side.isUp(selfId));
+    // Leases decide only for a running cluster. A node whose members have all gone has to found or inherit the record.
+    const isOpen = () => readAt === -Infinity || table.lastUpNumber === 0 || ![...table.members()].some(counts);
+    return this.#isOurs || (!this.#side.isUp(selfId) && isOpen());
   }
 
   get isInherited(): boolean {
@@ -118,10 +121,9 @@ export class RecordKeeper implements Arbiter {
     const { missing, selfId, table } = this.#side;
     // While a large cluster forms, all its connections would be opened at once.
     if (this.#side.isUp(selfId) || table.isFilling) return [];
-    const unmet = this.#side.present.filter(
-      ({ node, status }) => status === "up" && missing.lastContact(node.id) === -Infinity,
-    );
-    return unmet.map(({ node }) => node).filter(({ id }) => !this.#context.associations.isOpen(id));
+    const isMet = (id: string) =>
+      missing.lastContact(id) > -Infinity || missing.hasEnded(id) || this.#context.associations.isOpen(id);
+    return [...table.members()].flatMap(({ node, status }) => (status === "up" && !isMet(node.id) ? node : []));
   }
 
   get because(): string {

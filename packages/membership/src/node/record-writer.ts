@@ -57,6 +57,7 @@ export class RecordWriter {
   readonly #side: OwnSide;
   readonly #client: RecordClient;
   #behindSince = Infinity;
+  #sharedSince = Infinity;
 
   constructor(context: RecordWriterContext) {
     const { accusations, client, detector, formation, onChange, own, peers, side, times } = context;
@@ -82,6 +83,7 @@ export class RecordWriter {
     const { core, formation, self } = this.#context;
     if (role === undefined) return this.#rebuild(record, now);
     if (role === "outsider" || record === undefined) return this.#found(record, now);
+    this.#sharedSince = Infinity;
     if (role === "guest") this.succession.forget();
     const standsAccused = isAccused(record, self.id);
     const rank = this.#side.rank(core.leader?.node.id);
@@ -115,7 +117,11 @@ export class RecordWriter {
   #found(record: ClusterRecord | undefined, now: number): boolean {
     const { clock, core, formation } = this.#context;
     const mayFound = core.table.lastUpNumber === 0 ? core.mayForm : this.holder.claim(core.isLeader, now);
-    const owner = mayFound ? formation.heldAs : undefined;
+    // Under the name in the record, the lease excludes no member. A running cluster would take it back within its time.
+    const isShared = record?.arbiter === "record" && formation.heldAs === record.owner;
+    this.#sharedSince = isShared ? Math.min(this.#sharedSince, now) : Infinity;
+    const isAlone = !isShared || now >= this.#sharedSince + formation.lease.ttlMs;
+    const owner = mayFound && isAlone ? formation.heldAs : undefined;
     if (owner === undefined) this.#write(record && this.succession.next(record, now));
     else if (record === undefined || this.succession.hasTriedAll(record, now)) {
       const former = this.succession.tried(now);

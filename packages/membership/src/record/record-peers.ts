@@ -34,8 +34,8 @@ export class RecordPeers {
     const dialledAt = this.#clock.now();
     try {
       const result = await detached(() => this.#associations.dial(node, node.id, undefined, silent));
-      const isDown = result.kind === "rejected" && result.rejection.code === "NODE_DOWN";
-      return isDown || isReplacement(result) ? "replaced" : "responds";
+      if (result.kind === "associated") return "joined";
+      return result.rejection.code === "NODE_DOWN" || isReplacement(result) ? "replaced" : "rejects";
     } catch (error) {
       if (isRefusal(error)) return "refuses";
       return isHangUp(error, this.#clock.now() - dialledAt) ? "closes" : "silent";

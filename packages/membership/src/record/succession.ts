@@ -16,7 +16,7 @@ const NO_WEIGHT = { size: 0, oldest: 0, beatMs: 0 };
  * The result of a dial. `replaced`: another process has the address, or the node has said that it is down. `closes` is
  * no proof: besides a proxy, a running node with other settings of TLS closes connections.
  */
-export type Presence = "responds" | "refuses" | "closes" | "replaced" | "silent";
+export type Presence = "joined" | "rejects" | "refuses" | "closes" | "replaced" | "silent";
 
 export interface SuccessionContext {
   readonly side: OwnSide;
@@ -59,10 +59,10 @@ export class Succession {
     this.#predecessors.clear();
   }
 
-  /** Whether each listed node has had the chance to respond. After an outage, discovery may not list it yet. */
+  /** Whether each listed node has had the chance to take this node in. After an outage, discovery may not list it. */
   hasTriedAll(record: ClusterRecord, now: number): boolean {
-    return this.#dial(record, now).every(
-      ({ missingSince, presence }) => presence || now >= missingSince + DIAL_EVERY_MS,
+    return this.#dial(record, now).every(({ missingSince, presence }) =>
+      presence === undefined ? now >= missingSince + DIAL_EVERY_MS : presence !== "joined",
     );
   }
 
@@ -76,7 +76,7 @@ export class Succession {
     const all = this.#dial(record, now);
     const isProven = ({ member, presence }: Predecessor) =>
       this.#isNeighbour(member) && (presence === "refuses" || presence === "replaced");
-    if (!all.some(isProven) || all.some(({ presence }) => presence === "responds")) return undefined;
+    if (!all.some(isProven) || all.some(({ presence }) => runs(presence))) return undefined;
     const open = all.filter((each) => !isProven(each) && each.presence !== "replaced");
     // A majority goes on without a confirmation if all that it misses have ended.
     if (2 * open.filter(({ presence }) => !seemsEnded(presence)).length > record.members.length) return undefined;
@@ -125,7 +125,7 @@ export class Succession {
       else if (each.presence !== "replaced" && now >= each.dialAt) {
         each.dialAt = Infinity;
         void dial(member).then((presence) => {
-          if (presence === "responds") each.missingSince = now;
+          if (runs(presence)) each.missingSince = now;
           each.presence = presence;
           each.dialAt = now + DIAL_EVERY_MS;
           onChange();
@@ -134,6 +134,10 @@ export class Succession {
     }
     return all;
   }
+}
+
+function runs(presence: Presence | undefined): boolean {
+  return presence === "joined" || presence === "rejects";
 }
 
 function seemsEnded(presence: Presence | undefined): boolean {
