@@ -167,6 +167,43 @@ describe("the cluster record", () => {
     expect([isUp(orphan), running().map(hostOf)]).toEqual([false, ["10.0.0.1"]]);
   });
 
+  it("keeps a removed node stopped when it meets a new process at the address of the winner", async () => {
+    const { nodes, running, start, world } = await form(2);
+    world.leases.cutOff([hostOf(nodes[0])]);
+    const heal = world.network.cut([hostOf(nodes[0])], [hostOf(nodes[1])]);
+    await world.clock.advance(15_000);
+    world.kill(nodes[1]);
+    await world.clock.settle((await start(hostOf(nodes[1]))).cluster.joined());
+    heal();
+    for (let step = 0; step < 5_000 && isUp(nodes[0]); step++) {
+      expect(nodes[0].cluster.explain().downing.suspended).toBeDefined();
+      await world.clock.advance(2);
+    }
+    await world.clock.advance(1_000);
+    expect([isUp(nodes[0]), running().map(hostOf)]).toEqual([false, [hostOf(nodes[1])]]);
+  });
+
+  it("lets a node without the registry resume when its side has removed the silent member", async () => {
+    const { msUntil, nodes, running, world } = await form(4);
+    world.leases.cutOff([hostOf(nodes[1])]);
+    world.powerOff(nodes[0]);
+    expect(await msUntil(() => running().includes(nodes[1]))).toBeLessThan(14_000);
+  });
+
+  it("keeps the restart of a node that has left in a partition from forming a second cluster", async () => {
+    const { nodes, start, world } = await form(0);
+    nodes.push(await start(undefined, (settings) => void Object.assign(settings.leave, { stepTimeoutMs: 100 })));
+    await world.clock.advance(1_000);
+    nodes.push(await start());
+    await world.clock.advance(5_000);
+    world.network.cut([hostOf(nodes[0])], [hostOf(nodes[1])]);
+    await world.clock.settle(nodes[0].shutdown());
+    const restarted = await start("10.0.0.3");
+    world.network.cut([hostOf(restarted)], [hostOf(nodes[1])]);
+    await world.clock.advance(30_000);
+    expect([isUp(nodes[1]), isUp(restarted)]).toEqual([true, false]);
+  });
+
   it.each(["its tombstone", "its absence"])("downs a node that reads %s long after its removal", async (sign) => {
     const { msUntil, nodes, record, values, world } = await form(3);
     world.network.partition([hostOf(nodes[0])], nodes.slice(1).map(hostOf));

@@ -28,8 +28,10 @@ export type RecordMessage =
   /** Asks for an `entry`, whose `places` are null if its sender does not keep the record. */
   | { readonly kind: "enrol" }
   | { readonly kind: "entry"; readonly places: readonly string[] | null }
-  /** The sender has written this record. */
+  /** The sender has written or read this record. */
   | { readonly kind: "record"; readonly text: string }
+  /** Asks for a `record` with a later revision. */
+  | { readonly kind: "behind"; readonly revision: number }
   /** The record accuses the receiver. */
   | { readonly kind: "accused" }
   /** Asks whether the sender is still a member, and says so. `since` is a time on the clock of the node that asks. */
@@ -104,6 +106,7 @@ export function decodeDowning(frame: Uint8Array, toNode: NodeReader): DowningMes
     return { kind, places: places === null ? null : fits ? places.map(toText) : [] };
   }
   if (kind === "doubt" || kind === "vouch") return { kind, since: toDuration(fields.since) };
+  if (kind === "behind") return { kind, revision: toDuration(fields.revision) };
   if (kind === "record") return { kind, text: toText(fields.text) };
   if (kind === "speaker") return { kind, id: toText(fields.id) };
   if (kind === "unproven" || kind === "enrol" || kind === "accused" || kind === "unable" || kind === "able")

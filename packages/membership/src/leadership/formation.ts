@@ -45,6 +45,8 @@ export interface FormationContext {
   readonly survivorsLease?: DecidingLease | undefined;
   /** @internal Whether the cluster record shows that no other cluster can be waiting for the lease. */
   readonly isInherited?: () => boolean;
+  /** @internal Whether the cluster record shows that another cluster may be about to ask for the lease. */
+  readonly isDisputed?: () => boolean;
   readonly send: (to: readonly UniqueNode[], message: ClusterMessage) => void;
 }
 
@@ -115,7 +117,8 @@ export class FormationGuard {
     const { state } = lease.standing;
     const exists = this.#table.lastUpNumber > 0;
     const states = [state, survivorsLease?.standing.state];
-    if (states.includes("failed")) this.#lateAt = now;
+    const isDisputed = this.#offersUntil === -Infinity && this.#context.isDisputed?.() === true;
+    if (states.includes("failed") || isDisputed) this.#lateAt = now;
     else if (states.includes("refused")) this.#lateAt = Math.min(this.#lateAt, now + RIVAL_MS);
     if (!exists && this.#context.isInherited?.()) [this.#lateAt, this.#offersUntil] = [Infinity, -Infinity];
     if (state === "held" && (exists || now >= this.#lateAt)) {

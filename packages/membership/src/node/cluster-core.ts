@@ -109,7 +109,8 @@ export class ClusterCore {
     this.convergence = new Convergence(self.id, table);
     const { convergence } = this;
     const isInherited = () => this.arbiter?.isInherited === true;
-    this.#formation = new FormationGuard({ ...context, isInherited }, table, convergence);
+    const isDisputed = () => this.arbiter?.isDisputed === true;
+    this.#formation = new FormationGuard({ ...context, isInherited, isDisputed }, table, convergence);
     this.downing = new DowningWatch({ strategy, table, missing, lease, formationLease, ...times }, this.#changedAt);
     const leader = () => this.leader?.node;
     this.gossip = new Gossip({ ...context, options, table, convergence, leader, rivals: this.rivals }, this.#changedAt);

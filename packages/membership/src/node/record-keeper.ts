@@ -8,7 +8,14 @@ import type { KeptLease } from "../lease/kept-lease.js";
 import type { Logger } from "../logging/logger.js";
 import type { UniqueNode } from "../members/node.js";
 import { AccusationClock } from "../record/accusation-clock.js";
-import { type ClusterRecord, isAccused, isListed, parseRecord, type RecordedMember } from "../record/cluster-record.js";
+import {
+  type ClusterRecord,
+  formatRecord,
+  isAccused,
+  isListed,
+  parseRecord,
+  type RecordedMember,
+} from "../record/cluster-record.js";
 import { Confirmation } from "../record/confirmation.js";
 import { describeDispute } from "../record/dispute.js";
 import { OwnSide, type Role } from "../record/own-side.js";
@@ -71,6 +78,7 @@ export class RecordKeeper implements Arbiter {
   /** The members that wait for the entry of this node. */
   readonly #enrolledBy = new Map<string, UniqueNode>();
   #askedWitnessesAt = -Infinity;
+  #turn = 0;
   #checked = { version: -1, lease: "unused" };
 
   constructor(context: RecordKeeperContext & RecordOptions) {
@@ -111,6 +119,10 @@ export class RecordKeeper implements Arbiter {
   get isInherited(): boolean {
     // Nodes that do not keep the record may have formed a cluster since. They hold the lease under another name.
     return this.#role === "heir" && this.#context.formation.refusedAs !== this.#client.record?.owner;
+  }
+
+  get isDisputed(): boolean {
+    return this.#client.record?.accusation !== undefined;
   }
 
   get predecessors(): readonly string[] {
@@ -202,6 +214,10 @@ export class RecordKeeper implements Arbiter {
     } else if (message.kind === "accused") {
       this.#writer.dispute.checkOwnVoice(this.#context.clock.now());
       this.#doubt(0);
+    } else if (message.kind === "behind") {
+      const { record } = this.#client;
+      if (record && record.revision > message.revision)
+        this.#peers.tell(from, { kind: "record", text: formatRecord(record) });
     } else if (message.kind === "doubt") {
       if (!this.#side.isGone(from.id)) this.#peers.tell(from, { kind: "vouch", since: message.since });
     } else if (message.kind === "vouch") {
@@ -243,11 +259,16 @@ export class RecordKeeper implements Arbiter {
     if (record !== undefined) {
       const isDropped =
         record.id === this.#listedIn && this.#isOurs && !isListed(record, self.id) && this.#role === "outsider";
-      if (isDropped || record.tombstones.includes(self.id)) {
+      // Another cluster has formed while this node was suspended, and may run its instances.
+      const isSuperseded = record.id !== (this.#listedIn ?? record.id) && this.#confirmation.witnesses.size > 0;
+      if (isDropped || isSuperseded || record.tombstones.includes(self.id)) {
         onExpelled("the other members could not reach this node, and have removed it from the cluster record");
         return;
       }
-      if (isListed(record, self.id)) this.#listedIn = record.id;
+      if (isListed(record, self.id)) {
+        this.#listedIn = record.id;
+        for (const id of record.tombstones) this.#confirmation.witnesses.delete(id);
+      } else if (record.id !== this.#listedIn || record.arbiter === "leases") this.#listedIn = undefined;
       for (const id of this.#accusations.note(record, clock.now())) {
         const node = core.table.get(id)?.node;
         if (id === self.id) this.#writer.dispute.checkOwnVoice(clock.now());
@@ -298,11 +319,16 @@ export class RecordKeeper implements Arbiter {
     this.#enrolledBy.clear();
   }
 
+  /** For a witness that is gone, the members are asked in turn for a record that has removed it. */
   #askWitnesses(now: number): void {
-    if (now < this.#askedWitnessesAt + READ_MS.least) return;
-    for (const id of this.#confirmation.witnesses) {
-      const node = this.#side.has(id) ? this.#side.table.get(id)?.node : undefined;
-      if (node !== undefined && this.#peers.tell(node, { kind: "doubt", since: now })) this.#askedWitnessesAt = now;
+    const { witnesses } = this.#confirmation;
+    if (witnesses.size === 0 || now < this.#askedWitnessesAt + READ_MS.least) return;
+    this.#askedWitnessesAt = now;
+    const others = this.#side.present.flatMap(({ node }) => (node.id === this.#own.id ? [] : node));
+    for (const node of others) if (witnesses.has(node.id)) this.#peers.tell(node, { kind: "doubt", since: now });
+    const next = others[this.#turn++ % others.length];
+    if (next !== undefined && [...witnesses.keys()].some((id) => this.#side.isGone(id))) {
+      this.#peers.tell(next, { kind: "behind", revision: this.#client.record?.revision ?? 0 });
     }
   }
 }

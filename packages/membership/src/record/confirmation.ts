@@ -11,8 +11,9 @@ export class Confirmation {
   /**
    * The members that this node has missed while it was suspended. They may have removed it, and can seem to be back all
    * the same: a new node passes probes on between the sides. So each has to vouch for this node, or the record has to.
+   * The value says until when the member cannot have removed this node.
    */
-  readonly witnesses = new Set<string>();
+  readonly witnesses = new Map<string, number>();
   readonly #side: OwnSide;
   readonly #times: RecordTimes;
   #until = -Infinity;
@@ -41,7 +42,7 @@ export class Confirmation {
   /** From when the node is suspended. */
   doubtsAt(now: number): number {
     const { missing, selfId } = this.#side;
-    const { graceMs, undisputedMs } = this.#times;
+    const { graceMs, noticeMs, patienceMs, undisputedMs } = this.#times;
     // A node that was never up owns nothing.
     if (!this.#side.isUp(selfId)) return Infinity;
     const isMajority = missing.size === 0 || this.#side.lead > 0;
@@ -53,10 +54,13 @@ export class Confirmation {
       const undisputedUntil = Math.min(this.#undisputedUntil, since + undisputedMs);
       // If this node is refused by a proxy of its own, the others take it for ended, and do not wait.
       const until = Math.max(since + (hasEnded ? 0 : graceMs), undisputedUntil, this.#until);
-      if (until <= now) this.witnesses.add(member.node.id);
+      const { id } = member.node;
+      if (until <= now && !this.witnesses.has(id))
+        this.witnesses.set(id, hasEnded ? Infinity : since + patienceMs - noticeMs);
       doubtsAt = Math.min(doubtsAt, until);
     }
-    for (const id of this.witnesses) if (this.#side.isGone(id)) this.witnesses.delete(id);
+    // A member that is gone later may have left a cluster behind.
+    for (const [id, until] of this.witnesses) if (now < until && this.#side.isGone(id)) this.witnesses.delete(id);
     return this.witnesses.size > 0 ? Math.min(doubtsAt, now) : doubtsAt;
   }
 }

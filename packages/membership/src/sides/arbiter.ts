@@ -18,6 +18,8 @@ export interface Arbiter {
   readonly unmet: readonly UniqueNode[];
   /** Whether the record lists only nodes that this one reaches, so that no other cluster can be running under it. */
   readonly isInherited: boolean;
+  /** Whether the record has an accusation. The accuser may have left, and released the lease of a cluster that runs. */
+  readonly isDisputed: boolean;
   /** The nodes of a crashed cluster, whose place this node may be taking. */
   readonly predecessors: readonly string[];
   /** What this node does about the missing members, as a sentence. */
