@@ -56,6 +56,8 @@ export class StoredJob implements RunClaims {
   /** The last time that a commit has tried to claim. */
   #asked: number | undefined;
   #isWorking = false;
+  /** Whether a time is granted and has not begun. If the record dropped it now, no node would run or report it. */
+  #isGranted = false;
 
   constructor(context: StoredJobContext) {
     this.#context = context;
@@ -96,6 +98,7 @@ export class StoredJob implements RunClaims {
   }
 
   async claim(): Promise<boolean> {
+    this.#isGranted = false;
     if (!(await this.#hold())) return false;
     const isGranted = await new Promise<boolean>((resolve) => {
       this.#onClaim = resolve;
@@ -145,7 +148,7 @@ export class StoredJob implements RunClaims {
 
   /** A time is wanted only after this node has made sure of the slot. */
   #standingOf({ standing }: JobRunner): Standing {
-    return this.#onClaim === undefined ? { ...standing, wanted: undefined } : standing;
+    return this.#onClaim === undefined && !this.#isGranted ? { ...standing, wanted: undefined } : standing;
   }
 
   async #work(runner: JobRunner): Promise<void> {
@@ -193,6 +196,7 @@ export class StoredJob implements RunClaims {
     const stored = state === null ? undefined : parseRecord(state);
     this.#learn(runner, stored);
     const standing = this.#standingOf(runner);
+    const onClaim = this.#onClaim;
     const record = merge(stored, standing, this.#writer);
     const isGranted = record.runs.some(({ at, by }) => at === standing.wanted?.at && by === this.id);
     if (isGranted) this.#asked = standing.wanted?.at;
@@ -202,8 +206,10 @@ export class StoredJob implements RunClaims {
     this.#record = record;
     this.#takenOver.clear();
     runner.adopt(record, standing);
-    if (standing.wanted !== undefined) {
-      this.#onClaim?.(isGranted);
+    // A step that only keeps a granted time says nothing about the next claim.
+    if (standing.wanted !== undefined && onClaim !== undefined) {
+      this.#isGranted = isGranted;
+      onClaim(isGranted);
       this.#onClaim = undefined;
     }
     return true;
