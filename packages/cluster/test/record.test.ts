@@ -171,6 +171,8 @@ describe("the cluster record", () => {
     const { nodes, running, start, world } = await form(2);
     world.leases.cutOff([hostOf(nodes[0])]);
     const heal = world.network.cut([hostOf(nodes[0])], [hostOf(nodes[1])]);
+    // Otherwise the news of its removal would arrive when the link heals.
+    world.network.swallow(hostOf(nodes[1]), hostOf(nodes[0]));
     await world.clock.advance(15_000);
     world.kill(nodes[1]);
     await world.clock.settle((await start(hostOf(nodes[1]))).cluster.joined());
