@@ -9,7 +9,7 @@ const FRESH_MS = 5_000;
 const MAX_DOUBTED = 32;
 
 export interface FencedSlot {
-  readonly host: Required<ResidentHost>;
+  readonly host: ResidentHost & Required<Pick<ResidentHost, "guard" | "troubles">>;
   readonly machine: OwnershipMachine;
   update(change: (machine: OwnershipMachine, now: number) => void): void;
 }
