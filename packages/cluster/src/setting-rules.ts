@@ -38,6 +38,7 @@ export function defaultSettings(): ClusterSettings {
     secret: undefined,
     admission: undefined,
     tls: undefined,
+    transition: undefined,
     insecure: false,
     logger: stderrLogger,
     join: {
@@ -152,6 +153,7 @@ export const RULES: { readonly [Name in keyof Required<ClusterSettings>]: Option
   secret: optionRule.anything,
   tls: optionRule.anything,
   admission: optionRule.callable,
+  transition: optional(rule('"secret" or "tls"', (value) => value === "secret" || value === "tls")),
   insecure: flag,
   logger: { debug: method, info: method, warn: method, error: method },
   join: {

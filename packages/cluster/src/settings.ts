@@ -77,6 +77,12 @@ export interface ClusterSettings extends MembershipSettings {
    */
   tls: TlsSettings | undefined;
   /**
+   * Makes `secret` or `tls` optional, so that rolling restarts can add or remove it. The node uses the named protection
+   * where a peer has it, and meets the other peers as it would without that setting. With a backend, the default is the
+   * variable `ROLLCALL_TRANSITION`. Default: none.
+   */
+  transition?: "secret" | "tls" | undefined;
+  /**
    * Allows the node to listen beyond this machine although neither `secret` nor `tls` restricts access. Otherwise such
    * a node fails to start with `INSECURE`. A backend that chooses `node.host` turns this on, unless the program assigns
    * `secret` or `insecure`, or the node has a secret or TLS. Default `false`.
