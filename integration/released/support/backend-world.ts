@@ -40,7 +40,11 @@ export class BackendWorld {
     const clock = simulated.clock.process();
     const random = seededRandom(`node ${simulated.random()}`);
     const log = (_: object, message: string) => void this.logged.add(message);
-    const open = () => ({ discovery: simulated.registry.discovery(clock), lease: simulated.leases.lease(clock, host) });
+    const open = () => ({
+      discovery: simulated.registry.discovery(clock),
+      lease: simulated.leases.lease(clock, host),
+      store: simulated.store.connect(clock, host),
+    });
     const system = await ClusterSystem.start("orders", (settings) => {
       settings.node.host = host;
       settings.logger = { debug() {}, info() {}, warn: log, error: log };

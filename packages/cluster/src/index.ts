@@ -75,6 +75,7 @@ export {
 } from "@rollcall/membership";
 export type { SwimExplanation, SwimOptions } from "@rollcall/swim";
 export { SWIM_PRESETS } from "@rollcall/swim";
+export type { ProtectionExplanation } from "./access/protection.js";
 export type { AddressExplanation, AddressRule } from "./address/address-rules.js";
 export { ClusterControl, type WaitForMembers } from "./control/cluster-control.js";
 export type { ClusterExplanation } from "./control/cluster-explanation.js";

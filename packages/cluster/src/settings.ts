@@ -68,7 +68,8 @@ export interface ClusterSettings extends MembershipSettings {
    * exchange anything else. It has at least 16 bytes that cannot be guessed, as `openssl rand -base64 32` makes them. A
    * string counts as UTF-8; `{ file }` names a file that contains the secret. Of several secrets, the node proves the
    * first and accepts all, so that the secret can be changed while the cluster runs. It encrypts nothing after the
-   * handshake: use `tls` for that. Default: none, and any process that reaches the port can join.
+   * handshake: use `tls` for that. A backend takes it from `ROLLCALL_SECRET` or `ROLLCALL_SECRET_FILE`, and
+   * one with a store generates a secret otherwise. Default: none, and any process that reaches the port can join.
    */
   secret: Secret | undefined;
   /**
@@ -84,8 +85,9 @@ export interface ClusterSettings extends MembershipSettings {
   transition?: "secret" | "tls" | undefined;
   /**
    * Allows the node to listen beyond this machine although neither `secret` nor `tls` restricts access. Otherwise such
-   * a node fails to start with `INSECURE`. A backend that chooses `node.host` turns this on, unless the program assigns
-   * `secret` or `insecure`, or the node has a secret or TLS. Default `false`.
+   * a node fails to start with `INSECURE`. It also turns off the secret that a backend with a store generates. A backend
+   * that generates none turns this on if it chooses `node.host`, unless the program assigns `secret` or `insecure`.
+   * Default `false`.
    */
   insecure: boolean;
   /**

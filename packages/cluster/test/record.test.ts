@@ -10,10 +10,11 @@ const idsOf = (nodes: ClusterSystem[]) => nodes.map(({ cluster }) => cluster.sel
 const byLease = (settings: ClusterSettings) => void Object.assign(settings, { downing: leaseMajority() });
 
 /** Nodes that all host a singleton, which runs on the first one. */
-async function form(size: number, hasBackend = true) {
+async function form(size: number, hasBackend = true, hasStore = true) {
   const world = new SimulatedCluster(
     hasBackend ? { backend: true } : { discovery: true, leases: true, configure: byLease },
   );
+  if (!hasStore) vi.spyOn(world.store, "connect").mockReturnValue(undefined as never);
   const warnings: string[] = [];
   const owners = new Set<ClusterSystem>();
   const start = async (host?: string, configure?: (settings: ClusterSettings) => void) => {
@@ -88,17 +89,22 @@ describe("the cluster record", () => {
     expect(await msUntil(() => nodes[0].cluster.membership.size === 2 && running().length === 1)).toBeLessThan(2_000);
   });
 
-  it("admits a restarted process in place of its predecessor, which cannot find the cluster in an outage", async () => {
-    const { msUntil, nodes, running, start, world } = await form(2);
-    for (const part of [world.leases, world.registry]) part.fail();
-    world.kill(nodes[0]);
-    await world.clock.advance(1_000);
-    const restarted = await start(hostOf(nodes[0]));
-    expect(await msUntil(() => running().length === 1)).toBeLessThan(5_000);
-    expect(restarted.cluster.situation.message).toContain("cannot use the cluster record");
-    world.leases.recover();
-    expect(await msUntil(() => isUp(restarted))).toBeLessThan(1_500);
-  });
+  it.for([false, true])(
+    "admits a restarted process in place of its predecessor, which cannot find the cluster in an outage (store: %s)",
+    async (hasStore) => {
+      const { msUntil, nodes, running, start, world } = await form(2, true, hasStore);
+      for (const part of [world.leases, world.registry]) part.fail();
+      world.kill(nodes[0]);
+      await world.clock.advance(1_000);
+      const restarted = await start(hostOf(nodes[0]));
+      expect(await msUntil(() => running().length === 1)).toBeLessThan(5_000);
+      expect(restarted.cluster.situation.message).toContain(
+        hasStore ? "waits for the access record" : "cannot use the cluster record",
+      );
+      world.leases.recover();
+      expect(await msUntil(() => isUp(restarted))).toBeLessThan(1_500);
+    },
+  );
 
   it("lets new nodes become up, and keeps the lease of the formation, while only the leader lacks the registry", async () => {
     const { msUntil, nodes, start, world } = await form(3);
@@ -167,23 +173,28 @@ describe("the cluster record", () => {
     expect([isUp(orphan), running().map(hostOf)]).toEqual([false, ["10.0.0.1"]]);
   });
 
-  it("keeps a removed node stopped when it meets a new process at the address of the winner", async () => {
-    const { nodes, running, start, world } = await form(2);
-    world.leases.cutOff([hostOf(nodes[0])]);
-    const heal = world.network.cut([hostOf(nodes[0])], [hostOf(nodes[1])]);
-    // Otherwise the news of its removal would arrive when the link heals.
-    world.network.swallow(hostOf(nodes[1]), hostOf(nodes[0]));
-    await world.clock.advance(15_000);
-    world.kill(nodes[1]);
-    await world.clock.settle((await start(hostOf(nodes[1]))).cluster.joined());
-    heal();
-    for (let step = 0; step < 5_000 && isUp(nodes[0]); step++) {
-      expect(nodes[0].cluster.explain().downing.suspended).toBeDefined();
-      await world.clock.advance(2);
-    }
-    await world.clock.advance(1_000);
-    expect([isUp(nodes[0]), running().map(hostOf)]).toEqual([false, [hostOf(nodes[1])]]);
-  });
+  it.for([false, true])(
+    "keeps a removed node stopped when it meets a new process at the address of the winner (store: %s)",
+    async (hasStore) => {
+      const { nodes, running, start, world } = await form(2, true, hasStore);
+      world.leases.cutOff([hostOf(nodes[0])]);
+      const heal = world.network.cut([hostOf(nodes[0])], [hostOf(nodes[1])]);
+      // Otherwise the news of its removal would arrive when the link heals.
+      world.network.swallow(hostOf(nodes[1]), hostOf(nodes[0]));
+      await world.clock.advance(15_000);
+      world.kill(nodes[1]);
+      await world.clock.settle((await start(hostOf(nodes[1]))).cluster.joined());
+      heal();
+      for (let step = 0; step < 5_000 && isUp(nodes[0]); step++) {
+        expect(nodes[0].cluster.explain().downing.suspended).toBeDefined();
+        await world.clock.advance(2);
+      }
+      // The new cluster has a new secret, so only the database can tell the node.
+      if (hasStore) world.leases.recover();
+      await world.clock.advance(hasStore ? 16_000 : 1_000);
+      expect([isUp(nodes[0]), running().map(hostOf)]).toEqual([false, [hostOf(nodes[1])]]);
+    },
+  );
 
   it("lets a node without the registry resume when its side has removed the silent member", async () => {
     const { msUntil, nodes, running, world } = await form(4);

@@ -11,6 +11,7 @@ export type RejectionPace =
  */
 export const REJECTION_PACE: Readonly<Record<string, RejectionPace>> = Object.freeze({
   WRONG_SYSTEM: "permanent",
+  WRONG_CLUSTER: "permanent",
   INCOMPATIBLE_PROTOCOL: "permanent",
   UNAUTHENTICATED: "permanent",
   CERTIFICATE_REFUSED: "permanent",
@@ -31,6 +32,7 @@ export const REJECTION_PACE: Readonly<Record<string, RejectionPace>> = Object.fr
   NODE_LEAVING: "backoff",
   NODE_DOWN: "backoff",
   TOO_MANY_HANDSHAKES: "backoff",
+  UNVERIFIED: "backoff",
 });
 
 /** The permanent codes in {@link REJECTION_PACE}. The default of `permanentCodes`. */
@@ -45,4 +47,5 @@ export const ROUTINE_REJECTIONS: ReadonlySet<string> = new Set([
   "TOMBSTONED",
   "WRONG_TARGET",
   "TOO_MANY_HANDSHAKES",
+  "UNVERIFIED",
 ]);

@@ -3,6 +3,8 @@
  *
  * @packageDocumentation
  */
+export type { AccessRules } from "./access/credentials.js";
+export type { NodeAccess } from "./access/node-access.js";
 export { requireArgument } from "./cluster-error.js";
 export { encodeHandshake, isMetadata, MAX_METADATA_BYTES } from "./connections/handshake/handshake-message.js";
 export { reject } from "./connections/handshake/offer-checks.js";
@@ -20,12 +22,13 @@ export { nodeSituation } from "./node/node-situation.js";
 export type { OwnerGuard, OwnerGuardExplanation } from "./node/owner-guard.js";
 export { checkSecret, readSecrets } from "./secrets.js";
 export type { SettingDifference } from "./settings/shared-settings.js";
-export { isLoopback, refuseExposure } from "./transport/addresses.js";
+export { isLoopback, refuseExposure, requiredProtection } from "./transport/addresses.js";
 export { FramePool, receivedFrames } from "./transport/frame-pool.js";
 export { NameResolver } from "./transport/name-resolver.js";
 export { limitWait, Waits } from "./waits.js";
 
 // Only some nodes need these modules. They are loaded on demand because each costs start-up time and memory.
 export const loadTls = () => import("./transport/tls/tls-transport.js");
+export const loadNodeAccess = () => import("./access/node-access.js");
 export const loadRecordKeeper = () => import("./node/record-keeper.js");
 export const loadSecretAuthentication = () => import("./connections/handshake/secret-session.js");

@@ -43,6 +43,7 @@ export class OutageWorld extends SupervisedWorld {
       return get(key);
     };
     values.set = (key, stored) => {
+      if (key !== RECORD_KEY) return set(key, stored);
       const { accusation = "", arbiter, members } = JSON.parse(stored.value);
       this.tell(
         `${arbiter}: ${members.length} members ${JSON.stringify(accusation)

@@ -1,7 +1,7 @@
 import type { ClusterExplanation } from "@rollcall/cluster";
 import { addressOf, count, indent } from "@rollcall/core/internal";
 import type { MembersReport, NodesReport } from "@rollcall/management";
-import { type Finding, findAll } from "@rollcall/management/findings";
+import { describeProtection, type Finding, findAll } from "@rollcall/management/findings";
 import type { OptionValues } from "../command-line/command.js";
 import { formatExplanation } from "../explain/format-explanation.js";
 import type { Palette } from "../terminal/terminal.js";
@@ -14,10 +14,12 @@ export async function explain(session: LiveSession, { all, node }: OptionValues)
   const client = await session.connect();
   const route = node === undefined ? "explain" : `explain?node=${encodeURIComponent(String(node))}`;
   const explanation = await client.get<ClusterExplanation>(route);
-  const findings = await fetchFindings(client, membersOf(explanation));
+  const { leftOut, nodes: reports } = await client.get<NodesReport>("nodes");
+  const findings = findAll({ cluster: membersOf(explanation), reports, leftOut });
   const { columns, paint } = session;
-  session.print({ findings, explanation }, (shown) => {
-    const text = findingsText(shown.explanation, shown.findings, columns, paint);
+  session.print({ findings, protection: describeProtection({ reports }), explanation }, (shown) => {
+    const protection = shown.protection.flatMap((sentence) => wrap(sentence, columns)).join("\n");
+    const text = `${findingsText(shown.explanation, shown.findings, columns, paint)}\n\n${protection}`.trimEnd();
     return all === true ? `${text}\n\n${formatExplanation(shown.explanation, { palette: paint })}` : text;
   });
   return findings.some(isProblem) ? EXIT_CODES.wrong : EXIT_CODES.fine;

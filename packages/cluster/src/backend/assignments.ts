@@ -11,6 +11,7 @@ const FILLED = [
   "node.hostTimeoutMs",
   "node.port",
   "secret",
+  "transition",
   "insecure",
 ] as const;
 

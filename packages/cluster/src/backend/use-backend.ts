@@ -1,9 +1,9 @@
-import { canAnnounce, sleep, systemClock } from "@rollcall/core";
+import { canAnnounce, type ServiceDiscovery, sleep, systemClock } from "@rollcall/core";
 import type { Backend, OpenBackend } from "@rollcall/core/backend";
 import type { VersionedValues } from "@rollcall/core/lease";
 import type { Store } from "@rollcall/core/store";
 import { leaseMajority } from "@rollcall/membership";
-import { isLoopback } from "@rollcall/membership/internal";
+import { isLoopback, requiredProtection } from "@rollcall/membership/internal";
 import { SWIM_PRESETS, type SwimOptions } from "@rollcall/swim";
 import { hostIn } from "../address/gather-clues.js";
 import type { ClusterSettings } from "../settings.js";
@@ -39,6 +39,16 @@ export interface UsedBackend extends AsyncDisposable {
   readonly store: Store | undefined;
   /** @internal Undefined if leases decide. */
   readonly record?: RecordSettings | undefined;
+  /** @internal Where the access record lies, and which listing tells of older nodes. Undefined without a store. */
+  readonly database?:
+    | { readonly values: VersionedValues; readonly discovery: ServiceDiscovery | undefined }
+    | undefined;
+  /** @internal */
+  readonly generatesSecret?: boolean;
+  /** @internal The name of the variable from which `settings.secret` comes. */
+  readonly secretVariable?: string | undefined;
+  /** @internal */
+  readonly ignoresSecretFile?: boolean;
   /** Whether the node takes a free port if the default is in use, and loopback if it finds no other address. */
   readonly mayChangePort: boolean;
   readonly mayUseLoopback: boolean;
@@ -61,7 +71,7 @@ export async function useBackend(
     return true;
   };
   const { isLocal, leaseFreeAfterMs } = open.defaults;
-  fill("discovery", open.discovery);
+  const isOwnDiscovery = fill("discovery", open.discovery);
   const isOwnLease = fill("lease", open.lease);
   if (settings.lease?.ttlMs !== undefined) {
     const freeAfterMs = (isOwnLease ? leaseFreeAfterMs : undefined) ?? settings.lease.ttlMs;
@@ -83,10 +93,19 @@ export async function useBackend(
         Math.min(leaseDetector.probeIntervalMs, 1.5 * leaseDetector.probeTimeoutMs),
       ),
     };
-  fill("secret", process.env.ROLLCALL_SECRET || undefined);
+  const { ROLLCALL_SECRET: secret, ROLLCALL_SECRET_FILE: file, ROLLCALL_TRANSITION: transition } = process.env;
+  fill("secret", secret || undefined);
+  const isFromVariable = secret !== undefined && settings.secret === secret;
+  const isFromFile = !secret && fill("secret", file ? { file: file.trim() } : undefined);
+  fill("transition", transition?.trim().toLowerCase() || undefined);
   const isAuto = !isLocal && fill("node.host", "auto");
+  const required = requiredProtection(settings);
   // A program that has meant to set a secret fails without it.
-  if (isAuto && !assigned.has("secret") && (settings.secret ?? settings.tls) === undefined) fill("insecure", true);
+  const isMissing = assigned.has("secret") && settings.secret === undefined;
+  const needsDefault = (required.secret ?? required.tls) === undefined && !isMissing;
+  const access = open.store && open.lease?.values;
+  const generatesSecret = needsDefault && access !== undefined && isOwnDiscovery && !settings.insecure;
+  if (needsDefault && isAuto && !generatesSecret) fill("insecure", true);
   const mayUseLoopback = isAuto && (await isOnLoopback(open));
   if (mayUseLoopback) fill("node.hostTimeoutMs", LAPTOP_TIMEOUT_MS);
   const announces = settings.announce && settings.discovery !== undefined && canAnnounce(Object(settings.discovery));
@@ -95,6 +114,10 @@ export async function useBackend(
     settings: filled,
     store: open.store,
     record: values && { values, leaseDetector, leastPatienceMs, holdMs: DOWNING.holdMs },
+    database: access && { values: access, discovery: isOwnDiscovery ? open.discovery : undefined },
+    generatesSecret,
+    secretVariable: isFromFile ? "ROLLCALL_SECRET_FILE" : isFromVariable ? "ROLLCALL_SECRET" : undefined,
+    ignoresSecretFile: isFromVariable && Boolean(file),
     mayChangePort: announces && !assigned.has("node.port") && settings.node?.bindPort === undefined,
     mayUseLoopback,
     [Symbol.asyncDispose]: async () => await open[Symbol.asyncDispose](),

@@ -10,6 +10,7 @@ import type {
 } from "@rollcall/membership";
 import type { OwnerGuardExplanation, SettingDifference } from "@rollcall/membership/internal";
 import type { SwimExplanation } from "@rollcall/swim";
+import type { ProtectionExplanation } from "../access/protection.js";
 import type { AddressExplanation } from "../address/address-rules.js";
 import type { LeaseExplanation } from "../lease/node-leases.js";
 import type { RecentChange } from "../node/recent-changes.js";
@@ -53,6 +54,8 @@ export interface ClusterExplanation {
   readonly rejections: Readonly<Record<string, number>>;
   /** The latest rejection of each code: the nodes, and the reason. */
   readonly refusals: readonly RefusalExplanation[];
+  /** Which processes can join through this node. Absent in reports of older nodes. */
+  readonly protection?: ProtectionExplanation;
   /** This node's certificate, errors when it was read again, and failed TLS handshakes. Undefined without TLS. */
   readonly tls: TlsExplanation | undefined;
   /** Number of open associations, and counters of their traffic. */

@@ -43,6 +43,7 @@ export function explainSystem(node: RunningNode): ClusterExplanation {
     announcement: { state, lastError: lastError && withoutSecrets(describeThrown(lastError)) },
     rejections: refusals.counts,
     refusals: refusals.explain(),
+    protection: node.protection.explain(),
     tls: transport.explainTls?.(),
     associations: { open: associations.open, ...associations.counters },
     held: {

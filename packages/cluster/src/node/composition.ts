@@ -60,10 +60,11 @@ export async function compose(settings: ClusterSettings, backend?: UsedBackend):
     nonce: choose("nonce", () => () => randomBytes(32)),
     // Inside the factory, because the check applies only to the default transport.
     transport: choose("transport", () => {
-      refuseExposure(settings, logger);
+      if (!backend?.generatesSecret) refuseExposure(settings, logger);
       const { host, bindHost = host } = settings.node;
       if (backend?.settings.includes("insecure") && !isLoopback(bindHost)) {
-        const advice = "set ROLLCALL_SECRET on every node, to the output of `openssl rand -base64 32`";
+        const advice =
+          "set ROLLCALL_SECRET on every node, to the output of `openssl rand -base64 32`. While nodes without it run, and only then, set ROLLCALL_TRANSITION=secret too";
         logger.warn({ host: bindHost, advice }, "any process that reaches this node can join and stop the cluster");
       }
       const tcp = new TcpTransport(association, clock, logger);

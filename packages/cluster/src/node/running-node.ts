@@ -4,25 +4,17 @@ import { callSafely, TurnScheduler } from "@rollcall/core/internal";
 import type { HeldLease } from "@rollcall/core/lease";
 import type { JoinScheduler } from "@rollcall/join/scheduler";
 import {
-  type Authentication,
   type ClusterChange,
   ClusterShell,
   type Connection,
   type Listener,
   type Logger,
-  noAuthentication,
   PORT_FRAME,
-  type Secret,
   type Transport,
   UniqueNode,
 } from "@rollcall/membership";
-import {
-  isLoopback,
-  loadSecretAuthentication,
-  nodeSituation,
-  type RecordPart,
-  readSecrets,
-} from "@rollcall/membership/internal";
+import { isLoopback, nodeSituation, type RecordPart } from "@rollcall/membership/internal";
+import { type Protection, protect, readAccessRules } from "../access/protection.js";
 import type { AddressWatch } from "../address/address-watch.js";
 import { type AddressOrigin, watchAddress } from "../address/own-address.js";
 import { SelfAnnouncement } from "../address/self-announcement.js";
@@ -41,6 +33,8 @@ const LONG_JOINING_MS = 5_000;
 const LONGEST_STEP = 60;
 /** The share of the time for leaving that one wait for the registry or for other nodes may take. */
 const SHARE_OF_A_WAIT = 0.2;
+/** The failures of a join that a running node with other credentials causes. */
+const REFUSING = /^(UNAUTHENTICATED|CERTIFICATE_REFUSED|NOT_ADMITTED|HANDSHAKE_FAILED|TLS_.*)$/;
 const ALONE_ADVICE = "start another node, or set settings.leadership.minimumMembers = 1 to run this one alone";
 const LOOPBACK_ADVICE = 'other machines cannot reach the advertised loopback address: set settings.node.host = "auto"';
 
@@ -87,6 +81,8 @@ export class RunningNode {
   /** Undefined if the settings name no registry for leases. */
   readonly leases: NodeLeases | undefined;
   readonly backend: UsedBackend | undefined;
+  /** @internal */
+  readonly protection: Protection;
   readonly #termination = Promise.withResolvers<Termination>();
   /** Resolves when the node has ended and released its resources. Never rejects. */
   readonly terminated: Promise<Termination> = this.#termination.promise;
@@ -104,8 +100,7 @@ export class RunningNode {
   /** Resolves when the node listens. */
   static async start(name: string, settings: ClusterSettings, backend?: UsedBackend): Promise<RunningNode> {
     const parts = { ...(await compose(settings, backend)), backend };
-    const authentication =
-      settings.secret === undefined ? noAuthentication : await authenticate(settings.secret, parts);
+    const rules = await readAccessRules(settings, backend);
     // Connections that arrive before the system exists.
     const early: Connection[] = [];
     let accept = (connection: Connection): void => {
@@ -133,7 +128,16 @@ export class RunningNode {
         (await (
           await import("../backend/keep-record.js")
         ).keepRecord(backend.record, { self, bound, formation }, parts));
-      const node = new RunningNode(self, settings, { ...parts, record }, authentication, listener, leases, watch);
+      const protection = await protect(self, settings, rules, parts, () => node.shell);
+      const node: RunningNode = new RunningNode(
+        self,
+        settings,
+        { ...parts, record },
+        protection,
+        listener,
+        leases,
+        watch,
+      );
       accept = (connection) => node.shell.associations.acceptor.accept(connection);
       for (const connection of early) accept(connection);
       node.#begin();
@@ -151,7 +155,7 @@ export class RunningNode {
     self: UniqueNode,
     settings: ClusterSettings,
     parts: Composition & { readonly backend: UsedBackend | undefined; readonly record: RecordPart | undefined },
-    authentication: Authentication,
+    protection: Protection,
     listener: Listener,
     leases: NodeLeases | undefined,
     addressWatch: AddressWatch | undefined,
@@ -160,6 +164,7 @@ export class RunningNode {
     this.self = self;
     this.settings = settings;
     this.leases = leases;
+    this.protection = protection;
     this.backend = parts.backend;
     this.addressWatch = addressWatch;
     this.transport = transport;
@@ -225,7 +230,8 @@ export class RunningNode {
       clock,
       random,
       transport,
-      authentication,
+      authentication: protection.authentication,
+      formationObstacle: () => protection.access?.obstacle,
       logger,
       port: this.actors,
       downingLease: leases?.downing,
@@ -235,6 +241,7 @@ export class RunningNode {
       listed: {
         hasUntried: () => this.scheduler.hasUntried,
         tryAll: () => this.scheduler.tryAll(),
+        hasRefusing: () => this.#hasRefusing(),
       },
       listedAt: (nodeId) => this.sharedAddress.addressOf(nodeId),
       // Not in onChange: a listener of an earlier change may subscribe before that, and its snapshot has both changes.
@@ -265,7 +272,12 @@ export class RunningNode {
     });
     const announcer: Announcer | undefined =
       settings.announce && discovery !== undefined && canAnnounce(discovery) ? discovery : undefined;
-    const instance = { host: self.host, port: self.port, id: self.id, metadata: { system: self.system } };
+    const instance = {
+      host: self.host,
+      port: self.port,
+      id: self.id,
+      metadata: { system: self.system, ...protection.access?.metadata },
+    };
     this.announcement = new SelfAnnouncement(announcer, instance, parts);
     this.sharedAddress = new SharedAddress(self, this.announcement, parts);
   }
@@ -297,11 +309,17 @@ export class RunningNode {
   #begin(): void {
     this.shell.core.start();
     this.#logger.info({ node: this.self.toString() }, "listening");
+    this.protection.access?.client?.start();
     this.announcement.start();
     this.leases?.start();
     this.addressWatch?.start();
     this.scheduler.start((listing) => {
       this.sharedAddress.listed(listing);
+      this.protection.access?.listed(listing);
+      // Only announcements have node ids.
+      this.shell.core.arbiter?.listed(
+        listing.flatMap(({ id, metadata }) => (metadata?.system === this.self.system && id) || []),
+      );
       if (this.settings.formation.stableMs > 0) this.shell.core.listingChanged();
     });
     this.#reminder = this.#clock.schedule(LONG_JOINING_MS, () => {
@@ -313,6 +331,14 @@ export class RunningNode {
       const advice = code === "NOBODY_FOUND" ? alone : undefined;
       this.#logger.warn({ situation, join, ...(advice && { advice }) }, "this node is not up yet");
     });
+  }
+
+  #hasRefusing(): boolean {
+    return this.scheduler
+      .explain()
+      .endpoints.some(
+        ({ id = "", lastCode = "" }) => REFUSING.test(lastCode) && !this.shell.core.arbiter?.isLockedOut(id),
+      );
   }
 
   async #end(reason: Termination["reason"], withinMs = Infinity): Promise<void> {
@@ -340,6 +366,7 @@ export class RunningNode {
     this.actors.stop();
     const closed = this.#listener.close();
     this.shell.stop();
+    this.protection.access?.stop();
     this.events.end();
     await this.leases?.workEnded();
     const release = () => Promise.all([closed, this.leases?.stop()]);
@@ -370,6 +397,8 @@ export class RunningNode {
       this.#logger.info({ node, reachability: change.member.reachability }, "reachability changed");
     else this.#logger.info({ node, from: change.from, to: change.to }, "member changed");
     const isSelf = change.member.node.id === this.self.id;
+    if (isSelf && change.member.upNumber === 1 && change.member.status === "up")
+      this.protection.access?.client?.founded();
     if (isSelf && change.kind === "membership" && change.to === "down") this.#expel("this node has been downed");
   }
 
@@ -436,10 +465,4 @@ async function createLeases(
   if ((settings.lease ?? settings.downing.lease ?? settings.formation.lease) === undefined) return undefined;
   const { NodeLeases } = await import("../lease/node-leases.js");
   return new NodeLeases({ self, settings, clock, logger, random });
-}
-
-/** Loaded only if there is a secret. */
-async function authenticate(secret: Secret, { nonce }: Composition): Promise<Authentication> {
-  const { secretAuthentication } = await loadSecretAuthentication();
-  return secretAuthentication(await readSecrets(secret), nonce);
 }

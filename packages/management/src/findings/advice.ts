@@ -7,7 +7,7 @@ type JoinSituation = ClusterExplanation["join"]["situation"]["code"];
 export const REFUSAL_ADVICE: Readonly<Record<RejectionCode, readonly [why: string, todo: string] | undefined>> = {
   UNAUTHENTICATED: [
     "it does not have the secret of the members",
-    "Give it their secret (settings.secret), or stop it if it does not belong here.",
+    "Give it their secret (settings.secret) and their backend, or stop it if it does not belong here.",
   ],
   CERTIFICATE_REFUSED: [
     "one side does not accept the certificate of the other",
@@ -19,6 +19,7 @@ export const REFUSAL_ADVICE: Readonly<Record<RejectionCode, readonly [why: strin
   ],
   NOT_UNDERSTOOD: ["another program connects to this port", "Find that program by its address."],
   WRONG_SYSTEM: ["it belongs to another system", "Nothing, unless its system should have the name of this one."],
+  WRONG_CLUSTER: ["it uses another database", "Give it the settings.backend of the members, or stop it."],
   SAME_ADDRESS: [
     "it advertises the address of a member",
     "Set its settings.node.host to an address that no other node has.",
@@ -33,6 +34,7 @@ export const REFUSAL_ADVICE: Readonly<Record<RejectionCode, readonly [why: strin
     "Raise settings.association.maxAssociations, or find out why so many nodes connect.",
   ],
   WRONG_TARGET: undefined,
+  UNVERIFIED: undefined,
   SELF: undefined,
   NODE_LEAVING: undefined,
 };

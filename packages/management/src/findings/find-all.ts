@@ -8,6 +8,7 @@ import { leaseFindings, leaseOutages } from "./leases.js";
 import { loadFindings } from "./load-findings.js";
 import { lossFindings } from "./losses.js";
 import { mergeOutages, ofMembers } from "./outages.js";
+import { protectionFindings } from "./protection.js";
 import { reachabilityFindings } from "./reachability-findings.js";
 import { sideFindings } from "./sides.js";
 import { singletonFindings } from "./singletons.js";
@@ -42,6 +43,7 @@ export function findAll(clusterReport: ClusterReport): Finding[] {
     ...topicFindings(clusterReport),
     ...loadFindings(clusterReport),
     ...registryFindings(clusterReport),
+    ...protectionFindings(clusterReport),
   ];
   const rank = ({ severity }: Finding) => SEVERITIES.indexOf(severity);
   return mergeOutages(found).sort((a, b) => rank(a) - rank(b));

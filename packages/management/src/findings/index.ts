@@ -13,3 +13,4 @@ export type {
   Severity,
 } from "./cluster-report.js";
 export { findAll } from "./find-all.js";
+export { describeProtection } from "./protection.js";

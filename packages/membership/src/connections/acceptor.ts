@@ -9,11 +9,13 @@ import { addressIn, ConnectionLimiter } from "./connection-limiter.js";
 import {
   type Accept,
   encodeHandshake,
+  type HandshakeMessage,
+  hasFallback,
   MAX_HANDSHAKE_FRAME_BYTES,
   type Offer,
   type Reject,
 } from "./handshake/handshake-message.js";
-import type { HandshakeSession } from "./handshake/handshake-session.js";
+import type { HandshakeSession, Unread } from "./handshake/handshake-session.js";
 import { type Admission, admitOffer, reject } from "./handshake/offer-checks.js";
 import type { Refusal } from "./refusals.js";
 
@@ -123,6 +125,9 @@ class InboundHandshake {
   #awaitsRetort = false;
   /** Cancels the pending call of the admission hook. */
   #cancelHook: (() => void) | undefined;
+  /** Whether the session reads the first frame, and whether the peer has said in that frame that it has another proof. */
+  #isReading = false;
+  #hasFallback = false;
   #over = false;
 
   constructor(connection: Connection, acceptor: Acceptor) {
@@ -150,7 +155,7 @@ class InboundHandshake {
     this.#send(rejection);
     this.#awaitsRetort = rejection.code === "TOMBSTONED";
     if (this.#awaitsRetort) this.#acceptor.refused(this, rejection, "us");
-    else this.#close(rejection);
+    else this.#close(this.#hasFallback && rejection.code === "UNAUTHENTICATED" ? undefined : rejection);
   }
 
   /** Created on first use, because the channel binding may not be known when the connection arrives. */
@@ -165,12 +170,23 @@ class InboundHandshake {
 
   #receive(frame: Uint8Array): void {
     if (this.#over) return;
-    if (this.#cancelHook !== undefined) {
+    if (this.#cancelHook !== undefined || this.#isReading) {
       // The peer must wait for the answer to its offer.
       this.#close(undefined);
       return;
     }
-    const message = this.#session.read(frame);
+    const isFirst = this.#made === undefined;
+    if (isFirst) this.#hasFallback = hasFallback(frame);
+    // The transport may use the bytes of the frame again.
+    const reading = isFirst ? this.#session.readFirst?.(Buffer.from(frame)) : undefined;
+    this.#isReading = reading !== undefined;
+    if (reading === undefined) this.#handle(this.#session.read(frame));
+    else void reading.then((message) => this.#handle(message));
+  }
+
+  #handle(message: HandshakeMessage | Unread): void {
+    this.#isReading = false;
+    if (this.#over) return;
     if (message.kind === "reject") this.#close(message, "them");
     else if (this.#awaitsRetort) this.#close(undefined);
     else if (this.peer === undefined) {
@@ -205,13 +221,21 @@ class InboundHandshake {
       this.refuse(admission);
       return;
     }
-    const { isOpen, metadata, sharedSettings, view } = this.#acceptor.context;
+    const { authentication, isOpen, metadata, sharedSettings, view } = this.#acceptor.context;
     const { protocol } = admission;
     const existing = isOpen(from.id) ? "open" : this.#acceptor.hosts(from.id) ? "begun" : "none";
     this.peer = from;
     this.#offer = offer;
     this.#minorVersion = protocol.minor;
-    this.#send({ kind: "accept", protocol, from: view.self, existing, metadata, settings: sharedSettings?.hash });
+    this.#send({
+      kind: "accept",
+      protocol,
+      from: view.self,
+      existing,
+      metadata,
+      settings: sharedSettings?.hash,
+      cluster: authentication.clusterId,
+    });
   }
 
   #close(rejection: Reject | undefined, refusedBy: Refusal["refusedBy"] = "us"): void {

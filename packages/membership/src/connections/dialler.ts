@@ -12,8 +12,10 @@ import {
   MAX_HANDSHAKE_FRAME_BYTES,
   type Reject,
 } from "./handshake/handshake-message.js";
+import type { HandshakeSession, Unread } from "./handshake/handshake-session.js";
 import { admitPeer, isRemovedHere, reject, removed } from "./handshake/offer-checks.js";
 import { formatVersion, negotiateVersion, PROTOCOL_VERSION } from "./handshake/protocol-version.js";
+import type { Refusal } from "./refusals.js";
 
 /** The errors of dials whose peer has closed the connection without a response. */
 export const HUNG_UP = new WeakSet<Error>();
@@ -39,6 +41,13 @@ export interface DiallerContext extends AssociationsContext {
   readonly opened: (peer: UniqueNode, signal: AbortSignal) => Promise<void>;
 }
 
+interface Attempt {
+  readonly connection: Connection;
+  readonly session: HandshakeSession;
+  readonly offer: Uint8Array;
+  readonly onRefused: (refusal: Refusal) => void;
+}
+
 /** The dialling side of handshakes: it sends an offer, receives the answer and sends a confirmation. */
 export class Dialler {
   readonly #context: DiallerContext;
@@ -61,18 +70,33 @@ export class Dialler {
     this.#dials.add(dial);
     signal?.addEventListener("abort", abort);
     try {
-      const { metadata, options, sharedSettings, transport, view } = this.#context;
-      const connecting = transport.connect(to, options.connectTimeoutMs, dial.signal);
-      // Encoded while the connection opens.
-      const offer = encodeHandshake({
-        kind: "offer",
-        protocol: PROTOCOL_VERSION,
-        from: view.self,
-        targetId,
-        metadata,
-        settings: sharedSettings?.hash,
-      });
-      return await this.#shakeHands(await connecting, offer, decide, dial.signal);
+      const { authentication, metadata, onRefused, options, sharedSettings, transport, view } = this.#context;
+      const plan = authentication.plan && (await authentication.plan(to, targetId));
+      for (;;) {
+        dial.signal.throwIfAborted();
+        const connecting = transport.connect(to, options.connectTimeoutMs, dial.signal);
+        // Encoded while the connection opens.
+        const offer = encodeHandshake({
+          kind: "offer",
+          protocol: PROTOCOL_VERSION,
+          from: view.self,
+          targetId,
+          metadata,
+          settings: sharedSettings?.hash,
+          cluster: authentication.clusterId,
+        });
+        const connection = await connecting;
+        const session = (plan ?? authentication).dial(connection.channelBinding);
+        // Only the refusal of the last attempt is reported.
+        const refusals: Refusal[] = [];
+        const report = plan === undefined ? onRefused : (refusal: Refusal) => void refusals.push(refusal);
+        const result = await this.#shakeHands({ connection, session, offer, onRefused: report }, decide, dial.signal);
+        const [refusal] = refusals;
+        if (refusal === undefined) return result;
+        if (await plan?.triesAgain(refusal.rejection)) continue;
+        onRefused(refusal);
+        return result;
+      }
     } finally {
       this.#dials.delete(dial);
       signal?.removeEventListener("abort", abort);
@@ -85,19 +109,19 @@ export class Dialler {
   }
 
   #shakeHands(
-    connection: Connection,
-    offer: Uint8Array,
+    { connection, offer, onRefused, session }: Attempt,
     decide: (accept: Accept) => Verdict,
     signal: AbortSignal,
   ): Promise<DialResult> {
-    const { admissionControl, authentication, clock, onRefused, onUse, opened, options, view } = this.#context;
+    const { admissionControl, clock, onUse, opened, options, view } = this.#context;
     const { remote } = connection;
-    const session = authentication.dial(connection.channelBinding);
     const send = (message: HandshakeMessage) => connection.send(session.write(encodeHandshake(message)));
     connection.limitFrames(MAX_HANDSHAKE_FRAME_BYTES);
     return new Promise<DialResult>((resolve, fail) => {
       let isOver = false;
       let cancelHook: (() => void) | undefined;
+      let reading: Promise<void> | undefined;
+      let closed: Error | undefined;
       const finish = (settle: () => void) => {
         if (isOver) return;
         isOver = true;
@@ -151,6 +175,19 @@ export class Dialler {
         if (verdict === "await") opened(from, signal).then(associated, fail);
         else associated();
       };
+      const receive = (message: HandshakeMessage | Unread) => {
+        if (isOver) return;
+        if (message.kind === "accept") {
+          if (closed !== undefined) return giveUp(closed);
+          const refusal = objection(connection, message);
+          const check = () => refusal ?? admitPeer(message.from, view);
+          cancelHook = admissionControl.decide(candidate(message, connection, "us"), check, (result) =>
+            finish(() => conclude(message, result)),
+          );
+        } else if (message.kind === "reject") end(message, "them");
+        else if (message.kind === "unread" && message.because.code !== "NOT_UNDERSTOOD") end(message.because, "us");
+        else giveUp(new ClusterError("HANDSHAKE_FAILED", `The program at ${remote} is not a Rollcall node.`));
+      };
       connection.handle({
         onClose: (cause) => {
           if (isClusterError(cause) && cause.code === "TLS_PLAINTEXT") return giveUp(cause);
@@ -158,24 +195,18 @@ export class Dialler {
             "It may not be a Rollcall node, may have settings.tls unlike this node, or has too many handshakes under way";
           const message = `${remote} closed the connection during the handshake. ${hint}.`;
           const error = new ClusterError("HANDSHAKE_FAILED", message, { cause });
-          if (cancelHook === undefined && !isClusterError(cause)) HUNG_UP.add(error);
-          giveUp(error);
+          if ((cancelHook ?? reading) === undefined && !isClusterError(cause)) HUNG_UP.add(error);
+          // A peer closes the connection right after its refusal, which has to be read first.
+          if (reading !== undefined && cancelHook === undefined) closed = error;
+          else giveUp(error);
         },
         onFrame: (frame) => {
           if (isOver) return;
-          if (cancelHook !== undefined) {
+          if ((cancelHook ?? reading) !== undefined) {
             return giveUp(new ClusterError("HANDSHAKE_FAILED", `${remote} sent a message before it was its turn.`));
           }
-          const message = session.read(frame);
-          if (message.kind === "accept") {
-            const refusal = objection(connection, message);
-            const check = () => refusal ?? admitPeer(message.from, view);
-            cancelHook = admissionControl.decide(candidate(message, connection, "us"), check, (result) =>
-              finish(() => conclude(message, result)),
-            );
-          } else if (message.kind === "reject") end(message, "them");
-          else if (message.kind === "unread" && message.because.code === "UNAUTHENTICATED") end(message.because, "us");
-          else giveUp(new ClusterError("HANDSHAKE_FAILED", `The program at ${remote} is not a Rollcall node.`));
+          reading = session.readFirst?.(frame).then(receive);
+          if (reading === undefined) receive(session.read(frame));
         },
       });
       connection.send(session.write(offer));

@@ -28,7 +28,10 @@ const PERSISTENT: ReadonlySet<RejectionCode> = new Set([
   "INCOMPATIBLE_PROTOCOL",
   "NOT_UNDERSTOOD",
   "UNAUTHENTICATED",
+  "WRONG_CLUSTER",
 ]);
+
+const DENIALS: readonly RejectionCode[] = ["CERTIFICATE_REFUSED", "NOT_ADMITTED", "UNAUTHENTICATED"];
 
 export interface RefusalsContext {
   readonly clock: Clock;
@@ -60,6 +63,11 @@ export class Refusals {
     const isDue = needsWarning && reminders.isDue(`${code} ${addressIn(refusal.remote)}`);
     logger[isDue ? "warn" : "debug"]({ code, reason, ...circumstances }, "handshake refused");
     if (code === "TOMBSTONED" && by !== undefined && refusal.refusedBy === "them") onAccused(by, reason);
+  }
+
+  /** @internal Whether a handshake has failed for a secret, a certificate or an admission hook. */
+  get hasDenial(): boolean {
+    return DENIALS.some((code) => this.#latest.has(code));
   }
 
   /** The number of refusals by code, of both sides. */

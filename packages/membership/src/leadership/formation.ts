@@ -24,12 +24,21 @@ export interface FormationHold {
   readonly reconsiderInMs?: number;
 }
 
+/** Why a node must not form a cluster, even if the lease is free. */
+export interface FormationObstacle {
+  readonly because: string;
+  /** Whether it is more than a step of each start. A running cluster may have lost the lease meanwhile. */
+  readonly isLasting: boolean;
+}
+
 /** The nodes that discovery lists, as the join scheduler knows them. */
 export interface ListedNodes {
   /** Whether the first attempt to join any of them has not ended yet. */
   hasUntried(): boolean;
   /** Starts the missing first attempts. */
   tryAll(): void;
+  /** @internal Whether a process responds at a listed address, and does not let this node join. */
+  hasRefusing?(): boolean;
 }
 
 export interface FormationContext {
@@ -47,6 +56,8 @@ export interface FormationContext {
   readonly isInherited?: () => boolean;
   /** @internal Whether the cluster record shows that another cluster may be about to ask for the lease. */
   readonly isDisputed?: () => boolean;
+  /** @internal Why this node must not even ask for the lease. */
+  readonly formationObstacle?: () => FormationObstacle | undefined;
   readonly send: (to: readonly UniqueNode[], message: ClusterMessage) => void;
 }
 
@@ -73,6 +84,8 @@ export class FormationGuard {
   hold(stableForMs: number, now: number): FormationHold | undefined {
     const hold = holdFormation(this.#table.members(), this.#context.formation, stableForMs);
     if (hold !== undefined) return hold;
+    const obstacle = this.#context.formationObstacle?.();
+    if (obstacle !== undefined) return { code: "LEASE", because: obstacle.because };
     if (this.#table.lastUpNumber === 0 && now < this.#tryUntil && this.#context.listed.hasUntried()) {
       // If this node forms a cluster before it has tried an existing one, two clusters exist until they merge.
       const because = "this node has not tried to join all listed nodes yet; one of them may have a cluster already";
@@ -117,8 +130,11 @@ export class FormationGuard {
     const { state } = lease.standing;
     const exists = this.#table.lastUpNumber > 0;
     const states = [state, survivorsLease?.standing.state];
-    const isDisputed = this.#offersUntil === -Infinity && this.#context.isDisputed?.() === true;
-    if (states.includes("failed") || isDisputed) this.#lateAt = now;
+    // A cluster whose holder has just left may be about to ask for the lease.
+    const mayExist = () => this.#context.isDisputed?.() || (!exists && this.#context.listed.hasRefusing?.());
+    const obstacle = this.#context.formationObstacle?.();
+    if (states.includes("failed") || obstacle?.isLasting || (this.#offersUntil === -Infinity && mayExist()))
+      this.#lateAt = now;
     else if (states.includes("refused")) this.#lateAt = Math.min(this.#lateAt, now + RIVAL_MS);
     if (!exists && this.#context.isInherited?.()) [this.#lateAt, this.#offersUntil] = [Infinity, -Infinity];
     if (state === "held" && (exists || now >= this.#lateAt)) {
@@ -128,7 +144,7 @@ export class FormationGuard {
     const isOffered = !exists && now < this.#offersUntil;
     const isNeeded = isLeader ? exists || state !== "unused" || hold?.code === "LEASE" : exists && state === "held";
     const member = this.#table.get(self.id);
-    const isWanted = isNeeded && !isOffered && member !== undefined && isLiving(member);
+    const isWanted = isNeeded && !isOffered && !obstacle && member !== undefined && isLiving(member);
     lease.want(isWanted);
     survivorsLease?.want(isWanted && !exists && state === "held");
   }

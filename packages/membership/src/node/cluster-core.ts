@@ -3,7 +3,12 @@ import type { SwimOptions } from "@rollcall/swim";
 import { DowningWatch } from "../downing/downing-watch.js";
 import { Gossip, type GossipContext } from "../gossip/gossip.js";
 import type { ClusterMessage } from "../gossip/gossip-codec.js";
-import { type FormationContext, FormationGuard, type FormationHold } from "../leadership/formation.js";
+import {
+  type FormationContext,
+  FormationGuard,
+  type FormationHold,
+  type FormationObstacle,
+} from "../leadership/formation.js";
 import { Election, leaderActions } from "../leadership/leadership.js";
 import type { DecidingLease } from "../lease/kept-lease.js";
 import { Convergence } from "../members/convergence.js";
@@ -110,7 +115,12 @@ export class ClusterCore {
     const { convergence } = this;
     const isInherited = () => this.arbiter?.isInherited === true;
     const isDisputed = () => this.arbiter?.isDisputed === true;
-    this.#formation = new FormationGuard({ ...context, isInherited, isDisputed }, table, convergence);
+    const formationObstacle = () => this.obstacle;
+    this.#formation = new FormationGuard(
+      { ...context, formationObstacle, isInherited, isDisputed },
+      table,
+      convergence,
+    );
     this.downing = new DowningWatch({ strategy, table, missing, lease, formationLease, ...times }, this.#changedAt);
     const leader = () => this.leader?.node;
     this.gossip = new Gossip({ ...context, options, table, convergence, leader, rivals: this.rivals }, this.#changedAt);
@@ -139,6 +149,13 @@ export class ClusterCore {
   /** @internal Whether this node leads, and has all that the first members need. */
   get mayForm(): boolean {
     return this.#canLead && this.formationHold === undefined;
+  }
+
+  /** @internal */
+  get obstacle(): FormationObstacle | undefined {
+    if (this.table.lastUpNumber > 0) return undefined;
+    const because = this.arbiter?.obstacle;
+    return because === undefined ? this.#context.formationObstacle?.() : { because, isLasting: true };
   }
 
   get self(): Member | undefined {

@@ -19,6 +19,7 @@ import {
 } from "../failure/detector-codec.js";
 import { FailureDetector } from "../failure/failure-detector.js";
 import { decodeGossip, encodeGossip } from "../gossip/gossip-codec.js";
+import type { FormationObstacle } from "../leadership/formation.js";
 import { type BoundedLogger, boundedLogger, Reminders } from "../logging/logger.js";
 import { type ClusterChange, isLiving } from "../members/member.js";
 import { readAttributes } from "../members/member-attributes.js";
@@ -89,6 +90,8 @@ export interface ClusterShellContext
   readonly port: FramePort;
   /** @internal */
   readonly record?: RecordPart | undefined;
+  /** @internal */
+  readonly formationObstacle?: () => FormationObstacle | undefined;
 }
 
 /** Connects the decisions of a node ({@link ClusterCore}) to the network ({@link Associations}). */
@@ -223,7 +226,13 @@ export class ClusterShell implements Joiner, MembershipView {
     const { detector, leaving, peerLog, sharedSettings, toNode } = this;
     const parts = { core, associations, detector, clock, logger: peerLog };
     const { downingLease, formationLease, onExpelled } = context;
-    this.#keeper = context.record?.keeper({ ...parts, self, onExpelled, failureDetector: settings.failureDetector });
+    this.#keeper = context.record?.keeper({
+      ...parts,
+      self,
+      onExpelled,
+      wasRefused: () => this.refusals.hasDenial,
+      failureDetector: settings.failureDetector,
+    });
     this.#messenger = new DowningMessenger({
       ...parts,
       keeper: this.#keeper,

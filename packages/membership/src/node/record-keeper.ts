@@ -55,6 +55,8 @@ export interface RecordKeeperContext {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly onExpelled: (reason: string) => void;
+  /** See `Lockout`. */
+  readonly wasRefused: () => boolean;
 }
 
 /** Follows the cluster record while this node has a reason to, and draws the consequences. At rest it has no timer. */
@@ -123,6 +125,19 @@ export class RecordKeeper implements Arbiter {
 
   get isDisputed(): boolean {
     return this.#client.record?.accusation !== undefined;
+  }
+
+  get obstacle(): string | undefined {
+    return this.#writer.lockout.obstacle(this.#client.record, this.#context.clock.now());
+  }
+
+  isLockedOut(nodeId: string): boolean {
+    return this.#client.record?.lockedOut?.includes(nodeId) === true;
+  }
+
+  listed(nodeIds: readonly string[]): void {
+    this.#writer.lockout.listed(nodeIds, this.#context.clock.now());
+    this.#watchOutsiders();
   }
 
   get predecessors(): readonly string[] {
@@ -240,6 +255,12 @@ export class RecordKeeper implements Arbiter {
     return this.#side.roleIn(this.#client.record);
   }
 
+  #watchOutsiders(): void {
+    const { clock, core } = this.#context;
+    if (!core.isLeader || this.#role !== "member") return;
+    this.#alarm.ringBy(Math.max(clock.now() + TICK_MS.other, this.#writer.lockout.dueAt(this.#client.record)));
+  }
+
   #doubt(forMs: number): void {
     const now = this.#context.clock.now();
     this.#doubtedAt = Math.max(this.#doubtedAt, now + forMs);
@@ -303,6 +324,7 @@ export class RecordKeeper implements Arbiter {
     const isSpeaker = record?.accusation?.by === self.id && this.#client.problem === undefined;
     if (follows || isBusy || now <= this.#doubtedAt) this.#alarm.ringBy(now + TICK_MS[isSpeaker ? "speaker" : "other"]);
     else this.#client.rest();
+    this.#watchOutsiders();
   }
 
   /** A node with a broken link stays out. Otherwise it would fail calls again after each restart. */

@@ -17,6 +17,7 @@ import type { Confirmation } from "../record/confirmation.js";
 import { Dispute } from "../record/dispute.js";
 import { Enrolment } from "../record/enrolment.js";
 import { FormationHolder } from "../record/formation-holder.js";
+import { Lockout } from "../record/lockout.js";
 import type { OwnSide, Role } from "../record/own-side.js";
 import type { RecordClient } from "../record/record-client.js";
 import type { RecordPeers } from "../record/record-peers.js";
@@ -41,6 +42,7 @@ export interface RecordWriterContext {
   readonly confirmation: Confirmation;
   readonly times: RecordTimes;
   readonly holdMs: number;
+  readonly wasRefused: () => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Called when there is a reason to act again. */
@@ -53,6 +55,7 @@ export class RecordWriter {
   readonly enrolment: Enrolment;
   readonly succession: Succession;
   readonly holder: FormationHolder;
+  readonly lockout: Lockout;
   readonly #context: RecordWriterContext;
   readonly #side: OwnSide;
   readonly #client: RecordClient;
@@ -76,6 +79,7 @@ export class RecordWriter {
     this.enrolment = new Enrolment({ side, own, ask, isOlder: (nodeId) => peers.isOlder(nodeId) });
     this.succession = new Succession({ side, own, accusations, dial, onChange });
     this.holder = new FormationHolder(formation);
+    this.lockout = new Lockout(side, context.wasRefused);
   }
 
   /** @param role undefined while leases decide. @returns whether something is left to do */
@@ -95,7 +99,11 @@ export class RecordWriter {
     if (core.table.lastUpNumber > 0) this.holder.keep(core.isLeader, isSure, now);
     // A removed node releases the lease if it is the last that has taken it.
     if (next !== undefined) this.#write(next, () => next.tombstones !== record.tombstones && formation.retake());
-    return next !== undefined || (role !== "guest" && !standsAccused && this.#enrol(record, rank, now));
+    if (next !== undefined || (role !== "guest" && !standsAccused && this.#enrol(record, rank, now))) return true;
+    const isCalm = role === "member" && core.missing.size === 0 && record.accusation === undefined;
+    const lockout = isCalm && core.isLeader ? this.lockout.next(record, now) : undefined;
+    this.#write(lockout);
+    return lockout !== undefined;
   }
 
   #enrol(record: ClusterRecord, rank: number, now: number): boolean {
@@ -116,6 +124,10 @@ export class RecordWriter {
   /** Takes the record as the successor of the listed nodes, or as the holder of the lease of the formation. */
   #found(record: ClusterRecord | undefined, now: number): boolean {
     const { clock, core, formation } = this.#context;
+    if (core.obstacle !== undefined) {
+      if (record !== undefined) this.succession.knock(record, now);
+      return true;
+    }
     const mayFound = core.table.lastUpNumber === 0 ? core.mayForm : this.holder.claim(core.isLeader, now);
     // Under the name in the record, the lease excludes no member. A running cluster would take it back within its time.
     const isShared = record?.arbiter === "record" && formation.heldAs === record.owner;

@@ -54,6 +54,8 @@ export interface ClusterRecord {
   /** Grows whenever an accusation is opened, or the record is built anew. */
   readonly disputes: number;
   readonly accusation?: Accusation | undefined;
+  /** The ids of listed nodes that could not join. They form no cluster when this one stops. */
+  readonly lockedOut?: readonly string[] | undefined;
 }
 
 export function formatRecord(record: ClusterRecord): string {
@@ -79,6 +81,7 @@ export function parseRecord(text: string): ClusterRecord | undefined {
     format === FORMAT &&
     areStrings([id, owner]) &&
     areStrings(tombstones) &&
+    areStrings(record.lockedOut ?? []) &&
     [revision, disputes].every(Number.isSafeInteger) &&
     (arbiter === "record" || arbiter === "leases") &&
     Array.isArray(members) &&
@@ -112,10 +115,19 @@ export function founded(
   members: readonly RecordedMember[],
   timeMs: number,
 ): ClusterRecord {
-  const { disputes = 0, revision: last = 0, tombstones = [] } = before ?? {};
+  const { disputes = 0, lockedOut, revision: last = 0, tombstones = [] } = before ?? {};
   const revision = Math.max(last + 1, Math.floor(timeMs));
   const id = `${members[0]?.id}-${revision}`;
-  return { id, revision, arbiter: "record", owner, members, tombstones, disputes: disputes + 1 };
+  return {
+    id,
+    revision,
+    arbiter: "record",
+    owner,
+    members,
+    tombstones,
+    disputes: disputes + 1,
+    ...(lockedOut && { lockedOut }),
+  };
 }
 
 /** The next revision, in which a side accuses exactly these nodes. */

@@ -70,7 +70,7 @@ export class Succession {
   next(record: ClusterRecord, now: number): ClusterRecord | undefined {
     const { accusations, own } = this.#context;
     if (!record.members.some((member) => member.id !== own.id && this.#isNeighbour(member))) {
-      this.#knock(record, now);
+      this.knock(record, now);
       return undefined;
     }
     const all = this.#dial(record, now);
@@ -93,7 +93,7 @@ export class Succession {
   }
 
   /** Tries the listed nodes in turn. After an outage of the registry, discovery can take half a minute to list them. */
-  #knock({ members }: ClusterRecord, now: number): void {
+  knock({ members }: ClusterRecord, now: number): void {
     this.#knocks ??= { count: 0, at: now };
     const { at, count } = this.#knocks;
     const member = members[count % members.length];

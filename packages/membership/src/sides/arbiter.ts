@@ -20,6 +20,11 @@ export interface Arbiter {
   readonly isInherited: boolean;
   /** Whether the record has an accusation. The accuser may have left, and released the lease of a cluster that runs. */
   readonly isDisputed: boolean;
+  /** Why this node must not form a cluster, if the last one has locked it out. */
+  readonly obstacle: string | undefined;
+  isLockedOut(nodeId: string): boolean;
+  /** Must be called with the node ids of each listing. */
+  listed(nodeIds: readonly string[]): void;
   /** The nodes of a crashed cluster, whose place this node may be taking. */
   readonly predecessors: readonly string[];
   /** What this node does about the missing members, as a sentence. */

@@ -19,13 +19,21 @@ interface Exposure {
   readonly node: { readonly host: string; readonly bindHost: string | undefined };
   readonly secret: unknown;
   readonly tls: TlsSettings | undefined;
+  readonly transition?: "secret" | "tls" | undefined;
+}
+
+/** The settings without the one that a transition makes optional. */
+export function requiredProtection({ secret, tls, transition }: Exposure): Pick<Exposure, "secret" | "tls"> {
+  return { secret: transition === "secret" ? undefined : secret, tls: transition === "tls" ? undefined : tls };
 }
 
 /**
  * @param logger is warned if only a proxy could lead other machines to the node
  * @throws ClusterError `INSECURE` if other machines could reach the node without a secret or TLS
  */
-export function refuseExposure({ insecure, node, secret, tls }: Exposure, logger?: Pick<Logger, "warn">): void {
+export function refuseExposure(settings: Exposure, logger?: Pick<Logger, "warn">): void {
+  const { insecure, node, transition } = settings;
+  const { secret, tls } = requiredProtection(settings);
   const { bindHost = node.host } = node;
   const isGuarded = secret !== undefined || (tls !== undefined && tls.mutual !== false);
   if (insecure || isGuarded) return;
@@ -36,6 +44,10 @@ export function refuseExposure({ insecure, node, secret, tls }: Exposure, logger
     };
     if (!isLoopback(node.host)) logger?.warn(details, "any process that reaches this node through a proxy can join");
     return;
+  }
+  if (transition !== undefined && settings[transition] !== undefined) {
+    const what = `settings.transition makes settings.${transition} optional, so any process that reaches ${bindHost} could join`;
+    throw new ClusterError("INSECURE", `${what}. Keep settings.insecure = true until the transition has ended.`);
   }
   const outsider = `any process that reaches the port${tls === undefined ? "" : ", with tls.mutual false,"}`;
   throw new ClusterError(

@@ -10,6 +10,8 @@ export const MAX_HANDSHAKE_FRAME_BYTES = 4_096;
 export const REJECTION_CODES = Object.freeze({
   INCOMPATIBLE_PROTOCOL: "the major versions of the protocol differ",
   WRONG_SYSTEM: "the systems have different names",
+  WRONG_CLUSTER: "the nodes use different databases",
+  UNVERIFIED: "one side has to read its database again before it can admit the other",
   WRONG_TARGET: "the offer names another incarnation than the one that responds",
   SELF: "the node has connected to itself",
   SAME_ADDRESS: "both nodes advertise the same address",
@@ -37,6 +39,8 @@ export interface Offer {
   readonly metadata?: Metadata | undefined;
   /** A hash of the settings that have to be the same on all nodes. Older nodes send none. */
   readonly settings?: string | undefined;
+  /** The newest id of the cluster that the node has found in its database. Without one, or from older nodes: none. */
+  readonly cluster?: string | undefined;
 }
 
 /** The answering side agrees and identifies itself. */
@@ -48,6 +52,7 @@ export interface Accept {
   readonly existing: Existing;
   readonly metadata?: Metadata | undefined;
   readonly settings?: string | undefined;
+  readonly cluster?: string | undefined;
 }
 
 /**
@@ -97,6 +102,7 @@ export type HandshakeMessage = Offer | Accept | Confirm | Reject | Sealed;
 
 /** The number of the sealing method. This version knows no other. */
 const SEAL_SCHEME = 1;
+const FALLBACK = Buffer.from(',"fallback":true}');
 
 /** Encodes a handshake message as JSON, so that it is readable in network traces and any version can read a refusal. */
 export function encodeHandshake(message: HandshakeMessage): Uint8Array {
@@ -114,13 +120,22 @@ export function decodeHandshake(frame: Uint8Array): HandshakeMessage | undefined
   }
 }
 
+/** Adds to an encoded message that its sender will try another proof if this one is refused. */
+export function withFallback(frame: Uint8Array): Uint8Array {
+  return Buffer.concat([frame.subarray(0, -1), FALLBACK]);
+}
+
+export function hasFallback(frame: Uint8Array): boolean {
+  return FALLBACK.equals(frame.subarray(-FALLBACK.length));
+}
+
 function toFields(message: HandshakeMessage): object {
   switch (message.kind) {
     case "offer":
     case "accept": {
       const own = message.kind === "offer" ? { targetId: message.targetId } : { existing: message.existing };
-      const { from, metadata, protocol, settings } = message;
-      return { protocol: formatVersion(protocol), from: toNode(from), ...own, metadata, settings };
+      const { cluster, from, metadata, protocol, settings } = message;
+      return { protocol: formatVersion(protocol), from: toNode(from), ...own, metadata, settings, cluster };
     }
     case "confirm":
       return { use: message.use };
@@ -143,7 +158,8 @@ function fromFields(fields: Record<string, unknown>): HandshakeMessage | undefin
       const protocol = parseVersion(fields.protocol);
       if (protocol === undefined || (metadata !== undefined && !isMetadata(metadata))) return undefined;
       const settings = typeof fields.settings === "string" && { settings: fields.settings };
-      const common = { protocol, from: fromNode(fields.from), ...(metadata && { metadata }), ...settings };
+      const cluster = typeof fields.cluster === "string" && { cluster: fields.cluster };
+      const common = { protocol, from: fromNode(fields.from), ...(metadata && { metadata }), ...settings, ...cluster };
       if (fields.rollcall === "offer") {
         const isTarget = targetId === undefined || typeof targetId === "string";
         return isTarget ? { kind: "offer", ...common, targetId } : undefined;

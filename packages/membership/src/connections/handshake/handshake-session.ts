@@ -1,3 +1,4 @@
+import type { Endpoint } from "@rollcall/core";
 import { decodeHandshake, type HandshakeMessage, type Reject } from "./handshake-message.js";
 
 /** A frame that is not valid at this point of the handshake. */
@@ -12,6 +13,14 @@ export interface HandshakeSession {
   /** @param message the output of `encodeHandshake` */
   write(message: Uint8Array): Uint8Array;
   read(frame: Uint8Array): HandshakeMessage | Unread;
+  /** @internal Replaces `read` for the first frame of the peer, and may ask the database. Never rejects. */
+  readFirst?(frame: Uint8Array): Promise<HandshakeMessage | Unread>;
+}
+
+/** The attempts of one dial. Each has a connection of its own. */
+export interface DialPlan {
+  dial(channelBinding: Uint8Array | undefined): HandshakeSession;
+  triesAgain(rejection: Reject): Promise<boolean>;
 }
 
 /** How both sides of a handshake prove that they belong to the same system. */
@@ -21,6 +30,10 @@ export interface Authentication {
   /** @param channelBinding a value that only the two ends of this connection know; undefined without TLS */
   dial(channelBinding: Uint8Array | undefined): HandshakeSession;
   answer(channelBinding: Uint8Array | undefined): HandshakeSession;
+  /** @internal See `Offer.cluster`. */
+  readonly clusterId?: string | undefined;
+  /** @internal Replaces `dial`. @throws ClusterError `HANDSHAKE_FAILED` */
+  plan?(to: Endpoint, targetId: string | undefined): Promise<DialPlan>;
 }
 
 /** Sends and reads messages without encryption. */

@@ -1,0 +1,125 @@
+import {
+  type Authentication,
+  ClusterError,
+  type ClusterShell,
+  noAuthentication,
+  type UniqueNode,
+} from "@rollcall/membership";
+import {
+  type AccessRules,
+  isLoopback,
+  loadNodeAccess,
+  loadSecretAuthentication,
+  type NodeAccess,
+  readSecrets,
+  requiredProtection,
+} from "@rollcall/membership/internal";
+import type { UsedBackend } from "../backend/use-backend.js";
+import type { ClusterSettings } from "../settings.js";
+import type { ClusterCollaborators } from "../tokens.js";
+import { isPlaceholder, secretsIn } from "./secret-variable.js";
+
+/** Which processes can join through a node. */
+export interface ProtectionExplanation {
+  /** What a process needs. Empty if any process that reaches the port can join. */
+  readonly requires: readonly ("secret" | "generated secret" | "certificate")[];
+  /** Whether all connections use TLS. */
+  readonly isEncrypted: boolean;
+  /** Whether the node listens on loopback only. */
+  readonly isLocal: boolean;
+  /** Whether the program has set `settings.insecure`. */
+  readonly isInsecure: boolean;
+  /** `settings.transition`, if it makes a protection of this node optional. */
+  readonly transition?: "secret" | "tls";
+  /** The addresses of members that were admitted without the generated secret. Any process can join through them. */
+  readonly exempt: readonly string[];
+  /** Whether a secret looks like `${NAME}`. */
+  readonly hasPlaceholder: boolean;
+}
+
+/** How one node authenticates its peers. */
+export interface Protection {
+  readonly authentication: Authentication;
+  /** The same object, unless the node has only one way to shake hands and no database. */
+  readonly access: NodeAccess | undefined;
+  explain(): ProtectionExplanation;
+}
+
+/** Reads the secrets. @throws ClusterError `INVALID_SETTING` */
+export async function readAccessRules(settings: ClusterSettings, backend?: UsedBackend): Promise<AccessRules> {
+  const { secret, tls } = settings;
+  const variable = backend?.secretVariable;
+  const given = await readSecrets(secret ?? []).catch((error: Error) => {
+    if (variable === undefined) throw error;
+    throw new ClusterError("INVALID_SETTING", error.message.replace("settings.secret.file", variable), {
+      cause: error,
+    });
+  });
+  const value = variable !== undefined && typeof given[0] === "string" ? given[0] : undefined;
+  const secrets = value === undefined ? given : secretsIn(value);
+  return {
+    secrets,
+    verbatim: value === secrets[0] ? undefined : value,
+    isSecretRequired: requiredProtection(settings).secret !== undefined,
+    isTlsMutual: tls !== undefined && tls.mutual !== false,
+    isGenerated: backend?.generatesSecret === true,
+  };
+}
+
+/** Loads only the code that the settings need. @param shell is not called before the node runs */
+export async function protect(
+  self: UniqueNode,
+  settings: ClusterSettings,
+  rules: AccessRules,
+  { backend, clock, logger, nonce }: ClusterCollaborators & { readonly backend: UsedBackend | undefined },
+  shell: () => ClusterShell,
+): Promise<Protection> {
+  const { secrets, verbatim } = rules;
+  const hasPlaceholder = secrets.some(isPlaceholder);
+  if (hasPlaceholder) {
+    const advice = "check the file or template that sets it, and change to the output of `openssl rand -base64 32`";
+    logger.warn({ advice }, "the secret is a placeholder that was not expanded, so it is easy to guess");
+  }
+  if (backend?.ignoresSecretFile) logger.warn({}, "ROLLCALL_SECRET_FILE is ignored, because ROLLCALL_SECRET is set");
+  let access: NodeAccess | undefined;
+  let authentication = noAuthentication;
+  if ((backend?.database ?? verbatim) !== undefined || (secrets.length > 0 && !rules.isSecretRequired)) {
+    access = new (await loadNodeAccess()).NodeAccess({
+      ...backend?.database,
+      self,
+      rules,
+      clock,
+      logger,
+      nonce,
+      handshakeTimeoutMs: settings.association.handshakeTimeoutMs,
+      isMember: (nodeId) => shell().isMember(nodeId),
+      onReplaced: (nodeId, address) => {
+        if (shell().memberAt(address) === nodeId) shell().core.moveTo(nodeId, "down");
+      },
+      onChange: () => shell().core.leaseChanged(),
+    });
+    authentication = access;
+  } else if (secrets.length > 0)
+    authentication = (await loadSecretAuthentication()).secretAuthentication(secrets, nonce);
+
+  const explain = (): ProtectionExplanation => {
+    const { insecure, node, transition } = settings;
+    const isEncrypted = requiredProtection(settings).tls !== undefined;
+    const isExempt = ({ id }: UniqueNode) => shell().isMember(id) && access?.checks.proofOf(id) === "nothing";
+    const members = rules.isGenerated ? [...shell().core.table.members()] : [];
+    return {
+      requires: [
+        ...(rules.isSecretRequired ? (["secret"] as const) : []),
+        ...(rules.isGenerated ? (["generated secret"] as const) : []),
+        ...(rules.isTlsMutual && isEncrypted ? (["certificate"] as const) : []),
+      ],
+      isEncrypted,
+      isLocal: isLoopback(node.bindHost ?? self.host),
+      isInsecure: insecure && !backend?.settings.includes("insecure"),
+      ...(transition !== undefined && settings[transition] !== undefined && { transition }),
+      exempt: members.flatMap((member) => (isExempt(member.node) ? member.node.address : [])),
+      hasPlaceholder,
+    };
+  };
+  return { authentication, access, explain };
+}

@@ -1,0 +1,301 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type ClusterSettings, type ClusterSystem, leaseMajority } from "@rollcall/cluster";
+import { defineBackend } from "@rollcall/core/backend";
+import { SimulatedCluster, SimulatedLeases, SimulatedRegistry } from "@rollcall/testkit";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+
+const KEY = "simulated/$access";
+const OLD = "k3Jx9vQ2mW7pL5tZ8cR1nB6y";
+const NEW = "Hq4Fd0sG2aE9uV7iO3wX5zM8";
+const isUp = ({ cluster }: ClusterSystem) => cluster.situation.code === "UP";
+const sizeOf = ({ cluster }: ClusterSystem) => cluster.membership.withStatus("up").length;
+
+afterEach(() => void vi.unstubAllEnvs());
+
+/** Nodes and databases on one network. */
+function setUp(seed = 1) {
+  const world = new SimulatedCluster({ seed });
+  const { clock, random } = world;
+  const warnings: string[] = [];
+  const launch = (configure: (settings: ClusterSettings) => void) =>
+    world.start({
+      configure(settings) {
+        settings.logger = {
+          ...settings.logger,
+          warn: (details, message) => void warnings.push(`${message} ${JSON.stringify(details)}`),
+        };
+        configure(settings);
+      },
+    });
+  const database = () => {
+    const leases = new SimulatedLeases({ clock, random });
+    const registry = new SimulatedRegistry({ clock, random });
+    const open = () => ({
+      discovery: registry.discovery(),
+      lease: leases.lease(clock),
+      store: world.store.connect(clock),
+    });
+    const backend = defineBackend({ name: "simulated", open });
+    const start = (more: Partial<ClusterSettings> = {}) =>
+      launch((settings) => Object.assign(settings, { backend }, more));
+    const up = async (more?: Partial<ClusterSettings>) => {
+      const node = await start(more);
+      await clock.settle(node.cluster.joined({ withinMs: 3_000 }));
+      await clock.advance(1_000);
+      return node;
+    };
+    const { values } = leases.store;
+    const secret = (): string => JSON.parse(values.get(KEY)?.value ?? "").secrets[0];
+    return { leases, values, start, up, secret };
+  };
+  /** Whether a node without a backend gets in. */
+  const admits = async (member: ClusterSystem, more: Partial<ClusterSettings> = {}) => {
+    const stranger = await launch((settings) => Object.assign(settings, more));
+    const [joined] = await clock.settle(
+      Promise.allSettled([stranger.cluster.join(member.cluster.self.address, { maxAttempts: 1 })]),
+    );
+    await clock.settle(stranger.shutdown());
+    return joined.status === "fulfilled";
+  };
+  return { world, clock, warnings, database, admits, ...database() };
+}
+
+describe("a backend with a store and no secret", () => {
+  it("admits the nodes of its database and no other process, and shows its secret nowhere", async () => {
+    const { admits, secret, up, values, warnings } = setUp();
+    const [first, second] = [await up(), await up()];
+    expect([sizeOf(first), warnings]).toEqual([2, []]);
+    expect([await admits(first), await admits(second, { secret: OLD })]).toEqual([false, false]);
+    expect(first.cluster.explain().protection).toMatchObject({ requires: ["generated secret"], exempt: [] });
+    expect(JSON.stringify([first.cluster.explain(), values.get("simulated/$cluster")])).not.toContain(secret());
+  });
+
+  it("stays open with settings.insecure, which rolling restarts can remove", async () => {
+    const { admits, up } = setUp();
+    const open = await up({ insecure: true });
+    const closed = await up();
+    expect([sizeOf(open), await admits(closed), await admits(open)]).toEqual([2, false, true]);
+  });
+
+  it("has a new secret after all nodes have stopped, and refuses the earlier one", async () => {
+    const { admits, clock, secret, up } = setUp();
+    const first = await up();
+    const earlier = secret();
+    await clock.settle(first.shutdown());
+    const next = await up();
+    expect([await admits(next, { secret: earlier }), await admits(next, { secret: secret() })]).toEqual([false, true]);
+  });
+
+  it.for([1, 2, 3])(
+    "forms one cluster of 20 nodes that start together, twice, without a warning (seed %i)",
+    async (seed) => {
+      const { clock, start, warnings, world } = setUp(seed);
+      for (const gapMs of [0, 30]) {
+        while (world.running.length < 20) await start().then(() => clock.advance(gapMs));
+        await clock.advance(6_000);
+        expect([world.running.map(sizeOf), warnings]).toEqual([Array(20).fill(20), []]);
+        for (const node of world.running) await clock.settle(node.shutdown());
+      }
+    },
+  );
+
+  it.for(["vanished", "damaged", "restored"])("admits a new node after the access record is %s", async (how) => {
+    const { clock, up, values } = setUp();
+    await clock.settle((await up()).shutdown());
+    const backup = values.get(KEY) ?? expect.fail();
+    await clock.settle((await up()).shutdown());
+    await up();
+    await up();
+    if (how === "vanished") values.delete(KEY);
+    else values.set(KEY, how === "restored" ? backup : { ...backup, value: "{" });
+    expect(sizeOf(await up())).toBe(3);
+  });
+
+  it("reads its database at most five times a second for strangers", async () => {
+    const { clock, up, values, world } = setUp();
+    const { address } = (await up()).cluster.self;
+    const reads = vi.spyOn(values, "get");
+    for (let count = 0; count < 100; count++, await clock.advance(50)) {
+      const stranger = await world.start({ configure: (settings) => Object.assign(settings, { secret: OLD }) });
+      void stranger.cluster.join(address, { maxAttempts: 1 }).catch(() => {});
+    }
+    expect(reads.mock.calls.length).toSatisfy((count: number) => count > 10 && count <= 25);
+  });
+
+  it("says why a node waits while the database is unavailable, and lets it join afterwards", async () => {
+    const { clock, leases, start, up } = setUp();
+    await up();
+    leases.fail();
+    const node = await start();
+    await clock.advance(120_000);
+    expect(node.cluster.situation.message).toMatch(/waits for the access record.*unavailable/);
+    leases.recover();
+    await clock.advance(3_000);
+    expect(sizeOf(node)).toBe(2);
+  });
+});
+
+describe.for([
+  ["a generated secret", {}],
+  ["the same secret", { secret: OLD }],
+  ["settings.insecure", { insecure: true }],
+] as const)("nodes with %s", ([, more]) => {
+  it.for(["another database", "a copy of the database"])("never join a node of %s", async (kind) => {
+    const { clock, database, up, values } = setUp();
+    const production = await up(more);
+    const other = database();
+    if (kind !== "another database") for (const [key, value] of values) other.values.set(key, value);
+    const staging = await other.start(more);
+    const joins = [
+      staging.cluster.join(production.cluster.self.address),
+      production.cluster.join(staging.cluster.self.address),
+    ];
+    void Promise.allSettled(joins);
+    await clock.advance(70_000);
+    for (const { cluster } of [production, staging]) {
+      expect([...cluster.membership].map(({ status }) => status)).toEqual(["up"]);
+      expect(JSON.stringify(cluster.explain().refusals)).toContain("the same settings.backend");
+    }
+  });
+});
+
+describe("a process that the cluster has refused", () => {
+  it("does not take its place, alone or with another one, however long it is stopped", async () => {
+    const { clock, start, up } = setUp();
+    const staging = await up({ secret: OLD });
+    const laptops = [await start(), await start()];
+    await clock.advance(8_000);
+    await clock.settle(staging.shutdown());
+    await clock.advance(600_000);
+    expect(laptops[0]?.cluster.situation.message).toMatch(/has refused this process.*restart/);
+    await up({ secret: OLD });
+    expect(laptops.map(isUp)).toEqual([false, false]);
+  });
+
+  it("joins a process with its secret that starts after the cluster has stopped", async () => {
+    const { clock, start, up } = setUp();
+    const old = await up({ secret: OLD });
+    const early = await start({ secret: NEW });
+    await clock.advance(20_000);
+    await clock.settle(old.shutdown());
+    await start({ secret: NEW });
+    await clock.advance(10_000);
+    expect(sizeOf(early)).toBe(2);
+  });
+
+  it.for([0, 1_000])("forms the next cluster if the last one stops within %i ms", async (ms) => {
+    const { clock, start, up } = setUp();
+    const old = await up({ secret: OLD });
+    const next = await start({ secret: NEW });
+    await clock.advance(ms);
+    await clock.settle(old.shutdown());
+    await clock.advance(10_000);
+    expect(isUp(next)).toBe(true);
+  });
+
+  it.for(["the record", "leases"])(
+    "forms no second cluster right after the holder has left, if %s decide",
+    async (by) => {
+      for (let seed = 1; seed <= 8; seed++) {
+        const { clock, start, up } = setUp(seed);
+        const more = by === "leases" ? { downing: leaseMajority() } : {};
+        const [oldest] = [await up(more), await up(more), await up(more)];
+        await clock.settle(oldest.shutdown());
+        const restarted = await start({ ...more, secret: NEW });
+        await clock.advance(30_000);
+        expect([seed, isUp(restarted)]).toEqual([seed, false]);
+      }
+    },
+  );
+});
+
+it("a process behind a firewall takes the place of the cluster only two minutes after that has stopped", async () => {
+  const { clock, start, up, world } = setUp();
+  const staging = await up();
+  world.network.partition(["10.0.0.1"], ["10.0.0.2"]);
+  const laptop = await start();
+  await clock.advance(200_000);
+  await clock.settle(staging.shutdown());
+  await clock.advance(115_000);
+  expect(laptop.cluster.situation.message).toContain("could not join the cluster");
+  await clock.advance(15_000);
+  expect(laptop.cluster.situation.message).toBe("the node is up");
+});
+
+describe("ROLLCALL_SECRET", () => {
+  it.for([
+    `${OLD},${NEW}`,
+    `${OLD}\n`,
+    `\uFEFF${OLD}\r\n`,
+    ` ${OLD} , ${NEW},`,
+    `"${OLD}"`,
+    `"${OLD},${NEW}"`,
+    `'${OLD}','${NEW}'`,
+    `${OLD}\n${NEW}\n`,
+  ])("with the value %j joins nodes with the first secret, and nodes that take it verbatim", async (value) => {
+    for (const secret of [OLD, Buffer.from(value)]) {
+      const { admits, up, warnings } = setUp();
+      await up({ secret });
+      vi.stubEnv("ROLLCALL_SECRET", value);
+      const node = await up();
+      expect([sizeOf(node), warnings]).toEqual([2, []]);
+      expect([await admits(node, { secret }), await admits(node, { secret: NEW })]).toEqual([
+        true,
+        value.includes(NEW),
+      ]);
+    }
+  });
+
+  it("is one secret if a comma leaves a part that is too short", async () => {
+    const { admits, up } = setUp();
+    vi.stubEnv("ROLLCALL_SECRET", `${OLD},x`);
+    const node = await up();
+    expect([await admits(node, { secret: OLD }), await admits(node, { secret: `${OLD},x` })]).toEqual([false, true]);
+  });
+
+  it("can be in the file that ROLLCALL_SECRET_FILE names, which has to exist", async () => {
+    const { admits, start, up } = setUp();
+    const folder = mkdtempSync(join(tmpdir(), "rollcall-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    vi.stubEnv("ROLLCALL_SECRET_FILE", join(folder, "secret"));
+    await expect(start()).rejects.toThrow("ROLLCALL_SECRET_FILE cannot be read");
+    writeFileSync(join(folder, "secret"), `${OLD}\r\n${NEW}\r\n`);
+    expect(await admits(await up(), { secret: NEW })).toBe(true);
+  });
+
+  it.for([
+    `\${ROLLCALL_SECRET}`,
+    "$ROLLCALL_SECRET",
+    "$(openssl rand -base64 32)",
+    "{{ .Values.secret }}",
+    "%ROLLCALL_SECRET%",
+  ])("is reported if it is %s", async (value) => {
+    const { up, warnings } = setUp();
+    vi.stubEnv("ROLLCALL_SECRET", value);
+    expect([(await up()).cluster.explain().protection?.hasPlaceholder, warnings]).toEqual([
+      true,
+      [expect.stringContaining("placeholder")],
+    ]);
+  });
+
+  it("replaces the generated secret and back with ROLLCALL_TRANSITION, while the cluster stays closed", async () => {
+    const { admits, clock, up, world } = setUp();
+    await up();
+    await up();
+    for (const [secret, transition] of [
+      [NEW, "secret"],
+      [NEW, ""],
+      [NEW, "secret"],
+      ["", ""],
+    ]) {
+      vi.stubEnv("ROLLCALL_SECRET", secret).stubEnv("ROLLCALL_TRANSITION", transition);
+      for (const node of world.running) {
+        await clock.settle(node.shutdown());
+        const next = await up();
+        expect([sizeOf(next), next.cluster.explain().rejections, await admits(next)]).toEqual([2, {}, false]);
+      }
+    }
+  });
+});

@@ -1,0 +1,82 @@
+import type { ProtectionExplanation } from "@rollcall/cluster";
+import { addressOf } from "@rollcall/core/internal";
+import type { ClusterReport, Finding } from "./cluster-report.js";
+import { enumerate } from "./text.js";
+
+const NEEDS = {
+  secret: "the secret",
+  "generated secret": "the secret that is generated in the database",
+  certificate: "a certificate",
+} as const;
+const NEW_SECRET = "the output of `openssl rand -base64 32`";
+
+/** Who can join, as one sentence for each group of nodes that are protected alike. */
+export function describeProtection({ reports }: Pick<ClusterReport, "reports">): string[] {
+  const known = reports.filter(({ explanation }) => explanation !== undefined);
+  const groups = Map.groupBy(known, ({ explanation }) => whoCanJoin(explanation?.protection));
+  return [...groups].map(([who, nodes]) => {
+    const subject = groups.size === 1 ? "Protection" : `Protection of ${namesOf(nodes)}`;
+    return `${subject}: ${who}.`;
+  });
+}
+
+/** Nodes through which a process without credentials can join. */
+export function protectionFindings({ reports }: ClusterReport): Finding[] {
+  const where = (holds: (protection: ProtectionExplanation) => boolean, finding: (nodes: string) => Finding) => {
+    const nodes = reports.filter(({ explanation }) => explanation?.protection && holds(explanation.protection));
+    return nodes.length === 0 ? [] : [finding(namesOf(nodes))];
+  };
+  const exempt = new Set(reports.flatMap(({ explanation }) => explanation?.protection?.exempt ?? []));
+  const hasClosed = reports.some(({ explanation }) => explanation?.protection?.requires.length);
+  return [
+    ...where(
+      // One open node is enough to open a cluster whose other nodes are closed.
+      ({ isInsecure, isLocal, requires }) => requires.length === 0 && !isLocal && (!isInsecure || hasClosed),
+      (nodes) => ({
+        severity: "warning",
+        what: `Any process that reaches ${nodes} can join, call all actors and stop the cluster.`,
+        todo:
+          `Restart the nodes one by one with ROLLCALL_SECRET set to ${NEW_SECRET} and ROLLCALL_TRANSITION=secret, and ` +
+          "again without ROLLCALL_TRANSITION. If only nodes can reach the port, set settings.insecure = true on all nodes.",
+      }),
+    ),
+    ...where(
+      (protection) => protection.exempt.length > 0,
+      () => ({
+        severity: "warning",
+        what: `Any process can join through ${enumerate([...exempt].sort())}, where the generated secret is not required.`,
+        todo: "Upgrade these nodes, and give them the backend. The cluster is closed when the last of them has left.",
+      }),
+    ),
+    ...where(
+      ({ hasPlaceholder }) => hasPlaceholder,
+      (nodes) => ({
+        severity: "warning",
+        what: `The secret of ${nodes} is a placeholder that was not expanded, so it is easy to guess.`,
+        todo: `Check the file or template that sets it, and change the secret to ${NEW_SECRET}.`,
+      }),
+    ),
+    ...(["secret", "tls"] as const).flatMap((setting) =>
+      where(
+        ({ transition }) => transition === setting,
+        (nodes) => ({
+          severity: "notice",
+          what: `${setting === "tls" ? "TLS" : "The secret"} is optional on ${nodes}, because of a transition.`,
+          todo: "When all nodes have been restarted, restart them again without ROLLCALL_TRANSITION or settings.transition.",
+        }),
+      ),
+    ),
+  ];
+}
+
+function whoCanJoin(protection: ProtectionExplanation | undefined): string {
+  if (protection === undefined) return "unknown, because of an older release";
+  const { isEncrypted, isLocal, requires } = protection;
+  const anyone = isLocal ? "any process on the same machine can join" : "any process that reaches the port can join";
+  const who = requires.length === 0 ? anyone : `joining takes ${requires.map((each) => NEEDS[each]).join(" and ")}`;
+  return `${who}; ${isEncrypted ? "traffic is encrypted" : protection.transition === "tls" ? "TLS is optional" : "no TLS"}`;
+}
+
+function namesOf(nodes: readonly { readonly node: string }[]): string {
+  return enumerate(nodes.map(({ node }) => addressOf(node)).sort());
+}

@@ -1,0 +1,127 @@
+import { type Clock, describeThrown } from "@rollcall/core";
+import { withoutSecrets } from "@rollcall/core/internal";
+import type { VersionedValues } from "@rollcall/core/lease";
+import type { Logger } from "../logging/logger.js";
+import { Waits } from "../waits.js";
+import { type AccessRecord, formatAccess, parseAccess, withNewId, withNewSecret } from "./access-record.js";
+import { SharedRequest } from "./shared-request.js";
+
+/** How soon a write that is due is tried again if the database does not respond, in milliseconds. */
+const RETRY_MS = 1_000;
+const KEPT_SECRETS = 4;
+
+export interface AccessClientContext {
+  readonly values: VersionedValues;
+  readonly key: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly nonce: () => Uint8Array;
+  /** Called when the node first has the record, and after each failure before that. */
+  readonly onChange: () => void;
+}
+
+/** Reads and writes the access record: at the start, and when a handshake suggests that it has changed. */
+export class AccessClient {
+  /** Undefined until the database has an id that was written after the start of this node. */
+  record: AccessRecord | undefined;
+  /** The generated secrets that this node has seen, newest first. */
+  secrets: readonly string[] = [];
+  /** Why the last request has failed. */
+  problem: string | undefined;
+  readonly #context: AccessClientContext;
+  readonly #request: SharedRequest;
+  readonly #waits: Waits;
+  /** What the first read has found. The database may be a copy, so other clusters may know it. */
+  #inherited: AccessRecord | undefined;
+  #isFounder = false;
+  #sent = 0;
+  #adopted = 0;
+  #isStopped = false;
+
+  constructor(context: AccessClientContext) {
+    const { clock, key, logger } = context;
+    this.#context = context;
+    this.#waits = new Waits(clock);
+    const onError = (err: unknown) => {
+      if (this.problem === undefined) logger.warn({ key, err }, "cannot use the access record, so new nodes wait");
+      this.problem = withoutSecrets(describeThrown(err)).replace(/\.$/, "");
+      if (this.record === undefined) context.onChange();
+    };
+    this.#request = new SharedRequest(clock, (signal) => this.#synchronise(signal), onError);
+  }
+
+  start(): void {
+    void this.#repeatWhile(() => this.record === undefined);
+  }
+
+  /** This node has formed the cluster, which must not keep the secret of an earlier one. */
+  founded(): void {
+    this.#isFounder = true;
+    void this.#repeatWhile(() => this.#needsNewSecret(this.record));
+  }
+
+  /** Resolves with whether the node has got the present record in time. */
+  refresh(withinMs: number): Promise<boolean> {
+    if (this.record !== undefined) return this.#request.next(withinMs);
+    // `problem` tells the caller why the wait has failed.
+    return this.#waits.until(() => this.record && true, { withinMs }).catch(() => false);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#request.stop();
+    this.#waits.end();
+  }
+
+  async #repeatWhile(isDue: () => boolean): Promise<void> {
+    while (!this.#isStopped && isDue()) await this.#request.next(RETRY_MS);
+  }
+
+  #needsNewSecret(record: AccessRecord | undefined): boolean {
+    return this.#isFounder && record?.secrets[0] === this.#inherited?.secrets[0];
+  }
+
+  async #synchronise(signal: AbortSignal): Promise<void> {
+    const { key, logger, values } = this.#context;
+    const turn = ++this.#sent;
+    const stored = await values.read(key, { signal });
+    if (turn < this.#adopted) return;
+    const found = stored && parseAccess(stored.value);
+    this.#inherited ??= found ?? { ids: [], secrets: [] };
+    const next = this.#wanted(found);
+    if (next !== found) {
+      // Another node has been faster. Its id serves as well, so nodes that start together do not compete.
+      if ((await values.replace(key, formatAccess(next), { version: stored?.version, signal })) === undefined) {
+        if (this.record !== undefined && found !== undefined) this.#adopt(found, turn);
+        return;
+      }
+      if (found === undefined && (stored ?? this.record) !== undefined) {
+        logger.warn(
+          { key },
+          "the access record was missing or damaged, so this node has written it. Look for a restore",
+        );
+      }
+    }
+    if (!signal.aborted) this.#adopt(next, turn);
+  }
+
+  #adopt(next: AccessRecord, turn: number): void {
+    if (turn < this.#adopted) return;
+    const isFirst = this.record === undefined;
+    this.#adopted = turn;
+    this.problem = undefined;
+    this.record = next;
+    this.secrets = [...new Set([...next.secrets, ...this.secrets])].slice(0, KEPT_SECRETS);
+    if (!isFirst) return;
+    this.#waits.check();
+    this.#context.onChange();
+  }
+
+  /** What the database has to hold. */
+  #wanted(found: AccessRecord | undefined): AccessRecord {
+    const { nonce } = this.#context;
+    if (found === undefined) return this.record ?? withNewId(undefined, nonce);
+    if (this.#needsNewSecret(found)) return withNewSecret(found, nonce);
+    return found.ids[0] === this.#inherited?.ids[0] ? withNewId(found, nonce) : found;
+  }
+}

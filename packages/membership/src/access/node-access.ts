@@ -1,0 +1,210 @@
+import type { Clock, Endpoint, Listing, ServiceDiscovery } from "@rollcall/core";
+import type { VersionedValues } from "@rollcall/core/lease";
+import { ClusterError } from "../cluster-error.js";
+import { decodeHandshake, type HandshakeMessage, withFallback } from "../connections/handshake/handshake-message.js";
+import {
+  type Authentication,
+  type DialPlan,
+  type HandshakeSession,
+  type Unread,
+  unread,
+} from "../connections/handshake/handshake-session.js";
+import type { FormationObstacle } from "../leadership/formation.js";
+import type { Logger } from "../logging/logger.js";
+import { addressKey, type UniqueNode } from "../members/node.js";
+import { AccessClient } from "./access-client.js";
+import { type AccessRules, type Credential, Credentials, NOTHING } from "./credentials.js";
+import { OlderNodes, READS_ACCESS } from "./older-nodes.js";
+import { LACKS_GENERATED_SECRET, PeerChecks } from "./peer-checks.js";
+
+/** The refusals that an outdated access record can cause. */
+const MAYBE_OUTDATED: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "UNVERIFIED", "WRONG_CLUSTER"]);
+
+export interface NodeAccessContext {
+  readonly self: UniqueNode;
+  readonly rules: AccessRules;
+  /** Of a backend with a store. The discovery only if the node uses it. */
+  readonly values?: VersionedValues | undefined;
+  readonly discovery?: ServiceDiscovery | undefined;
+  readonly handshakeTimeoutMs: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly nonce: () => Uint8Array;
+  readonly isMember: (nodeId: string) => boolean;
+  /** Called when a new process has the address of a node, and cannot finish a handshake without its database. */
+  readonly onReplaced: (nodeId: string, address: Endpoint) => void;
+  /** Called when {@link NodeAccess.obstacle} has changed. */
+  readonly onChange: () => void;
+}
+
+/** The authentication of a node that has several ways to shake hands, or asks its database who may join. */
+export class NodeAccess implements Authentication {
+  readonly isRequired: boolean;
+  readonly checks: PeerChecks;
+  readonly client: AccessClient | undefined;
+  readonly #context: NodeAccessContext;
+  readonly #older: OlderNodes | undefined;
+  readonly #rules: AccessRules;
+  readonly #credentials: Credentials;
+  /** How long one step of a handshake waits for the database. */
+  readonly #waitMs: number;
+
+  constructor(context: NodeAccessContext) {
+    const { clock, discovery, logger, nonce, rules, self, values } = context;
+    this.isRequired = rules.isSecretRequired || rules.isGenerated;
+    this.#context = context;
+    this.#rules = rules;
+    this.#waitMs = 0.4 * context.handshakeTimeoutMs;
+    this.#credentials = new Credentials(rules, nonce);
+    this.client = values && new AccessClient({ ...context, values, key: `${self.system}/$access` });
+    this.#older = discovery && new OlderNodes(discovery, clock, logger);
+    this.checks = new PeerChecks({ ...context, client: this.client, older: this.#older });
+  }
+
+  get clusterId(): string | undefined {
+    return this.client?.record?.ids[0];
+  }
+
+  /** For the announcement of this node. */
+  get metadata(): Readonly<Record<string, string>> {
+    return this.#older === undefined ? {} : READS_ACCESS;
+  }
+
+  /** Why this node can neither join nor form a cluster yet. */
+  get obstacle(): FormationObstacle | undefined {
+    if (this.client === undefined || this.client.record !== undefined) return undefined;
+    const { problem } = this.client;
+    const because = `this node waits for the access record in its database${problem === undefined ? "" : `: ${problem}`}`;
+    return { because, isLasting: problem !== undefined };
+  }
+
+  listed(listing: Listing): void {
+    if (this.#older !== undefined) this.#older.listing = listing;
+  }
+
+  stop(): void {
+    this.client?.stop();
+    this.#older?.stop();
+  }
+
+  dial(binding: Uint8Array | undefined): HandshakeSession {
+    return this.#dialWith(this.#on(binding)[0] ?? NOTHING, binding, false);
+  }
+
+  async plan(to: Endpoint, targetId: string | undefined): Promise<DialPlan> {
+    if (this.obstacle !== undefined && !(await this.client?.refresh(this.#waitMs))) {
+      throw new ClusterError("HANDSHAKE_FAILED", `No handshake is possible yet, because ${this.obstacle?.because}.`);
+    }
+    const tried = new Set<Authentication>();
+    const firstId = this.clusterId;
+    let hasFallback = false;
+    let hasRefreshed = false;
+    return {
+      dial: (binding) => {
+        const all = this.#towards(to, targetId, binding);
+        const [credential = all[0] as Credential, next] = all.filter((each) => !tried.has(each.authentication));
+        tried.add(credential.authentication);
+        hasFallback = next !== undefined;
+        return this.#dialWith(credential, binding, hasFallback);
+      },
+      triesAgain: async ({ code, reason }) => {
+        if (code === "WRONG_TARGET" && targetId !== undefined && reason === isNewAt(to))
+          this.#context.onReplaced(targetId, to);
+        if (code === "UNAUTHENTICATED" && hasFallback) return true;
+        if (hasRefreshed || !MAYBE_OUTDATED.has(code)) return false;
+        hasRefreshed = true;
+        tried.clear();
+        await this.client?.refresh(this.#waitMs);
+        return this.clusterId !== firstId;
+      },
+    };
+  }
+
+  answer(binding: Uint8Array | undefined): HandshakeSession {
+    let session = NOTHING.authentication.answer(binding);
+    let credential = NOTHING;
+    const { self } = this.#context;
+    const open = (frame: Uint8Array): HandshakeMessage | Unread => {
+      let firstRefusal: Unread | undefined;
+      for (credential of this.#on(binding)) {
+        session = credential.authentication.answer(binding);
+        const message = session.read(frame);
+        if (message.kind !== "unread") return message;
+        firstRefusal ??= message;
+      }
+      return this.#isOnlyGenerated ? unread("UNAUTHENTICATED", LACKS_GENERATED_SECRET) : (firstRefusal as Unread);
+    };
+    return {
+      write: (message) => session.write(message),
+      read: (frame) => session.read(frame),
+      readFirst: async (frame) => {
+        if (this.#isOnlyGenerated && this.obstacle !== undefined && !(await this.client?.refresh(this.#waitMs))) {
+          return unread("WRONG_TARGET", isNewAt(self));
+        }
+        let message = open(frame);
+        const mayBeNewer = message.kind === "unread" && !this.#rules.isSecretRequired;
+        if (mayBeNewer && decodeHandshake(frame)?.kind === "sealed" && (await this.client?.refresh(this.#waitMs))) {
+          message = open(frame);
+        }
+        if (message.kind === "offer" && this.obstacle !== undefined && (message.targetId ?? self.id) !== self.id) {
+          return unread("WRONG_TARGET", isNewAt(self));
+        }
+        if (message.kind === "offer") return await this.checks.check(message, credential.proof, this.#waitMs);
+        // Without a proof, a peer must not be able to say that this node has been removed.
+        const isUnproven = message.kind !== "unread" && credential === NOTHING && this.#rules.isGenerated;
+        return isUnproven ? unread("UNAUTHENTICATED", LACKS_GENERATED_SECRET) : message;
+      },
+    };
+  }
+
+  get #isOnlyGenerated(): boolean {
+    const { isGenerated, isTlsMutual, secrets } = this.#rules;
+    return isGenerated && !isTlsMutual && secrets.length === 0;
+  }
+
+  #on(binding: Uint8Array | undefined): readonly Credential[] {
+    return this.#credentials.on(binding !== undefined, this.client?.secrets ?? []);
+  }
+
+  /** The ways to dial a peer, in the order in which they are tried. */
+  #towards(to: Endpoint, targetId: string | undefined, binding: Uint8Array | undefined): Credential[] {
+    const isOlder = this.#older?.hasAt(to);
+    const isExempt = isOlder === true || this.checks.isExempt(targetId ?? "");
+    return this.#on(binding)
+      .filter(({ proof }) => {
+        if (proof === "nothing") return isExempt;
+        return proof !== "former" || targetId !== undefined;
+      })
+      .sort((one, other) => (isOlder ? Number(isFromDatabase(one)) - Number(isFromDatabase(other)) : 0));
+  }
+
+  #dialWith(
+    { authentication, proof }: Credential,
+    binding: Uint8Array | undefined,
+    hasFallback: boolean,
+  ): HandshakeSession {
+    const session = authentication.dial(binding);
+    return {
+      write: (message) => (hasFallback ? withFallback(session.write(message)) : session.write(message)),
+      read: (frame) => session.read(frame),
+      readFirst: async (frame) => {
+        const unsealed = decodeHandshake(frame);
+        // A new process cannot seal this. A member never says it, so any process that does has taken the member's address.
+        if (proof === "generated" && unsealed?.kind === "reject" && unsealed.code === "WRONG_TARGET") return unsealed;
+        const message = session.read(frame);
+        if (message.kind === "accept") return await this.checks.check(message, proof, this.#waitMs);
+        const lacksSecret = message.kind === "reject" && message.code === "UNAUTHENTICATED" && this.#isOnlyGenerated;
+        return lacksSecret ? { ...message, reason: LACKS_GENERATED_SECRET } : message;
+      },
+    };
+  }
+}
+
+/** Part of the protocol: the peer compares the whole string. */
+function isNewAt(advertised: Endpoint): string {
+  return `the process at ${addressKey(advertised)} is new, and waits for its database`;
+}
+
+function isFromDatabase({ proof }: Credential): boolean {
+  return proof === "generated" || proof === "former";
+}
