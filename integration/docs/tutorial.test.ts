@@ -10,7 +10,6 @@ import { startProgram } from "../harness/processes/start-program.ts";
 import { DATABASES } from "./support/tutorial-databases.ts";
 
 const page = readFileSync(join(REPOSITORY, "docs/guide/tutorial.md"), "utf8");
-const SECRET = "dGhlIHNlY3JldCBvZiB0aGUgdHV0b3JpYWwncyB0ZXN0";
 
 function replaced(text: string, from: string | RegExp, to: string): string {
   expect(text).toMatch(from);
@@ -64,7 +63,6 @@ describe.each(DATABASES)("the service of the tutorial with $name", ({ name, isAv
         const [port, management] = [await freePort(), await freePort()];
         const env = {
           DATABASE_URL,
-          ROLLCALL_SECRET: SECRET,
           PORT: `${port}`,
           MANAGEMENT_PORT: `${management}`,
           HOLD_MS: "20000",

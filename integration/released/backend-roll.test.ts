@@ -1,3 +1,4 @@
+import { ClusterSystem, quietLogger } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
 import { postgres } from "../adapters/postgres/programs.ts";
 import { freePort } from "../harness/ports.ts";
@@ -14,8 +15,26 @@ import { findRelease, type Packages, TODAY } from "./support/released-packages.t
 
 const release = (await findRelease(FOURTH_RELEASE)) ?? TODAY;
 
+/** Whether a node lets in a process that has no credentials. The process ends the handshake before it is a member. */
+async function isOpen({ setup }: BackendNode): Promise<boolean> {
+  let isAccepted = false;
+  await using stranger = await ClusterSystem.start("orders", (settings) => {
+    settings.node.port = 0;
+    settings.logger = quietLogger;
+    settings.admission = () => {
+      isAccepted = true;
+      return false;
+    };
+  });
+  const joining = stranger.cluster.join(`127.0.0.1:${setup.port}`, { maxAttempts: 1 });
+  await expect(joining).rejects.toThrow(/NOT_ADMITTED|UNAUTHENTICATED/);
+  return isAccepted;
+}
+
 describe.skipIf(release === TODAY || !postgres)(`processes of release ${FOURTH_RELEASE} with postgresBackend`, () => {
-  it("roll forward and back with one instance of a singleton and no failed call", { timeout: 240_000 }, async () => {
+  it("roll forward and back with one instance of a singleton and no failed call, and only old nodes are open", {
+    timeout: 240_000,
+  }, async () => {
     const backend = await startPostgresBackend(postgres as Postgres);
     const all = new Map<BackendNode, Packages>();
     const running: BackendNode[] = [];
@@ -27,6 +46,7 @@ describe.skipIf(release === TODAY || !postgres)(`processes of release ${FOURTH_R
       await node.ask("keepCalling");
       await untilOneCluster(running);
       const current = running.filter((each) => all.get(each) === TODAY);
+      expect(await Promise.all(running.map(isOpen))).toEqual(running.map((each) => !current.includes(each)));
       for (const each of current) {
         if (current.length < running.length) expect(await each.ask("arbiter")).toBe("leases");
         else await until(async () => (await each.ask("arbiter")) === "record", "the record decides");

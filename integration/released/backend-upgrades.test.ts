@@ -42,6 +42,9 @@ async function expectOneCluster(world: BackendWorld, nodes = world.running): Pro
     );
     if (each.packages === TODAY) expect(arbiterOf(each)).toBe(arbiter);
     await world.simulated.clock.settle(each.touch());
+    const old = nodes.flatMap(({ packages, system }) => (packages === release ? system.cluster.self.address : []));
+    if (each.packages === TODAY)
+      expect(each.system.cluster.explain().protection?.exempt.toSorted()).toEqual(old.sort());
   }
   expect(world.instances.active).toHaveLength(1);
   expect([...world.logged].filter((message) => /invalid|differ/.test(message))).toEqual([]);

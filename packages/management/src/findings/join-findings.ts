@@ -75,6 +75,8 @@ function notUp({ node, explanation }: NodeReport, severity: Finding["severity"])
       return [{ severity, what: `${address} has found no other members: ${why}.`, todo, more: join.situation.message }];
     }
     default: {
+      const [cause, advice] = situation.message.split(/\. (?=If that cluster)/);
+      if (advice !== undefined) return [{ severity, what: `${address} is not up yet: ${cause}.`, todo: `${advice}.` }];
       const todo =
         explanation.downing.record?.problem === undefined
           ? "Wait a moment. If it lasts, look for members that cannot be reached."

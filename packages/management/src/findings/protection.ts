@@ -27,11 +27,14 @@ export function protectionFindings({ reports }: ClusterReport): Finding[] {
     return nodes.length === 0 ? [] : [finding(namesOf(nodes))];
   };
   const exempt = new Set(reports.flatMap(({ explanation }) => explanation?.protection?.exempt ?? []));
+  // Without a backend, an open node starts only with `settings.insecure`, or with a transport of the program.
+  const hasBackend = reports.some(({ explanation }) => explanation?.backend !== undefined);
   const hasClosed = reports.some(({ explanation }) => explanation?.protection?.requires.length);
   return [
     ...where(
       // One open node is enough to open a cluster whose other nodes are closed.
-      ({ isInsecure, isLocal, requires }) => requires.length === 0 && !isLocal && (!isInsecure || hasClosed),
+      ({ isInsecure, isLocal, requires }) =>
+        hasBackend && requires.length === 0 && !isLocal && (!isInsecure || hasClosed),
       (nodes) => ({
         severity: "warning",
         what: `Any process that reaches ${nodes} can join, call all actors and stop the cluster.`,

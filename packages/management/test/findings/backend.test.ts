@@ -51,7 +51,7 @@ describe("with a backend", () => {
     expect(findAll(pictureFrom(world, blocked))[0]).toMatchObject({
       what: "10.0.0.3:7337 has found no other members: none of the listed ones responds.",
       todo: expect.stringContaining("firewall"),
-      more: expect.stringMatching(/CONNECT_TIMED_OUT.*another node has the lease/),
+      more: expect.stringMatching(/CONNECT_TIMED_OUT.*could not join the cluster/),
     });
   });
 

@@ -42,9 +42,13 @@ export class AccessClient {
     const { clock, key, logger } = context;
     this.#context = context;
     this.#waits = new Waits(clock);
-    const onError = (err: unknown) => {
-      if (this.problem === undefined) logger.warn({ key, err }, "cannot use the access record, so new nodes wait");
-      this.problem = withoutSecrets(describeThrown(err)).replace(/\.$/, "");
+    const onError = (error: unknown) => {
+      // The error of a database can quote the row.
+      const problem = withoutSecrets(describeThrown(error))
+        .replace(/[\w-]{43,}/g, "…")
+        .replace(/\.$/, "");
+      if (this.problem === undefined) logger.warn({ key, problem }, "cannot use the access record, so new nodes wait");
+      this.problem = problem;
       if (this.record === undefined) context.onChange();
     };
     this.#request = new SharedRequest(clock, (signal) => this.#synchronise(signal), onError);
