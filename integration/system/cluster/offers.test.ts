@@ -23,12 +23,15 @@ describe("an unknown peer with a valid offer", () => {
     await expectUnaffected(pair);
   });
 
-  it.each(["1.9.1", "1.10.0"])("of the newer version %s is accepted with the version of this node", async (protocol) => {
-    const node = await startNode();
-    const peer = await WirePeer.connect(node);
+  it.each(["1.9.1", "1.10.0"])(
+    "of the newer version %s is accepted with the version of this node",
+    async (protocol) => {
+      const node = await startNode();
+      const peer = await WirePeer.connect(node);
 
-    expect(await peer.offer({}, { protocol })).toMatchObject({ rollcall: "accept", protocol: "1.9.0" });
-  });
+      expect(await peer.offer({}, { protocol })).toMatchObject({ rollcall: "accept", protocol: "1.9.0" });
+    },
+  );
 
   it("with a member's id and another address is refused", async () => {
     const pair = await startPair();

@@ -35,7 +35,9 @@ interface GivenHost extends ResidentHost {
 }
 
 /** The group of a slot. */
-export type SlotHost = GivenHost & Required<Pick<GivenHost, "guard" | "troubles" | "mayStart" | "mayGrant">>;
+export interface SlotHost extends Required<Omit<GivenHost, "storage">> {
+  readonly storage: GivenHost["storage"];
+}
 
 /** Adds the missing members to the host itself, because all of its slots share them. */
 function completed(host: { -readonly [Name in keyof GivenHost]: GivenHost[Name] }): SlotHost {

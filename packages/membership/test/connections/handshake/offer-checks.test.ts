@@ -95,6 +95,8 @@ describe("refused offers", () => {
   it("offers are refused with every code except those of other components", () => {
     const unused = Object.keys(REJECTION_CODES).filter((code) => !refusals.some(([used]) => used === code));
     expect(unused).toEqual([
+      "WRONG_CLUSTER",
+      "UNVERIFIED",
       "NOT_ADMITTED",
       "UNAUTHENTICATED",
       "CERTIFICATE_REFUSED",
