@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 
+export { withoutSecrets } from "@rollcall/core/internal";
 export {
   type AdmissionAnswer,
   type AdmissionCandidate,

@@ -1,5 +1,5 @@
 import { describeThrown, systemClock, wallTime } from "@rollcall/core";
-import { withoutSecrets } from "@rollcall/core/internal";
+import { redacted } from "@rollcall/core/internal";
 import { type Logger, quietLogger } from "@rollcall/membership";
 
 /** Maximum length of one detail, in characters. */
@@ -25,15 +25,15 @@ function write(level: string, details: object, message: string): void {
 
 /**
  * A message and its details as one line, for loggers that take strings. Shortens long details, escapes control
- * characters, and omits the secrets in errors.
+ * characters, and omits credentials.
  */
 export function formatLogLine(details: object, message: string): string {
   const shown = Object.entries(details).flatMap(([name, value]) => {
     if (value === undefined) return [];
-    const text = describe(name, value);
+    const text = redacted(describe(name, value), name);
     return `${name}: ${text.length > MAX_DETAIL ? `${text.slice(0, MAX_DETAIL)}…` : text}`;
   });
-  return [message, ...shown].join(" | ").replaceAll(CONTROL, escaped);
+  return [redacted(message), ...shown].join(" | ").replaceAll(CONTROL, escaped);
 }
 
 function describe(name: string, value: unknown): string {
@@ -55,7 +55,7 @@ function describeError(error: unknown): string {
   const { cause, code, stack } = Object(error) as { cause?: unknown; code?: unknown; stack?: unknown };
   const message = describeThrown(error);
   const because = cause === undefined ? "" : describeThrown(cause);
-  const text = withoutSecrets(message.includes(because) ? message : `${message}, caused by ${because}`);
+  const text = message.includes(because) ? message : `${message}, caused by ${because}`;
   if (typeof code === "string") return text.includes(code) ? text : `${code} ${text}`;
   const [place] = /(?<=^ +)at .+/m.exec(String(stack)) ?? [];
   return place === undefined ? text : `${text} (${place})`;

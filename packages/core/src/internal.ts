@@ -7,5 +7,6 @@ export { callSafely, disown } from "./runtime/detached.js";
 export { Queue } from "./runtime/queue.js";
 export { Ranking } from "./runtime/ranking.js";
 export { TurnScheduler, type Work } from "./runtime/turn-scheduler.js";
+export { redacted } from "./text/redacted.js";
 export { withoutSecrets } from "./text/without-secrets.js";
 export * from "./text/words.js";

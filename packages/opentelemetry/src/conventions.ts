@@ -1,4 +1,5 @@
 import { type Attributes, type Span, SpanStatusCode } from "@opentelemetry/api";
+import { withoutSecrets } from "@rollcall/cluster";
 import type { ActorCall } from "@rollcall/cluster/actors";
 
 // The semantic conventions for RPC: https://opentelemetry.io/docs/specs/semconv/rpc/rpc-spans/, version 1.45.
@@ -14,18 +15,25 @@ export function attributesOf(call: ActorCall, node: string): Attributes {
   return {
     "rpc.system.name": "rollcall",
     "rpc.method": nameOf(call),
-    "rollcall.actor": call.actor,
+    // The key of an entity can be a URL.
+    "rollcall.actor": call.actor.includes("://") ? withoutSecrets(call.actor) : call.actor,
     "server.address": host,
     "server.port": port,
   };
 }
 
 export function recordError(span: Span, error: unknown): void {
-  const { message } = Object(error) as { readonly message?: unknown };
-  const text = typeof message === "string" ? message : String(error);
-  span.setAttribute("error.type", typeOf(error));
+  const { code, message, name, stack } = Object(error) as Error & { readonly code?: string };
+  const text = withoutSecrets(typeof message === "string" ? message : String(error));
+  span.setAttribute("error.type", withoutSecrets(typeOf(error)));
   span.setStatus({ code: SpanStatusCode.ERROR, message: text });
-  span.recordException(error instanceof Error ? error : text);
+  const exception = {
+    name,
+    message: text,
+    ...(code && { code }),
+    ...(stack && { stack: withoutSecrets(String(stack)) }),
+  };
+  span.recordException(error instanceof Error ? exception : text);
 }
 
 /** The code of an error, or the name of its class. For an error of another node, those that it had there. */

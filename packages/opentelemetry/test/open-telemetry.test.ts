@@ -162,3 +162,19 @@ describe("openTelemetry", () => {
     expect(made).toEqual(["call", "handle"]);
   });
 });
+
+it("no span has the password in an error, and the caller gets the error unchanged", async () => {
+  class Bank extends DistributedActor.with("pay") {
+    pay(): void {
+      throw new Error("cannot reach https://me:hush@bank");
+    }
+  }
+  await using world = await shop();
+  const bank = world.b.resolve(Bank, String(world.a.spawn(Bank)));
+  await expect(world.clock.settle(bank.pay())).rejects.toThrow("me:hush@bank");
+  const shown = exporter
+    .getFinishedSpans()
+    .map(({ attributes, events, status }) => JSON.stringify([attributes, events, status]));
+  expect(shown).toEqual([expect.stringContaining("https://…@bank"), expect.stringContaining("https://…@bank")]);
+  expect(shown.join()).not.toContain("hush");
+});

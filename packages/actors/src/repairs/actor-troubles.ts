@@ -1,5 +1,5 @@
 import { type Clock, describeThrown } from "@rollcall/core";
-import { excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
+import { excerpt, MAX_MESSAGE, withoutSecrets } from "@rollcall/core/internal";
 import { isStoreRefusal } from "../actor-error.js";
 import type { GroupWatcher } from "../lifecycle/actor-group.js";
 import { movingWork } from "../lifecycle/slow-hooks.js";
@@ -59,7 +59,10 @@ export class ActorTroubles implements GroupWatcher {
   }
 
   failed(name: string, during: string, error: unknown): void {
-    const message = excerpt(describeThrown(error).slice(0, 2 * MAX_MESSAGE), MAX_MESSAGE).toWellFormed();
+    const message = excerpt(
+      withoutSecrets(describeThrown(error)).slice(0, 2 * MAX_MESSAGE),
+      MAX_MESSAGE,
+    ).toWellFormed();
     this.#note(this.#errors, name, during, message);
     // A store that fails has its own report.
     if (isStoreRefusal(error)) return;

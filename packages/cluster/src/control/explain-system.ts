@@ -1,10 +1,14 @@
 import { describeThrown, formatEndpoint } from "@rollcall/core";
-import { withoutSecrets } from "@rollcall/core/internal";
+import { redacted } from "@rollcall/core/internal";
 import type { RunningNode } from "../node/running-node.js";
 import type { ClusterExplanation } from "./cluster-explanation.js";
 
-/** Combines the reports of all parts. */
+/** Combines the reports of all parts, without credentials. */
 export function explainSystem(node: RunningNode): ClusterExplanation {
+  return redacted(reportsOf(node));
+}
+
+function reportsOf(node: RunningNode): ClusterExplanation {
   const { self, situation, isStopped, shell, scheduler, actors, announcement, transport } = node;
   const { lastError, state } = announcement;
   const { core, detector, associations, peerLog, refusals, undecodable } = shell;
@@ -40,7 +44,7 @@ export function explainSystem(node: RunningNode): ClusterExplanation {
     ...(differentSettings.length > 0 && { differentSettings }),
     ...(node.backend && { backend: { name: node.backend.name, settings: node.backend.settings } }),
     leases: node.leases?.explain(core.arbiter?.explain().problem),
-    announcement: { state, lastError: lastError && withoutSecrets(describeThrown(lastError)) },
+    announcement: { state, lastError: lastError && describeThrown(lastError) },
     rejections: refusals.counts,
     refusals: refusals.explain(),
     protection: node.protection.explain(),

@@ -16,7 +16,7 @@ export function looksSecret(text: string): boolean {
 }
 
 /** An authority that is not the start of credentials: an IP address, `localhost`, or a domain without user and port. */
-const SERVER = /^((.*@)?([\d.]{7,}|\[.+\]|localhost)(:\d+)?|[^:@]+\.[^:@]+)$/;
+export const SERVER = /^((.*@)?([\d.]{7,}|\[.+\]|localhost)(:\d+)?|[^:@]+\.[^:@]+)$/;
 
 /**
  * Whether a URL may have a `/`, `?` or `#` in its credentials. A URL parser ends the authority there: it takes the user
