@@ -39,6 +39,12 @@ spec:
                 secretKeyRef:
                   name: orders
                   key: token
+            - name: ROLLCALL_READ_TOKEN
+              valueFrom:
+                secretKeyRef:
+                  name: orders
+                  key: read-token
+                  optional: true
           ports:
             - name: cluster
               containerPort: 7337

@@ -1,8 +1,10 @@
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { managementServer } from "@rollcall/management";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
 import { freePort } from "../../harness/ports.ts";
 import { startProgram } from "../../harness/processes/start-program.ts";
 import { findNginx, type Nginx, startNginx } from "../../harness/servers/http/nginx.ts";
@@ -16,7 +18,7 @@ const chromium = await findServer("chromium", findChromium);
 const COMMAND = join(REPOSITORY, "packages/cli/dist/bin.js");
 
 /** Two nodes, and the page and `rollcall events` of the first one behind nginx. @param directives besides `proxy_pass` */
-async function behindNginx(directives: string) {
+async function behindNginx(directives: string, login = "") {
   const [first, second] = await startCluster(2);
   if (first === undefined || second === undefined) throw new Error("The cluster has fewer than two nodes.");
   const management = await managementServer(first, { port: 0, token: TOKEN });
@@ -26,13 +28,16 @@ async function behindNginx(directives: string) {
   const proxy = await startNginx(nginx as Nginx, port, config);
   onTestFinished(() => proxy[Symbol.asyncDispose]());
   const url = `http://127.0.0.1:${port}/`;
-  const events = startProgram(COMMAND, { args: ["events", "--url", url], env: { ROLLCALL_TOKEN: TOKEN } });
+  const events = startProgram(COMMAND, {
+    args: ["events", "--url", url],
+    env: { ROLLCALL_TOKEN: TOKEN, ROLLCALL_PROXY_LOGIN: login },
+  });
   const browser = await Browser.start(chromium as Chromium, [], (end) => onTestFinished(async () => await end()));
-  const { page } = await browser.open(url, { viewport: { width: 1280, height: 900 } });
+  const { page } = await browser.open(url.replace("//", `//${login}@`), { viewport: { width: 1280, height: 900 } });
   await page.getByLabel("Token", { exact: true }).fill(TOKEN);
   await page.keyboard.press("Enter");
   await expect.poll(() => page.locator("#verdict").textContent()).toContain("2 members");
-  return { events, page, second, left: `${second.cluster.self.address} has left` };
+  return { events, page, second, url, left: `${second.cluster.self.address} has left` };
 }
 
 describe.skipIf(nginx === undefined || chromium === undefined)("the page and rollcall events", () => {
@@ -44,6 +49,24 @@ describe.skipIf(nginx === undefined || chromium === undefined)("the page and rol
     await expect.poll(() => page.locator("#events").textContent()).toContain(left);
     await expect.poll(() => page.locator("#freshness").textContent()).toMatch(/^Live/);
     expect(await page.locator("#silence").isVisible()).toBe(false);
+  });
+
+  it("work behind auth_basic, and the command says how to log in", async () => {
+    const users = join(temporaryFolder("users", onTestFinished), "users");
+    writeFileSync(users, "ops:{PLAIN}example\n");
+    const { events, left, page, second, url } = await behindNginx(
+      `auth_basic ops; auth_basic_user_file ${users};`,
+      "ops:example",
+    );
+    await events.line((line) => line.includes("has 2 members"));
+    await second.shutdown();
+    await expect.poll(() => page.locator("#events").textContent()).toContain(left);
+    await expect.poll(() => page.locator("#freshness").textContent()).toMatch(/^Live/);
+    const members = startProgram(COMMAND, { args: ["members", "--url", url], env: { ROLLCALL_TOKEN: TOKEN } });
+    const { code } = await members.exited;
+    expect([code, members.lines.join(" ")]).toEqual([3, expect.stringContaining("Set ROLLCALL_PROXY_LOGIN")]);
+    const { ROLLCALL_SCREENS: screens } = process.env;
+    if (screens !== undefined) await page.screenshot({ path: join(screens, "auth-basic.png"), fullPage: true });
   });
 
   it("say that a proxy holds the events back, and the page still shows each change", async () => {

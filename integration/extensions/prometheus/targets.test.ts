@@ -27,14 +27,14 @@ function nodes() {
     onTestFinished(() => system.shutdown());
     if (kind === "none") return { system, target: "" };
     if (kind === "server") {
-      const { url } = await managementServer(system, { port: 0, token, requireToken: true });
+      const { url } = await managementServer(system, { port: 0, readToken: token, requireToken: true });
       return { system, target: new URL(url).host };
     }
     const server = createServer().listen(0, "127.0.0.1");
     onTestFinished(() => void server.close().closeAllConnections());
     await once(server, "listening");
     const { port } = server.address() as AddressInfo;
-    server.on("request", managementHandler(system, { path: "/管理", advertisedPort: port, token }));
+    server.on("request", managementHandler(system, { path: "/管理", advertisedPort: port, readToken: token }));
     return { system, target: `127.0.0.1:${port}` };
   };
 }
@@ -75,7 +75,7 @@ it.skipIf(!prometheus)("Prometheus scrapes a cluster that grows and shrinks", { 
     written
       .replace("10.0.0.7:7733", first.target)
       .replace("10.0.0.8:7733", second.target)
-      .replaceAll("/etc/prometheus/rollcall-token", "token")
+      .replaceAll("/etc/prometheus/rollcall-read-token", "token")
       .replaceAll("15s", "1s"),
   ).scrape_configs;
   const jobs = [job, { job_name: "file", authorization: job.authorization, file_sd_configs: [{ files: [file] }] }];

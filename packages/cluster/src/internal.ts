@@ -4,3 +4,4 @@
  * @packageDocumentation
  */
 export * from "@rollcall/actors/internal";
+export { looksLikePath } from "@rollcall/membership/internal";

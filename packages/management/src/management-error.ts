@@ -1,6 +1,7 @@
 /** The codes of errors in answers. Codes are stable, messages can change. */
 export const MANAGEMENT_ERROR_CODES = Object.freeze({
   UNAUTHORIZED: "the request needs a valid token",
+  READ_ONLY: "the token only reads reports, and the request needs the full token",
   NOT_FOUND: "there is no such route; the message lists all",
   METHOD_NOT_ALLOWED: "the route exists for other methods; the header `Allow` lists them",
   INVALID_REQUEST: "the address, the query or the body is invalid; the message says what is expected",
@@ -21,6 +22,7 @@ export type ManagementErrorCode = keyof typeof MANAGEMENT_ERROR_CODES;
 
 const STATUS: Readonly<Record<ManagementErrorCode, number>> = {
   UNAUTHORIZED: 401,
+  READ_ONLY: 403,
   NOT_FOUND: 404,
   METHOD_NOT_ALLOWED: 405,
   INVALID_REQUEST: 400,

@@ -184,7 +184,7 @@ describe("the routes that change", () => {
     const log = (details: object) => void lines.push(details);
     world.manage([a], { logger: { debug: log, info: log, warn: log, error: log } });
     await world.ask(a, "/down?force=true", change({ node: b.cluster.self.address }));
-    expect(lines).toEqual([{ node: String(b.cluster.self), downed: true, client: "127.0.0.1" }]);
+    expect(lines).toEqual([{ route: "/down", node: String(b.cluster.self), downed: true, client: "127.0.0.1" }]);
   });
 });
 

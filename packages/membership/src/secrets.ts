@@ -93,7 +93,7 @@ const WORD = /^([A-Z]?[a-z._ -]*|[A-Z._-]+)\d{0,4}(\.[a-z\d]+)?$/;
 const PATH = /^(file:\/\/|\.{0,2}|~|[a-z]:)[\\/]/i;
 
 /** Whether a secret looks like the path of a file, which need not exist. */
-function looksLikePath(text: string): boolean {
+export function looksLikePath(text: string): boolean {
   if (text.length > MAX_PATH || /[\r\n\0]/.test(text)) return false;
   const isSpelledLikeOne =
     PATH.test(text) &&

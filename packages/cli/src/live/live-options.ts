@@ -3,6 +3,7 @@ import { fileError, secretText } from "@rollcall/core";
 import { type OptionSpecs, type OptionValues, UsageError } from "../command-line/command.js";
 import type { Token } from "./connection/management-client.js";
 import { DEFAULT_PORT, parseManagementUrl } from "./connection/management-url.js";
+import { readProxyLogin } from "./connection/proxy-login.js";
 
 const TOKEN_VARIABLE = "ROLLCALL_TOKEN";
 
@@ -39,6 +40,7 @@ export interface LiveOptions {
   /** A URL, or a discovery that lists the node. */
   readonly node: URL | { readonly where: string; readonly at: string };
   readonly token: Token | undefined;
+  readonly proxyLogin: string | undefined;
   readonly json: boolean;
 }
 
@@ -54,7 +56,12 @@ export function readLiveOptions(values: OptionValues, env: Readonly<Record<strin
     discovery === undefined
       ? parseManagementUrl(url === undefined ? `127.0.0.1:${DEFAULT_PORT}` : String(url))
       : { where: String(discovery), at: String(port) };
-  return { node, token: readToken(values["token-file"], env[TOKEN_VARIABLE]), json: json === true };
+  return {
+    node,
+    token: readToken(values["token-file"], env[TOKEN_VARIABLE]),
+    proxyLogin: readProxyLogin(env),
+    json: json === true,
+  };
 }
 
 /** @throws UsageError */

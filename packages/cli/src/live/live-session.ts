@@ -35,11 +35,11 @@ export class LiveSession {
 
   /** @throws LiveFailure if a discovery has to find the node, and none is found */
   async connect(): Promise<ManagementClient> {
-    const { node, token } = this.options;
+    const { node, proxyLogin, token } = this.options;
     const { signal } = this;
     const report = (problem: Parameters<typeof describe>[0]) => this.complain(describe(problem));
     const url = node instanceof URL ? node : await findNode({ ...node, report, signal });
-    return new ManagementClient(url, { token, signal });
+    return new ManagementClient(url, { token, proxyLogin, signal });
   }
 
   /**

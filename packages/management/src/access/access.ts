@@ -1,16 +1,17 @@
 import type { ManagementRequest } from "../http/exchange.js";
 import { ManagementError } from "../management-error.js";
-import { bearerOf, hasToken, TOKEN_VARIABLE, type Token } from "./token.js";
+import { hasToken, TOKEN_HEADER, TOKEN_VARIABLE, type Token, tokenOf } from "./token.js";
 
 /** Also as an IPv6 address, which is what a server that listens on `::` sees. */
 const LOOPBACK_ADDRESS = /^(::1|(::ffff:)?127(\.\d{1,3}){3})$/i;
 const LOOPBACK_HOST = /^(localhost|127(\.\d{1,3}){3}|\[::1\])(:\d{1,5})?$/i;
 
-/** Who may use a route: all clients; those on this machine, or with the token; or, for the others, only those with the token. */
+/** Who may use a route: all clients; those on this machine, or with either token; or, for the others, only those with the full token. */
 export type Access = "all" | "read" | "values" | "change";
 
 export interface AccessRules {
   readonly token: Token | undefined;
+  readonly readToken: Token | undefined;
   /** Whether clients on this machine need the token to read, too. */
   readonly requireToken: boolean;
 }
@@ -18,23 +19,34 @@ export interface AccessRules {
 /** Headers that proxies add. Behind a proxy on this machine, all clients would seem to be on it. */
 const FORWARDING = /^(forwarded|via|x-forwarded.*|x-(real|client|cluster-client)-ip|x-original-.*|(cf|true)-.*-ip)$/;
 
-/** @throws ManagementError `UNAUTHORIZED` */
+/** @throws ManagementError `UNAUTHORIZED` or `READ_ONLY` */
 export async function requireAccess(access: Access, request: ManagementRequest, rules: AccessRules): Promise<void> {
   if (await hasAccess(access, request, rules)) return;
-  if (bearerOf(request.headers.authorization) !== undefined) {
+  const given = tokenOf(request);
+  if (access !== "read" && (await hasToken(given, rules.readToken))) {
+    const message = `This token only reads reports. Send that of the option token, or of ${TOKEN_VARIABLE}.`;
+    throw new ManagementError("READ_ONLY", message);
+  }
+  if (given !== undefined) {
     const message = `This node does not accept the token. Send that of its option token, or of its ${TOKEN_VARIABLE}. A node without either accepts none.`;
     const challenge = 'Bearer realm="rollcall", error="invalid_token"';
     throw new ManagementError("UNAUTHORIZED", message, { "www-authenticate": challenge });
   }
   const what = access === "change" ? "This request changes the cluster, so it needs" : "This request needs";
-  const message = `${what} the header "Authorization: Bearer <token>". The token is that of the option token, or of ${TOKEN_VARIABLE}.`;
+  const message = `${what} the header "Authorization: Bearer <token>" or "X-Rollcall-Token: <token>". The token is that of the option token, or of ${TOKEN_VARIABLE}.`;
   throw new ManagementError("UNAUTHORIZED", message, { "www-authenticate": 'Bearer realm="rollcall"' });
 }
 
 export async function hasAccess(access: Access, request: ManagementRequest, rules: AccessRules): Promise<boolean> {
   if (access === "all") return true;
   if (access === "read" && !rules.requireToken && isLocal(request)) return true;
-  return await hasToken(request.headers.authorization, rules.token);
+  const given = tokenOf(request);
+  return (await hasToken(given, rules.token)) || (access === "read" && (await hasToken(given, rules.readToken)));
+}
+
+/** Whether the client leaves `Authorization` to a proxy. After a 401, a browser would forget the password of that proxy. */
+export function mayHaveProxyLogin({ headers }: ManagementRequest): boolean {
+  return headers[TOKEN_HEADER] !== undefined;
 }
 
 /** Whether a request comes from a program on this machine, neither through a proxy nor from the page of another site. */

@@ -1,11 +1,16 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { secretText } from "@rollcall/core";
+import type { ManagementRequest } from "../http/exchange.js";
 
 /** The token that clients have to send, or a function that returns it for each request. */
 export type Token = string | (() => string | undefined | Promise<string | undefined>);
 
 /** The environment variable with the default token. */
 export const TOKEN_VARIABLE = "ROLLCALL_TOKEN";
+export const READ_TOKEN_VARIABLE = "ROLLCALL_READ_TOKEN";
+
+/** Carries the token past a proxy that needs `Authorization` for itself. */
+export const TOKEN_HEADER = "x-rollcall-token";
 
 /** Whether a text can be a token: a header cannot contain white space, and a shorter text could be guessed. */
 export function isToken(text: unknown): text is string {
@@ -13,20 +18,19 @@ export function isToken(text: unknown): text is string {
 }
 
 /**
- * Whether an `Authorization` header has the token. The comparison takes the same time for any header of one length.
+ * Whether a client has sent this token. The comparison takes the same time for any string of one length.
  *
  * @throws what the function throws that returns the token
  */
-export async function hasToken(header: string | undefined, token: Token | undefined): Promise<boolean> {
-  const given = bearerOf(header);
+export async function hasToken(given: string | undefined, token: Token | undefined): Promise<boolean> {
   if (given === undefined) return false;
   const expected = typeof token === "function" ? await token() : token;
   return isToken(expected) && timingSafeEqual(digest(given), digest(secretText(expected)));
 }
 
-/** The token in an `Authorization` header, right or wrong. */
-export function bearerOf(header: string | undefined): string | undefined {
-  return /^Bearer +(\S+) *$/i.exec(header ?? "")?.[1];
+/** The token of a request, right or wrong. */
+export function tokenOf({ headers }: ManagementRequest): string | undefined {
+  return headers[TOKEN_HEADER] || /^Bearer +(\S+) *$/i.exec(headers.authorization ?? "")?.[1];
 }
 
 /** Hashes have the same length, which the comparison needs. */

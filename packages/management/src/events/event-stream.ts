@@ -1,4 +1,5 @@
 import type { ClusterEvent, ClusterSystem } from "@rollcall/cluster";
+import { redacted } from "@rollcall/core/internal";
 import { type StreamClient, toJson } from "../http/exchange.js";
 import { memberReport, membersReport } from "../nodes/members-report.js";
 import type { EventReport } from "../reports.js";
@@ -18,7 +19,8 @@ export async function sendEvents(system: ClusterSystem, client: StreamClient): P
   // The client may be gone by then, and the loop below notices that.
   const comments = setInterval(() => client.write(":\n\n").catch(() => {}), COMMENT_EVERY_MS);
   let id = 0;
-  const send = (report: EventReport) => client.write(`id: ${++id}\nevent: ${report.kind}\ndata: ${toJson(report)}\n\n`);
+  const send = (report: EventReport) =>
+    client.write(`id: ${++id}\nevent: ${report.kind}\ndata: ${toJson(redacted(report))}\n\n`);
   try {
     for (let next = await events.next(); next.done !== true; next = await events.next())
       await send(eventReport(system, next.value));

@@ -1,5 +1,6 @@
 import type { Repair } from "@rollcall/cluster/internal";
 import { requireAccess } from "../access/access.js";
+import { clientOf } from "../access/client.js";
 import { ManagementError } from "../management-error.js";
 import type { EntityReport, RepairReport } from "../reports.js";
 import { type Route, readBody } from "./route.js";
@@ -31,9 +32,10 @@ export const ENTITY_ROUTES: readonly Route[] = [
       const values = query.get("values") === "true";
       if (values) {
         await requireAccess("values", request, options);
-        options.log("info", { type, key, client: request.address }, "a client reads the values of an entity");
+        options.log("warn", { type, key, ...clientOf(request) }, "a client reads the values of an entity");
       }
-      return { report: (await nodes.operate({ operation: "inspect", type, key, values })) as EntityReport };
+      const report = (await nodes.operate({ operation: "inspect", type, key, values })) as EntityReport;
+      return { report, verbatim: { values: report.values } };
     },
   },
   ...REPAIRS.map(([operation, path, answers]): Route => {
@@ -44,15 +46,16 @@ export const ENTITY_ROUTES: readonly Route[] = [
       path: `/entity/${path}`,
       answers,
       access: "change",
-      async run({ nodes, options }, request) {
+      async run({ nodes }, request, note) {
         const body = await readBody(request, example);
         const [type, key] = [text("type", body.type), text("key", body.key)];
         const alarm = isOfAlarm ? text("alarm", body.alarm) : "";
         const { force = false } = body;
         if (typeof force !== "boolean") throw new ManagementError("INVALID_REQUEST", "force has to be true or false.");
         const named = { type, key, repair: operation, ...(isOfAlarm && { alarm }) };
-        options.log("info", { ...named, force, client: request.address }, "a client repairs an entity");
+        note({ ...named, force });
         const applied = (await nodes.operate({ operation, type, key, alarm, force })) === true;
+        note({ applied });
         return { report: { ...named, applied } satisfies RepairReport };
       },
     };

@@ -1,5 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { hasAccess, requireAccess } from "../access/access.js";
+import { redacted } from "@rollcall/core/internal";
+import { hasAccess, mayHaveProxyLogin, requireAccess } from "../access/access.js";
+import { clientOf } from "../access/client.js";
 import { sendEvents } from "../events/event-stream.js";
 import { Readiness } from "../health/readiness.js";
 import { type ManagementAnswer, type ManagementRequest, type StreamClient, toJson } from "../http/exchange.js";
@@ -9,7 +11,7 @@ import { ClusterNodes } from "../nodes/cluster-nodes.js";
 import { ScrapeTargets } from "../nodes/scrape-targets.js";
 import type { ErrorReport } from "../reports.js";
 import type { CompleteOptions } from "./options.js";
-import type { RouteContext } from "./route.js";
+import type { Result, Route, RouteContext } from "./route.js";
 import { findRoute } from "./routes.js";
 
 /** Maximum number of clients that receive events at the same time. */
@@ -52,10 +54,10 @@ export class Management implements RouteContext {
     const readable = !request.headers.accept?.includes("application/json");
     try {
       const route = findRoute(request);
-      await requireAccess(route.access, request, this.options);
-      const { status = 200, headers, ...content } = await route.run(this, request);
+      const { status = 200, headers, ...content } = await this.#run(route, request);
       if ("body" in content) return { status, headers: { ...COMMON_HEADERS, ...headers }, body: content.body };
-      return jsonAnswer(status, content.report, readable, headers);
+      const report = redacted(content.report);
+      return jsonAnswer(status, content.verbatim ? { ...report, ...content.verbatim } : report, readable, headers);
     } catch (thrown) {
       return this.#failed(thrown, request, readable);
     }
@@ -96,7 +98,28 @@ export class Management implements RouteContext {
     this.#closing.abort();
   }
 
-  #failed(thrown: unknown, { method, path }: ManagementRequest, readable: boolean): ManagementAnswer {
+  async #run(route: Route, request: ManagementRequest): Promise<Result> {
+    await requireAccess(route.access, request, this.options);
+    const details = { route: route.path };
+    const note = (more: object) => void Object.assign(details, more);
+    try {
+      return await route.run(this, request, note);
+    } catch (error) {
+      // The change may have been made, as after a timeout.
+      note({ failure: error instanceof ManagementError ? error.code : "FAILED" });
+      throw error;
+    } finally {
+      if (route.access === "change")
+        this.options.log(
+          "warn",
+          { ...details, ...clientOf(request) },
+          "a client of the management has requested a change",
+        );
+    }
+  }
+
+  #failed(thrown: unknown, request: ManagementRequest, readable: boolean): ManagementAnswer {
+    const { method, path } = request;
     if (!(thrown instanceof ManagementError)) {
       this.options.log("error", { err: thrown, method, path }, "cannot respond to a request to the management");
     }
@@ -105,7 +128,8 @@ export class Management implements RouteContext {
         ? thrown
         : new ManagementError("FAILED", "The node could not respond to this request. Its log has the reason.");
     const report: ErrorReport = { error: { code: error.code, message: error.message } };
-    return jsonAnswer(error.status, report, readable, error.headers);
+    const status = error.status === 401 && mayHaveProxyLogin(request) ? 403 : error.status;
+    return jsonAnswer(status, redacted(report), readable, error.headers);
   }
 }
 

@@ -1,8 +1,15 @@
 import { ClusterError, type ClusterSystem, type Logger } from "@rollcall/cluster";
-import { actorsOf } from "@rollcall/cluster/actors";
-import { checkOptionNames, checkValues, type OptionRules, optionRule } from "@rollcall/core";
+import { looksLikePath } from "@rollcall/cluster/internal";
+import {
+  checkOptionNames,
+  checkValues,
+  type OptionRule,
+  type OptionRules,
+  optionRule,
+  secretText,
+} from "@rollcall/core";
 import { callSafely } from "@rollcall/core/internal";
-import { isToken, TOKEN_VARIABLE, type Token } from "../access/token.js";
+import { isToken, READ_TOKEN_VARIABLE, TOKEN_VARIABLE, type Token } from "../access/token.js";
 import type { ReadyCheck } from "../health/readiness.js";
 import type { MetricsOptions } from "../metrics/index.js";
 
@@ -14,6 +21,11 @@ export interface ManagementOptions {
    * `ROLLCALL_TOKEN`.
    */
   readonly token?: Token | undefined;
+  /**
+   * A second token, for Prometheus and dashboards. It reads all reports, but not the values of entities, and changes
+   * nothing. Default: the environment variable `ROLLCALL_READ_TOKEN`.
+   */
+  readonly readToken?: Token | undefined;
   /**
    * Whether clients on this machine need the token to read, too. Set it if a proxy on this machine forwards requests
    * of others, because not all proxies say so. Default `false`.
@@ -36,13 +48,14 @@ export interface ManagementOptions {
    * `managementServer`; for a handler, the port of the node that Prometheus asks.
    */
   readonly advertisedPort?: number | undefined;
-  /** Receives a line for each change that a client requests, and for errors. Default: `settings.logger`. */
+  /** Receives a warning for each change that a client requests, and errors. Default: `settings.logger`. */
   readonly logger?: Logger | undefined;
 }
 
 /** The options with their defaults. */
 export interface CompleteOptions {
   readonly token: Token | undefined;
+  readonly readToken: Token | undefined;
   readonly requireToken: boolean;
   readonly ready: Readonly<Record<string, ReadyCheck>>;
   readonly metrics: MetricsOptions | undefined;
@@ -50,17 +63,20 @@ export interface CompleteOptions {
   readonly path: string;
   readonly advertisedPort: number | undefined;
   /** Writes a line. Never throws. */
-  readonly log: (level: "info" | "error", details: object, message: string) => void;
+  readonly log: (level: "warn" | "error", details: object, message: string) => void;
 }
 
 const isObject = (value: unknown) => typeof value === "object" && value !== null;
 
+const TOKEN_RULE: OptionRule = {
+  what: "a string of at least 16 characters without white space, or a function that returns one",
+  holds: (value) => typeof value === "function" || isToken(value),
+  isSecret: true,
+};
+
 const RULES: OptionRules<ManagementOptions> = {
-  token: {
-    what: "a string of at least 16 characters without white space, or a function that returns one",
-    holds: (value) => typeof value === "function" || isToken(value),
-    isSecret: true,
-  },
+  token: TOKEN_RULE,
+  readToken: TOKEN_RULE,
   requireToken: optionRule.flag,
   ready: {
     what: "an object with functions",
@@ -85,19 +101,31 @@ export function readManagementOptions(owner: string, system: ClusterSystem, give
   const refuse = (name: string, what: string, shown: string) =>
     invalid(`${name} has to be ${what}${shown && `, not ${shown}`}.`);
   checkValues(given, RULES, refuse);
-  const { [TOKEN_VARIABLE]: variable = "" } = process.env;
-  if (given.token === undefined && variable !== "" && !isToken(variable))
-    throw invalid(`the environment variable ${TOKEN_VARIABLE} has to be ${RULES.token.what.split(",")[0]}.`);
+  const tokenFrom = (option: "token" | "readToken", variable: string): Token | undefined => {
+    const value = given[option] ?? (process.env[variable] || undefined);
+    if (typeof value !== "string") return value;
+    const name = given[option] === undefined ? `the environment variable ${variable}` : option;
+    if (!isToken(value)) throw invalid(`${name} has to be ${TOKEN_RULE.what.split(",")[0]}.`);
+    const text = secretText(value);
+    if (looksLikePath(text)) throw invalid(`${name} is the path of a file. Set it to the contents of that file.`);
+    return text;
+  };
+  const token = tokenFrom("token", TOKEN_VARIABLE);
+  const readToken = tokenFrom("readToken", READ_TOKEN_VARIABLE);
+  if (token !== undefined && token === readToken)
+    throw invalid("readToken is the same as token, so it would allow changes. Make a second token.");
   return {
-    token: given.token ?? (variable === "" ? undefined : variable),
+    token,
+    readToken,
     requireToken: given.requireToken ?? false,
     ready: given.ready ?? {},
     metrics: given.metrics,
     path: (given.path ?? "").replace(/\/+$/, "").replaceAll(/[^!-~]+/gu, encodeURI),
     advertisedPort: given.advertisedPort,
+    // The logger of the actors holds back warnings that repeat.
     log: (level, details, message) =>
       callSafely(
-        () => (given.logger ?? actorsOf(system).node.logger)[level](details, message),
+        () => (given.logger ?? system.stopping.logger)[level](details, message),
         () => {},
       ),
   };

@@ -24,14 +24,21 @@ export interface RouteContext {
   events(): (client: StreamClient) => Promise<void>;
 }
 
-/** A report, which is sent as JSON, or a body of another type. */
+/**
+ * A report, which is sent as JSON without credentials, or a body of another type. `verbatim` has further fields of the
+ * report: data of the application that a client with the full token has asked for.
+ */
 export type Result = Partial<Pick<ManagementAnswer, "status" | "headers">> &
-  ({ readonly report: object } | Pick<ManagementAnswer, "body">);
+  ({ readonly report: object; readonly verbatim?: object } | Pick<ManagementAnswer, "body">);
 
-export interface Route extends RouteReport {
-  readonly access: Access;
-  run(context: RouteContext, request: ManagementRequest): Result | Promise<Result>;
-}
+/** A route with another method than GET needs the full token, and each request to it is logged. */
+export type Route = RouteReport & {
+  /** @param note adds details to the line in the log, such as what is changed */
+  run(context: RouteContext, request: ManagementRequest, note: (details: object) => void): Result | Promise<Result>;
+} & (
+    | { readonly method: "GET"; readonly access: Exclude<Access, "change"> }
+    | { readonly method: "POST"; readonly access: "change" }
+  );
 
 /** @param example has all fields that are allowed. @throws ManagementError `INVALID_REQUEST` or `TOO_LARGE` */
 export async function readBody<Name extends string>(

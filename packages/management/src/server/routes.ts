@@ -92,11 +92,11 @@ const ROUTES: readonly Route[] = [
     path: "/leave",
     answers: 'lets this node leave gracefully, or { "node": "host:port" }',
     access: "change",
-    async run({ nodes, options, system }, request) {
+    async run({ nodes, system }, request, note) {
       const { node } = await readBody(request, NAMED_NODE);
       const member = requireMember(system, node === undefined ? system.cluster.self.toString() : node);
       const report: LeaveReport = { node: member.node.toString() };
-      options.log("info", { ...report, client: request.address }, "a client lets a node leave");
+      note(report);
       await nodes.leave(member);
       return { status: 202, report };
     },
@@ -106,7 +106,7 @@ const ROUTES: readonly Route[] = [
     path: "/down",
     answers: 'removes { "node": "host:port" }, which cannot be undone; a reachable member only with ?force=true',
     access: "change",
-    async run({ options, system }, request) {
+    async run({ system }, request, note) {
       const { node } = await readBody(request, NAMED_NODE);
       const member = requireMember(system, node);
       // In the query, because older nodes refuse other fields in the body.
@@ -117,7 +117,7 @@ const ROUTES: readonly Route[] = [
         throw new ManagementError("NODE_REACHABLE", message);
       }
       const report: DownReport = { node: member.node.toString(), downed: system.cluster.down(member) };
-      options.log("info", { ...report, client: request.address }, "a client downs a node");
+      note(report);
       return { report };
     },
   },

@@ -1,5 +1,6 @@
 import type { ErrorReport } from "@rollcall/management";
 import { DEFAULT_PORT } from "./management-url.js";
+import { PROXY_VARIABLE } from "./proxy-login.js";
 
 const START = "Start managementServer(system) or mount managementHandler(system) in the program of the node";
 const NOT_HTTP = `does not speak HTTP. Nodes have a port of their own for their management, ${DEFAULT_PORT} by default`;
@@ -47,6 +48,8 @@ export function explainSilence({ host }: URL, ms: number): string {
 export function explainForeign(url: URL, { headers, status, statusText }: Response, body: string): string {
   const location = headers.get("location");
   if (location !== null) return `${url.href} leads to ${location}. Give that address with --url.`;
+  if (status === 401)
+    return `A proxy at ${url.host} wants a valid login of its own. Set ${PROXY_VARIABLE} to "user:password" or "Bearer <token>".`;
   if (status === 400 && /https/i.test(body)) return `${url.host} speaks TLS. Begin the address with https://.`;
   const answer = status === 200 ? "another response" : `${status} ${statusText}`.trim();
   return `The server at ${url.host} is not the management of a node: it sent ${answer} for ${url.pathname}. If the program has mounted the management under a path, add it: --url ${url.host}/cluster`;

@@ -1,6 +1,7 @@
 import type { ErrorReport, EventReport } from "@rollcall/management";
 import { explainConnection, explainForeign, explainReported, explainSilence } from "./explain-failure.js";
 import { LiveFailure } from "./live-failure.js";
+import { loginHeaders } from "./proxy-login.js";
 
 /** Time limit for an answer. Reports of other nodes take up to 2 s. */
 const ANSWER_MS = 10_000;
@@ -17,6 +18,8 @@ export interface Token {
 
 export interface ClientOptions {
   readonly token: Token | undefined;
+  /** The value of `Authorization` for a proxy. */
+  readonly proxyLogin?: string | undefined;
   /** Ends all requests. */
   readonly signal: AbortSignal;
 }
@@ -70,11 +73,11 @@ export class ManagementClient {
   }
 
   async #send(route: string, limit: AbortSignal, init: RequestInit = {}): Promise<Response> {
-    const { signal, token } = this.#options;
+    const { proxyLogin, signal, token } = this.#options;
     const headers = {
       accept: "application/json, text/event-stream",
       ...(init.body === undefined ? {} : { "content-type": "application/json" }),
-      ...(token === undefined ? {} : { authorization: `Bearer ${token.text}` }),
+      ...loginHeaders(token?.text, proxyLogin),
     };
     try {
       const ends = AbortSignal.any([signal, limit]);
@@ -96,7 +99,7 @@ export class ManagementClient {
     if (response.ok && report !== undefined) return report as Report;
     const { code } = (report as Partial<ErrorReport> | undefined)?.error ?? {};
     if (typeof code !== "string") throw new LiveFailure("refused", explainForeign(this.url, response, text));
-    const kind = code === "UNAUTHORIZED" || code === "NOT_FOUND" ? "refused" : "failed";
+    const kind = ["UNAUTHORIZED", "READ_ONLY", "NOT_FOUND"].includes(code) ? "refused" : "failed";
     throw new LiveFailure(kind, explainReported(report as ErrorReport, this.url, this.#options.token?.from));
   }
 

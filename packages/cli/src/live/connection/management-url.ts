@@ -1,5 +1,6 @@
 import { hasUnencodedPassword } from "@rollcall/core";
 import { UsageError } from "../../command-line/command.js";
+import { PROXY_VARIABLE } from "./proxy-login.js";
 
 /** `MANAGEMENT_PORT` of `@rollcall/management`, which takes too long to load for one number. */
 export const DEFAULT_PORT = 7733;
@@ -30,7 +31,9 @@ export function parseManagementUrl(typed: string): URL {
   }
   if (!/^https?:$/.test(url.protocol)) throw invalid;
   if (url.username !== "" || url.password !== "" || hasUnencodedPassword(url.href))
-    throw new UsageError("--url can have no user; the token of the management belongs in a file, see --token-file");
+    throw new UsageError(
+      `--url can have no user; the login of a proxy belongs in ${PROXY_VARIABLE}, and the token of the management in a file, see --token-file`,
+    );
   if (ANY_HOST.test(url.hostname)) url.hostname = "localhost";
   url.search = "";
   url.hash = "";

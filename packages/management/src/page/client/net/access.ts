@@ -36,16 +36,20 @@ export class Access {
     init: RequestInit = {},
   ): Promise<Response> {
     const token = sessionStorage.getItem(TOKEN);
-    const response = await fetch(route, {
-      ...init,
-      headers: { ...headers, ...(token !== null && { authorization: `Bearer ${token}` }) },
-      cache: "no-store",
-      signal,
-    });
+    // `fetch` refuses an address with a login, which a relative one would inherit from the page.
+    const url = new URL(route, location.origin + location.pathname);
+    const send = (login: Readonly<Record<string, string>>) =>
+      fetch(url, { ...init, headers: { ...headers, ...login }, cache: "no-store", signal });
+    // A proxy may need `Authorization` for itself.
+    let response = await send({ "x-rollcall-token": token ?? "" });
+    // Behind a load balancer, a node of an older release may get the request.
+    const isOlder =
+      response.status === 401 && response.headers.get("www-authenticate")?.includes('Bearer realm="rollcall"');
+    if (isOlder && token !== null) response = await send({ authorization: `Bearer ${token}` });
     if (response.ok) return response;
     const { error } = await response.json().catch(() => ({}));
     const { code = String(response.status), message = response.statusText } = error ?? {};
-    throw new RequestError(response.status === 401 ? "UNAUTHORIZED" : code, message);
+    throw new RequestError(code, message);
   }
 
   async post<Answer>(route: string, body: object, signal: AbortSignal): Promise<Answer> {

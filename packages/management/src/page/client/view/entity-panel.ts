@@ -89,12 +89,15 @@ export class EntityPanel {
     try {
       update(outcome, (await act()) as Child);
     } catch (error) {
-      if (!(error instanceof RequestError && error.code === "UNAUTHORIZED")) return update(outcome, failure(error));
-      update(
-        outcome,
-        this.#access.hasToken ? "The node does not accept this token." : "This needs the token of the node.",
-      );
-      this.#access.forgetToken();
+      const code = error instanceof RequestError ? error.code : undefined;
+      if (code === "READ_ONLY") update(outcome, "This token only reads reports. Enter the full token of the node.");
+      else if (code === "UNAUTHORIZED") {
+        update(
+          outcome,
+          this.#access.hasToken ? "The node does not accept this token." : "This needs the token of the node.",
+        );
+        this.#access.forgetToken();
+      } else return update(outcome, failure(error));
       this.#refused = act;
       this.#tokenForm.hidden = false;
       byId("entity-token").focus();
