@@ -8,6 +8,7 @@ import { commit } from "./commits.js";
 import { INDEXES, recordOf } from "./documents.js";
 import { collections, due, keys } from "./listings.js";
 import { claim, load } from "./loads.js";
+import { warnIfUnnamed } from "./unnamed-database.js";
 
 /** Options of {@link mongodbStore}. Durations are milliseconds. */
 export interface MongodbStoreOptions extends MongodbOptions {
@@ -53,6 +54,7 @@ export function storeOn(connection: Connection, options: MongodbStoreOptions & {
     states.askPrepared(signal, async (requests) => {
       if (!isInspected) {
         isInspected = true;
+        warnIfUnnamed(name, options, logger);
         for (const risk of await risksOf(requests)) {
           const message = `${name}: ${connection.address}: ${risk}.`;
           if (logger) logger.warn({ store: name }, message);

@@ -11,6 +11,7 @@ import { keptPlans } from "./plans.js";
 import type { Query } from "./queries.js";
 import { rejectionOf } from "./rejections.js";
 import type { StoreTables } from "./tables.js";
+import { warnIfUnnamed } from "./unnamed-database.js";
 
 /** Errors of a connection that a restart, a timeout of the server or a proxy has closed. */
 const CLOSED = /^(57P0[125]|ECONNRESET|EPIPE)|Connection terminated|not queryable|server conn crashed/;
@@ -78,7 +79,10 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
       const message = `${server.name}: ${server.address}: ${what}. Restore the data, or correct the database, the search_path or the option schema. To start without the data, stop all nodes and drop both tables.`;
       throw new DiscoveryError("MISCONFIGURED", message, { adapter: server.name, retryable: true });
     }
-    if (!hasSeenTables) warnIfOpen(server.name, rows, logger);
+    if (!hasSeenTables) {
+      warnIfOpen(server.name, rows, logger);
+      warnIfUnnamed(server, String(rows[0]?.database), logger);
+    }
     hasSeenTables = true;
     const [hidden] = having(rows, "hidden");
     if (hidden) {
@@ -127,6 +131,6 @@ function inspection({ alarms, states }: StoreTables): string {
     AND polpermissive AND polcmd = '*' AND CASE role WHEN 0 THEN true ELSE pg_has_role(role, 'USAGE') END`;
   return `SELECT name, current_setting('server_encoding') AS encoding, CASE WHEN to_regclass(name) IS NULL THEN 'missing'
       WHEN row_security_active(to_regclass(name)) AND NOT EXISTS (${policy}) THEN 'hidden' END AS problem,
-      ${exposedTo("to_regclass(name)")} AS exposed
+      ${exposedTo("to_regclass(name)")} AS exposed, current_database()::text AS database
     FROM unnest(ARRAY[${literal(states)}, ${literal(alarms)}]) AS name`;
 }
