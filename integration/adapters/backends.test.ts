@@ -16,6 +16,7 @@ import { etcdNew } from "./etcd/versions.ts";
 import { kubernetesRegistry } from "./kubernetes/registry.ts";
 import { findKubernetes } from "./kubernetes/support/real-server.ts";
 import { postgres } from "./postgres/programs.ts";
+import { expectOneServiceAtATime } from "./two-services.ts";
 
 const programs = await findServer("kubernetes", findKubernetes);
 const etcd = (await etcdNew()).program;
@@ -63,6 +64,25 @@ describe("postgresBackend", () => {
 
   it("names the option if its variable is not set", () => {
     expect(() => postgresBackend({ url: undefined })).toThrow("url must be given");
+  });
+
+  it.skipIf(!postgres)("gives its records to one service at a time", async () => {
+    await using server = await PostgresServer.start(postgres as NonNullable<typeof postgres>);
+    await expectOneServiceAtATime((service) => postgresBackend({ url: server.url(ADMIN), service }), "schema");
+  });
+
+  // libpq, "Parameter Key Words": dbname defaults to the name of the user.
+  it.skipIf(!postgres)("warns once if its URL names no database", async () => {
+    await using server = await PostgresServer.start(postgres as NonNullable<typeof postgres>);
+    const unnamed = Object.assign(new URL(server.url(ADMIN)), { pathname: "" });
+    const warnings: string[] = [];
+    const warn = (_: object, message: string) => void warnings.push(message);
+    for (const url of [server.url(ADMIN), unnamed.href]) {
+      await using parts = postgresBackend({ url }).open({ system: "orders" });
+      for (const key of ["a", "b"])
+        await parts.store?.claim([{ collection: "orders/test", key }], { logger: { warn } });
+    }
+    expect(warnings).toEqual([expect.stringContaining(`the records are in "${unnamed.username}"`)]);
   });
 
   it.skipIf(!postgres)("uses one connection for its three parts, and closes all when the node has left", async () => {

@@ -30,10 +30,16 @@ export function mongodbBackend(options: MongodbBackendOptions): Backend {
       const connection = connectionOf(checked, MONGODB_STORE_DEFAULTS.timeoutMs);
       const lent = { ...connection, close: async () => {} };
       const shared = { ...checked, service: checked.service ?? system };
+      const { discovery, nodesOf } = discoveryOn(lent, { ...MONGODB_DEFAULTS, ...shared });
       return {
-        discovery: discoveryOn(lent, { ...MONGODB_DEFAULTS, ...shared }),
+        discovery,
         lease: leaseOn(lent, { ...MONGODB_LEASE_DEFAULTS, ttlMs: LEASE_MS, ...shared }),
         store: storeOn(lent, { ...MONGODB_STORE_DEFAULTS, ...shared }),
+        sharedStore: {
+          service: shared.service,
+          separatedBy: "another database or collectionPrefix",
+          nodes: (signal) => nodesOf(system, signal),
+        },
         dispose: () => connection.close(),
       };
     },

@@ -7,6 +7,7 @@ import {
   type ServiceInstance,
 } from "@rollcall/core";
 import { millisecondsRule } from "@rollcall/core/adapter";
+import type { ListedNode } from "@rollcall/core/backend";
 import { Collection, successorOf } from "./client/collection.js";
 import { type Connection, connectionOf } from "./client/connection.js";
 import {
@@ -56,13 +57,13 @@ const IS_ALIVE = { $expr: { $gt: ["$expiresAt", "$$NOW"] } };
  */
 export function mongodbDiscovery(options: MongodbDiscoveryOptions): DefinedDiscovery & Announcer {
   const checked = checkOptions("mongodbDiscovery", options, RULES, MONGODB_DEFAULTS);
-  return discoveryOn(connectionOf(checked, checked.timeoutMs), checked);
+  return discoveryOn(connectionOf(checked, checked.timeoutMs), checked).discovery;
 }
 
 export function discoveryOn(
   connection: Connection,
   options: MongodbDiscoveryOptions & Record<"ttlMs" | "pollMs" | "timeoutMs", number>,
-): DefinedDiscovery & Announcer {
+): { discovery: DefinedDiscovery & Announcer; nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> } {
   const { clock, collectionPrefix, pollMs, random, service, timeoutMs, ttlMs } = options;
   const name = `mongodb(${service})`;
   const instances = new Collection(connection, {
@@ -77,7 +78,7 @@ export function discoveryOn(
   const idOf = ({ host, port }: ServiceInstance) => ({ service, host, port });
   const ofService = { _id: { $gt: { service }, $lt: { service: successorOf(service) } } };
 
-  return defineDiscovery({
+  const discovery = defineDiscovery({
     name,
     ...(clock && { clock }),
     ...(random && { random }),
@@ -110,4 +111,15 @@ export function discoveryOn(
     },
     dispose: () => connection.close(),
   });
+
+  async function nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> {
+    const remainingMs = { $toDouble: { $subtract: ["$expiresAt", "$$NOW"] } };
+    const stages = [
+      { $match: { "metadata.system": system, ...IS_ALIVE } },
+      { $project: { _id: 0, service: "$_id.service", id: 1, remainingMs } },
+    ];
+    return (await instances.ask(signal, (requests) => requests.aggregate(stages))) as ListedNode[];
+  }
+
+  return { discovery, nodesOf };
 }

@@ -32,10 +32,16 @@ export function mysqlBackend(options: MysqlBackendOptions): Backend {
       const pool = createPool();
       const shared = { ...pool, close() {} };
       const named = { ...checked, service: checked.service ?? system };
+      const { discovery, nodesOf } = discoveryOn(shared, named);
       return {
-        discovery: discoveryOn(shared, named),
+        discovery,
         lease: leaseOn(shared, named),
         store: storeOn({ ...shared, limit: pool.limit - RESERVED }, checked),
+        sharedStore: {
+          service: named.service,
+          separatedBy: "another database or tablePrefix",
+          nodes: (signal) => nodesOf(system, signal),
+        },
         dispose: () => pool.close(),
       };
     },

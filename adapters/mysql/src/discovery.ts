@@ -10,6 +10,7 @@ import {
   unreadable,
 } from "@rollcall/core";
 import { millisecondsRule } from "@rollcall/core/adapter";
+import type { ListedNode } from "@rollcall/core/backend";
 import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "./server/options.js";
 import type { Pool } from "./server/pools.js";
 import { requestsOn } from "./server/requests.js";
@@ -49,11 +50,14 @@ const RULES: OptionRules<MysqlDiscoveryOptions> = {
  */
 export function mysqlDiscovery(options: MysqlDiscoveryOptions): DefinedDiscovery & Announcer {
   const checked = readOptions("mysqlDiscovery", options, RULES, MYSQL_DEFAULTS);
-  return discoveryOn(poolsFor("mysqlDiscovery", checked)(), checked);
+  return discoveryOn(poolsFor("mysqlDiscovery", checked)(), checked).discovery;
 }
 
-/** Disposing the result closes the pool. */
-export function discoveryOn(pool: Pool, options: MysqlDiscoveryOptions): DefinedDiscovery & Announcer {
+/** Disposing the discovery closes the pool. */
+export function discoveryOn(
+  pool: Pool,
+  options: MysqlDiscoveryOptions,
+): { discovery: DefinedDiscovery & Announcer; nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> } {
   const checked = { ...MYSQL_DEFAULTS, ...options };
   const { clock = systemClock, pollMs, random = systemRandom, service, timeoutMs, ttlMs } = checked;
   const name = `mysql(${service})`;
@@ -68,7 +72,7 @@ export function discoveryOn(pool: Pool, options: MysqlDiscoveryOptions): Defined
   const expiry = `UTC_TIMESTAMP(6) + INTERVAL ${Math.ceil(1000 * ttlMs)} MICROSECOND`;
   const own = "service = ? AND host = ? AND port = ?";
 
-  return defineDiscovery({
+  const discovery = defineDiscovery({
     name,
     clock,
     random,
@@ -108,6 +112,23 @@ export function discoveryOn(pool: Pool, options: MysqlDiscoveryOptions): Defined
     },
     dispose: async () => pool.close(),
   });
+
+  async function nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> {
+    const sql = `SELECT service, id, TIMESTAMPDIFF(MICROSECOND, UTC_TIMESTAMP(6), expires_at) FROM ${table}
+      WHERE INSTR(metadata, ?) > 0 AND expires_at > UTC_TIMESTAMP(6)`;
+    const rows = await run(signal, async (session) => {
+      await session.requirePrimary();
+      // The functions for JSON would fail for all rows if one is damaged.
+      return await session.rows(sql, [`"system":${JSON.stringify(system)}`]);
+    });
+    return rows.map(([of, id, micros]) => ({
+      service: String(of),
+      id: String(id),
+      remainingMs: Number(micros) / 1000,
+    }));
+  }
+
+  return { discovery, nodesOf };
 }
 
 function instanceOf([host, port, id, metadata]: Row): InstanceLike {

@@ -1,4 +1,5 @@
 import { type Announcer, type DefinedDiscovery, defineDiscovery, type InstanceLike, sleep } from "@rollcall/core";
+import type { ListedNode } from "@rollcall/core/backend";
 import { sessionsOf } from "./connections/borrowed.js";
 import { type Connections, sessionsTo } from "./connections/pool.js";
 import { endSessions } from "./connections/sessions.js";
@@ -13,11 +14,14 @@ import { statementsOn, type Value } from "./statements.js";
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
 export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDiscovery & Announcer {
-  return discoveryOn(options);
+  return discoveryOn(options).discovery;
 }
 
 /** @internal Its declaration would make users need the types of `pg`. */
-export function discoveryOn(options: PostgresDiscoveryOptions, shared?: Connections): DefinedDiscovery & Announcer {
+export function discoveryOn(
+  options: PostgresDiscoveryOptions,
+  shared?: Connections,
+): { discovery: DefinedDiscovery & Announcer; nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> } {
   const checked = checkOptions(options);
   const { name, service, client, channel, ttlMs, timeoutMs } = checked;
   const { clock, random, connectTimeoutMs, destination } = checked;
@@ -30,7 +34,7 @@ export function discoveryOn(options: PostgresDiscoveryOptions, shared?: Connecti
   const change = (signal: AbortSignal, text: string, ...values: Value[]) =>
     run(signal, `WITH changed AS (${text} RETURNING 1) SELECT pg_notify($2, $1) FROM changed`, channel, ...values);
 
-  return defineDiscovery({
+  const discovery = defineDiscovery({
     name,
     clock,
     random,
@@ -83,6 +87,20 @@ export function discoveryOn(options: PostgresDiscoveryOptions, shared?: Connecti
       await Promise.all([...new Set([sessions, listening])].map(endSessions));
     },
   });
+
+  async function nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> {
+    // Each statement has the service as its first parameter.
+    const text = `SELECT service, id, extract(epoch FROM expires_at - now())::text AS seconds
+      FROM ${table} WHERE $1::text IS NOT NULL AND metadata ->> 'system' = $2 AND expires_at > now()`;
+    const rows = await run(signal, text, system);
+    return rows.map((row) => ({
+      service: String(row.service),
+      id: String(row.id),
+      remainingMs: 1000 * Number(row.seconds),
+    }));
+  }
+
+  return { discovery, nodesOf };
 }
 
 /** A `Client` of `pg` has its host, and a `Pool` its options. */

@@ -9,6 +9,7 @@ import { MongoClient } from "mongodb";
 import { afterAll, describe, expect, it } from "vitest";
 import { freePort } from "../../harness/ports.ts";
 import { MongodbServer, ROOT } from "../../harness/servers/mongodb.ts";
+import { expectOneServiceAtATime } from "../two-services.ts";
 import { mongodb } from "./programs.ts";
 
 const MIB = 1_048_576;
@@ -37,6 +38,23 @@ class Counter extends DistributedActor.with("add") {
 }
 
 describe.skipIf(!mongodb)("mongodbBackend", () => {
+  it("gives its records to one service at a time", () =>
+    expectOneServiceAtATime((service) => mongodbBackend({ url: urlOf("services"), service }), "collectionPrefix"));
+
+  it("warns once if its URL or client names no database", async () => {
+    await using client = await MongoClient.connect(urlOf(""));
+    const counts: number[] = [];
+    for (const options of [{ url: urlOf("") }, { client }, { url: urlOf("test") }, { client, database: "test" }]) {
+      await using parts = mongodbBackend(options).open({ system: "orders" });
+      const warnings: string[] = [];
+      const warn = (_: object, message: string) => void warnings.push(message);
+      for (const key of ["a", "b"]) await parts.store?.claim([{ collection, key }], { logger: { warn } });
+      counts.push(warnings.filter((message) => message.includes("no database is named")).length);
+    }
+    expect(counts).toEqual([1, 1, 0, 0]);
+    expect(await statesOf("test").countDocuments()).toBe(2);
+  });
+
   it("keeps an entity through a restart of its node, for a user with only readWrite", async () => {
     await server.client.db("whole").command({ createUser: "orders", pwd: "sesame", roles: ["readWrite"] });
     const backend = mongodbBackend({ url: `mongodb://orders:sesame@${server.address}/whole` });

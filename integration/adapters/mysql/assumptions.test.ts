@@ -7,6 +7,7 @@ import { createConnection, createPool, type RowDataPacket } from "mysql2/promise
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { Authority } from "../../harness/certificates.ts";
 import { MysqlServer } from "../../harness/servers/mysql.ts";
+import { expectOneServiceAtATime } from "../two-services.ts";
 import { mariadb, mysql } from "./programs.ts";
 import { documentedRights } from "./registry.ts";
 import { unusualPool } from "./unusual-pool.ts";
@@ -53,6 +54,16 @@ for (const program of [mariadb, mysql]) {
   };
 
   describe(`on ${program.kind}`, () => {
+    it("the backend gives its records to one service at a time", () =>
+      expectOneServiceAtATime(
+        (service) => mysqlBackend({ url: server.url(), tablePrefix: "two", service }),
+        "tablePrefix",
+      ));
+
+    it("the store refuses a URL that names no database", () => {
+      expect(() => open({ url: server.url().replace("/shop", "") })).toThrow("url must be");
+    });
+
     // "The binary Collation Compared to _bin Collations"; "InnoDB Limits": 3,072 bytes for an index.
     it("keys that differ in case, accents or trailing blanks stay apart, and the longest ones fit", async () => {
       const { store } = open();

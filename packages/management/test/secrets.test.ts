@@ -55,7 +55,7 @@ it("the errors of calls, alarms, workers and stores reach no report and no log l
     run() {
       return fail();
     }
-    override onAlarm() {
+    onAlarm() {
       return fail();
     }
   }

@@ -36,10 +36,16 @@ export function postgresBackend(options: PostgresBackendOptions): Backend {
     open({ system }) {
       const connections = new Connections();
       const named = { ...shared, service: service ?? system };
+      const { discovery, nodesOf } = discoveryOn(named, connections);
       return {
-        discovery: discoveryOn(named, connections),
+        discovery,
         lease: leaseOn(named, connections),
         store: storeOn(shared, connections),
+        sharedStore: {
+          service: named.service,
+          separatedBy: "another database or schema",
+          nodes: (signal) => nodesOf(system, signal),
+        },
         dispose: () => connections.end(),
       };
     },

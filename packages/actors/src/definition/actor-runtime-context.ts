@@ -1,4 +1,5 @@
 import type { Clock, Random } from "@rollcall/core";
+import type { SharedStore } from "@rollcall/core/backend";
 import type { TurnScheduler } from "@rollcall/core/internal";
 import type { Store } from "@rollcall/core/store";
 import type { Logger, Member, NodeStanding, UniqueNode } from "@rollcall/membership";
@@ -34,7 +35,14 @@ export interface FenceSource {
 /** What the actor runtime needs from its node. */
 export interface ActorRuntimeContext {
   /** What `settings.backend` has for `store: true`. */
-  readonly backend?: { readonly name: string; readonly store: Store | undefined } | undefined;
+  readonly backend?:
+    | {
+        readonly name: string;
+        readonly store: Store | undefined;
+        /** @internal */
+        readonly sharedStore?: SharedStore | undefined;
+      }
+    | undefined;
   readonly self: UniqueNode;
   readonly settings: ActorSettings;
   /** The limit of the heap of this process. */

@@ -16,6 +16,7 @@ import { IdentifiedStore } from "./identified-store.js";
 import { originalOf } from "./identity-record.js";
 import type { LiveBytes, Starter } from "./live-bytes.js";
 import { LoadQueue } from "./load-queue.js";
+import { forOneService } from "./one-service.js";
 import { repeatingStore } from "./repeating-store.js";
 import type { StoreRequests } from "./store-requests.js";
 
@@ -49,13 +50,22 @@ export class StoreQueue implements StoreRequests {
   #hasWarned = false;
   #workedAt = -Infinity;
 
-  constructor(store: Store, node: Pick<ActorRuntimeContext, "clock" | "logger" | "random" | "self">, live?: LiveBytes) {
+  constructor(
+    store: Store,
+    node: Pick<ActorRuntimeContext, "backend" | "clock" | "logger" | "random" | "self">,
+    live?: LiveBytes,
+  ) {
     const { clock, logger } = node;
     const judge = this.#judge;
     this.#node = node;
     this.#request = { signal: this.#stopping.signal, logger };
     const repeating = { clock, probed: originalOf(node.self.system), stopped: this.stopped };
-    this.store = new IdentifiedStore(repeatingStore(guarded(store, node), repeating), node);
+    const repeated = repeatingStore(guarded(store, node), repeating);
+    const shared = store === node.backend?.store ? node.backend.sharedStore : undefined;
+    this.store = new IdentifiedStore(
+      shared ? forOneService({ store: repeated, shared, node, signal: this.stopped }) : repeated,
+      node,
+    );
     const { read } = this.store;
     const claim = async (ids: readonly RecordId[], maxBytes: number) => {
       const records = await this.ask((store, request) => store.claim(ids, { ...request, maxBytes }));

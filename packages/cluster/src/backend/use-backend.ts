@@ -37,6 +37,8 @@ export interface UsedBackend extends AsyncDisposable {
   /** The settings that came from it. */
   readonly settings: readonly string[];
   readonly store: Store | undefined;
+  /** @internal */
+  readonly sharedStore?: OpenBackend["sharedStore"];
   /** @internal Undefined if leases decide. */
   readonly record?: RecordSettings | undefined;
   /** @internal Where the access record lies, and which listing tells of older nodes. Undefined without a store. */
@@ -113,6 +115,7 @@ export async function useBackend(
     name: backend.name,
     settings: filled,
     store: open.store,
+    sharedStore: filled.includes("discovery") ? open.sharedStore : undefined,
     record: values && { values, leaseDetector, leastPatienceMs, holdMs: DOWNING.holdMs },
     database: access && { values: access, discovery: isOwnDiscovery ? open.discovery : undefined },
     generatesSecret,

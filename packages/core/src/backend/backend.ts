@@ -1,6 +1,7 @@
 import type { ServiceDiscovery } from "../contract/service-discovery.js";
 import type { Lease } from "../lease/lease.js";
 import type { Store } from "../store/store.js";
+import type { SharedStore } from "./shared-store.js";
 
 /** The value of `settings.backend`. It holds nothing open, and several systems can use one. */
 export interface Backend {
@@ -21,6 +22,8 @@ export interface BackendParts {
   readonly lease?: Lease | undefined;
   /** For the types and jobs with `store: true`. */
   readonly store?: Store | undefined;
+  /** @internal With it, only one service at a time uses the store. */
+  readonly sharedStore?: SharedStore | undefined;
   readonly defaults?: BackendDefaults | undefined;
 }
 

@@ -25,7 +25,7 @@ export function defineBackend(definition: BackendDefinition): Backend {
     name,
     open(context) {
       const parts = definition.open(context);
-      const { defaults = {}, discovery, lease, store } = Object(parts) as BackendParts;
+      const { defaults = {}, discovery, lease, sharedStore, store } = Object(parts) as BackendParts;
       const isDiscovery = typeof discovery?.subscribe === "function";
       requireOption(name, "the result of open", isDiscovery, "an object with a discovery, and no promise");
       const owned = [discovery, lease, store].filter((part) => part !== undefined);
@@ -34,6 +34,7 @@ export function defineBackend(definition: BackendDefinition): Backend {
         discovery,
         lease,
         store,
+        ...(sharedStore && { sharedStore }),
         defaults,
         [Symbol.asyncDispose]() {
           disposed ??= disposeAll(owned).finally(() => parts.dispose?.());

@@ -1,0 +1,26 @@
+import type { ListedNode } from "@rollcall/core/backend";
+
+/** Allows for rounding, and for the clock of the server. In milliseconds. */
+const TOLERANCE_MS = 250;
+
+/** The listed nodes, and the times between which the server has read them. */
+export interface TimedListing {
+  readonly nodes: readonly ListedNode[];
+  readonly sentAt: number;
+  readonly receivedAt: number;
+}
+
+/**
+ * Whether a node of a service has registered, renewed or withdrawn between two listings. One listing proves nothing,
+ * because a node that was killed stays listed until its registration expires.
+ */
+export function hasActed(service: string, earlier: TimedListing, later: TimedListing): boolean {
+  const remainingIn = ({ nodes }: TimedListing) =>
+    new Map(nodes.filter((node) => node.service === service).map(({ id, remainingMs }) => [id, remainingMs]));
+  const [before, after] = [remainingIn(earlier), remainingIn(later)];
+  const isRenewed = ([id, ms]: [string, number]) =>
+    later.sentAt + ms > earlier.receivedAt + (before.get(id) ?? -Infinity) + TOLERANCE_MS;
+  const isWithdrawn = ([id, ms]: [string, number]) =>
+    !after.has(id) && later.receivedAt + TOLERANCE_MS < earlier.sentAt + ms;
+  return [...after].some(isRenewed) || [...before].some(isWithdrawn);
+}
