@@ -14,6 +14,7 @@ export { integer, list, text } from "./definition/wire-types.js";
 export type { EarlierProtocol } from "./earlier-nodes/raw-messages.js";
 export type * from "./extensions/explanations.js";
 export type { ExtensionPort, VirtualActors } from "./lifecycle/actor-services.js";
+export { isClient, requireServer } from "./lifecycle/actor-services.js";
 export { Candidacy } from "./ownership/candidacy.js";
 export { type ClaimMessage, type GrantMessage, type OwnershipMessage, viewOf } from "./ownership/claim.js";
 export {

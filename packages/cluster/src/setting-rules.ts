@@ -33,6 +33,7 @@ export function defaultSettings(): ClusterSettings {
     },
     discovery: undefined,
     backend: undefined,
+    client: false,
     announce: true,
     lease: undefined,
     secret: undefined,
@@ -147,6 +148,7 @@ export const RULES: { readonly [Name in keyof Required<ClusterSettings>]: Option
     // A connection string in its place would contain a password.
     isSecret: true,
   },
+  client: optional(flag),
   announce: flag,
   lease: optional(rule(A_LEASE, isLease)),
   // `checkSecret` and the module for TLS check these.

@@ -56,6 +56,12 @@ export interface ClusterSettings extends MembershipSettings {
    * Default: none.
    */
   backend?: Backend | undefined;
+  /**
+   * Makes this node a client, for a script or a web tier. A client calls actors and uses topics. It hosts nothing, is not
+   * a member, and reconnects by itself. It ignores its ports, `announce`, and the settings by which members decide.
+   * Default `false`.
+   */
+  client?: boolean | undefined;
   /** Whether the node announces itself through `discovery`, if that can announce. Default `true`. */
   announce: boolean;
   /**

@@ -16,6 +16,7 @@ import {
   methodTable,
   Ownership,
   operatedTypes,
+  requireServer,
   type SlotGroup,
 } from "@rollcall/cluster/internal";
 import { checkOptionNames, detached } from "@rollcall/core";
@@ -141,6 +142,7 @@ export class NodeEntities {
     supervise?: (group: SlotGroup) => Supervisor,
   ): void {
     const known = this.#types.get(type) as KnownType;
+    requireServer(this.#services, `host ${type}`, "Host it on a server, and call it with proxy()");
     if (this.#ownership.isClosed) {
       throw new ActorError("SHUT_DOWN", `The system is shutting down, or has shut down, so it does not host ${type}.`);
     }

@@ -1,6 +1,6 @@
 import { type ActorRuntime, onOldest, type Singletons } from "@rollcall/cluster/actors";
 import { ActorError, type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
-import { OWNERSHIP_LIMITS, type ScheduleExplanation } from "@rollcall/cluster/internal";
+import { OWNERSHIP_LIMITS, requireServer, type ScheduleExplanation } from "@rollcall/cluster/internal";
 import { describeValue, wallTime } from "@rollcall/core";
 import { CronTimes } from "./cron-times.js";
 import type { ScheduledRun } from "./job-runner.js";
@@ -56,6 +56,7 @@ export function schedule(
   if (typeof job !== "function")
     throw refuse(`schedule ${name}: the job is ${describeValue(job)}; it has to be a function`);
   const services = actorsOf(system);
+  requireServer(services, `run the job ${name}`);
   const resolved = resolveOptions(name, options, services.node);
   const times = new CronTimes(name, expression, resolved.timezone, wallTime(services.node.clock));
   const schedules = schedulesOf(services);

@@ -1,5 +1,5 @@
 import { ActorError, type ActorServices } from "@rollcall/cluster/extension";
-import { integer, list, text, Unreadable } from "@rollcall/cluster/internal";
+import { integer, list, requireServer, text, Unreadable } from "@rollcall/cluster/internal";
 import { Alarm, describeThrown } from "@rollcall/core";
 import type { TopicState } from "./last-value.js";
 import { type Messages, ownMessage } from "./messages.js";
@@ -69,6 +69,7 @@ export class NodePresence implements TopicState, Subscriber {
 
   /** @throws ActorError `NOT_SENDABLE`, `TOO_LARGE` or `SHUT_DOWN` */
   track(key: string, meta: unknown): OwnEntry {
+    requireServer(this.#services, "track presence");
     const node = this.#services.node.self.id;
     const id = ++this.#tracked;
     try {

@@ -6,7 +6,7 @@ import {
   type ExtensionContext,
   type ExtensionPeer,
 } from "@rollcall/cluster/extension";
-import type { TopicsExplanation } from "@rollcall/cluster/internal";
+import { isClient, type TopicsExplanation } from "@rollcall/cluster/internal";
 import { Alarm } from "@rollcall/core";
 import { Dispatcher } from "./dispatcher.js";
 import { DroppedMessages, type OnDrop } from "./dropped-messages.js";
@@ -16,6 +16,7 @@ import { StampClock, type TopicState } from "./last-value.js";
 import { isCarrier } from "./pattern-index.js";
 import { Publishers } from "./publishers.js";
 import { Receiver, type Subscriber } from "./receiver.js";
+import { Relay, readRelayRequest } from "./relay.js";
 import type { Page } from "./subscription-log.js";
 import { SubscriptionTracker } from "./subscription-tracker.js";
 import { fromWire, type TopicMessage, toWire } from "./topic-message.js";
@@ -30,6 +31,7 @@ const RESOLVED = Promise.resolve();
 export const topicsOf = defineExtension({
   name: "topics",
   version: 1,
+  allowsClients: true,
   start: (context, system) => new NodeTopics(context, actorsOf(system)),
 });
 
@@ -50,6 +52,8 @@ export class NodeTopics {
   readonly #stamps: StampClock;
   readonly #dispatcher: Dispatcher;
   readonly #dropped: DroppedMessages;
+  /** Defined on a client. */
+  readonly #relay: Relay | undefined;
   #published = 0;
   #isReviewing = false;
   #isStopped = false;
@@ -60,6 +64,7 @@ export class NodeTopics {
     this.services = services;
     this.#context = context;
     this.#peers = peers;
+    this.#relay = isClient(services) ? new Relay(context, services) : undefined;
     this.#dropped = new DroppedMessages(clock);
     this.#publishers = new Publishers({ services, peers });
     this.#stamps = new StampClock(services);
@@ -90,8 +95,10 @@ export class NodeTopics {
       },
       responded: () => this.#reviewSoon(),
       message: (wire, peer) => this.#receive(peer, fromWire(wire)),
+      request: (wire) => this.#relayed(wire),
       gone: ({ node }, _, hasLeft) => this.#gone(node.id, !hasLeft),
       leave: async () => {
+        if (this.#relay !== undefined) return await this.#relay.settled();
         this.#reviewSoon();
         await this.#held.drained();
         this.#publishers.flush();
@@ -114,10 +121,20 @@ export class NodeTopics {
    * published much, or a node has no room for more
    */
   publish(name: string, value: unknown, keepsLast: boolean): number | Promise<number> {
+    if (this.#relay !== undefined) return this.#relay.send(["publish", name, keepsLast, value]);
     // No functions are created here, because they would cost memory for each message.
     if (this.#held.isHolding) return this.#publishLater(name, value, keepsLast);
     const nodes = this.#publish(name, value, keepsLast);
     return ++this.#published % MESSAGES_A_TURN === 0 && typeof nodes === "number" ? this.#nextTurn(nodes) : nodes;
+  }
+
+  /** Serves the {@link Relay} of a client. */
+  #relayed(wire: unknown): number | Promise<number> | null {
+    const [action, name, keepsLast, value] = readRelayRequest(wire);
+    if (this.services.node.member(this.#context.self.id)?.status !== "up") return null;
+    if (action === "release") return this.release(name).then(() => 0);
+    if (action === "confirm") return this.publishConfirmed(name, value, keepsLast, undefined);
+    return this.publish(name, value, keepsLast);
   }
 
   #nextTurn(nodes: number): Promise<number> {
@@ -148,6 +165,7 @@ export class NodeTopics {
 
   /** Resolves when the nodes have received the message. */
   publishConfirmed(name: string, value: unknown, keepsLast: boolean, signal: AbortSignal | undefined): Promise<number> {
+    if (this.#relay !== undefined) return this.#relay.send(["confirm", name, keepsLast, value], signal);
     return this.#inOrder(async () => {
       if (this.#isStopped) throw stopped();
       return await this.#dispatcher.publishConfirmed(name, value, keepsLast, signal);
@@ -174,6 +192,7 @@ export class NodeTopics {
 
   /** Lets all nodes forget the last value of a topic. */
   release(name: string): Promise<void> {
+    if (this.#relay !== undefined) return this.#relay.send(["release", name]).then(() => {});
     return this.#inOrder(async () => {
       if (this.#isStopped) throw stopped();
       const stamp = Math.max(this.#stamps.now(), this.#receivers.get(name)?.last?.nextStamp ?? 0);
@@ -323,6 +342,7 @@ export class NodeTopics {
   #wake(now: number): void {
     this.#subscriptions.review(now);
     this.#held.review(now);
+    this.#relay?.review();
     this.#alarm.ringBy(Math.min(this.#subscriptions.nextAt, this.#held.nextAt));
   }
 
@@ -332,6 +352,7 @@ export class NodeTopics {
     this.#alarm.stop();
     this.#peers.stop();
     this.#held.end();
+    this.#relay?.stop();
     this.#subscriptions.stop();
     for (const state of this.states.values()) state.stop?.();
     for (const { subscribers } of this.#receivers.values()) for (const each of [...subscribers]) each.end();

@@ -1,5 +1,5 @@
 import type { ActorServices } from "@rollcall/cluster/extension";
-import type { BatchWriter } from "@rollcall/cluster/internal";
+import { type BatchWriter, isClient } from "@rollcall/cluster/internal";
 import { Confirmation } from "./confirmation.js";
 import type { TopicPeers } from "./topic-peers.js";
 
@@ -93,7 +93,7 @@ export class Publisher {
       const batch = { name: this.name, first, size, values, stamp: this.#stamp, isConfirmed };
       for (const id of this.subscribers) {
         const isSent = this.#context.peers.sendBatch(id, batch);
-        confirmation?.sent(id, isSent);
+        if (!isClient(this.#context.services, id)) confirmation?.sent(id, isSent);
       }
     });
     if (confirmation === undefined) return;

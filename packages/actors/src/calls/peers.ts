@@ -1,3 +1,4 @@
+import type { Timer } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
 import { type ActorError, notBegun } from "../actor-error.js";
 import type { TerminationReason } from "../definition/distributed-actor.js";
@@ -12,6 +13,9 @@ import type { PendingCall } from "./pending-calls.js";
 
 /** Distance between the first epochs of two channels, so that a second channel to the same node starts later. */
 const EPOCHS_OF_CHANNEL = 4_096;
+
+/** A node that leaves sends to a client only while that acknowledges data this often, in milliseconds. */
+const CLIENT_PATIENCE_MS = 250;
 
 /** The channels to other nodes. */
 export class Peers implements Calls {
@@ -90,9 +94,7 @@ export class Peers implements Calls {
 
   /** Resolves when everything written has been passed to the connections. */
   async sent(): Promise<void> {
-    await Promise.all(
-      [...this.#channels.values()].map((channel) => new Promise<void>((sent) => channel.onceSent(sent))),
-    );
+    await Promise.all([...this.#channels.values()].map((channel) => this.#sent(channel)));
   }
 
   /** The node is down: calls in flight fail, and watches on its actors fire. */
@@ -116,6 +118,22 @@ export class Peers implements Calls {
     for (const [id, channel] of [...this.#channels]) {
       this.#close(id, (call) => (channel.isUnwritten(call.number) ? notBegun(reason(call)) : reason(call)), undefined);
     }
+  }
+
+  #sent(channel: PeerChannel): Promise<void> {
+    const { client, clock, received } = this.#context;
+    const { id } = channel.peer;
+    return new Promise((resolve) => {
+      let timer: Timer | undefined;
+      const watch = (before = received(id)) => {
+        timer = clock.schedule(CLIENT_PATIENCE_MS, () => (received(id) === before ? resolve() : watch()));
+      };
+      if (client?.(id) !== undefined) watch();
+      channel.onceSent(() => {
+        timer?.cancel();
+        resolve();
+      });
+    });
   }
 
   #close(nodeId: string, reason: (call: PendingCall) => ActorError, termination: TerminationReason | undefined): void {

@@ -81,6 +81,11 @@ export interface ActorRuntimeContext {
   /** All members, including this node and members that are down. */
   readonly members: () => Iterable<Member>;
   readonly member: (nodeId: string) => Member | undefined;
+  /** Whether this node is a client. */
+  readonly isClient?: boolean;
+  /** The clients that are connected to this node. They are not among the members. */
+  readonly clients?: () => readonly UniqueNode[];
+  readonly client?: (nodeId: string) => UniqueNode | undefined;
   readonly leader: () => Member | undefined;
   /** The state of this node: that it is up, or why not. */
   readonly situation: () => { readonly code: string; readonly message: string };

@@ -92,6 +92,12 @@ export interface ExtensionDefinition<Instance, System = unknown> {
   readonly name: string;
   /** A whole number that the peers see. Raise it when the messages change. */
   readonly version: number;
+  /**
+   * Whether the extension runs on clients, too. The peers of a client are the servers. On a server, the listeners are
+   * called for a client, but `peers`, `awaited` and `broadcast` leave it out, and a leave does not wait for it. Default
+   * `false`: using the extension on a client throws.
+   */
+  readonly allowsClients?: boolean | undefined;
   /** Called once for each system, with the first use. If it throws, the next use calls it again. */
   start(context: ExtensionContext, system: System): Instance;
 }

@@ -63,7 +63,11 @@ export class ExtensionMembers {
       connected: (nodeId) => this.#ask(this.#find(nodeId)),
       absent: (nodeId) => this.#settle(this.links.get(nodeId)),
       gone: (nodeId) => this.#lose(nodeId),
+      clientGone: (nodeId) => this.#lose(nodeId),
     });
+    // These clients may have been told that this node does not run the extension.
+    for (const { id } of this.#node.clients?.() ?? [])
+      this.#find(id)?.signal([WIRE.hello, this.#context.version, false]);
     services.onChange(() => this.waits.check());
     this.#askAll();
   }
@@ -73,7 +77,8 @@ export class ExtensionMembers {
     this.#isLeaving = true;
     this.#askAll();
     // Later messages do not count, because the program may never stop sending.
-    const goals = [...this.links].map(([id, link]) => ({ id, link, goal: link.accepted }));
+    const awaited = this.#node.isClient ? [] : [...this.links].filter(([, link]) => !link.isClient);
+    const goals = awaited.map(([id, link]) => ({ id, link, goal: link.accepted }));
     const isDone = () => goals.every(({ goal, id, link }) => link.hasConfirmed(goal) || this.#isGone(id));
     await this.waits.holds(isDone, Number.POSITIVE_INFINITY);
     this.#hasFinished = true;
@@ -91,11 +96,21 @@ export class ExtensionMembers {
   #find(id: string): MemberLink | undefined {
     const known = this.links.get(id);
     if (known !== undefined || this.#isStopped) return known;
+    const client = this.#node.client?.(id);
+    if (client !== undefined) return this.#addClient(client);
     const member = this.#node.member(id);
     if (member === undefined || !isLiving(member) || id === this.#node.self.id) return undefined;
     const link = new MemberLink(member.node, this.#linkContext);
     this.links.set(id, link);
     this.awaited.add(link.member);
+    return link;
+  }
+
+  #addClient(client: UniqueNode): MemberLink {
+    const link = new MemberLink(client, this.#linkContext);
+    link.isClient = true;
+    link.release();
+    this.links.set(client.id, link);
     return link;
   }
 
@@ -196,7 +211,7 @@ export class ExtensionMembers {
     if (version !== undefined) link.peer = Object.freeze({ node: member.node, version });
     link.release();
     if (link.peer !== undefined) {
-      this.peers.add(link.peer);
+      if (!link.isClient) this.peers.add(link.peer);
       this.#context.onPeer(link.peer);
     }
     if (wasAwaited) this.#context.onResponded(member);

@@ -41,6 +41,8 @@ export class MemberLink {
   /** Number of greetings without a response, over an open connection. */
   greetings = 0;
   isLeaving = false;
+  /** Whether the other node is a client of this one. */
+  isClient = false;
   #lastMessage = 0;
   readonly #node: UniqueNode;
   readonly #context: MemberLinkContext;

@@ -98,14 +98,14 @@ export class RunningExtension implements ExtensionContext {
     this.#members.links.get(to.node.id)?.send(message) ?? NO_PEER;
 
   readonly broadcast = (message: unknown): Promise<void> => {
-    const { links } = this.#members;
+    const links = [...this.#members.links.values()].filter(({ isClient }) => !isClient);
     if (this.peers.size + this.awaited.size === 0) this.#services.checkSize(message);
-    for (const link of links.values()) link.requireSpace();
+    for (const link of links) link.requireSpace();
     const copy = this.awaited.size === 0 ? undefined : packed(this.#services, message);
     let waits: Promise<boolean>[] | undefined;
     // Earlier nodes come first, because they accept less: what they refuse is sent to no peer.
     for (let pass = this.#listeners.earlier === undefined ? 1 : 0; pass < 2; pass++) {
-      for (const link of links.values()) {
+      for (const link of links) {
         if ((link.earlier === undefined) === (pass === 0)) continue;
         const room = link.peer === undefined ? copy && link.held?.add(copy) : link.send(message);
         if (room === undefined || room === HAS_ROOM) continue;

@@ -2,6 +2,7 @@ import { describeThrown } from "@rollcall/core";
 import { callSafely, disown } from "@rollcall/core/internal";
 import type { ClusterChange, UniqueNode } from "@rollcall/membership";
 import { isLiving } from "@rollcall/membership/internal";
+import { ActorError } from "../actor-error.js";
 import type { DeadLetters } from "../calls/dead-letters.js";
 import type { Delivery } from "../calls/delivery.js";
 import type { Peers } from "../calls/peers.js";
@@ -27,6 +28,8 @@ export interface ExtensionPort {
   readonly connected?: (nodeId: string) => void;
   /** The node has left or is down. Its last messages have been received. Called again when it is removed. */
   readonly gone?: (nodeId: string) => void;
+  /** @internal The session of a client has ended. `connected` and `gone` are not called for clients. */
+  readonly clientGone?: (nodeId: string) => void;
   /** A message was not handled, because the node does not use the extension. It may begin to use it later. */
   readonly absent?: (nodeId: string) => void;
 }
@@ -77,6 +80,16 @@ const ABSENT_TOPIC = "$absent";
 /** Sending more than this does not prolong a leave, because the program may never stop sending. In bytes. */
 const SENT_WHILE_LEAVING_BYTES = 1024 * 1024 * 1024;
 
+/** @param action such as `host the singleton billing` @throws ActorError `INVALID_OPTION` on a client */
+export function requireServer({ node }: ActorServices, action: string, advice = "Do that on a server"): void {
+  if (node.isClient) throw new ActorError("INVALID_OPTION", `A node with settings.client cannot ${action}. ${advice}.`);
+}
+
+/** Whether the node is a client. With an id: whether that peer is a client of the node. */
+export function isClient({ node }: ActorServices, nodeId?: string): boolean {
+  return nodeId === undefined ? node.isClient === true : node.client?.(nodeId) !== undefined;
+}
+
 /** What the actor runtime offers to its extensions: the receptionist, singletons and those of programs. */
 export abstract class ActorServices {
   /** The node, its settings, and the members. */
@@ -100,6 +113,7 @@ export abstract class ActorServices {
   readonly #ports: ExtensionPort[] = [];
   readonly #absent = new Map<unknown, ExtensionPort>();
   readonly #listeners = new Set<(change: ClusterChange) => void>();
+  readonly #sessionListeners = new Set<(nodeId: string) => void>();
   /** Changes of the cluster that have not been reported yet. */
   readonly #changes: ClusterChange[] = [];
   readonly #leaveHooks = new Set<() => Promise<void>>();
@@ -231,7 +245,7 @@ export abstract class ActorServices {
       return standing(id) === "unknown" ? undefined : port.receive(id, message);
     });
     return (to, message) => {
-      const node = member(to)?.node;
+      const node = member(to)?.node ?? this.node.client?.(to);
       return node !== undefined && this.send(node, topic, message);
     };
   }
@@ -305,6 +319,18 @@ export abstract class ActorServices {
     return () => this.#listeners.delete(listener);
   }
 
+  /** @internal Reports that a member is down, or that a session has ended. @returns a function that ends that */
+  onGone(listener: (nodeId: string) => void): () => void {
+    const end = this.onChange((change) => {
+      if (change.kind === "membership" && !isLiving(change.member)) listener(change.member.node.id);
+    });
+    this.#sessionListeners.add(listener);
+    return () => {
+      end();
+      this.#sessionListeners.delete(listener);
+    };
+  }
+
   /** Runs a hook before the actors stop when this node leaves, and waits for it. @returns a function that removes it */
   onLeave(hook: () => Promise<void>): () => void {
     this.#leaveHooks.add(hook);
@@ -343,7 +369,19 @@ export abstract class ActorServices {
   /** Called by the node when a connection to another node was opened or replaced, or can be made now. */
   connected(nodeId: string): void {
     this.peers.find(nodeId)?.connected();
+    if (this.node.client?.(nodeId) !== undefined) return;
     for (const port of this.#ports) this.callExtension("connected", () => port.connected?.(nodeId));
+  }
+
+  /** @internal Both sides forget their channel, so that no call is repeated in the next session. */
+  sessionEnded(nodeId: string): void {
+    const { standing } = this.node;
+    this.peers.lose(nodeId);
+    for (const listener of this.#sessionListeners) listener(nodeId);
+    for (const port of this.#ports) {
+      this.callExtension("gone", () => (isClient(this) ? port.gone?.(nodeId) : port.clientGone?.(nodeId)));
+    }
+    if (isClient(this) && standing(nodeId) === "member") this.connected(nodeId);
   }
 
   /** Called by the node. Reports changes in order, each after the last frames of a node that has gone were read. */

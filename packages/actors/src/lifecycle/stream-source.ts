@@ -1,6 +1,5 @@
 import { Alarm, sleep } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
-import { isLiving } from "@rollcall/membership/internal";
 import { Refusal } from "../actor-error.js";
 import { unknownActor } from "../calls/call-errors.js";
 import { DistributedActor } from "../definition/distributed-actor.js";
@@ -44,8 +43,8 @@ export class StreamSource extends DistributedActor.with("read", "end") {
     this.#services = services;
     this.#forsaken = new Alarm(clock, () => void this.end());
     this.#forsaken.ringAt(clock.now() + FIRST_READ_MS);
-    this.#unwatchReader = services.onChange((change) => {
-      if (change.kind !== "membership" || change.member.node.id !== reader?.id || isLiving(change.member)) return;
+    this.#unwatchReader = services.onGone((nodeId) => {
+      if (nodeId !== reader?.id) return;
       this.#close(new Refusal("NODE_DOWN", "The node that read the stream is gone."));
     });
     void run.ended.then(() => (run.hasBegun ? undefined : this.context.stop()));

@@ -57,8 +57,9 @@ export class Ownership {
         gone: (nodeId) => {
           this.states.gone(nodeId);
           this.#claimants.delete(nodeId);
-          for (const { slots } of this.#groups.values()) for (const slot of slots) slot.calls.resume(nodeId);
+          this.#resume(nodeId);
         },
+        clientGone: (nodeId) => this.#resume(nodeId),
       }),
       onProgress: () => services.progressed(),
       onPulled: (name, isHere) => {
@@ -229,5 +230,9 @@ export class Ownership {
       else if (isPatient && status !== "leaving") ranks.push([10, id]);
     }
     return { nodes: ranks.sort(([a], [b]) => a - b).map(([, id]) => id), isExpected: false, isPatient };
+  }
+
+  #resume(nodeId: string): void {
+    for (const { slots } of this.#groups.values()) for (const slot of slots) slot.calls.resume(nodeId);
   }
 }

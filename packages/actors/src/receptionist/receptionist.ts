@@ -4,7 +4,7 @@ import { isLiving, Waits } from "@rollcall/membership/internal";
 import { ActorError } from "../actor-error.js";
 import type { ActorRef, AnyActor } from "../definition/distributed-actor.js";
 import { ActorId, refShape, shapeOf, targetOf } from "../definition/reference.js";
-import type { ActorServices } from "../lifecycle/actor-services.js";
+import { type ActorServices, requireServer } from "../lifecycle/actor-services.js";
 import { KeyListing } from "./key-listing.js";
 import type { Receptionist, ReceptionistExplanation, ReceptionKey, RegistrationHandle } from "./reception-key.js";
 import type { LogChange, Registration } from "./registration-log.js";
@@ -45,6 +45,8 @@ export class NodeReceptionist implements Receptionist {
         options: receptionist,
         random,
         members: () => this.#others(),
+        clients: () => runtime.node.clients?.().map(({ id }) => id) ?? [],
+        isClient: (nodeId) => runtime.node.client?.(nodeId) !== undefined,
         isMember: (nodeId) => nodeId !== self.id && standing(nodeId) === "member",
         send: (to, message) => void send(to, toWire(message)),
         onChange: (origin, change) => this.#changed(origin, change),
@@ -58,6 +60,7 @@ export class NodeReceptionist implements Receptionist {
   }
 
   register<Actor extends AnyActor>(key: ReceptionKey<Actor>, actor: ActorRef<Actor>): RegistrationHandle {
+    requireServer(this.#runtime, "register an actor");
     const { id } = targetOf(actor);
     if (this.#stopped) throw new ActorError("SHUT_DOWN", `The system has shut down, so ${id} is not registered.`);
     if (id.node.id !== this.#runtime.node.self.id) {
@@ -83,6 +86,7 @@ export class NodeReceptionist implements Receptionist {
 
   /** Registers a name of this node, even if no actor has it. @returns a function that ends the registration */
   registerName(key: string, name: string, shape: string): () => void {
+    requireServer(this.#runtime, `advertise ${key}`);
     const number = this.#update((now) => this.#replication.register(key, name, shape, now));
     return () => {
       if (!this.#stopped) this.#update((now) => this.#replication.unregister(number, now));

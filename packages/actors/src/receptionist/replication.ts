@@ -9,6 +9,9 @@ export interface ReplicationContext {
   readonly options: ReceptionistSettings;
   readonly random: Random;
   readonly members: () => Iterable<string>;
+  /** Clients get pushes and may pull. This node never asks a client for a log. */
+  readonly clients?: () => Iterable<string>;
+  readonly isClient?: (nodeId: string) => boolean;
   readonly isMember: (nodeId: string) => boolean;
   readonly send: (to: string, message: ReplicationMessage) => void;
   readonly onChange: (origin: string, change: LogChange) => void;
@@ -129,6 +132,7 @@ export class Replication {
 
   receive(from: string, message: ReplicationMessage, now: number): void {
     if (!this.#context.isMember(from)) return;
+    if (this.#context.isClient?.(from) && message.kind !== "digest" && message.kind !== "pull") return;
     switch (message.kind) {
       case "digest":
         if (!sameDigest(message.digest, this.directory.digest)) this.#differs(from, now);
@@ -166,12 +170,13 @@ export class Replication {
 
   #push(now: number): void {
     this.#pushAt = Number.POSITIVE_INFINITY;
-    const { members, selfId } = this.#context;
+    const { clients, members, selfId } = this.#context;
     const log = this.directory.logs.get(selfId);
     if (log === undefined || !isBehind(this.#pushed, log.progress)) return;
     const part = log.part(this.#pushed, this.#limits);
     // Members that have all earlier entries apply the part, and pull what did not fit.
-    for (const peer of members()) this.#send(peer, { kind: "parts", answers: false, parts: [[selfId, part]] });
+    for (const peer of [...members(), ...(clients?.() ?? [])])
+      this.#send(peer, { kind: "parts", answers: false, parts: [[selfId, part]] });
     this.#pushed = log.progress;
     this.#pushedAt = now;
     this.#trickle.reset(now);

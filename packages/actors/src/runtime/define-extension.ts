@@ -2,6 +2,7 @@ import { describeValue, detached } from "@rollcall/core";
 import { ActorError } from "../actor-error.js";
 import type { ExtensionDefinition } from "../extensions/extension-context.js";
 import { RunningExtension } from "../extensions/running-extension.js";
+import { requireServer } from "../lifecycle/actor-services.js";
 import { type ActorSystem, actorsOf } from "./actors-of.js";
 
 /** The instances on a runtime, by name. Registered: this package may be installed twice. */
@@ -39,6 +40,7 @@ export function defineExtension<Instance, System extends ActorSystem = ActorSyst
         `This system runs another extension named ${name}. Is its package installed twice?`,
       );
     }
+    if (!definition.allowsClients) requireServer(services, `run the extension ${name}`);
     const context = new RunningExtension(services, name, version);
     try {
       const instance = detached(() => definition.start(context, system));

@@ -7,7 +7,7 @@ import type { ActorClass } from "../definition/actor-class.js";
 import { methodTable } from "../definition/distributed-methods.js";
 import { ActorId, type AnyActorRef, targetOf } from "../definition/reference.js";
 import { GrantedStates } from "../earlier-nodes/granted-states.js";
-import type { ActorServices } from "../lifecycle/actor-services.js";
+import { type ActorServices, requireServer } from "../lifecycle/actor-services.js";
 import type { OwnershipMessage } from "../ownership/claim.js";
 import { MovingCalls, MovingTarget } from "../ownership/moving-calls.js";
 import { Ownership } from "../ownership/ownership.js";
@@ -99,6 +99,7 @@ export class NodeSingletons {
   }
 
   host(name: string, spec: SingletonOptions<ActorClass>, args: readonly unknown[]): AnyActorRef {
+    requireServer(this.#runtime, `host ${name}`, "Host it on a server, and call a singleton with proxy()");
     const known = this.#find(name);
     const ref = this.proxy(name, spec.actor);
     checkOptionNames("singleton.host", spec, SPEC_NAMES, this.#runtime.node.logger);

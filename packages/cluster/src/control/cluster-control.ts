@@ -88,8 +88,12 @@ export class ClusterControl {
    *
    * @param member a member, a node, an endpoint, or `host:port`
    * @returns false if it is not a member, or already down
+   * @throws ClusterError `INVALID_SETTING` on a client
    */
   down(member: Member | UniqueNode | Endpoint | string): boolean {
+    if (this.#node.settings.client) {
+      throw new ClusterError("INVALID_SETTING", "A node with settings.client cannot down a member. Ask a server.");
+    }
     const node = typeof member === "object" && "node" in member ? member.node : this.#nodeFor(member);
     const id = isUniqueNode(node) ? node.id : this.membership.at(node)?.node.id;
     return id !== undefined && detached(() => this.#node.shell.core.moveTo(id, "down"));
@@ -199,6 +203,7 @@ export class ClusterControl {
     const seen = `Seen: ${members.join(", ") || "no members"}.`;
     const { join, situation } = this.explain();
     if (situation.code === "UP") return seen;
+    if (situation.code === "NO_SERVER") return `${seen} Why: ${situation.message}. ${join.situation.message}`;
     if (situation.code === "NOBODY_FOUND") return `${seen} No other member is known yet. ${join.situation.message}`;
     return `${seen} Why this node is not up: ${situation.message}.`;
   }

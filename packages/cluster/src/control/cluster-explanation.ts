@@ -26,6 +26,10 @@ export interface ClusterExplanation {
   readonly leader: string | undefined;
   /** Whether all reachable members are known to hold the same membership. Only the leader can be certain. */
   readonly converged: boolean;
+  /** Present if this node is a client. */
+  readonly isClient?: boolean;
+  /** The number of clients that are connected to this node. Absent if there are none. */
+  readonly clients?: number;
   readonly members: readonly {
     readonly node: string;
     readonly status: string;

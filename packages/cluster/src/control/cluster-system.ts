@@ -24,6 +24,7 @@ import type { HeldLease } from "@rollcall/core/lease";
 import type { UniqueNode } from "@rollcall/membership";
 import { readPorts } from "../address/own-address.js";
 import { assignedBy } from "../backend/assignments.js";
+import { adaptToClient } from "../node/client-settings.js";
 import { RunningNode, type Stopping, type Termination } from "../node/running-node.js";
 import { defaultSettings, isBackend } from "../setting-rules.js";
 import type { ClusterSettings } from "../settings.js";
@@ -60,6 +61,7 @@ export class ClusterSystem implements AsyncDisposable {
     try {
       readPorts(settings);
       validateSettings(name, settings);
+      if (settings.client) adaptToClient(settings);
       return new ClusterSystem(await detached(() => RunningNode.start(name, settings, backend)));
     } catch (error) {
       // The error of the start matters more.
@@ -70,7 +72,9 @@ export class ClusterSystem implements AsyncDisposable {
     async function open(given: Backend) {
       validateName(name);
       const { useBackend } = await import("../backend/use-backend.js");
-      return await detached(() => useBackend(given, name, settings, assigned));
+      // No node dials a client, so it needs no address.
+      const kept = settings.client ? new Set(assigned).add("node.host") : assigned;
+      return await detached(() => useBackend(given, name, settings, kept));
     }
   }
 

@@ -138,7 +138,7 @@ export class RunningNode {
         leases,
         watch,
       );
-      accept = (connection) => node.shell.associations.acceptor.accept(connection);
+      accept = (connection) => (settings.client ? connection.destroy() : node.shell.accept(connection));
       for (const connection of early) accept(connection);
       node.#begin();
       return node;
@@ -220,6 +220,9 @@ export class RunningNode {
       toNode: (id, host, port) => this.shell.toNode(id, host, port),
       members: () => this.shell.core.table.members(),
       member: (nodeId) => this.shell.core.table.get(nodeId),
+      isClient: settings.client === true,
+      clients: () => this.shell.clients.nodes,
+      client: (nodeId) => this.shell.clients.get(nodeId),
       leader: () => this.shell.core.leader,
       situation: () => this.situation,
       guard: () => this.shell.guard,
@@ -234,6 +237,7 @@ export class RunningNode {
       formationObstacle: () => protection.access?.obstacle,
       logger,
       port: this.actors,
+      client: settings.client ? { hasDiscovery: settings.discovery !== undefined } : undefined,
       downingLease: leases?.downing,
       formationLease: leases?.formation,
       record: parts.record,
@@ -266,7 +270,7 @@ export class RunningNode {
     const { discovery } = settings;
     this.scheduler = parts.createScheduler({
       joiner: this.shell,
-      membership: this.shell,
+      membership: this.shell.servers ?? this.shell,
       selfId: self.id,
       discovery,
     });
@@ -290,7 +294,13 @@ export class RunningNode {
   /** Why this node is not up, or that it is up. It is leaving as soon as `shutdown` is called. */
   get situation(): ReturnType<typeof nodeSituation> {
     const isLeaving = this.#ending !== undefined && !this.#expelled;
-    return nodeSituation(this.shell.core, this.settings.leadership, this.#stopped, isLeaving);
+    return nodeSituation(
+      this.shell.core,
+      this.settings.leadership,
+      this.#stopped,
+      isLeaving,
+      this.shell.servers?.problem,
+    );
   }
 
   /** @throws ClusterError `NO_LEASE`, `INVALID_SETTING` or `SHUT_DOWN` */
@@ -361,7 +371,8 @@ export class RunningNode {
     const onStall = () => this.actors.running?.stalled?.() ?? false;
     const windUp = () =>
       this.#bounded("the last responses of actors", stepTimeoutMs, leaveActors, onStall, actorsEndAt);
-    await this.shell.leaving.leave(waitMs, windUp);
+    if (this.settings.client) await windUp();
+    else await this.shell.leaving.leave(waitMs, windUp);
     this.#stopped = true;
     this.actors.stop();
     const closed = this.#listener.close();
@@ -386,7 +397,7 @@ export class RunningNode {
   }
 
   #changed(change: ClusterChange): void {
-    this.leases?.fences?.changed(change);
+    if (!this.settings.client) this.leases?.fences?.changed(change);
     this.actors.running?.changed(change);
     if (change.kind === "leadership") {
       this.#logger.info({ leader: change.to?.node.toString() }, "leader changed");

@@ -33,6 +33,7 @@ const MAX_NODES = 100;
 const nodesOf = defineExtension({
   name: "management",
   version: 1,
+  allowsClients: true,
   start: (extension, system: ClusterSystem) => new ClusterNodes(system, extension),
 });
 

@@ -42,7 +42,8 @@ export class Acceptor {
     const { clock, isOpen, options, view } = context;
     this.waits = new Waits(clock);
     const limits = { total: options.maxHandshakes, perAddress: options.maxHandshakesPerAddress };
-    const isGuest = (nodeId: string) => isOpen(nodeId) && view.member(nodeId) === undefined;
+    const isGuest = (nodeId: string) =>
+      isOpen(nodeId) && view.member(nodeId) === undefined && !context.isClient?.(nodeId);
     this.limiter = new ConnectionLimiter(limits, isGuest);
   }
 
@@ -196,6 +197,7 @@ class InboundHandshake {
     } else if (message.kind === "confirm" && message.use) {
       this.#over = true;
       this.#timer.cancel();
+      if (this.#offer?.client) this.#acceptor.context.onClient?.(this.peer);
       this.#acceptor.confirmed(this, this.peer, this.#minorVersion);
       compareSettings(this.#acceptor.context, this.#offer as Offer);
     } else {

@@ -149,6 +149,8 @@ export class AdvertisedAddresses {
 
   #tell({ minorVersion, peer }: Association, reason: string): void {
     if (!supports(minorVersion, "addressReports")) return;
+    // An address that a client cannot reach may be right for all members.
+    if (this.#context.clientObjection !== undefined) return;
     this.#context.send(peer, Buffer.concat([Uint8Array.of(ADDRESS_FRAME), Buffer.from(reason)]));
   }
 }

@@ -81,6 +81,7 @@ export class Dialler {
           protocol: PROTOCOL_VERSION,
           from: view.self,
           targetId,
+          client: this.#context.clientObjection && true,
           metadata,
           settings: sharedSettings?.hash,
           cluster: authentication.clusterId,
@@ -179,7 +180,7 @@ export class Dialler {
         if (isOver) return;
         if (message.kind === "accept") {
           if (closed !== undefined) return giveUp(closed);
-          const refusal = objection(connection, message);
+          const refusal = objection(connection, message) ?? this.#context.clientObjection?.(message);
           const check = () => refusal ?? admitPeer(message.from, view);
           cancelHook = admissionControl.decide(candidate(message, connection, "us"), check, (result) =>
             finish(() => conclude(message, result)),

@@ -26,6 +26,7 @@ export class Reconnector {
 
   /** Dials a peer until it is connected or no longer wanted. */
   reach(association: Association): void {
+    if (this.#context.isClient?.(association.peer.id)) return;
     if (association.dialling || association.connection !== undefined || !this.#context.holds(association)) return;
     association.dialling = true;
     association.endPause();

@@ -138,6 +138,12 @@ export class MembershipTable {
     return this.merge({ node: known.node, status, upNumber }, now) === "news";
   }
 
+  /** @internal Removes a member without a tombstone. Only a client does so, because its table is a copy. */
+  forget(nodeId: string): void {
+    const known = this.get(nodeId);
+    if (known !== undefined) this.#remove(known);
+  }
+
   /** Records the failure detector's view. It is not part of the digest, because each node has its own. */
   setReachability(nodeId: string, reachability: Reachability): boolean {
     const row = this.#rows.get(nodeId);

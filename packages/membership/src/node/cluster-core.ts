@@ -9,7 +9,7 @@ import {
   type FormationHold,
   type FormationObstacle,
 } from "../leadership/formation.js";
-import { Election, leaderActions } from "../leadership/leadership.js";
+import { Election, findCandidates, leaderActions } from "../leadership/leadership.js";
 import type { DecidingLease } from "../lease/kept-lease.js";
 import { Convergence } from "../members/convergence.js";
 import { type Digest, sameDigest } from "../members/digest.js";
@@ -46,6 +46,8 @@ export interface ClusterCoreContext
   readonly decidesOtherwise?: (nodeId: string) => boolean;
   /** @internal The cluster record, if this node keeps one. */
   readonly arbiter?: () => Arbiter | undefined;
+  /** @internal Set if this node is a client. Its table is a copy then, and it decides nothing. */
+  readonly client?: { readonly hasDiscovery: boolean } | undefined;
   /** What this node says about itself. */
   readonly attributes?: MemberAttributes | undefined;
   /** The lease of the downing strategy. */
@@ -261,6 +263,11 @@ export class ClusterCore {
     this.leaseChanged();
   }
 
+  /** @internal A client has copied the view of a server into the table. */
+  copied(): void {
+    if (!this.#stopped) this.#settle();
+  }
+
   /** @internal Downs the members that the cluster record has removed. */
   downAll(nodeIds: readonly string[]): void {
     if (this.#stopped) return;
@@ -310,6 +317,7 @@ export class ClusterCore {
           for (const change of this.#pending.splice(0)) this.#announce(change);
         }
         this.#reconsiderAt = Infinity;
+        if (this.#context.client !== undefined) break;
         const holdJoining = this.#considerDowning();
         if (this.#canLead) this.#lead(holdJoining);
         else if (!this.#stopped) this.#keepFormationLease(undefined);
@@ -331,12 +339,14 @@ export class ClusterCore {
   }
 
   get #nextAt(): number {
+    if (this.#context.client !== undefined) return Infinity;
     return Math.min(this.gossip.nextAt, this.#reconsiderAt);
   }
 
   #elect(): void {
     const from = this.leader;
-    const to = this.#election.leader;
+    const servers = this.#context.client && [...this.table.members()].filter(({ node }) => node.id !== this.selfId);
+    const to = servers === undefined ? this.#election.leader : findCandidates(servers).lowestUp;
     this.leader = to;
     if (to?.node.id !== from?.node.id) this.#changed({ kind: "leadership", from, to });
   }

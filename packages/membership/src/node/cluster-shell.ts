@@ -1,6 +1,8 @@
 import { type Endpoint, sleep } from "@rollcall/core";
 import type { Joiner, JoinOutcome, MembershipView } from "@rollcall/join/scheduler";
 import { SWIM_MESSAGE_KIND, type SwimMessage, type SwimOptions } from "@rollcall/swim";
+import { ServedClients } from "../clients/served-clients.js";
+import { ServerLinks } from "../clients/server-links.js";
 import { PACKET_SIZE_HINT } from "../cluster-error.js";
 import { Associations } from "../connections/associations.js";
 import type { AssociationsContext } from "../connections/associations-context.js";
@@ -62,9 +64,14 @@ interface ConnectionObserver {
   isSent(nodeId: string): boolean;
   /** Called when a leaving node has said farewell. */
   left(nodeId: string): void;
+  /** @internal Called when the session between a client and a server has ended. Another one may follow. */
+  sessionEnded?(nodeId: string): void;
 }
 
-/** The status of a node as seen from here. `unknown`: as far as this node knows, it is not and never was a member. */
+/**
+ * The status of a node as seen from here. `unknown`: as far as this node knows, it is not and never was a member. A
+ * connected client has the standing of a member.
+ */
 export type NodeStanding = "member" | "unknown" | "gone";
 
 /** What a node needs to keep the cluster record. */
@@ -91,6 +98,8 @@ export interface ClusterShellContext
   /** @internal */
   readonly record?: RecordPart | undefined;
   /** @internal */
+  readonly client?: ClusterCoreContext["client"];
+  /** @internal */
   readonly formationObstacle?: () => FormationObstacle | undefined;
 }
 
@@ -106,6 +115,10 @@ export class ClusterShell implements Joiner, MembershipView {
   /** For events that other nodes can cause at any rate. */
   readonly peerLog: BoundedLogger;
   readonly refusals: Refusals;
+  /** @internal */
+  readonly clients: ServedClients;
+  /** @internal Defined if this node is a client. */
+  readonly servers: ServerLinks | undefined;
   /** The number of invalid frames from members. */
   undecodable = 0;
   readonly #context: ClusterShellContext;
@@ -140,14 +153,15 @@ export class ClusterShell implements Joiner, MembershipView {
       hasEnded: (nodeId) => this.detector.hasEnded(nodeId),
       decidesOtherwise: (nodeId) => this.sharedSettings.differs(nodeId, "downing"),
       note: (change) => {
-        this.guard.note(change);
+        if (this.servers === undefined) this.guard.note(change);
         context.note(change);
       },
       onChange: (change) => this.#changed(change),
       onSettled: () => {
         this.guard.check();
         this.#keeper?.check();
-        this.#messenger.check();
+        this.clients.check();
+        if (this.servers === undefined) this.#messenger.check();
         this.waits.check();
       },
     });
@@ -160,6 +174,8 @@ export class ClusterShell implements Joiner, MembershipView {
       member: (nodeId) => table.get(nodeId),
       isTombstoned: (nodeId) => table.tombstones.has(nodeId),
       hasRoom: (nodeId) => this.associations.hasRoom(nodeId),
+      hasRoomForClient: (nodeId) =>
+        this.#isClient(nodeId) || this.clients.size < settings.association.maxAssociations / 2,
       side: () => this.core.rivals.side(clock.now()),
       ownsInstances: () => context.ownsInstances?.() === true,
     };
@@ -194,8 +210,13 @@ export class ClusterShell implements Joiner, MembershipView {
       metadata: Object.keys(settings.node.metadata).length === 0 ? undefined : settings.node.metadata,
       logger: this.peerLog,
       isWanted: (nodeId) => this.isMember(nodeId),
+      isClient: (nodeId) => this.#isClient(nodeId),
+      onClient: (peer) => this.clients.add(peer),
+      clientObjection: context.client && ((accept) => this.servers?.objection(accept)),
       onAssociated: (peer, dialled) => this.#associated(peer, dialled),
       onDissociated: (peer) => {
+        if (this.servers !== undefined) return this.servers.lost(peer.id);
+        if (this.#isClient(peer.id)) return this.clients.drop(peer.id);
         this.core.dissociated(peer.id);
         if (!this.isMember(peer.id)) this.sharedSettings.forget(peer.id);
         this.detector.evidence(peer.id, "connection-lost");
@@ -204,17 +225,22 @@ export class ClusterShell implements Joiner, MembershipView {
         this.leaving.connectionLost(peer.id);
       },
       onReplaced: (peer) => {
+        if (this.servers !== undefined) return this.servers.replaced(peer);
+        if (this.#isClient(peer.id)) return this.clients.replaced(peer.id);
         this.#observer?.connectionLost?.(peer.id);
         this.leaving.connectionLost(peer.id);
         this.#warnAboutPacketSize(peer);
       },
       onUnreached: (peer, evidence) => {
+        if (this.servers !== undefined) return;
         this.detector.evidence(peer.id, evidence);
         if (evidence === "replaced") this.#keeper?.replaced(peer);
       },
       trustsHangUp: (nodeId) => this.#keeper?.trustsHangUp(nodeId) === true,
       onFrame: (peer, frame) => this.#receive(peer, frame),
-      sharedSettings: { hash: this.sharedSettings.hash, onOther: (peer) => this.#messenger.tellSettings(peer) },
+      ...(context.client === undefined && {
+        sharedSettings: { hash: this.sharedSettings.hash, onOther: (peer) => this.#messenger.tellSettings(peer) },
+      }),
       onRefused: (refusal) => this.refusals.note(refusal),
       // Other members may have the same fault, and then only their listed addresses lead to them.
       onDoubt: () => context.listed?.tryAll(),
@@ -222,9 +248,21 @@ export class ClusterShell implements Joiner, MembershipView {
     const { associations, core, waits } = this;
     const isSent = (nodeId: string) => this.#observer?.isSent?.(nodeId) ?? true;
     const onFarewell = (nodeId: string) => this.#observer?.left?.(nodeId);
-    this.leaving = new Leaving({ core, associations, waits, clock, isSent, onFarewell });
+    this.leaving = new Leaving({
+      core,
+      associations,
+      waits,
+      clock,
+      isSent,
+      onFarewell,
+      clients: () => this.clients.nodes,
+    });
     const { detector, leaving, peerLog, sharedSettings, toNode } = this;
     const parts = { core, associations, detector, clock, logger: peerLog };
+    const sessions = { ...parts, onEnded: (nodeId: string) => this.#observer?.sessionEnded?.(nodeId) };
+    const hasLeft = (nodeId: string) => leaving.hasLeft(nodeId);
+    this.clients = new ServedClients(sessions);
+    this.servers = context.client && new ServerLinks({ ...sessions, ...context.client, self, toNode, hasLeft });
     const { downingLease, formationLease, onExpelled } = context;
     this.#keeper = context.record?.keeper({
       ...parts,
@@ -265,6 +303,8 @@ export class ClusterShell implements Joiner, MembershipView {
     this.#messenger.stop();
     this.guard.stop();
     this.#stopping.abort();
+    this.clients.stop();
+    this.servers?.stop();
     this.associations.stop();
     this.waits.end();
   }
@@ -276,6 +316,8 @@ export class ClusterShell implements Joiner, MembershipView {
       return code === "SELF" ? { kind: "self" } : { kind: "rejected", code, reason };
     }
     const { peer } = result;
+    this.servers?.remember(endpoint);
+    if (this.servers !== undefined) return { kind: "joined", nodeId: peer.id };
     // The peer's membership follows the handshake. The join is complete once it has arrived.
     const withinMs = this.#context.settings.association.handshakeTimeoutMs;
     const probe = () => this.core.table.get(peer.id);
@@ -300,6 +342,8 @@ export class ClusterShell implements Joiner, MembershipView {
     const { table } = this.core;
     const member = table.get(nodeId);
     if (member !== undefined) return isLiving(member) ? "member" : "gone";
+    if (this.#isClient(nodeId)) return "member";
+    if (this.servers?.isFormer(nodeId)) return "gone";
     return table.tombstones.has(nodeId) ? "gone" : "unknown";
   }
 
@@ -329,7 +373,27 @@ export class ClusterShell implements Joiner, MembershipView {
     if (probe !== undefined && message[0] === SWIM_MESSAGE_KIND.ping) this.core.compared(nodeId);
   }
 
+  #isClient(nodeId: string): boolean {
+    return this.clients.get(nodeId) !== undefined;
+  }
+
+  /** No frame between a client and a server reaches the gossip, the failure detector or the downing. */
+  #receiveInSession(peer: UniqueNode, frame: Uint8Array): void {
+    try {
+      if (!(this.servers ?? this.clients).receive(peer.id, frame)) return;
+      if (frame[0] === PORT_FRAME) this.#context.port.receive(peer, frame);
+      else if (frame[0] === FAREWELL_FRAME && this.servers !== undefined) this.leaving.receive(peer, frame);
+    } catch (error) {
+      this.undecodable++;
+      this.peerLog.warn({ peer: peer.toString(), err: error }, "a peer sent an invalid frame");
+    }
+  }
+
   #receive(peer: UniqueNode, frame: Uint8Array): void {
+    if (this.servers !== undefined || this.#isClient(peer.id)) {
+      this.#receiveInSession(peer, frame);
+      return;
+    }
     // The most frequent frames come first. The port handles its own invalid frames.
     if (frame[0] === PORT_FRAME) {
       this.#context.port.receive(peer, frame);
@@ -354,6 +418,11 @@ export class ClusterShell implements Joiner, MembershipView {
   }
 
   #associated(peer: UniqueNode, dialled: boolean): void {
+    if (this.servers !== undefined || this.#isClient(peer.id)) {
+      this.servers?.associated(peer);
+      this.#observer?.connected?.(peer.id);
+      return;
+    }
     const { settings } = this.#context;
     const former = this.core.table.livingAt(peer)?.node;
     if (former !== undefined && former.id !== peer.id) {
@@ -373,6 +442,11 @@ export class ClusterShell implements Joiner, MembershipView {
   }
 
   #changed(change: ClusterChange): void {
+    if (this.servers !== undefined) {
+      if (change.kind === "membership" && change.to === "removed") this.leaving.removed(change.member.node.id);
+      this.#context.onChange(change);
+      return;
+    }
     if (change.kind === "membership" && change.member.node.id !== this.#context.self.id) {
       this.detector.watch(change.member.node.id, isLiving(change.member));
     }

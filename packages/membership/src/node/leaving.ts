@@ -21,6 +21,8 @@ export interface LeavingContext {
   readonly associations: Associations;
   readonly waits: Waits;
   readonly clock: Clock;
+  /** @internal The clients of this node. They get a farewell, and the node does not wait for their answers. */
+  readonly clients?: () => readonly UniqueNode[];
   /** Whether the present connection has been given all answers for a node. The farewell must not overtake them. */
   readonly isSent: (nodeId: string) => boolean;
   /** Called when another node has handled its last call. Calls to it without an answer by now will get none. */
@@ -98,7 +100,8 @@ export class Leaving {
 
   /** Resolves when all reachable members have answered, or after `withinMs`. */
   async #sayFarewell(withinMs: number): Promise<void> {
-    const { clock, waits } = this.#context;
+    const { associations, clients, clock, isSent, waits } = this.#context;
+    for (const client of clients?.() ?? []) if (isSent(client.id)) associations.send(client, QUESTION);
     const giveUpAt = clock.now() + withinMs;
     while (clock.now() < giveUpAt) if (await waits.holds(() => this.#isAnswered(), CHECK_AGAIN_MS)) return;
   }

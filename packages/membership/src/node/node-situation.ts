@@ -9,6 +9,7 @@ export const NODE_SITUATIONS = Object.freeze({
   AWAITING_CONVERGENCE: "the leader waits until all members hold the same membership",
   AWAITING_FORMATION: "this node has found no cluster, and waits before it forms one",
   AWAITING_LEADER: "another node leads and has not made this one up yet",
+  NO_SERVER: "this client cannot use a cluster",
   LEAVING: "the node is leaving",
   DOWN: "the node has been downed; only a new incarnation may join",
   STOPPED: "the system has been shut down",
@@ -26,6 +27,7 @@ export function nodeSituation(
   leadership: LeadershipOptions,
   stopped: boolean,
   leaving = false,
+  clientProblem: string | undefined = undefined,
 ): { readonly code: NodeSituation; readonly message: string } {
   const situation = (code: NodeSituation, detail = "") => ({ code, message: `${NODE_SITUATIONS[code]}${detail}` });
   const self = core.self;
@@ -33,6 +35,7 @@ export function nodeSituation(
   if (leaving) return situation("LEAVING");
   if (self === undefined || self.status === "down") return situation("DOWN");
   if (self.status === "leaving") return situation("LEAVING");
+  if (clientProblem !== undefined) return situation("NO_SERVER", `: ${clientProblem}`);
   if (self.status === "up") return situation("UP");
   if (core.table.size === 1 && leadership.minimumMembers > 1) {
     return situation("NOBODY_FOUND", `; settings.leadership.minimumMembers is ${leadership.minimumMembers}`);

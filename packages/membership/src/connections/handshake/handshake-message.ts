@@ -36,6 +36,8 @@ export interface Offer {
   readonly from: UniqueNode;
   /** The expected incarnation, if there is a specific one. */
   readonly targetId: string | undefined;
+  /** Whether the dialling side only calls, and does not become a member. */
+  readonly client?: true | undefined;
   readonly metadata?: Metadata | undefined;
   /** A hash of the settings that have to be the same on all nodes. Older nodes send none. */
   readonly settings?: string | undefined;
@@ -133,7 +135,10 @@ function toFields(message: HandshakeMessage): object {
   switch (message.kind) {
     case "offer":
     case "accept": {
-      const own = message.kind === "offer" ? { targetId: message.targetId } : { existing: message.existing };
+      const own =
+        message.kind === "offer"
+          ? { targetId: message.targetId, client: message.client }
+          : { existing: message.existing };
       const { cluster, from, metadata, protocol, settings } = message;
       return { protocol: formatVersion(protocol), from: toNode(from), ...own, metadata, settings, cluster };
     }
@@ -162,7 +167,9 @@ function fromFields(fields: Record<string, unknown>): HandshakeMessage | undefin
       const common = { protocol, from: fromNode(fields.from), ...(metadata && { metadata }), ...settings, ...cluster };
       if (fields.rollcall === "offer") {
         const isTarget = targetId === undefined || typeof targetId === "string";
-        return isTarget ? { kind: "offer", ...common, targetId } : undefined;
+        return isTarget
+          ? { kind: "offer", ...common, targetId, ...(fields.client === true && { client: true }) }
+          : undefined;
       }
       const isKnown = existing === "none" || existing === "begun" || existing === "open";
       return isKnown ? { kind: "accept", ...common, existing } : undefined;

@@ -14,6 +14,8 @@ export interface AdmissionView {
   side(): Side;
   /** Whether singletons or entities run on this node. Default: none do. */
   ownsInstances?(): boolean;
+  /** @internal Whether a client can be served without taking the room of members. */
+  hasRoomForClient?(nodeId: string): boolean;
 }
 
 export type Admission = { readonly protocol: ProtocolVersion } | Reject;
@@ -42,6 +44,9 @@ export function admitOffer(offer: Offer, view: AdmissionView): Admission {
   // Members have to be able to say farewell to each other, even without an earlier connection.
   const isNewcomer = view.member(from.id) === undefined;
   if (status === "leaving" && isNewcomer) return reject("NODE_LEAVING", `${self} is leaving the cluster`);
+  if (offer.client && view.hasRoomForClient?.(from.id) === false) {
+    return reject("TOO_MANY_ASSOCIATIONS", `clients use half of settings.association.maxAssociations of ${self}`);
+  }
   const refusal = admitPeer(from, view);
   return refusal ?? { protocol };
 }

@@ -31,6 +31,8 @@ const FEATURES = Object.freeze({
   seats: 8,
   /** Nodes say whether they keep the cluster record, and stand in for a member that lacks the registry. */
   record: 9,
+  /** Nodes serve clients, which are not members. */
+  clients: 9,
 });
 
 export type ProtocolFeature = keyof typeof FEATURES;

@@ -1,0 +1,13 @@
+import { defaultSettings } from "../setting-rules.js";
+import type { ClusterSettings } from "../settings.js";
+
+/** Overrides what only a server uses, so that servers and clients can share one `configure` function. */
+export function adaptToClient(settings: ClusterSettings): void {
+  const { downing, formation, leadership } = defaultSettings();
+  settings.announce = false;
+  settings.downing = downing;
+  settings.formation = formation;
+  settings.leadership = { ...leadership, minimumMembers: 1 };
+  // A transport has to listen before it dials. A client closes each connection that arrives.
+  Object.assign(settings.node, { port: 0, bindHost: "127.0.0.1", bindPort: undefined });
+}
