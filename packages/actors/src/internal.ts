@@ -10,6 +10,7 @@ export { type EntityKey, entityOf, titleOf, unescapeKey } from "./actor-title.js
 export type { Delivery } from "./calls/delivery.js";
 export { type MethodTable, methodTable } from "./definition/distributed-methods.js";
 export type { RefShape, Target } from "./definition/reference.js";
+export { STREAM_SUFFIX } from "./definition/reference.js";
 export { integer, list, text } from "./definition/wire-types.js";
 export type { EarlierProtocol } from "./earlier-nodes/raw-messages.js";
 export type * from "./extensions/explanations.js";

@@ -49,12 +49,13 @@ export async function runProgram(
   }
   const rest = args.slice(command.name.split(" ").length);
   try {
-    const values = readOptions(rest, command.options, command.argument, command.secondArgument);
+    const required = [command.argument, command.secondArgument, command.thirdArgument];
+    const values = readOptions(rest, command.options, ...required, command.lastArgument);
     if (values.help === true) {
       stdout.write(commandUsage(command));
       return 0;
     }
-    const missing = [command.argument, command.secondArgument].find((each) => each !== undefined && !values[each]);
+    const missing = required.find((each) => each !== undefined && !values[each]);
     if (missing !== undefined && !command.isArgumentOptional) throw new UsageError(`missing argument: <${missing}>`);
     return await command.run(values, terminal);
   } catch (error) {

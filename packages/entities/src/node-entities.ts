@@ -18,6 +18,7 @@ import {
   operatedTypes,
   requireServer,
   type SlotGroup,
+  STREAM_SUFFIX,
 } from "@rollcall/cluster/internal";
 import { checkOptionNames, detached } from "@rollcall/core";
 import { EntityHost } from "./entity-host.js";
@@ -55,6 +56,8 @@ interface KnownType {
   /** Set for workers. */
   readonly plan: WorkerPlan | undefined;
   host: EntityHost | undefined;
+  /** The class of the latest references. */
+  actor?: ActorClass;
 }
 
 const BY_SERVICES = new WeakMap<object, NodeEntities>();
@@ -176,6 +179,7 @@ export class NodeEntities {
       throw new ActorError("INVALID_OPTION", why);
     }
     const prefix = prefixOf(type);
+    if (known.actor !== actor) this.#offerMethods(known, actor);
     const ask: AskShard = (shard, method, name) => this.#ask(known, shard, method, name, className);
     return {
       ...this.#operationsOf(known),
@@ -248,8 +252,21 @@ export class NodeEntities {
       },
     });
     const largest = () => known.host?.largest() ?? [];
-    operatedTypes(services).set(type, { operations: this.#operationsOf(known), largest });
+    operatedTypes(services).set(type, { operations: this.#operationsOf(known), largest, methods: new Map() });
     return known;
+  }
+
+  /** For the management, which has no class. */
+  #offerMethods(known: KnownType, actor: ActorClass): void {
+    const { className, shape } = methodTable(actor);
+    const methods = operatedTypes(this.#services).get(known.type)?.methods;
+    known.actor = actor;
+    for (const method of shape.key.split(",").filter((each) => !each.endsWith(STREAM_SUFFIX))) {
+      methods?.set(method, async (key, args) => {
+        const target = Object.assign(this.#target(known, nameOf(known.type, key)), { className });
+        return await target.call(method, args, undefined, undefined, target.tallyOf(method));
+      });
+    }
   }
 
   #operationsOf(known: KnownType) {

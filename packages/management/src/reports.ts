@@ -170,6 +170,17 @@ export interface KeyFigure {
 /** `GET /entity` */
 export type EntityReport = EntityInspection;
 
+/** `POST /entity/call` */
+export interface CallReport {
+  readonly type: string;
+  readonly key: string;
+  readonly method: string;
+  /** Absent if the method returns nothing. */
+  readonly result?: unknown;
+  /** Why the result cannot be shown. The call has succeeded. */
+  readonly problem?: string;
+}
+
 /** `POST /entity/…` */
 export interface RepairReport {
   readonly type: string;

@@ -70,6 +70,8 @@ export interface InspectedAlarm {
 /** A type that a node hosts or calls. */
 export interface OperatedType {
   readonly operations: EntityOperations;
+  /** Calls of the distributed methods by name, without those that return streams. */
+  readonly methods?: Map<string, (key: string, args: readonly unknown[]) => Promise<unknown>>;
   /** The keys with the most stored bytes, of those that this node has loaded and still owns. */
   largest(): readonly (readonly [key: string, bytes: number])[];
 }

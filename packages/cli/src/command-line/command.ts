@@ -26,6 +26,10 @@ export interface Command {
   readonly argument?: string;
   /** The name of a second one. */
   readonly secondArgument?: string;
+  /** The name of a third argument, which is required, too. */
+  readonly thirdArgument?: string;
+  /** The name of an optional argument after the required ones. */
+  readonly lastArgument?: string;
   /** Whether the command also works without its argument. */
   readonly isArgumentOptional?: boolean;
   /** Without `help`, which is added to every command. */

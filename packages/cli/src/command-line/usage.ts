@@ -19,9 +19,11 @@ Options:
 
 /** What `rollcall <command> --help` prints. */
 export function commandUsage(command: Command): string {
-  const { name, argument, secondArgument, isArgumentOptional, description, options } = command;
+  const { name, argument, secondArgument, thirdArgument, lastArgument, isArgumentOptional, description, options } =
+    command;
   const list = columns(Object.entries(withHelp(options)).map(([option, spec]) => [forms(option, spec), spec.help]));
-  const place = isArgumentOptional ? ` [${argument}]` : ` <${argument}>${secondArgument ? ` <${secondArgument}>` : ""}`;
+  const required = [argument, secondArgument, thirdArgument].map((each) => (each ? ` <${each}>` : "")).join("");
+  const place = isArgumentOptional ? ` [${argument}]` : `${required}${lastArgument ? ` [${lastArgument}]` : ""}`;
   return `Usage: rollcall ${name}${argument === undefined ? "" : place} [options]
 
 ${description}

@@ -27,6 +27,7 @@ export const OWN_OPTIONS = {
     escaped: { type: "boolean", help: "Read escapes such as \\u000a in the arguments." },
     ...YES,
   },
+  call: {},
   leave: YES,
   down: { ...YES, force: { type: "boolean", help: "Remove it even if it is reachable." } },
 } satisfies Readonly<Record<string, OptionSpecs>>;
@@ -34,7 +35,7 @@ export const OWN_OPTIONS = {
 /** What differs between the commands. Each loads its code on demand. */
 const DEFINITIONS: readonly (Pick<
   Command,
-  "summary" | "description" | "argument" | "secondArgument" | "isArgumentOptional"
+  "summary" | "description" | "argument" | "secondArgument" | "thirdArgument" | "lastArgument" | "isArgumentOptional"
 > & {
   readonly name: keyof typeof OWN_OPTIONS;
   readonly load: () => Promise<LiveWork>;
@@ -106,6 +107,23 @@ Exit codes: 0 done, 1 there is no such entity or alarm, or it has failed,
     argument: "type",
     secondArgument: "key",
     load: async () => (await import("./run-entity.js")).entity,
+  },
+  {
+    name: "call",
+    summary: "Call a method of an entity.",
+    description: `Prints the result as JSON. [arguments] is one JSON array. The program has to
+name the method in the option callable of its management. Needs the token.
+
+  rollcall call wallet ada balance
+  rollcall call wallet ada add '[500]'
+
+Exit codes: 0 done, 1 the call has failed or is not allowed, 2 invalid
+arguments, 3 no node responded. After a timeout, the method may have run.`,
+    argument: "type",
+    secondArgument: "key",
+    thirdArgument: "method",
+    lastArgument: "arguments",
+    load: async () => (await import("./run-call.js")).call,
   },
   {
     name: "leave",

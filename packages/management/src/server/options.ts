@@ -36,6 +36,8 @@ export interface ManagementOptions {
    * takes longer than 900 ms; its signal aborts then. Default: none.
    */
   readonly ready?: Readonly<Record<string, ReadyCheck>> | undefined;
+  /** The methods that `rollcall call` may call, by type of entities, such as `{ wallet: ["add"] }`. Default: none. */
+  readonly callable?: Readonly<Record<string, readonly string[]>> | undefined;
   /** The registry of `GET /metrics`. Default: the default registry of `prom-client`. */
   readonly metrics?: MetricsOptions | undefined;
   /**
@@ -58,6 +60,7 @@ export interface CompleteOptions {
   readonly readToken: Token | undefined;
   readonly requireToken: boolean;
   readonly ready: Readonly<Record<string, ReadyCheck>>;
+  readonly callable: Readonly<Record<string, readonly string[]>>;
   readonly metrics: MetricsOptions | undefined;
   /** Percent-encoded, as clients send it, and without a slash at the end. */
   readonly path: string;
@@ -81,6 +84,14 @@ const RULES: OptionRules<ManagementOptions> = {
   ready: {
     what: "an object with functions",
     holds: (value) => isObject(value) && Object.values(value as object).every((check) => typeof check === "function"),
+  },
+  callable: {
+    what: 'an object with arrays of method names, such as { wallet: ["add"] }',
+    holds: (value) =>
+      isObject(value) &&
+      Object.values(value as object).every(
+        (names) => Array.isArray(names) && names.every((name) => typeof name === "string"),
+      ),
   },
   metrics: { what: "an object with options", holds: isObject },
   path: {
@@ -119,6 +130,7 @@ export function readManagementOptions(owner: string, system: ClusterSystem, give
     readToken,
     requireToken: given.requireToken ?? false,
     ready: given.ready ?? {},
+    callable: given.callable ?? {},
     metrics: given.metrics,
     path: (given.path ?? "").replace(/\/+$/, "").replaceAll(/[^!-~]+/gu, encodeURI),
     advertisedPort: given.advertisedPort,

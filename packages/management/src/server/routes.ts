@@ -5,6 +5,7 @@ import { ManagementError } from "../management-error.js";
 import { requireMember } from "../nodes/find-member.js";
 import { membersReport } from "../nodes/members-report.js";
 import type { DownReport, LeaveReport, RoutesReport } from "../reports.js";
+import { CALL_ROUTE } from "./call-route.js";
 import { ENTITY_ROUTES } from "./entity-routes.js";
 import { type Result, type Route, readBody } from "./route.js";
 
@@ -122,6 +123,7 @@ const ROUTES: readonly Route[] = [
     },
   },
   ...ENTITY_ROUTES,
+  CALL_ROUTE,
 ];
 
 /** @throws ManagementError `NOT_FOUND` or `METHOD_NOT_ALLOWED` */
