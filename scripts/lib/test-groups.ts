@@ -32,6 +32,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly string[]>> = {
     "kubernetes",
   ],
   "integration/extensions/cli/rooms.test.ts": [],
+  "integration/system/clients/clients.test.ts": [],
   "integration/system/cluster/connection-floods.test.ts": [],
   "integration/system/cluster/departed-members.test.ts": [],
   "integration/system/cluster/fifty-systems.test.ts": [],
