@@ -71,6 +71,7 @@ export default defineConfig({
         items: [
           { text: "From nothing to production", link: "/guide/tutorial" },
           { text: "Backends", link: "/guide/backends" },
+          { text: "Clients", link: "/guide/clients" },
           { text: "Installing", link: "/guide/installing" },
           { text: "Jest and bundlers", link: "/guide/projects" },
           { text: "Addresses", link: "/guide/addresses" },
