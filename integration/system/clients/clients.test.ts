@@ -103,6 +103,17 @@ describe("a client", () => {
     expect(new Set(world.handled).size).toBe(world.handled.length);
   });
 
+  it("repeats the calls that were on their way when the only server left", async () => {
+    await using world = new World({ backend: true, latencyMs: [40, 50] });
+    const [server] = await world.servers(1);
+    const failures = await world.failuresDuring(await world.client(), 20, async () => {
+      await world.clock.advance(500);
+      await world.clock.settle(server.shutdown());
+      await world.servers(1);
+    });
+    expect(failures).toEqual([]);
+  });
+
   it("has no call handled twice if the server has forgotten it meanwhile", async () => {
     await using world = new World();
     await world.servers(1);
