@@ -1,7 +1,7 @@
 import { actorsOf, isActorError } from "@rollcall/cluster/actors";
 import { operatedTypes } from "@rollcall/cluster/internal";
 import { describeThrown } from "@rollcall/core";
-import { enumerate, excerpt, withoutSecrets } from "@rollcall/core/internal";
+import { enumerate, excerpt } from "@rollcall/core/internal";
 import { ManagementError, type ManagementErrorCode } from "../management-error.js";
 import type { CallReport } from "../reports.js";
 import { type Route, type RouteContext, readBody } from "./route.js";
@@ -13,21 +13,21 @@ export const CALL_ROUTE: Route = {
   path: "/entity/call",
   answers: 'calls { "type", "key", "method", "arguments" }, if the option callable names the method',
   access: "change",
-  async run(context, request) {
+  async run(context, request, note) {
     const body = await readBody(request, { type: "wallet", key: "ada", method: "add", arguments: [500] });
     const { type, key, method, arguments: args = [] } = body;
     if (typeof type !== "string" || typeof key !== "string" || typeof method !== "string" || !Array.isArray(args)) {
       const wanted = "type, key and method as strings, and arguments as an array";
       throw new ManagementError("INVALID_REQUEST", `The request needs ${wanted}.`);
     }
-    const call = findCallable(context, type, method);
     // Without the arguments, which can contain secrets.
-    context.options.log("info", { type, key, method, client: request.address }, "a client calls an entity");
+    note({ type, key, method });
+    const call = findCallable(context, type, method);
     const result = await call(key, args).catch((error: unknown) => {
       const code = (isActorError(error) && CODES[error.code]) || "ENTITY_FAILED";
-      throw new ManagementError(code, withoutSecrets(describeThrown(error)));
+      throw new ManagementError(code, describeThrown(error));
     });
-    return { report: { type, key, method, ...asJson(result) } satisfies CallReport };
+    return { report: { type, key, method } satisfies CallReport, verbatim: asJson(result) };
   },
 };
 
