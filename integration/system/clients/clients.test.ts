@@ -190,3 +190,12 @@ it("one server serves 50 clients, which take neither the handshakes nor the conn
   await world.servers(1);
   expect(server.cluster.membership.size).toBe(2);
 });
+
+it("a client meets a new server without a warning after many scripts have run", async () => {
+  await using world = new World();
+  await world.servers(1);
+  const web = await world.client();
+  for (let count = 0; count < 70; count++) await world.clock.settle((await world.client()).shutdown());
+  await world.servers(1);
+  expect([await world.failures(web), world.warnings]).toEqual([[], []]);
+});

@@ -96,26 +96,25 @@ export class NodeAccess implements Authentication {
       throw new ClusterError("HANDSHAKE_FAILED", `No handshake is possible yet, because ${this.obstacle?.because}.`);
     }
     const tried = new Set<Authentication>();
-    const firstId = this.clusterId;
     let hasFallback = false;
-    let hasRefreshed = false;
+    let mayBeOutdated = this.client !== undefined;
     return {
       dial: (binding) => {
         const all = this.#towards(to, targetId, binding);
         const [credential = all[0] as Credential, next] = all.filter((each) => !tried.has(each.authentication));
         tried.add(credential.authentication);
         hasFallback = next !== undefined;
-        return this.#dialWith(credential, binding, hasFallback);
+        return this.#dialWith(credential, binding, hasFallback || mayBeOutdated);
       },
       triesAgain: async ({ code, reason }) => {
         if (code === "WRONG_TARGET" && targetId !== undefined && reason === isNewAt(to))
           this.#context.onReplaced(targetId, to);
         if (code === "UNAUTHENTICATED" && hasFallback) return true;
-        if (hasRefreshed || !MAYBE_OUTDATED.has(code)) return false;
-        hasRefreshed = true;
+        if (!mayBeOutdated || !MAYBE_OUTDATED.has(code)) return false;
+        mayBeOutdated = false;
         tried.clear();
         await this.client?.refresh(this.#waitMs);
-        return this.clusterId !== firstId;
+        return true;
       },
     };
   }

@@ -61,11 +61,13 @@ export class PeerChecks {
     const isMisdirected =
       from.system !== self.system || (message.kind === "offer" && (message.targetId ?? self.id) !== self.id);
     if (!isMember(from.id)) {
-      const refusal = cluster === undefined || isMisdirected ? undefined : await this.#checkCluster(cluster, withinMs);
+      // A client that reconnects has been checked before, and must not depend on the database.
+      const isChecked = isMisdirected || this.#proofs.has(from.id);
+      const refusal = cluster === undefined || isChecked ? undefined : await this.#checkCluster(cluster, withinMs);
       if (refusal !== undefined) return refusal;
       if (proof === "former") return unread("UNVERIFIED", "the cluster has generated a new secret");
     }
-    this.#note(from.id, proof);
+    if (!isMisdirected) this.#note(from.id, proof);
     return message;
   }
 

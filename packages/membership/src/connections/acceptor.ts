@@ -19,6 +19,9 @@ import type { HandshakeSession, Unread } from "./handshake/handshake-session.js"
 import { type Admission, admitOffer, reject } from "./handshake/offer-checks.js";
 import type { Refusal } from "./refusals.js";
 
+/** The refusals after which a peer with a fallback dials again at once. */
+const RETRIED: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "WRONG_CLUSTER"]);
+
 export interface AcceptorContext extends AssociationsContext {
   readonly admissionControl: AdmissionControl;
   readonly isOpen: (nodeId: string) => boolean;
@@ -156,7 +159,7 @@ class InboundHandshake {
     this.#send(rejection);
     this.#awaitsRetort = rejection.code === "TOMBSTONED";
     if (this.#awaitsRetort) this.#acceptor.refused(this, rejection, "us");
-    else this.#close(this.#hasFallback && rejection.code === "UNAUTHENTICATED" ? undefined : rejection);
+    else this.#close(this.#hasFallback && RETRIED.has(rejection.code) ? undefined : rejection);
   }
 
   /** Created on first use, because the channel binding may not be known when the connection arrives. */
