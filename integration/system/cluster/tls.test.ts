@@ -1,46 +1,15 @@
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { connect as connectTcp } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { connect, createServer } from "node:tls";
 import { inspect } from "node:util";
 import type { ClusterSettings, ClusterSystem, TlsSettings } from "@rollcall/cluster";
 import { ClusterSystem as System } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { type Issued, TestAuthority } from "../../../packages/membership/test/support/certificates.ts";
+import { TestAuthority } from "../../../packages/membership/test/support/certificates.ts";
 import { allUp, startNode, startNodeThatKnows } from "./support/node.ts";
+import { Files } from "./support/tls-files.ts";
 
 const authority = await TestAuthority.create("the first authority");
-
-/** The files of one node, replaced by renaming, as editors do. */
-class Files {
-  readonly #folder = mkdtempSync(join(tmpdir(), "rollcall-node-"));
-
-  constructor() {
-    onTestFinished(() => rmSync(this.#folder, { recursive: true, force: true }));
-  }
-
-  get settings(): TlsSettings {
-    const [ca, certificate, key] = ["ca.pem", "node.pem", "node.key"].map((name) => join(this.#folder, name));
-    return { ca, certificate, key, reloadEveryMs: 20, renewWithinMs: 20 } as TlsSettings;
-  }
-
-  trust(...authorities: TestAuthority[]): void {
-    this.#put("ca.pem", authorities.map(({ certificate }) => certificate).join("\n"));
-  }
-
-  show({ certificate, key }: Issued): void {
-    this.#put("node.key", key);
-    this.#put("node.pem", certificate);
-  }
-
-  #put(name: string, text: string): void {
-    const file = join(this.#folder, name);
-    writeFileSync(`${file}~`, text);
-    renameSync(`${file}~`, file);
-  }
-}
 
 /** Settings with a certificate of an authority that the node also trusts. */
 async function withTls(change: Partial<TlsSettings> = {}, by = authority) {

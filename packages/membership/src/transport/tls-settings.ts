@@ -16,7 +16,8 @@ export type TlsMaterial = string | Uint8Array;
 
 /**
  * Decides whether a trusted certificate belongs to the node that presents it: `true`, or the reason why not, which
- * both sides show. Both sides call it during every handshake. It must not return a promise.
+ * both sides show. Both sides call it during every handshake. A node also calls it with its own certificate, when it
+ * loads its files. It must not return a promise.
  */
 export type PeerCheck = (certificate: X509Certificate, claimed: UniqueNode) => boolean | string;
 
@@ -68,6 +69,8 @@ export interface CertificateExplanation {
   readonly expires: string;
   /** SHA-256, as `openssl x509 -fingerprint -sha256` shows it. */
   readonly fingerprint: string;
+  /** SHA-256 of the public key, in base64. It stays the same if a CA is renewed with its key. */
+  readonly keyFingerprint?: string | undefined;
 }
 
 /** Failed TLS handshakes of incoming connections from one address. */
@@ -84,12 +87,18 @@ export interface TlsFailureExplanation {
 export interface TlsExplanation {
   readonly certificate: CertificateExplanation;
   readonly authorities: readonly CertificateExplanation[];
+  /** The CAs that vouch for the certificate, beginning with its issuer, as far as this node has them. */
+  readonly chain?: readonly CertificateExplanation[];
+  /** Those of the certificate and its chain that expire within `warnBeforeExpiryMs`, or have expired. */
+  readonly expiring?: readonly { readonly fingerprint: string; readonly hasExpired: boolean }[];
+  /** Why a node with the same settings would refuse the files in use. */
+  readonly problems?: readonly { readonly code: string; readonly message: string }[];
   readonly mutual: boolean;
   readonly minVersion: string;
   /** The number of reloads since the start, and the age of the current credentials. */
   readonly reloads: number;
   readonly loadedAgoMs: number;
-  /** Why the current files are not used. The previous credentials stay in use. Undefined if there is no error. */
+  /** Why the current files are not used, or only in part. Undefined if there is no error. */
   readonly reloadError: { readonly code: string; readonly message: string; readonly agoMs: number } | undefined;
   /** All open connections, and those opened before the latest reload. */
   readonly connections: { readonly open: number; readonly older: number };

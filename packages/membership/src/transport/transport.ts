@@ -69,6 +69,8 @@ export interface Transport {
    * begins with `TLS_`; the signal's reason if it aborts
    */
   connect(to: Endpoint, timeoutMs: number, signal: AbortSignal): Promise<Connection>;
+  /** @internal Tells the transport which node it serves, after `listen`. */
+  identify?(self: UniqueNode): void;
   /** The state of the certificates; absent without TLS. */
   explainTls?(): TlsExplanation | undefined;
 }

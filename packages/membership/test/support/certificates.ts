@@ -4,6 +4,8 @@ import {
   BasicConstraintsExtension,
   ExtendedKeyUsage,
   ExtendedKeyUsageExtension,
+  KeyUsageFlags,
+  KeyUsagesExtension,
   SubjectAlternativeNameExtension,
   type X509Certificate,
   X509CertificateGenerator,
@@ -31,6 +33,8 @@ export interface Wish extends Lifetime {
   /** As `{ type: "dns", value: "…" }`. Default: the loopback address, and `localhost`. */
   readonly names?: readonly { readonly type: "dns" | "ip" | "url"; readonly value: string }[];
   readonly passphrase?: string;
+  /** The only use of the key. Default: any. */
+  readonly keyUsage?: keyof typeof KeyUsageFlags;
   /** Default: both. */
   readonly usages?: readonly ("serverAuth" | "clientAuth")[];
 }
@@ -103,6 +107,7 @@ export class TestAuthority {
       signingAlgorithm: ALGORITHM,
       extensions: [
         new SubjectAlternativeNameExtension([...names]),
+        ...(wish.keyUsage === undefined ? [] : [new KeyUsagesExtension(KeyUsageFlags[wish.keyUsage], true)]),
         new ExtendedKeyUsageExtension(usages.map((usage) => ExtendedKeyUsage[usage])),
       ],
     });

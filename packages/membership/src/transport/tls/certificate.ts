@@ -1,4 +1,4 @@
-import type { X509Certificate } from "node:crypto";
+import { createHash, type X509Certificate } from "node:crypto";
 import { isIPv6 } from "node:net";
 import type { CertificateExplanation } from "../tls-settings.js";
 
@@ -30,7 +30,19 @@ export function explainCertificate(certificate: X509Certificate): CertificateExp
     validFrom: certificate.validFromDate.toISOString(),
     expires: certificate.validToDate.toISOString(),
     fingerprint: certificate.fingerprint256,
+    keyFingerprint: keyFingerprint(certificate),
   };
+}
+
+/** Undefined for a type of key that OpenSSL does not know, as an unused CA of a bundle may have. */
+function keyFingerprint(certificate: X509Certificate): string | undefined {
+  try {
+    return createHash("sha256")
+      .update(certificate.publicKey.export({ type: "spki", format: "der" }))
+      .digest("base64");
+  } catch {
+    return undefined;
+  }
 }
 
 /** A distinguished name on one line. Node.js separates its parts by line breaks. */

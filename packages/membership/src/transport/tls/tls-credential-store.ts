@@ -2,16 +2,23 @@ import type { X509Certificate } from "node:crypto";
 import { type Clock, sleep } from "@rollcall/core";
 import { isClusterError } from "../../cluster-error.js";
 import type { Logger } from "../../logging/logger.js";
+import type { UniqueNode } from "../../members/node.js";
 import type { TlsExplanation, TlsSettings } from "../tls-settings.js";
-import { chainOf, nameOf, oneLine } from "./certificate.js";
+import { explainCertificate, nameOf } from "./certificate.js";
+import { bundleFlaws, chainFlaws, type Flaw, nameFlaws } from "./own-checks.js";
+import type { Objection } from "./peer-checks.js";
 import {
+  alsoTrusting,
   type Credentials,
   fingerprint,
   isFromFiles,
+  type Material,
   makeCredentials,
+  ownChain,
   readMaterial,
   untilValidMs,
 } from "./tls-credentials.js";
+import { fail } from "./tls-material.js";
 
 const DEFAULT_RELOAD_MS = 10_000;
 /** While the files are unusable. Usually only some have been replaced, or a certificate is not valid yet. */
@@ -29,7 +36,14 @@ export interface TlsCredentialStoreContext {
   /** Milliseconds of the wall clock, because certificates have calendar dates. */
   readonly wallClock: () => number;
   readonly logger: Logger;
-  readonly onReload: (credentials: Credentials) => void;
+  /** Tries new credentials with the connected peers. */
+  readonly findObjection: (
+    current: Credentials,
+    next: Credentials,
+    signal: AbortSignal,
+  ) => Promise<Objection | undefined>;
+  /** @param isComplete false while a peer needs the previous certificate or CAs */
+  readonly onReload: (credentials: Credentials, isComplete: boolean) => void;
 }
 
 /**
@@ -46,8 +60,15 @@ export class TlsCredentialStore {
   readonly #expiring = new Map<string, "soon" | "expired">();
   /** Undefined until they have been loaded. */
   credentials: Credentials | undefined;
+  /** The credentials for display. */
+  certificates: Required<Pick<TlsExplanation, "certificate" | "chain" | "authorities">> | undefined;
   reloads = 0;
-  /** The fingerprint of the material that was tried last, valid or not. */
+  #self: UniqueNode | undefined;
+  /** Of the credentials in use. A node starts in spite of them, because its peers may have other settings. */
+  #flaws: readonly Flaw[] = [];
+  /** Whether the files wait for a peer. Asking the peers costs too much for the short interval. */
+  #awaitsPeer = false;
+  /** The fingerprint of the material in use. Empty after an error, which may pass without a change of the files. */
   #seen = "";
   #loadedAt = 0;
   readonly #stopping = new AbortController();
@@ -71,7 +92,8 @@ export class TlsCredentialStore {
       const material = await readMaterial(settings);
       this.#seen = fingerprint(material);
       try {
-        return this.#take(makeCredentials(material, settings, wallClock()));
+        const credentials = makeCredentials(material, settings, wallClock());
+        this.#take(credentials, await this.#flawsOf(material, credentials));
       } catch (error) {
         const isEarly = isClusterError(error) && error.code === "TLS_EXPIRED";
         const waitMs = isEarly ? untilValidMs(material, wallClock()) : 0;
@@ -83,10 +105,23 @@ export class TlsCredentialStore {
     return this.credentials;
   }
 
-  explain(): Pick<TlsExplanation, "reloads" | "loadedAgoMs" | "reloadError"> {
+  /** Checks the names in the certificate from now on. The address of a node is known only when it listens. */
+  identify(self: UniqueNode): void {
+    this.#self = self;
+    if (this.credentials === undefined) return;
+    this.#setFlaws([...this.#flaws, ...nameFlaws(this.credentials, this.#context.settings, self)]);
+  }
+
+  explain(): Pick<TlsExplanation, "expiring" | "problems" | "reloads" | "loadedAgoMs" | "reloadError"> {
     const now = this.#context.clock.now();
     const error = this.#error;
+    const needed = this.certificates === undefined ? [] : [this.certificates.certificate, ...this.certificates.chain];
     return {
+      expiring: needed.flatMap(({ fingerprint, validFrom, expires }) => {
+        const state = this.#expiry(Date.parse(validFrom), Date.parse(expires));
+        return state === undefined ? [] : { fingerprint, hasExpired: state === "expired" };
+      }),
+      problems: this.#flaws.map(({ code, why }) => ({ code, message: `${why}.` })),
       reloads: this.reloads,
       loadedAgoMs: now - this.#loadedAt,
       reloadError: error && { code: error.code, message: error.message, agoMs: now - error.at },
@@ -99,7 +134,8 @@ export class TlsCredentialStore {
     const { signal } = this.#stopping;
     for (let readAt = clock.now(); !signal.aborted; ) {
       this.#checkDates();
-      const everyMs = this.#error === undefined ? this.#readEveryMs : Math.min(this.#readEveryMs, TROUBLE_READ_MS);
+      const isCalm = this.#error === undefined || this.#awaitsPeer;
+      const everyMs = isCalm ? this.#readEveryMs : Math.min(this.#readEveryMs, TROUBLE_READ_MS);
       await sleep(clock, Math.min(readAt + everyMs - clock.now(), DATES_CHECK_MS), signal);
       if (clock.now() < readAt + everyMs) continue;
       readAt = clock.now();
@@ -114,8 +150,7 @@ export class TlsCredentialStore {
   #checkDates(): void {
     if (this.credentials === undefined) return;
     const { certificate, intermediates, authorities } = this.credentials;
-    const { logger, settings, wallClock } = this.#context;
-    const now = wallClock();
+    const { logger } = this.#context;
     const all = [...intermediates, ...authorities];
     const signing = all.filter((one) => !all.some((other) => replaces(other, one)));
     // The same certificate may be in several settings.
@@ -123,9 +158,7 @@ export class TlsCredentialStore {
     for (const fingerprint of this.#expiring.keys()) if (!needed.has(fingerprint)) this.#expiring.delete(fingerprint);
     for (const [fingerprint, each] of needed) {
       const expiresAt = each.validToDate.getTime();
-      const aheadMs =
-        settings.warnBeforeExpiryMs ?? Math.min((expiresAt - each.validFromDate.getTime()) / 5, MAX_AHEAD_MS);
-      const state = expiresAt <= now ? "expired" : expiresAt - aheadMs <= now ? "soon" : undefined;
+      const state = this.#expiry(each.validFromDate.getTime(), expiresAt);
       if (state === undefined || this.#expiring.get(fingerprint) === state) continue;
       this.#expiring.set(fingerprint, state);
       const subject = nameOf(each);
@@ -141,50 +174,102 @@ export class TlsCredentialStore {
     }
   }
 
+  #expiry(validFrom: number, expiresAt: number): "soon" | "expired" | undefined {
+    const { settings, wallClock } = this.#context;
+    const aheadMs = settings.warnBeforeExpiryMs ?? Math.min((expiresAt - validFrom) / 5, MAX_AHEAD_MS);
+    const leftMs = expiresAt - wallClock();
+    return leftMs <= 0 ? "expired" : leftMs <= aheadMs ? "soon" : undefined;
+  }
+
   async #reload(): Promise<void> {
-    const { clock, logger, onReload, settings, wallClock } = this.#context;
+    const { clock, logger, settings } = this.#context;
+    const { signal } = this.#stopping;
+    this.#awaitsPeer = false;
     try {
       const material = await readMaterial(settings);
       const seen = fingerprint(material);
-      if (this.#stopping.signal.aborted || seen === this.#seen) return;
+      if (signal.aborted || seen === this.#seen) return;
+      await this.#change(await this.load(), material);
       this.#seen = seen;
-      const credentials = this.#take(makeCredentials(material, settings, wallClock()));
       this.#error = undefined;
-      this.reloads++;
-      const { certificate } = credentials;
-      const about = { subject: nameOf(certificate), expires: certificate.validToDate.toISOString() };
-      logger.info(about, "new certificate and CAs loaded");
-      onReload(credentials);
     } catch (error) {
+      if (signal.aborted) return;
       const code = isClusterError(error) ? error.code : "TLS_FAILED";
       const { message } = error as Error;
-      // These errors can pass without a change of the files: a missing one returns, or a certificate becomes valid.
-      if (code === "TLS_FILE_UNREADABLE" || code === "TLS_EXPIRED") this.#seen = "";
-      if (this.#error?.message !== message)
-        logger.warn({ code, err: error }, "the new TLS files are unusable; the certificate in use stays");
+      this.#seen = "";
+      const what = this.#awaitsPeer ? "wait for another node" : "are unusable; the certificate in use stays";
+      if (this.#error?.message !== message) logger.warn({ code, err: error }, `the new TLS files ${what}`);
       this.#error = { code, message, at: clock.now() };
     }
   }
 
-  #take(credentials: Credentials): Credentials {
-    const { clock, logger } = this.#context;
-    this.credentials = credentials;
-    this.#loadedAt = clock.now();
-    const issuer = missingIssuer(credentials);
-    if (issuer !== undefined) {
-      const advice = "if it is an intermediate CA, put its certificate behind the node's in settings.tls.certificate";
-      logger.warn({ issuer }, `settings.tls has no certificate of ${issuer}, which has signed this node's: ${advice}`);
+  /** Takes as much of the material as breaks no connection. @throws ClusterError unless that is all of it */
+  async #change(current: Credentials, material: Material): Promise<void> {
+    const { findObjection, logger, settings, wallClock } = this.#context;
+    const { signal } = this.#stopping;
+    const next = makeCredentials(material, settings, wallClock());
+    const flaws = await this.#flawsOf(material, next);
+    // A flaw that the files in use share must not keep a certificate from being renewed.
+    const added = flaws.find((flaw) => !this.#has(flaw));
+    if (added !== undefined) fail(added.code, added.why);
+    const objection = await findObjection(current, next, signal);
+    signal.throwIfAborted();
+    if (objection === undefined) {
+      const about = { subject: nameOf(next.certificate), expires: next.certificate.validToDate.toISOString() };
+      logger.info(about, "new certificate and CAs loaded");
+      return this.#replace(next, flaws, true);
     }
-    return credentials;
+    this.#awaitsPeer = true;
+    // New CAs are trusted at once. Otherwise, nodes that all get the same change would wait for each other for ever.
+    if (objection.to === "ca" && !next.certificate.raw.equals(current.certificate.raw)) {
+      this.#replace(alsoTrusting(next, current.authorities), flaws, false);
+    } else {
+      const wider = alsoTrusting(current, next.authorities);
+      if (wider !== current) this.#replace(wider, this.#flaws, false);
+    }
+    fail("TLS_UNTRUSTED", describeObjection(objection));
+  }
+
+  async #flawsOf(material: Material, credentials: Credentials): Promise<Flaw[]> {
+    const { clock, settings, wallClock } = this.#context;
+    return [
+      ...bundleFlaws(material),
+      ...(await chainFlaws(credentials, settings.mutual ?? true, clock, wallClock())),
+      ...(this.#self === undefined ? [] : nameFlaws(credentials, settings, this.#self)),
+    ];
+  }
+
+  #has(flaw: Flaw): boolean {
+    return this.#flaws.some(({ check }) => check === flaw.check);
+  }
+
+  #setFlaws(flaws: readonly Flaw[]): void {
+    for (const flaw of flaws) if (!this.#has(flaw)) this.#context.logger.warn({ code: flaw.code }, flaw.why);
+    this.#flaws = flaws;
+  }
+
+  #replace(credentials: Credentials, flaws: readonly Flaw[], isComplete: boolean): void {
+    this.#take(credentials, flaws);
+    this.reloads++;
+    this.#context.onReload(credentials, isComplete);
+  }
+
+  #take(credentials: Credentials, flaws: readonly Flaw[]): void {
+    this.credentials = credentials;
+    this.certificates = {
+      certificate: explainCertificate(credentials.certificate),
+      chain: ownChain(credentials).slice(1).map(explainCertificate),
+      authorities: credentials.authorities.map(explainCertificate),
+    };
+    this.#loadedAt = this.#context.clock.now();
+    this.#setFlaws(flaws);
   }
 }
 
-/** The first missing authority in the chain from this node's certificate to a trusted one. */
-function missingIssuer({ certificate, intermediates, authorities }: Credentials): string | undefined {
-  const chain = chainOf(certificate, [...authorities, ...intermediates]);
-  const trusted = new Set(authorities.map(({ fingerprint256 }) => fingerprint256));
-  if (chain.some(({ fingerprint256 }) => trusted.has(fingerprint256))) return undefined;
-  return oneLine(chain.at(-1)?.issuer);
+function describeObjection({ address, to }: Objection): string {
+  return to === "certificate"
+    ? `${address} refuses the new certificate, so the previous one stays in use. Add its CA to settings.tls.ca there, and compare the clocks`
+    : `the new settings.tls.ca lacks the CA of ${address}, so the previous CAs stay trusted. Give that node a certificate of a new CA, or remove the node`;
 }
 
 /** Whether `one` is a later certificate of the same authority as `other`, so that signatures of `other` stay valid. */

@@ -1,8 +1,9 @@
 import { constants, createHash, type X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
+import { createSecureContext, type SecureContext, type SecureContextOptions, type Server } from "node:tls";
 import { fileError, secretText } from "@rollcall/core";
 import type { TlsMaterial, TlsSettings } from "../tls-settings.js";
+import { chainOf } from "./certificate.js";
 import { fail, type Piece, readCertificates, readKeys } from "./tls-material.js";
 
 /** The contents of the files and values in `settings.tls`. */
@@ -87,6 +88,31 @@ export function makeCredentials(material: Material, settings: TlsSettings, now: 
   } catch (cause) {
     return fail("TLS_MATERIAL_INVALID", `settings.tls cannot be used: ${(cause as Error).message}`, cause);
   }
+}
+
+/** The same certificate and key, with further CAs. Returns `credentials` itself if it has all of them. */
+export function alsoTrusting(credentials: Credentials, more: readonly X509Certificate[]): Credentials {
+  const known = new Set(credentials.authorities.map(({ fingerprint256 }) => fingerprint256));
+  const added = more.filter(({ fingerprint256 }) => !known.has(fingerprint256));
+  if (added.length === 0) return credentials;
+  const authorities = [...credentials.authorities, ...added];
+  const options = { ...credentials.options, ca: authorities.map(String) };
+  return { ...credentials, authorities, options, context: createSecureContext(options) };
+}
+
+/** The certificate and the CAs that vouch for it. Of several certificates of one CA, it has the longest lasting. */
+export function ownChain({ certificate, intermediates, authorities }: Credentials): X509Certificate[] {
+  const latestFirst = (all: readonly X509Certificate[]) =>
+    [...all].sort((a, b) => b.validToDate.getTime() - a.validToDate.getTime());
+  return chainOf(certificate, [...latestFirst(authorities), ...latestFirst(intermediates)]);
+}
+
+/** Sets the credentials for new connections of a server. */
+export function useCredentials(server: Server, { context, options }: Credentials): void {
+  server.setSecureContext(options);
+  // Node.js 24 ignores `allowPartialTrustChain` when a server creates its context. If a later version renames this
+  // field, authorities have to be trusted up to their root.
+  Object.assign(server, { _sharedCreds: context });
 }
 
 /** The time until all presented certificates are valid, in milliseconds; 0 or less if they are. */

@@ -1,4 +1,6 @@
 import type { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import { canonicalHost, describeThrown, type Endpoint, isIPv6 } from "@rollcall/core";
 import { disown } from "@rollcall/core/internal";
 import { ClusterError } from "../../cluster-error.js";
@@ -48,7 +50,7 @@ function canonical(name: string): string {
 }
 
 /** The host as a certificate has it: in canonical form, and without the zone of an IPv6 address. */
-export function certifiedHost(host: string): string {
+function certifiedHost(host: string): string {
   return canonicalHost(host).replace(/%.*/, "");
 }
 
@@ -69,6 +71,14 @@ function fits(pattern: string, name: string, { host, port, system }: UniqueNode)
 
 function literally(text: string): string {
   return text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
+}
+
+/** Why the certificate is not for the result of {@link nameAt}; undefined if it is. */
+export function nameMismatch(name: string | false, certificate: PeerCertificate): Error | undefined {
+  if (name === false) return undefined;
+  const mismatch = checkServerIdentity(name, certificate);
+  // Node.js does not know that ::ffff:10.0.0.7 is 10.0.0.7.
+  return mismatch !== undefined && isIP(name) === 6 ? checkServerIdentity(certifiedHost(name), certificate) : mismatch;
 }
 
 /** The name that the certificate must have; false for any. @throws ClusterError `INVALID_SETTING` */

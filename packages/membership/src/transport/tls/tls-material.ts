@@ -87,6 +87,13 @@ export function readPem(contents: Uint8Array): PemBlock[] {
   });
 }
 
+/** Whether PEM has a part of a block, which {@link readPem} skips. */
+export function hasBrokenBlock(contents: Uint8Array): boolean {
+  if (contents[0] === SEQUENCE) return false;
+  const rest = decodeText(contents).replace(BLOCK, (_, _label, body: string) => body);
+  return /-----(BEGIN|END)|(^|\n)-{1,5}(B|BE|BEG|BEGI)?$/.test(rest);
+}
+
 function block(label: string, headers: readonly string[], base64: string): PemBlock {
   const head = headers.length === 0 ? [] : [...headers, ""];
   const lines = [`-----BEGIN ${label}-----`, ...head, ...(base64.match(COLUMNS) ?? []), `-----END ${label}-----`, ""];

@@ -1,15 +1,16 @@
 import { isIP, type Socket } from "node:net";
-import { checkServerIdentity, connect, createServer, type Server, type TLSSocket } from "node:tls";
+import { connect, createServer, type Server, type TLSSocket } from "node:tls";
 import { type Endpoint, formatEndpoint, type Timer } from "@rollcall/core";
 import { ClusterError, isClusterError, PACKET_SIZE_HINT } from "../../cluster-error.js";
+import type { UniqueNode } from "../../members/node.js";
 import { limitWait } from "../../waits.js";
 import { remoteOf, type TcpConnection } from "../tcp-connection.js";
 import type { TcpTransport } from "../tcp-transport.js";
 import { type TlsExplanation, validateTls } from "../tls-settings.js";
 import type { Connection, Listener, Transport } from "../transport.js";
-import { explainCertificate } from "./certificate.js";
+import { findObjection } from "./peer-checks.js";
 import { TlsCredentialStore, type TlsCredentialStoreContext } from "./tls-credential-store.js";
-import type { Credentials } from "./tls-credentials.js";
+import { type Credentials, useCredentials } from "./tls-credentials.js";
 import {
   distrust,
   handshakeError,
@@ -20,13 +21,14 @@ import {
   type Trouble,
   unfinished,
 } from "./tls-errors.js";
-import { certifiedHost, contradiction, nameAt } from "./tls-identity.js";
+import { contradiction, nameAt, nameMismatch } from "./tls-identity.js";
 
 /** The label of the TLS exporter for channel bindings (RFC 9266). */
 const BINDING_LABEL = "EXPORTER-Channel-Binding";
 const BINDING_BYTES = 32;
 
-export interface TlsTransportContext extends Omit<TlsCredentialStoreContext, "onReload" | "wallClock"> {
+export interface TlsTransportContext
+  extends Omit<TlsCredentialStoreContext, "findObjection" | "onReload" | "wallClock"> {
   readonly tcp: TcpTransport;
   /** Time limit for TLS on an open connection, in milliseconds. */
   readonly handshakeTimeoutMs: number;
@@ -46,6 +48,8 @@ export class TlsTransport implements Transport {
   readonly #failures: TlsFailures;
   /** Connections that have finished TLS, oldest first, with the number of reloads before each. */
   readonly #generations = new Map<TcpConnection, number>();
+  /** The nodes at the other end of these connections, once they have named themselves. */
+  readonly #peers = new WeakMap<TcpConnection, UniqueNode>();
   /** Timers that replace connections after a reload. */
   readonly #renewals = new Set<Timer>();
   #server: Server | undefined;
@@ -57,11 +61,21 @@ export class TlsTransport implements Transport {
     this.#context = { ...context, isDue, wallClock };
     this.#isMutual = settings.mutual ?? true;
     this.#failures = new TlsFailures(clock);
-    const onReload = (credentials: Credentials) => {
-      if (this.#server !== undefined) use(this.#server, credentials);
-      this.#renew();
-    };
-    this.#credentialStore = new TlsCredentialStore({ ...this.#context, onReload });
+    this.#credentialStore = new TlsCredentialStore({
+      ...this.#context,
+      findObjection: (current, next, signal) => {
+        const peers = new Set([...this.#generations.keys()].flatMap((each) => this.#peers.get(each) ?? []));
+        return findObjection([...peers], current, next, { ...context, signal });
+      },
+      onReload: (credentials, isComplete) => {
+        if (this.#server !== undefined) useCredentials(this.#server, credentials);
+        if (isComplete) this.#renew();
+      },
+    });
+  }
+
+  identify(self: UniqueNode): void {
+    this.#credentialStore.identify(self);
   }
 
   async listen(at: Endpoint, onConnection: (connection: Connection) => void): Promise<Listener> {
@@ -74,7 +88,7 @@ export class TlsTransport implements Transport {
       rejectUnauthorized: false,
       handshakeTimeout: handshakeTimeoutMs,
     });
-    use(server, credentials);
+    useCredentials(server, credentials);
     /** Connections in a TLS handshake, by the addresses of both ends. */
     const arrivals = new Map<string, TcpConnection>();
     const finish = (ends: string) => {
@@ -149,11 +163,7 @@ export class TlsTransport implements Transport {
       // The certificate is checked below, so that the peer can be told the reason.
       rejectUnauthorized: false,
       checkServerIdentity: (_, certificate) => {
-        mismatch = name === false ? undefined : checkServerIdentity(name, certificate);
-        // Node.js does not know that ::ffff:10.0.0.7 is 10.0.0.7.
-        if (mismatch !== undefined && name !== false && isIP(name) === 6) {
-          mismatch = checkServerIdentity(certifiedHost(name), certificate);
-        }
+        mismatch = nameMismatch(name, certificate);
         return mismatch;
       },
     });
@@ -168,12 +178,11 @@ export class TlsTransport implements Transport {
   }
 
   explainTls(): TlsExplanation | undefined {
-    const { credentials, reloads } = this.#credentialStore;
-    if (credentials === undefined) return undefined;
+    const { certificates, reloads } = this.#credentialStore;
+    if (certificates === undefined) return undefined;
     const generations = [...this.#generations.values()];
     return {
-      certificate: explainCertificate(credentials.certificate),
-      authorities: credentials.authorities.map(explainCertificate),
+      ...certificates,
       mutual: this.#isMutual,
       minVersion: this.#context.settings.minVersion ?? "TLSv1.3",
       ...this.#credentialStore.explain(),
@@ -234,8 +243,12 @@ export class TlsTransport implements Transport {
     connection.open(socket, {
       channelBinding: socket.exportKeyingMaterial(BINDING_BYTES, BINDING_LABEL, Buffer.alloc(0)),
       peerCertificate: certificate,
-      // Without a certificate, which happens if none is requested, there is nothing to compare.
-      contradiction: (claimed) => certificate && contradiction(settings.verifyPeer, certificate, claimed),
+      contradiction: (claimed) => {
+        // Without a certificate, which happens if none is requested, there is nothing to compare.
+        const reason = certificate && contradiction(settings.verifyPeer, certificate, claimed);
+        if (reason === undefined) this.#peers.set(connection, claimed);
+        return reason;
+      },
     });
     this.#generations.set(connection, this.#credentialStore.reloads);
     socket.once("close", () => this.#generations.delete(connection));
@@ -255,14 +268,6 @@ export class TlsTransport implements Transport {
       this.#renewals.add(timer);
     }
   }
-}
-
-/** Sets the credentials for new connections of a server. */
-function use(server: Server, { context, options }: Credentials): void {
-  server.setSecureContext(options);
-  // Node.js 24 ignores `allowPartialTrustChain` when a server creates its context. If a later version renames this
-  // field, authorities have to be trusted up to their root.
-  Object.assign(server, { _sharedCreds: context });
 }
 
 /** Connections from the same port differ in their local address. */

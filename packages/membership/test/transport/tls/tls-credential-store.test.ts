@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { HANDSHAKE_MS } from "../../../src/transport/tls/own-checks.js";
 import { TlsCredentialStore } from "../../../src/transport/tls/tls-credential-store.js";
 import { type Credentials, readMaterial } from "../../../src/transport/tls/tls-credentials.js";
 import type { TlsSettings } from "../../../src/transport/tls-settings.js";
@@ -31,6 +32,7 @@ async function keep(change: Partial<TlsSettings> = {}, wallClock = () => Date.no
   const log = (level: string) => (details: object, message: string) =>
     void logged.push(`${level} ${(details as { code?: string }).code ?? ""} ${message}`);
   const clock = new VirtualClock();
+  const schedule = vi.spyOn(clock, "schedule");
   const taken: Credentials[] = [];
   const settings: TlsSettings = {
     ca: file("ca.pem"),
@@ -43,13 +45,16 @@ async function keep(change: Partial<TlsSettings> = {}, wallClock = () => Date.no
     clock,
     wallClock,
     logger: { debug: log("debug"), info: log("info"), warn: log("warn"), error: log("error") },
+    findObjection: async () => undefined,
     onReload: (credentials) => taken.push(credentials),
   });
   onTestFinished(() => store.stop());
   /** Runs one check and waits until it has scheduled the next. */
   const look = async () => {
     await clock.advance(10_000);
-    await vi.waitFor(() => expect(clock.pending).toBe(1), { timeout: 20_000 });
+    // The time limit of the handshake that checks new files is a timer, too.
+    const isAsleep = () => clock.pending === 1 && schedule.mock.lastCall?.[0] !== HANDSHAKE_MS;
+    await vi.waitUntil(isAsleep, { timeout: 20_000 });
   };
   const start = async () => {
     await store.load();
