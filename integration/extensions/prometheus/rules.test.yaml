@@ -166,6 +166,26 @@ tests:
           - labels: '{address="a:1"}'
             value: 1
 
+  - name: a CA that expires and TLS files that stay unusable, and a node whose files are replaced one by one
+    interval: 30s
+    input_series:
+      - series: rollcall_ca_expiry_timestamp_seconds{system="shop", address="a:1"}
+        values: 864000x40
+      - series: rollcall_ca_expiry_timestamp_seconds{system="shop", address="b:1"}
+        values: 8640000x40
+      - series: rollcall_tls_problems{system="shop", address="a:1"}
+        values: 1x40
+      - series: rollcall_tls_problems{system="shop", address="b:1"}
+        values: 0x27 1x3 0x8
+    promql_expr_test:
+      - expr: count by (alertname, address) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - labels: '{alertname="RollcallCaExpires", address="a:1"}'
+            value: 1
+          - labels: '{alertname="RollcallTlsFilesUnusable", address="a:1"}'
+            value: 1
+
   - name: a rolling restart, whose passing states the scrapes happen to see
     interval: 30s
     input_series:

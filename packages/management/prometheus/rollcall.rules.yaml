@@ -260,3 +260,23 @@ groups:
           summary: "The certificate of {{ $labels.address }} expires in {{ $value | humanizeDuration }}."
           description: "Replace the files in settings.tls. The node reads them again without a restart."
           runbook_url: docs/guide/metrics.md#rollcallcertificateexpires
+
+      - alert: RollcallCaExpires
+        expr: rollcall_ca_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A CA of {{ $labels.address }} expires in {{ $value | humanizeDuration }}."
+          description: "Replace the CA on every node, and the certificates that it has signed."
+          runbook_url: docs/guide/metrics.md#rollcallcaexpires
+
+      - alert: RollcallTlsFilesUnusable
+        expr: rollcall_tls_problems > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The TLS files of {{ $labels.address }} would keep nodes from connecting."
+          description: "`rollcall explain` has the reason. Correct the files before the node restarts."
+          runbook_url: docs/guide/metrics.md#rollcalltlsfilesunusable

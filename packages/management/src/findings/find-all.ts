@@ -1,4 +1,5 @@
 import { addressOf } from "@rollcall/core/internal";
+import { certificateFindings } from "./certificates.js";
 import { type ClusterReport, type Finding, SEVERITIES } from "./cluster-report.js";
 import { entityFindings } from "./entities.js";
 import { callFindings } from "./failing-calls.js";
@@ -42,6 +43,7 @@ export function findAll(clusterReport: ClusterReport): Finding[] {
     ...jobFindings(clusterReport),
     ...topicFindings(clusterReport),
     ...loadFindings(clusterReport),
+    ...certificateFindings(clusterReport),
     ...registryFindings(clusterReport),
     ...protectionFindings(clusterReport),
   ];

@@ -7,7 +7,7 @@ const SLOW_MS = 250;
 
 /** Members that work badly, or give no report. */
 export function loadFindings(clusterReport: ClusterReport): Finding[] {
-  return [...unmanagedMembers(clusterReport), ...slowMembers(clusterReport), ...certificates(clusterReport)];
+  return [...unmanagedMembers(clusterReport), ...slowMembers(clusterReport)];
 }
 
 function unmanagedMembers({ reports }: ClusterReport): Finding[] {
@@ -27,12 +27,4 @@ function slowMembers({ reports }: ClusterReport): Finding[] {
   return [
     { severity: "warning", what, todo, more: `Timers are up to ${latency(slow[0]?.eventLoopDelayMs ?? 0)} late.` },
   ];
-}
-
-function certificates({ reports }: ClusterReport): Finding[] {
-  const broken = reports.filter(({ explanation }) => explanation?.tls?.reloadError !== undefined);
-  const message = broken[0]?.explanation?.tls?.reloadError?.message;
-  if (message === undefined) return [];
-  const what = `${enumerate(broken.map(({ node }) => addressOf(node)))} cannot read new TLS files: ${message}`;
-  return [{ severity: "warning", what, todo: "Correct the files before the certificate in use expires." }];
 }

@@ -112,4 +112,20 @@ export const NODE_METRICS: readonly MetricDefinition[] = [
     read: ({ explanation: { tls } }) =>
       single(tls === undefined ? undefined : Date.parse(tls.certificate.expires) / 1_000),
   },
+  {
+    name: "rollcall_ca_expiry_timestamp_seconds",
+    type: "gauge",
+    help: "When the first of the CAs that vouch for this node's certificate expires, in seconds since 1970. Only with TLS.",
+    read: ({ explanation: { tls } }) => {
+      const times = (tls?.chain ?? []).map(({ expires }) => Date.parse(expires) / 1_000);
+      return single(times.length === 0 ? undefined : Math.min(...times));
+    },
+  },
+  {
+    name: "rollcall_tls_problems",
+    type: "gauge",
+    help: "Problems of the TLS files in use, plus 1 while new files cannot be used. Only with TLS.",
+    read: ({ explanation: { tls } }) =>
+      single(tls && (tls.problems?.length ?? 0) + Number(tls.reloadError !== undefined)),
+  },
 ];
