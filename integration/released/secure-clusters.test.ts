@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { describe, it } from "vitest";
+import { TestAuthority } from "../../packages/membership/test/support/certificates.ts";
 import { run } from "../harness/servers/run.ts";
 import { Fixture } from "../workspace/fixture.ts";
 import { RELEASES } from "./releases.ts";
@@ -14,6 +15,13 @@ for (const commit of RELEASES) {
   describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, () => {
     it.concurrent("authenticate each other with a secret", async ({ onTestFinished }) => {
       await startCluster([release, TODAY, release, TODAY], { secret: SECRET }, onTestFinished);
+    });
+
+    it.concurrent("meet without TLS while today's node is in the transition to it", async ({ onTestFinished }) => {
+      const authority = await TestAuthority.create();
+      const optional = { tls: { ca: authority.certificate, ...(await authority.issue()) }, transition: "tls" } as const;
+      const setup = (each: Packages) => ({ secret: SECRET, ...(each === TODAY && optional) });
+      await startCluster([release, TODAY, release], setup, onTestFinished);
     });
 
     it.concurrent.for([

@@ -94,6 +94,7 @@ const system = await ClusterSystem.start("orders", (settings) => {
   if (setup.zone !== undefined) settings.node.zone = setup.zone;
   settings.secret = setup.secret;
   settings.tls = setup.tls;
+  if (setup.transition !== undefined) settings.transition = setup.transition;
   settings.actors.callTimeoutMs = setup.callTimeoutMs ?? settings.actors.callTimeoutMs;
   settings.actors.types = [errorType(OutOfStock)];
 });

@@ -11,6 +11,8 @@ export interface NodeSetup {
   readonly formationOf?: number;
   readonly secret?: string;
   readonly tls?: TlsSettings;
+  /** Only for nodes of today. */
+  readonly transition?: "secret" | "tls";
   /** Whether the node can host the singleton, or only calls it. */
   readonly hosts?: boolean;
   /** What the node says about itself. The first release has no such setting. */

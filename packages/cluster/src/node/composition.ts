@@ -72,7 +72,16 @@ export async function compose(settings: ClusterSettings, backend?: UsedBackend):
       const { handshakeTimeoutMs } = association;
       const reminders = new Reminders(clock);
       const isDue = (warning: string) => reminders.isDue(warning);
-      return new tls.TlsTransport({ settings: settings.tls, tcp, handshakeTimeoutMs, farewell, clock, logger, isDue });
+      return new tls.TlsTransport({
+        settings: settings.tls,
+        tcp,
+        handshakeTimeoutMs,
+        farewell,
+        clock,
+        logger,
+        isDue,
+        isOptional: settings.transition === "tls",
+      });
     }),
     createScheduler: ({ discovery, ...own }) =>
       createScheduler({

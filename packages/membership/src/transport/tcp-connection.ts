@@ -29,6 +29,9 @@ const FRAMES_PER_CLOCK_READING = 64;
 /** After this time, in milliseconds, other sockets and timers have their turn. */
 const TURN_MS = 2;
 
+/** The ALPN name by which a node says, in the clear, that it dials again without TLS if the peer has none. */
+export const TLS_IS_OPTIONAL = "rollcall-tls-optional";
+
 const NOTHING = Buffer.alloc(0);
 
 /**
@@ -214,6 +217,12 @@ export class TcpConnection implements Connection {
     this.#handled = 0;
     const oversized = this.#decoder.push(chunk, this.#onFrame);
     if (oversized === undefined) return;
+    if (isTls(oversized) && chunk.includes(TLS_IS_OPTIONAL)) {
+      // The rest of the greeting is read and dropped, because closing with unread bytes resets the connection.
+      this.#socket.removeAllListeners("data").resume().write(PLAINTEXT);
+      this.close();
+      return;
+    }
     if (isTls(oversized)) {
       this.#error = new ClusterError("TLS_PLAINTEXT", `${this.remote} uses TLS. Set settings.tls on this node, too.`);
       // A peer that expects TLS recognises these bytes as a node without it.

@@ -87,6 +87,8 @@ export interface TlsFailureExplanation {
 export interface TlsExplanation {
   readonly certificate: CertificateExplanation;
   readonly authorities: readonly CertificateExplanation[];
+  /** The length of `authorities`, which reports on a whole cluster may shorten. */
+  readonly authorityCount?: number;
   /** The CAs that vouch for the certificate, beginning with its issuer, as far as this node has them. */
   readonly chain?: readonly CertificateExplanation[];
   /** Those of the certificate and its chain that expire within `warnBeforeExpiryMs`, or have expired. */

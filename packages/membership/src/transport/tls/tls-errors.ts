@@ -93,7 +93,8 @@ export function handshakeError(cause: NodeJS.ErrnoException | undefined, peer: s
     new ClusterError(code, `No TLS with ${peer}: ${why}.`, { cause });
   const code = cause?.code ?? "";
   if (PLAINTEXT.test(code)) {
-    const remedy = "Set settings.tls on every node; if it is not a node, check which program runs there";
+    const remedy =
+      'Set settings.tls on every node, with settings.transition = "tls" until all have it; if it is not a node, check which program runs there';
     return error("TLS_PLAINTEXT", `it does not use TLS. ${remedy}`);
   }
   if (VERSION.test(code)) {

@@ -4,13 +4,14 @@ import { type Endpoint, formatEndpoint, type Timer } from "@rollcall/core";
 import { ClusterError, isClusterError, PACKET_SIZE_HINT } from "../../cluster-error.js";
 import type { UniqueNode } from "../../members/node.js";
 import { limitWait } from "../../waits.js";
-import { remoteOf, type TcpConnection } from "../tcp-connection.js";
+import { remoteOf, type TcpConnection, TLS_IS_OPTIONAL } from "../tcp-connection.js";
 import type { TcpTransport } from "../tcp-transport.js";
 import { type TlsExplanation, validateTls } from "../tls-settings.js";
 import type { Connection, Listener, Transport } from "../transport.js";
+import { detectTls, preferTls } from "./optional-tls.js";
 import { findObjection } from "./peer-checks.js";
 import { TlsCredentialStore, type TlsCredentialStoreContext } from "./tls-credential-store.js";
-import { type Credentials, useCredentials } from "./tls-credentials.js";
+import { useCredentials } from "./tls-credentials.js";
 import {
   distrust,
   handshakeError,
@@ -30,6 +31,8 @@ const BINDING_BYTES = 32;
 export interface TlsTransportContext
   extends Omit<TlsCredentialStoreContext, "findObjection" | "onReload" | "wallClock"> {
   readonly tcp: TcpTransport;
+  /** Whether peers without TLS are accepted and dialled, too. Default `false`. */
+  readonly isOptional?: boolean;
   /** Time limit for TLS on an open connection, in milliseconds. */
   readonly handshakeTimeoutMs: number;
   /** Creates the frame that tells an untrusted peer the reason. */
@@ -56,9 +59,9 @@ export class TlsTransport implements Transport {
 
   /** @throws ClusterError `INVALID_SETTING` */
   constructor(context: TlsTransportContext) {
-    const { clock, isDue = () => true, settings, wallClock = () => Date.now() } = context;
+    const { clock, isDue = () => true, isOptional = false, settings, wallClock = () => Date.now() } = context;
     validateTls(settings);
-    this.#context = { ...context, isDue, wallClock };
+    this.#context = { ...context, isDue, isOptional, wallClock };
     this.#isMutual = settings.mutual ?? true;
     this.#failures = new TlsFailures(clock);
     this.#credentialStore = new TlsCredentialStore({
@@ -80,7 +83,7 @@ export class TlsTransport implements Transport {
 
   async listen(at: Endpoint, onConnection: (connection: Connection) => void): Promise<Listener> {
     const credentials = await this.#credentialStore.load();
-    const { handshakeTimeoutMs, tcp } = this.#context;
+    const { handshakeTimeoutMs, isOptional, tcp } = this.#context;
     const server = createServer({
       ...credentials.options,
       requestCert: this.#isMutual,
@@ -123,7 +126,10 @@ export class TlsTransport implements Transport {
         connection.fail(socket.bytesRead === 0 ? undefined : error);
       });
       onConnection(connection);
-      if (!socket.destroyed) server.emit("connection", socket);
+      if (socket.destroyed) return;
+      const begin = (isTls: boolean) => (isTls ? server.emit("connection", socket) : finish(ends)?.open(socket));
+      if (isOptional) detectTls(socket, begin);
+      else begin(true);
     });
     this.#server = server;
     void this.#credentialStore.watch();
@@ -136,10 +142,11 @@ export class TlsTransport implements Transport {
   }
 
   async connect(to: Endpoint, timeoutMs: number, signal: AbortSignal): Promise<Connection> {
+    const { isDue, isOptional, logger, tcp } = this.#context;
     try {
-      return await this.#connect(to, timeoutMs, signal);
+      const secure = this.#connect(to, timeoutMs, signal);
+      return await (isOptional ? preferTls(secure, () => tcp.connect(to, timeoutMs, signal)) : secure);
     } catch (error) {
-      const { isDue, logger } = this.#context;
       const endpoint = formatEndpoint(to);
       const needsWarning = isClusterError(error) && /^(TLS|HANDSHAKE|INVALID)_/.test(error.code);
       if (needsWarning && isDue(`${endpoint} ${error.code}`)) {
@@ -151,13 +158,14 @@ export class TlsTransport implements Transport {
 
   async #connect(to: Endpoint, timeoutMs: number, signal: AbortSignal): Promise<Connection> {
     const { context } = await this.#credentialStore.load();
-    const { farewell, settings, tcp } = this.#context;
+    const { farewell, isOptional, settings, tcp } = this.#context;
     const name = nameAt(to, settings.serverName);
     const raw = await tcp.open(to, timeoutMs, signal);
     let mismatch: Error | undefined;
     const socket = connect({
       socket: raw,
       secureContext: context,
+      ...(isOptional && { ALPNProtocols: [TLS_IS_OPTIONAL] }),
       // SNI does not allow IP addresses.
       servername: name === false || isIP(name) !== 0 ? "" : name,
       // The certificate is checked below, so that the peer can be told the reason.
@@ -183,6 +191,7 @@ export class TlsTransport implements Transport {
     const generations = [...this.#generations.values()];
     return {
       ...certificates,
+      authorityCount: certificates.authorities.length,
       mutual: this.#isMutual,
       minVersion: this.#context.settings.minVersion ?? "TLSv1.3",
       ...this.#credentialStore.explain(),

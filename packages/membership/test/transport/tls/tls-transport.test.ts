@@ -3,6 +3,7 @@ import { type AddressInfo, connect as connectTcp, createServer, type Socket } fr
 import { connect as connectTls } from "node:tls";
 import { systemClock } from "@rollcall/core";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { isHangUp } from "../../../src/connections/reconnector.js";
 import { quietLogger } from "../../../src/logging/logger.js";
 import { UniqueNode } from "../../../src/members/node.js";
 import { TcpTransport } from "../../../src/transport/tcp-transport.js";
@@ -19,11 +20,16 @@ function tcp(): TcpTransport {
   return new TcpTransport({ maxFrameBytes: 100_000, maxUnsentBytes: 1_000_000 }, systemClock);
 }
 
-async function tls(settings: Partial<TlsSettings> = {}, handshakeTimeoutMs = 60_000): Promise<TlsTransport> {
+async function tls(
+  settings: Partial<TlsSettings> = {},
+  handshakeTimeoutMs = 60_000,
+  isOptional = false,
+): Promise<TlsTransport> {
   return new TlsTransport({
     settings: { ca: authority.certificate, ...(await authority.issue()), ...settings },
     tcp: tcp(),
     handshakeTimeoutMs,
+    isOptional,
     farewell: (reason) => Buffer.from(reason),
     clock: systemClock,
     logger: quietLogger,
@@ -414,4 +420,58 @@ describe("versions of TLS", () => {
     await once(socket, "secureConnect");
     expect(socket.getProtocol()).toBe("TLSv1.2");
   });
+});
+
+describe("optional TLS", () => {
+  const optional = () => tls({}, undefined, true);
+  const WAYS = { no: tcp, optional, required: tls };
+
+  it.each([
+    ["optional", "optional", "TLS"],
+    ["optional", "required", "TLS"],
+    ["required", "optional", "TLS"],
+    ["optional", "no", "plain TCP"],
+    ["no", "optional", "plain TCP"],
+  ] as const)("a node with %s TLS reaches one with %s TLS over %s, without an error", async (from, to, way) => {
+    const there: Transport = await WAYS[to]();
+    const { port, ends } = await listen(there);
+    const a = new End(await dial(await WAYS[from](), port));
+    a.connection.send(Buffer.from("hello"));
+    await vi.waitFor(() => expect(ends.at(-1)?.frames).toEqual(["hello"]), LONG);
+    const b = ends.at(-1) as End;
+    b.connection.send(Buffer.from("welcome"));
+    await vi.waitFor(() => expect(a.frames).toEqual(["welcome"]), LONG);
+    for (const { connection } of [a, b]) expect(connection.channelBinding !== undefined).toBe(way === "TLS");
+    a.connection.close();
+    await vi.waitUntil(() => ends.every(({ ended }) => ended), LONG);
+    expect(ends.map(({ ended }) => ended?.error?.message).join()).not.toContain("TLS");
+    expect(there.explainTls?.()?.failures ?? []).toEqual([]);
+  });
+
+  it("a node with optional TLS does not fall back if either side refuses a certificate", async () => {
+    const [known, foreign] = [await optional(), await tls(await stranger.issue(), undefined, true)];
+    await expect(dial(known, (await listen(foreign)).port)).rejects.toMatchObject({ code: "TLS_UNTRUSTED" });
+    const { a, b } = await pair(foreign, known);
+    await vi.waitFor(() => expect(b.ended?.error).toMatchObject({ code: "TLS_UNTRUSTED" }), LONG);
+    expect(a.connection.channelBinding).toBeDefined();
+  });
+
+  it("a reset of an optional TLS handshake causes no fallback, and is no sign that the process has ended", async () => {
+    const server = createServer((socket) => socket.once("data", () => socket.resetAndDestroy()));
+    onTestFinished(() => void server.close());
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const error = await dial(await optional(), (server.address() as AddressInfo).port).catch((thrown) => thrown);
+    expect([error.code, isHangUp(error, 0)]).toEqual(["TLS_FAILED", false]);
+  });
+
+  it.each(["end", "resetAndDestroy"] as const)(
+    "a node with optional TLS notices %s() before the first byte",
+    async (how) => {
+      const { port, ends } = await listen(await optional());
+      const socket = connectTcp({ host: "127.0.0.1", port });
+      await vi.waitFor(() => expect(ends).toHaveLength(1), LONG);
+      socket[how]();
+      await vi.waitFor(() => expect(ends[0]?.ended).toEqual({ error: undefined }), LONG);
+    },
+  );
 });
