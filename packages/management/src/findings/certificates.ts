@@ -79,13 +79,11 @@ function distrusted(nodes: readonly TlsNode[]): Finding[] {
   ];
 }
 
-/** Nodes of older releases report neither their chain nor keys. In doubt, the result is true. */
-function mayTrust({ authorities }: TlsNode, { certificate, chain }: TlsNode): boolean {
-  if (chain === undefined) return true;
+/** True in doubt: long lists of CAs are shortened, and nodes of older releases report too little. */
+function mayTrust({ authorities, authorityCount }: TlsNode, { certificate, chain }: TlsNode): boolean {
+  if (chain === undefined || authorities.length !== authorityCount) return true;
   const last = chain.at(-1) ?? certificate;
   const isInChain = ({ subject, keyFingerprint }: CertificateExplanation) =>
-    [certificate, ...chain].some(
-      (each) => each.subject === subject && (keyFingerprint === undefined || each.keyFingerprint === keyFingerprint),
-    );
+    [certificate, ...chain].some((each) => each.subject === subject && each.keyFingerprint === keyFingerprint);
   return authorities.some((each) => isInChain(each) || (last.issuer !== last.subject && last.issuer === each.subject));
 }
