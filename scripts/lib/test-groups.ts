@@ -37,6 +37,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly string[]>> = {
   "integration/system/cluster/departed-members.test.ts": [],
   "integration/system/cluster/fifty-systems.test.ts": [],
   "integration/system/cluster/networks.test.ts": [],
+  "integration/system/cluster/transitions.test.ts": [],
   "integration/system/cluster/two-copies.test.ts": [],
   "integration/adapters/consul/": ["consul"],
   "integration/adapters/dns/": ["bind", "knot", "dnsmasq", "coredns"],

@@ -269,7 +269,7 @@ export class TlsCredentialStore {
 function describeObjection({ address, to }: Objection): string {
   return to === "certificate"
     ? `${address} refuses the new certificate, so the previous one stays in use. Add its CA to settings.tls.ca there, and compare the clocks`
-    : `the new settings.tls.ca lacks the CA of ${address}, so the previous CAs stay trusted. Give that node a certificate of a new CA, or remove the node`;
+    : `the new settings.tls.ca lacks the CA of ${address}, so the previous CAs stay trusted. Give that node a certificate of a new CA, or stop it`;
 }
 
 /** Whether `one` is a later certificate of the same authority as `other`, so that signatures of `other` stay valid. */

@@ -10,6 +10,7 @@ import { type TlsExplanation, validateTls } from "../tls-settings.js";
 import type { Connection, Listener, Transport } from "../transport.js";
 import { detectTls, preferTls } from "./optional-tls.js";
 import { findObjection } from "./peer-checks.js";
+import { RecentPeers } from "./recent-peers.js";
 import { TlsCredentialStore, type TlsCredentialStoreContext } from "./tls-credential-store.js";
 import { useCredentials } from "./tls-credentials.js";
 import {
@@ -51,8 +52,8 @@ export class TlsTransport implements Transport {
   readonly #failures: TlsFailures;
   /** Connections that have finished TLS, oldest first, with the number of reloads before each. */
   readonly #generations = new Map<TcpConnection, number>();
-  /** The nodes at the other end of these connections, once they have named themselves. */
-  readonly #peers = new WeakMap<TcpConnection, UniqueNode>();
+  readonly #peers: RecentPeers;
+  #self: UniqueNode | undefined;
   /** Timers that replace connections after a reload. */
   readonly #renewals = new Set<Timer>();
   #server: Server | undefined;
@@ -63,13 +64,12 @@ export class TlsTransport implements Transport {
     validateTls(settings);
     this.#context = { ...context, isDue, isOptional, wallClock };
     this.#isMutual = settings.mutual ?? true;
+    this.#peers = new RecentPeers(clock);
     this.#failures = new TlsFailures(clock);
     this.#credentialStore = new TlsCredentialStore({
       ...this.#context,
-      findObjection: (current, next, signal) => {
-        const peers = new Set([...this.#generations.keys()].flatMap((each) => this.#peers.get(each) ?? []));
-        return findObjection([...peers], current, next, { ...context, signal });
-      },
+      findObjection: (current, next, signal) =>
+        findObjection(this.#peers.list(), current, next, { ...context, signal }),
       onReload: (credentials, isComplete) => {
         if (this.#server !== undefined) useCredentials(this.#server, credentials);
         if (isComplete) this.#renew();
@@ -78,6 +78,7 @@ export class TlsTransport implements Transport {
   }
 
   identify(self: UniqueNode): void {
+    this.#self = self;
     this.#credentialStore.identify(self);
   }
 
@@ -255,12 +256,16 @@ export class TlsTransport implements Transport {
       contradiction: (claimed) => {
         // Without a certificate, which happens if none is requested, there is nothing to compare.
         const reason = certificate && contradiction(settings.verifyPeer, certificate, claimed);
-        if (reason === undefined) this.#peers.set(connection, claimed);
+        const isPeer = claimed.system === this.#self?.system && claimed.id !== this.#self.id;
+        if (reason === undefined && isPeer && !socket.destroyed) this.#peers.opened(connection, claimed);
         return reason;
       },
     });
     this.#generations.set(connection, this.#credentialStore.reloads);
-    socket.once("close", () => this.#generations.delete(connection));
+    socket.once("close", () => {
+      this.#generations.delete(connection);
+      this.#peers.closed(connection);
+    });
     return connection;
   }
 
