@@ -18,7 +18,21 @@ const secret = "c2VjcmV0IG9mIGEgdGVzdCBhbmQgbm9ib2R5IGVsc2U=";
 
 /** The documented steps. A cluster starts with the first, and rolls through the others and back. */
 const PATHS: readonly (readonly [name: string, steps: readonly [Step, ...Step[]]])[] = [
-  ["a secret to TLS", [{ secret }, { secret, tls, transition: "tls" }, { secret, tls }]],
+  [
+    "no protection over a secret to TLS alone",
+    [
+      { insecure: true },
+      { insecure: true, secret, transition: "secret" },
+      { secret },
+      { secret, tls, transition: "tls" },
+      { secret, tls },
+      { secret, tls, transition: "secret" },
+      { tls },
+    ],
+  ],
+  // With the backend, the default is a generated secret.
+  ["the default to a secret", [{}, { secret, transition: "secret" }, { secret }]],
+  ["the default to TLS", [{}, { tls, transition: "tls" }, { tls }]],
 ];
 
 /** Each creates what the nodes of one cluster share, and returns a function for the settings of a node. */
