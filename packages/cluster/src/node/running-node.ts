@@ -118,7 +118,7 @@ export class RunningNode {
     const { host, port } = settings.node;
     try {
       const self = new UniqueNode(name, host, port === 0 ? listener.port : port, parts.nodeId());
-      parts.transport.identify?.(self);
+      parts.transport.identify?.(self, !settings.client);
       const leases = await createLeases(self, settings, parts);
       const watch = await watchAddress(settings, parts);
       const bound = { host: settings.node.bindHost ?? host, port: listener.port };

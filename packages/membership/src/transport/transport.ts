@@ -70,7 +70,7 @@ export interface Transport {
    */
   connect(to: Endpoint, timeoutMs: number, signal: AbortSignal): Promise<Connection>;
   /** @internal Tells the transport which node it serves, after `listen`. */
-  identify?(self: UniqueNode): void;
+  identify?(self: UniqueNode, isDialled?: boolean): void;
   /** The state of the certificates; absent without TLS. */
   explainTls?(): TlsExplanation | undefined;
 }

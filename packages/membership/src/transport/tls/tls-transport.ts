@@ -77,9 +77,9 @@ export class TlsTransport implements Transport {
     });
   }
 
-  identify(self: UniqueNode): void {
+  identify(self: UniqueNode, isDialled = true): void {
     this.#self = self;
-    this.#credentialStore.identify(self);
+    if (isDialled) this.#credentialStore.identify(self);
   }
 
   async listen(at: Endpoint, onConnection: (connection: Connection) => void): Promise<Listener> {
