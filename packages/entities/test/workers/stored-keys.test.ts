@@ -76,7 +76,7 @@ describe("workers with stored keys", () => {
     await world.united([first, second], 60_000);
     const store = world.storeOf(first);
     const claim: Store["claim"] = async (ids, request) => {
-      if (ids.length > 100) await sleep(world.clock, 400);
+      if (ids.length > 100) await sleep(world.clock, 400, request?.signal);
       return await store.claim(ids, request);
     };
     const pumps = world.host(first, { store: { ...store, claim } });
