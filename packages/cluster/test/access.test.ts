@@ -2,7 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ClusterSettings, type ClusterSystem, leaseMajority } from "@rollcall/cluster";
+import { type Clock, sleep } from "@rollcall/core";
 import { defineBackend } from "@rollcall/core/backend";
+import type { Lease, VersionedValues } from "@rollcall/core/lease";
 import { SimulatedCluster, SimulatedLeases, SimulatedRegistry } from "@rollcall/testkit";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 
@@ -13,6 +15,12 @@ const isUp = ({ cluster }: ClusterSystem) => cluster.situation.code === "UP";
 const sizeOf = ({ cluster }: ClusterSystem) => cluster.membership.withStatus("up").length;
 
 afterEach(() => void vi.unstubAllEnvs());
+
+function withSlowWrites(lease: Lease, clock: Clock, ms: number): Lease {
+  const { read, replace } = lease.values ?? expect.fail();
+  const values: VersionedValues = { read, replace: (...args) => sleep(clock, ms).then(() => replace(...args)) };
+  return ms === 0 ? lease : { ...lease, values };
+}
 
 /** Nodes and databases on one network. */
 function setUp(seed = 1) {
@@ -29,12 +37,12 @@ function setUp(seed = 1) {
         configure(settings);
       },
     });
-  const database = () => {
+  const database = (writeMs = 0) => {
     const leases = new SimulatedLeases({ clock, random });
     const registry = new SimulatedRegistry({ clock, random });
     const open = () => ({
       discovery: registry.discovery(),
-      lease: leases.lease(clock),
+      lease: withSlowWrites(leases.lease(clock, `10.0.0.${world.systems.length + 1}`), clock, writeMs),
       store: world.store.connect(clock),
     });
     const backend = defineBackend({ name: "simulated", open });
@@ -161,17 +169,78 @@ describe.for([
   });
 });
 
+describe("a node on a copy of the database", () => {
+  it.for([400, 1_200, 1_500, 1_900])("does not join the original if a write takes %i ms", async (writeMs) => {
+    const { clock, database, up, values } = setUp();
+    const production = await up();
+    const copy = database(writeMs);
+    for (const [key, value] of values) copy.values.set(key, value);
+    await copy.start();
+    await clock.advance(30_000);
+    expect(production.cluster.explain().associations.receivedFrames).toBe(0);
+  });
+
+  it("does not join the original if the copy is made while the node runs", async () => {
+    const { clock, database, up, values } = setUp();
+    const copy = database();
+    const [production, staging] = [await up(), await copy.up()];
+    for (const [key, value] of values) copy.values.set(key, value);
+    await expect(
+      clock.settle(staging.cluster.join(production.cluster.self.address, { maxAttempts: 1 })),
+    ).rejects.toThrow("WRONG_CLUSTER");
+  });
+});
+
+it.for([1, 3])("a rollout replaces %i nodes that have lost their database, in one cluster", async (size) => {
+  const { clock, leases, start, up, world } = setUp();
+  while (world.running.length < size) await up();
+  const old = world.running;
+  leases.cutOff(old.map(({ cluster }) => cluster.self.host));
+  await clock.advance(60_000);
+  for (const node of old) {
+    const next = await start();
+    await clock.settle(next.cluster.joined({ withinMs: 25_000 }));
+    expect(sizeOf(next)).toBe(size + 1);
+    await clock.settle(node.shutdown());
+    await clock.advance(2_000);
+  }
+  expect(world.running.map(sizeOf)).toEqual(Array(size).fill(size));
+});
+
+it("a process without a secret that starts during a deployment leaves the database to the cluster", async () => {
+  const { clock, start, up } = setUp();
+  await clock.settle((await up({ secret: OLD })).shutdown());
+  const laptop = await start();
+  await clock.advance(60_000);
+  expect(laptop.cluster.situation.message).toContain("lacks the secret or TLS");
+  const next = await start({ secret: OLD });
+  await clock.advance(10_000);
+  expect([next, laptop].map(isUp)).toEqual([true, false]);
+});
+
+it("a client says that the servers have another secret", async () => {
+  const { clock, start, up } = setUp();
+  await up({ secret: OLD });
+  const client = await start({ client: true, secret: NEW });
+  await clock.advance(2_000);
+  expect(client.cluster.situation.message).toContain("no secret in common");
+});
+
 describe("a process that the cluster has refused", () => {
-  it("does not take its place, alone or with another one, however long it is stopped", async () => {
+  it("does not take its place, alone or with another one, and ends if the cluster does not return", async () => {
     const { clock, start, up } = setUp();
     const staging = await up({ secret: OLD });
     const laptops = [await start(), await start()];
     await clock.advance(8_000);
     await clock.settle(staging.shutdown());
-    await clock.advance(600_000);
+    await clock.advance(110_000);
     expect(laptops[0]?.cluster.situation.message).toMatch(/has refused this process.*restart/);
-    await up({ secret: OLD });
+    await clock.settle((await up({ secret: OLD })).shutdown());
     expect(laptops.map(isUp)).toEqual([false, false]);
+    expect(await clock.settle(Promise.all(laptops.map(({ terminated }) => terminated)), 130_000)).toEqual([
+      { reason: "downed" },
+      { reason: "downed" },
+    ]);
   });
 
   it("joins a process with its secret that starts after the cluster has stopped", async () => {
@@ -260,7 +329,7 @@ describe("ROLLCALL_SECRET", () => {
     const folder = mkdtempSync(join(tmpdir(), "rollcall-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     vi.stubEnv("ROLLCALL_SECRET_FILE", join(folder, "secret"));
-    await expect(start()).rejects.toThrow("ROLLCALL_SECRET_FILE cannot be read");
+    await expect(start()).rejects.toThrow(/^ROLLCALL_SECRET_FILE .* cannot be read/);
     writeFileSync(join(folder, "secret"), `${OLD}\r\n${NEW}\r\n`);
     expect(await admits(await up(), { secret: NEW })).toBe(true);
   });

@@ -65,7 +65,7 @@ export class ServiceAdmission {
     });
     this.isAdmitted = owner === shared.service;
     if (this.isAdmitted) return;
-    const advice = `Give "${shared.service}" ${shared.separatedBy}. To rename a service, stop all nodes of both first`;
+    const advice = `Give "${shared.service}" ${shared.separatedBy}. If the records are those of "${shared.service}", stop "${owner}" and restart this node instead. To rename a service, stop all nodes of both first`;
     const error = this.#error("MISCONFIGURED", `its records belong to the service "${owner}". ${advice}`);
     if (this.#refusal === undefined)
       node.logger.error({ store: store.name, err: error }, "another service has the store, so this node loads nothing");

@@ -1,10 +1,4 @@
-import {
-  type Authentication,
-  ClusterError,
-  type ClusterShell,
-  noAuthentication,
-  type UniqueNode,
-} from "@rollcall/membership";
+import { type Authentication, type ClusterShell, noAuthentication, type UniqueNode } from "@rollcall/membership";
 import {
   type AccessRules,
   isLoopback,
@@ -49,12 +43,7 @@ export interface Protection {
 export async function readAccessRules(settings: ClusterSettings, backend?: UsedBackend): Promise<AccessRules> {
   const { secret, tls } = settings;
   const variable = backend?.secretVariable;
-  const given = await readSecrets(secret ?? []).catch((error: Error) => {
-    if (variable === undefined) throw error;
-    throw new ClusterError("INVALID_SETTING", error.message.replace("settings.secret.file", variable), {
-      cause: error,
-    });
-  });
+  const given = await readSecrets(secret ?? []);
   const value = variable !== undefined && typeof given[0] === "string" ? given[0] : undefined;
   const secrets = value === undefined ? given : secretsIn(value);
   return {

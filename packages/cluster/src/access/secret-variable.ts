@@ -1,4 +1,6 @@
+import { ClusterError } from "@rollcall/membership";
 import { checkSecret } from "@rollcall/membership/internal";
+import type { UsedBackend } from "../backend/use-backend.js";
 
 /** `${NAME}`, `$(command)`, `$NAME`, `%NAME%`, `{{ name }}`, `<name>`, and references to secret stores. */
 const PLACEHOLDER =
@@ -22,6 +24,14 @@ export function secretsIn(value: string): string[] {
         .map(bare)
     : parts;
   return [list.filter((part) => part !== ""), [bare(value)]].find(areSecrets) ?? [value];
+}
+
+/** Adds the name of the variable to the error of a setting that comes from one. */
+export function namingVariables(error: unknown, { secretVariable, settings }: UsedBackend): unknown {
+  if (!(error instanceof ClusterError) || error.code !== "INVALID_SETTING") return error;
+  const setting = /^(?:What )?settings\.(secret|transition)\b/.exec(error.message)?.[1] ?? "";
+  const variable = setting === "secret" ? secretVariable : settings.includes(setting) && "ROLLCALL_TRANSITION";
+  return variable ? new ClusterError(error.code, `${variable} is unusable: ${error.message}`) : error;
 }
 
 function bare(text: string): string {

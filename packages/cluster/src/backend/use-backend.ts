@@ -29,6 +29,7 @@ export interface RecordSettings {
   readonly leaseDetector: SwimOptions;
   readonly leastPatienceMs: number;
   readonly holdMs: number;
+  readonly credentials: "required" | "optional" | "none";
 }
 
 /** The backend of one node. */
@@ -105,6 +106,7 @@ export async function useBackend(
   // A program that has meant to set a secret fails without it.
   const isMissing = assigned.has("secret") && settings.secret === undefined;
   const needsDefault = (required.secret ?? required.tls) === undefined && !isMissing;
+  const credentials = (required.secret ?? required.tls) ? "required" : settings.transition ? "optional" : "none";
   const access = open.store && open.lease?.values;
   const generatesSecret = needsDefault && access !== undefined && isOwnDiscovery && !settings.insecure;
   if (needsDefault && isAuto && !generatesSecret) fill("insecure", true);
@@ -116,7 +118,7 @@ export async function useBackend(
     settings: filled,
     store: open.store,
     sharedStore: filled.includes("discovery") ? open.sharedStore : undefined,
-    record: values && { values, leaseDetector, leastPatienceMs, holdMs: DOWNING.holdMs },
+    record: values && { values, leaseDetector, leastPatienceMs, holdMs: DOWNING.holdMs, credentials },
     database: access && { values: access, discovery: isOwnDiscovery ? open.discovery : undefined },
     generatesSecret,
     secretVariable: isFromFile ? "ROLLCALL_SECRET_FILE" : isFromVariable ? "ROLLCALL_SECRET" : undefined,

@@ -22,6 +22,7 @@ import { checkOptionNames, describeValue, detached } from "@rollcall/core";
 import type { Backend } from "@rollcall/core/backend";
 import type { HeldLease } from "@rollcall/core/lease";
 import type { UniqueNode } from "@rollcall/membership";
+import { namingVariables } from "../access/secret-variable.js";
 import { readPorts } from "../address/own-address.js";
 import { assignedBy } from "../backend/assignments.js";
 import { adaptToClient } from "../node/client-settings.js";
@@ -66,7 +67,7 @@ export class ClusterSystem implements AsyncDisposable {
     } catch (error) {
       // The error of the start matters more.
       await Promise.allSettled([backend?.[Symbol.asyncDispose]()]);
-      throw error;
+      throw backend === undefined ? error : namingVariables(error, backend);
     }
 
     async function open(given: Backend) {

@@ -235,7 +235,7 @@ export class RunningNode {
       random,
       transport,
       authentication: protection.authentication,
-      formationObstacle: () => protection.access?.obstacle,
+      formationObstacle: () => protection.access?.formationObstacle,
       logger,
       port: this.actors,
       client: settings.client ? { hasDiscovery: settings.discovery !== undefined } : undefined,

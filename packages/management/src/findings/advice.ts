@@ -19,7 +19,10 @@ export const REFUSAL_ADVICE: Readonly<Record<RejectionCode, readonly [why: strin
   ],
   NOT_UNDERSTOOD: ["another program connects to this port", "Find that program by its address."],
   WRONG_SYSTEM: ["it belongs to another system", "Nothing, unless its system should have the name of this one."],
-  WRONG_CLUSTER: ["it uses another database", "Give it the settings.backend of the members, or stop it."],
+  WRONG_CLUSTER: [
+    "it uses another database",
+    "Nothing, if it has started on a copy of this one. Otherwise compare settings.backend.",
+  ],
   SAME_ADDRESS: [
     "it advertises the address of a member",
     "Set its settings.node.host to an address that no other node has.",

@@ -8,6 +8,8 @@ import { SharedRequest } from "./shared-request.js";
 
 /** How soon a write that is due is tried again if the database does not respond, in milliseconds. */
 const RETRY_MS = 1_000;
+/** How long requests have to fail for an outage, and the longest pause between two of them. In milliseconds. */
+const OUTAGE_MS = { least: 5_000, pause: 20_000 };
 const KEPT_SECRETS = 4;
 
 export interface AccessClientContext {
@@ -31,9 +33,10 @@ export class AccessClient {
   readonly #context: AccessClientContext;
   readonly #request: SharedRequest;
   readonly #waits: Waits;
-  /** What the first read has found. The database may be a copy, so other clusters may know it. */
+  /** What the first read has found. */
   #inherited: AccessRecord | undefined;
   #isFounder = false;
+  #failures: { readonly since: number; readonly lastAt: number } | undefined;
   #sent = 0;
   #adopted = 0;
   #isStopped = false;
@@ -49,9 +52,17 @@ export class AccessClient {
         .replace(/\.$/, "");
       if (this.problem === undefined) logger.warn({ key, problem }, "cannot use the access record, so new nodes wait");
       this.problem = problem;
+      this.#failures = { since: this.#failingSince ?? clock.now(), lastAt: clock.now() };
       if (this.record === undefined) context.onChange();
     };
     this.#request = new SharedRequest(clock, (signal) => this.#synchronise(signal), onError);
+  }
+
+  /** Whether this node has lost its database, for example because the password has changed. */
+  get isCutOff(): boolean {
+    return (
+      this.record !== undefined && (this.#failures?.lastAt ?? 0) >= (this.#failingSince ?? Infinity) + OUTAGE_MS.least
+    );
   }
 
   start(): void {
@@ -77,6 +88,11 @@ export class AccessClient {
     this.#waits.end();
   }
 
+  get #failingSince(): number | undefined {
+    const { lastAt = -Infinity, since } = this.#failures ?? {};
+    return this.#context.clock.now() < lastAt + OUTAGE_MS.pause ? since : undefined;
+  }
+
   async #repeatWhile(isDue: () => boolean): Promise<void> {
     while (!this.#isStopped && isDue()) await this.#request.next(RETRY_MS);
   }
@@ -96,7 +112,8 @@ export class AccessClient {
     if (next !== found) {
       // Another node has been faster. Its id serves as well, so nodes that start together do not compete.
       if ((await values.replace(key, formatAccess(next), { version: stored?.version, signal })) === undefined) {
-        if (this.record !== undefined && found !== undefined) this.#adopt(found, turn);
+        const later = parseAccess((await values.read(key, { signal }))?.value ?? "");
+        if (later !== undefined && later.ids[0] !== found?.ids[0]) this.#adopt(later, turn);
         return;
       }
       if (found === undefined && (stored ?? this.record) !== undefined) {
@@ -110,7 +127,8 @@ export class AccessClient {
   }
 
   #adopt(next: AccessRecord, turn: number): void {
-    if (turn < this.#adopted) return;
+    if (turn < this.#adopted || this.#isStopped) return;
+    this.#failures = undefined;
     const isFirst = this.record === undefined;
     this.#adopted = turn;
     this.problem = undefined;
@@ -126,6 +144,7 @@ export class AccessClient {
     const { nonce } = this.#context;
     if (found === undefined) return this.record ?? withNewId(undefined, nonce);
     if (this.#needsNewSecret(found)) return withNewSecret(found, nonce);
-    return found.ids[0] === this.#inherited?.ids[0] ? withNewId(found, nonce) : found;
+    // A record that does not continue the known one may be a copy, whose ids another cluster knows.
+    return found.ids.includes(this.record?.ids[0] ?? "") ? found : withNewId(found, nonce);
   }
 }

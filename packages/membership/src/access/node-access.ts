@@ -1,7 +1,13 @@
 import type { Clock, Endpoint, Listing, ServiceDiscovery } from "@rollcall/core";
 import type { VersionedValues } from "@rollcall/core/lease";
 import { ClusterError } from "../cluster-error.js";
-import { decodeHandshake, type HandshakeMessage, withFallback } from "../connections/handshake/handshake-message.js";
+import {
+  type Accept,
+  decodeHandshake,
+  type HandshakeMessage,
+  type Offer,
+  withFallback,
+} from "../connections/handshake/handshake-message.js";
 import {
   type Authentication,
   type DialPlan,
@@ -13,12 +19,15 @@ import type { FormationObstacle } from "../leadership/formation.js";
 import type { Logger } from "../logging/logger.js";
 import { addressKey, type UniqueNode } from "../members/node.js";
 import { AccessClient } from "./access-client.js";
-import { type AccessRules, type Credential, Credentials, NOTHING } from "./credentials.js";
+import { type AccessRules, type Credential, Credentials, NOTHING, type Proof } from "./credentials.js";
 import { OlderNodes, READS_ACCESS } from "./older-nodes.js";
 import { LACKS_GENERATED_SECRET, PeerChecks } from "./peer-checks.js";
 
 /** The refusals that an outdated access record can cause. */
 const MAYBE_OUTDATED: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "UNVERIFIED", "WRONG_CLUSTER"]);
+
+/** How long a node forms no cluster after `UNVERIFIED`, in milliseconds. It outlasts the backoff of joins. */
+const PUT_OFF_MS = 5_000;
 
 export interface NodeAccessContext {
   readonly self: UniqueNode;
@@ -48,6 +57,7 @@ export class NodeAccess implements Authentication {
   readonly #credentials: Credentials;
   /** How long one step of a handshake waits for the database. */
   readonly #waitMs: number;
+  #putOff: { readonly address: string; readonly reason: string; readonly at: number } | undefined;
 
   constructor(context: NodeAccessContext) {
     const { clock, discovery, logger, nonce, rules, self, values } = context;
@@ -68,6 +78,13 @@ export class NodeAccess implements Authentication {
   /** For the announcement of this node. */
   get metadata(): Readonly<Record<string, string>> {
     return this.#older === undefined ? {} : READS_ACCESS;
+  }
+
+  get formationObstacle(): FormationObstacle | undefined {
+    const { at = -Infinity, reason } = this.#putOff ?? {};
+    // A cluster that has lost its database has lost the lease of the formation, too.
+    const isPutOff = this.#context.clock.now() < at + PUT_OFF_MS;
+    return isPutOff ? { because: `a node runs, but ${reason}`, isLasting: false } : this.obstacle;
   }
 
   /** Why this node can neither join nor form a cluster yet. */
@@ -109,6 +126,7 @@ export class NodeAccess implements Authentication {
       triesAgain: async ({ code, reason }) => {
         if (code === "WRONG_TARGET" && targetId !== undefined && reason === isNewAt(to))
           this.#context.onReplaced(targetId, to);
+        if (code === "UNVERIFIED") this.#putOff = { address: addressKey(to), reason, at: this.#context.clock.now() };
         if (code === "UNAUTHENTICATED" && hasFallback) return true;
         if (!mayBeOutdated || !MAYBE_OUTDATED.has(code)) return false;
         mayBeOutdated = false;
@@ -148,7 +166,7 @@ export class NodeAccess implements Authentication {
         if (message.kind === "offer" && this.obstacle !== undefined && (message.targetId ?? self.id) !== self.id) {
           return unread("WRONG_TARGET", isNewAt(self));
         }
-        if (message.kind === "offer") return await this.checks.check(message, credential.proof, this.#waitMs);
+        if (message.kind === "offer") return await this.#check(message, credential.proof);
         // Without a proof, a peer must not be able to say that this node has been removed.
         const isUnproven = message.kind !== "unread" && credential === NOTHING && this.#rules.isGenerated;
         return isUnproven ? unread("UNAUTHENTICATED", LACKS_GENERATED_SECRET) : message;
@@ -159,6 +177,12 @@ export class NodeAccess implements Authentication {
   get #isOnlyGenerated(): boolean {
     const { isGenerated, isTlsMutual, secrets } = this.#rules;
     return isGenerated && !isTlsMutual && secrets.length === 0;
+  }
+
+  async #check(message: Offer | Accept, proof: Proof): Promise<HandshakeMessage | Unread> {
+    const checked = await this.checks.check(message, proof, this.#waitMs);
+    if (checked === message && this.#putOff?.address === addressKey(message.from)) this.#putOff = undefined;
+    return checked;
   }
 
   #on(binding: Uint8Array | undefined): readonly Credential[] {
@@ -191,7 +215,7 @@ export class NodeAccess implements Authentication {
         // A new process cannot seal this. A member never says it, so any process that does has taken the member's address.
         if (proof === "generated" && unsealed?.kind === "reject" && unsealed.code === "WRONG_TARGET") return unsealed;
         const message = session.read(frame);
-        if (message.kind === "accept") return await this.checks.check(message, proof, this.#waitMs);
+        if (message.kind === "accept") return await this.#check(message, proof);
         const lacksSecret = message.kind === "reject" && message.code === "UNAUTHENTICATED" && this.#isOnlyGenerated;
         return lacksSecret ? { ...message, reason: LACKS_GENERATED_SECRET } : message;
       },

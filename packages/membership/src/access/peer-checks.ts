@@ -10,8 +10,8 @@ export const LACKS_GENERATED_SECRET =
   "the two nodes have no secret in common, and one of them uses the secret that its database holds: give both the same " +
   "settings.backend. To add or remove ROLLCALL_SECRET while nodes run, set ROLLCALL_TRANSITION=secret beside it";
 const OTHER_DATABASE =
-  "the two nodes use different databases, or a database and its copy: give both the same settings.backend, with the " +
-  "same service";
+  "the two nodes use different databases, or a database and its copy: if they should be one cluster, " +
+  "give both the same settings.backend";
 
 export interface PeerChecksContext {
   readonly self: UniqueNode;
@@ -63,7 +63,10 @@ export class PeerChecks {
     if (!isMember(from.id)) {
       // A client that reconnects has been checked before, and must not depend on the database.
       const isChecked = isMisdirected || this.#proofs.has(from.id);
-      const refusal = cluster === undefined || isChecked ? undefined : await this.#checkCluster(cluster, withinMs);
+      const refusal =
+        cluster === undefined || isChecked
+          ? undefined
+          : await this.#checkCluster(cluster, message.kind === "offer", withinMs);
       if (refusal !== undefined) return refusal;
       if (proof === "former") return unread("UNVERIFIED", "the cluster has generated a new secret");
     }
@@ -71,12 +74,14 @@ export class PeerChecks {
     return message;
   }
 
-  async #checkCluster(id: string, withinMs: number): Promise<Unread | undefined> {
+  async #checkCluster(id: string, isOffer: boolean, withinMs: number): Promise<Unread | undefined> {
     const { client, self } = this.#context;
     if (client === undefined || client.record?.ids.includes(id)) return undefined;
     const hadRecord = client.record !== undefined;
     const isRead = await client.refresh(withinMs);
     if (client.record?.ids.includes(id)) return undefined;
+    // Otherwise no rollout could replace this node. The node that dials still looks up the id of this one.
+    if (isOffer && !isRead && client.isCutOff) return undefined;
     // The first record may have been read before the peer wrote its id.
     if (isRead && hadRecord) return unread("WRONG_CLUSTER", OTHER_DATABASE);
     return unread("UNVERIFIED", `${self.address} has not been able to look up the other node in its database`);

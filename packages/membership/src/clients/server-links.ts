@@ -24,6 +24,7 @@ export interface ServerLinksContext extends SessionContext {
   readonly self: UniqueNode;
   readonly hasDiscovery: boolean;
   readonly toNode: NodeReader;
+  readonly denial: () => string | undefined;
   readonly hasLeft: (nodeId: string) => boolean;
 }
 
@@ -55,7 +56,9 @@ export class ServerLinks implements MembershipView {
     if (older !== undefined) return `${older.node.address} ${OLDER}`;
     if (this.#followed !== undefined) return undefined;
     if ([...this.#sessions.values()].some((each) => each.isResponsive)) return "the servers that respond are not up";
-    return this.#older.size > 0 ? `a server ${OLDER}` : "no server responds";
+    if (this.#older.size > 0) return `a server ${OLDER}`;
+    const denial = this.#context.denial();
+    return denial === undefined ? "no server responds" : `a handshake has failed: ${denial}`;
   }
 
   memberAt(endpoint: Endpoint): string | undefined {

@@ -30,6 +30,8 @@ export type RecordMessage =
   | { readonly kind: "entry"; readonly places: readonly string[] | null }
   /** The sender has written or read this record. */
   | { readonly kind: "record"; readonly text: string }
+  /** The sender cannot reach the registry, and asks the receiver to write this revision for it. */
+  | { readonly kind: "write"; readonly text: string }
   /** Asks for a `record` with a later revision. */
   | { readonly kind: "behind"; readonly revision: number }
   /** The record accuses the receiver. */
@@ -107,7 +109,7 @@ export function decodeDowning(frame: Uint8Array, toNode: NodeReader): DowningMes
   }
   if (kind === "doubt" || kind === "vouch") return { kind, since: toDuration(fields.since) };
   if (kind === "behind") return { kind, revision: toDuration(fields.revision) };
-  if (kind === "record") return { kind, text: toText(fields.text) };
+  if (kind === "record" || kind === "write") return { kind, text: toText(fields.text) };
   if (kind === "speaker") return { kind, id: toText(fields.id) };
   if (kind === "unproven" || kind === "enrol" || kind === "accused" || kind === "unable" || kind === "able")
     return { kind };

@@ -12,6 +12,8 @@ import { ASK_AGAIN_MS, FormationVote } from "./formation-vote.js";
 const TRY_WITHIN_MS = 1_000;
 /** How often the leader checks whether all first attempts have ended. */
 const CHECK_AGAIN_MS = 20;
+/** The same for a {@link FormationObstacle}. */
+const OBSTACLE_MS = 100;
 
 /** A refusal that ends this soon came from a node that started at the same time and led for a moment. Milliseconds. */
 const RIVAL_MS = 900;
@@ -85,7 +87,7 @@ export class FormationGuard {
     const hold = holdFormation(this.#table.members(), this.#context.formation, stableForMs);
     if (hold !== undefined) return hold;
     const obstacle = this.#context.formationObstacle?.();
-    if (obstacle !== undefined) return { code: "LEASE", because: obstacle.because };
+    if (obstacle !== undefined) return { code: "LEASE", because: obstacle.because, reconsiderInMs: OBSTACLE_MS };
     if (this.#table.lastUpNumber === 0 && now < this.#tryUntil && this.#context.listed.hasUntried()) {
       // If this node forms a cluster before it has tried an existing one, two clusters exist until they merge.
       const because = "this node has not tried to join all listed nodes yet; one of them may have a cluster already";

@@ -40,6 +40,8 @@ import { SharedTimer } from "./shared-timer.js";
 /** The first byte of the frames of a {@link FramePort}. */
 export const PORT_FRAME = 3;
 
+/** How long a refusal explains why a client has no server, in milliseconds. It dials again after 30 s. */
+const DENIAL_MS = 45_000;
 /** How long the connection to a removed member stays open for the message about its removal, in milliseconds. */
 const CLOSE_REMOVED_AFTER_MS = 1_000;
 /** The same for a member that is down. */
@@ -262,13 +264,22 @@ export class ClusterShell implements Joiner, MembershipView {
     const sessions = { ...parts, onEnded: (nodeId: string) => this.#observer?.sessionEnded?.(nodeId) };
     const hasLeft = (nodeId: string) => leaving.hasLeft(nodeId);
     this.clients = new ServedClients(sessions);
-    this.servers = context.client && new ServerLinks({ ...sessions, ...context.client, self, toNode, hasLeft });
+    this.servers =
+      context.client &&
+      new ServerLinks({
+        ...sessions,
+        ...context.client,
+        self,
+        toNode,
+        hasLeft,
+        denial: () => this.refusals.denial(DENIAL_MS),
+      });
     const { downingLease, formationLease, onExpelled } = context;
     this.#keeper = context.record?.keeper({
       ...parts,
       self,
       onExpelled,
-      wasRefused: () => this.refusals.hasDenial,
+      wasRefused: () => this.refusals.denial(Infinity) !== undefined,
       failureDetector: settings.failureDetector,
     });
     this.#messenger = new DowningMessenger({

@@ -18,6 +18,7 @@ import {
 } from "../record/cluster-record.js";
 import { Confirmation } from "../record/confirmation.js";
 import { describeDispute } from "../record/dispute.js";
+import type { OwnCredentials } from "../record/lockout.js";
 import { OwnSide, type Role } from "../record/own-side.js";
 import { RecordClient } from "../record/record-client.js";
 import { RecordPeers } from "../record/record-peers.js";
@@ -44,6 +45,7 @@ export interface RecordOptions {
   readonly leastPatienceMs: number;
   /** How long the strategy keeps its lease after a downing, in milliseconds. */
   readonly holdMs: number;
+  readonly credentials: OwnCredentials;
 }
 
 export interface RecordKeeperContext {
@@ -241,7 +243,8 @@ export class RecordKeeper implements Arbiter {
       if (isFresh) this.#confirmation.witnesses.delete(from.id);
     } else {
       const record = parseRecord(message.text);
-      if (record !== undefined) this.#client.learn(record);
+      if (record !== undefined && message.kind === "write") this.#writer.writeFor(from, record);
+      else if (record !== undefined) this.#client.learn(record);
     }
     this.#changed();
   }

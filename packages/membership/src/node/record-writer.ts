@@ -17,7 +17,7 @@ import type { Confirmation } from "../record/confirmation.js";
 import { Dispute } from "../record/dispute.js";
 import { Enrolment } from "../record/enrolment.js";
 import { FormationHolder } from "../record/formation-holder.js";
-import { Lockout } from "../record/lockout.js";
+import { Lockout, type OwnCredentials } from "../record/lockout.js";
 import type { OwnSide, Role } from "../record/own-side.js";
 import type { RecordClient } from "../record/record-client.js";
 import type { RecordPeers } from "../record/record-peers.js";
@@ -42,6 +42,8 @@ export interface RecordWriterContext {
   readonly confirmation: Confirmation;
   readonly times: RecordTimes;
   readonly holdMs: number;
+  readonly credentials: OwnCredentials;
+  readonly onExpelled: (reason: string) => void;
   readonly wasRefused: () => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -60,6 +62,7 @@ export class RecordWriter {
   readonly #side: OwnSide;
   readonly #client: RecordClient;
   #behindSince = Infinity;
+  #delegatedAt = -Infinity;
   #sharedSince = Infinity;
 
   constructor(context: RecordWriterContext) {
@@ -79,7 +82,7 @@ export class RecordWriter {
     this.enrolment = new Enrolment({ side, own, ask, isOlder: (nodeId) => peers.isOlder(nodeId) });
     this.succession = new Succession({ side, own, accusations, dial, onChange });
     this.holder = new FormationHolder(formation);
-    this.lockout = new Lockout(side, context.wasRefused);
+    this.lockout = new Lockout(context);
   }
 
   /** @param role undefined while leases decide. @returns whether something is left to do */
@@ -106,6 +109,25 @@ export class RecordWriter {
     return lockout !== undefined;
   }
 
+  /** Writes what a member has decided, with the condition that its own write would have. */
+  writeFor(member: UniqueNode, next: ClusterRecord): void {
+    const { record } = this.#client;
+    if (record === undefined || !this.#side.has(member.id)) return;
+    if (record.id === next.id && record.revision + 1 === next.revision) this.#write(next);
+    else this.#context.peers.tell(member, { kind: "record", text: formatRecord(record) });
+  }
+
+  /** After a change of the password, only the new nodes reach the registry. */
+  #delegate(record: ClusterRecord, now: number): void {
+    const { core, peers } = this.#context;
+    if (this.#client.problem === undefined || core.missing.size > 0 || now < this.#delegatedAt + CLERK_MS) return;
+    const next = this.enrolment.next(record, now);
+    if (next === undefined) return;
+    this.#delegatedAt = now;
+    for (const { node } of this.enrolment.compare(record).unlisted)
+      peers.tell(node, { kind: "write", text: formatRecord(next) });
+  }
+
   #enrol(record: ClusterRecord, rank: number, now: number): boolean {
     const { gone, unlisted } = this.enrolment.compare(record);
     const { heldAs: owner = record.owner } = this.#context.formation;
@@ -115,6 +137,7 @@ export class RecordWriter {
     this.#behindSince = isBehind ? Math.min(this.#behindSince, now) : Infinity;
     const turnAt = this.#behindSince + rank * CLERK_MS;
     if (now < turnAt) return isBehind;
+    if (rank === 0 && now >= turnAt + CLERKS * CLERK_MS) this.#delegate(record, now);
     if (rank > 0 && this.#client.readAt < Math.max(turnAt, now - this.#context.times.confirmedMs))
       this.#client.follow(CLERK_MS / 2);
     else this.#write(owner === record.owner ? this.enrolment.next(record, now) : revised(record, { owner }));
@@ -125,7 +148,11 @@ export class RecordWriter {
   #found(record: ClusterRecord | undefined, now: number): boolean {
     const { clock, core, formation } = this.#context;
     if (core.obstacle !== undefined) {
-      if (record !== undefined) this.succession.knock(record, now);
+      if (this.lockout.hasToEnd)
+        this.#context.onExpelled(
+          "the cluster that has refused this process has gone, and only a new process may form the next one",
+        );
+      else if (record !== undefined) this.succession.knock(record, now);
       return true;
     }
     const mayFound = core.table.lastUpNumber === 0 ? core.mayForm : this.holder.claim(core.isLeader, now);

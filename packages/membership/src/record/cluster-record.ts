@@ -54,6 +54,8 @@ export interface ClusterRecord {
   /** Grows whenever an accusation is opened, or the record is built anew. */
   readonly disputes: number;
   readonly accusation?: Accusation | undefined;
+  /** Whether joining takes a secret or a certificate that the database does not give. */
+  readonly isGuarded?: boolean | undefined;
   /** The ids of listed nodes that could not join. They form no cluster when this one stops. */
   readonly lockedOut?: readonly string[] | undefined;
 }

@@ -1,27 +1,39 @@
-import { type ClusterRecord, revised } from "./cluster-record.js";
+import { type ClusterRecord, type RecordedMember, revised } from "./cluster-record.js";
 import type { OwnSide } from "./own-side.js";
 
 /** How long a node is listed without joining before the leader records it as locked out, in milliseconds. */
 const JOIN_WITHIN_MS = 3_000;
-/** How long a node that could not reach the cluster leaves the registry to it after it has gone, in milliseconds. */
-const UNREACHED_WAIT_MS = 120_000;
+/** How long a node that could not join the cluster waits for its return, in milliseconds. */
+const RETURN_WITHIN_MS = 120_000;
 const KEPT_IDS = 256;
+
+/** Whether the program has set a secret or TLS. `optional` during a transition. */
+export type OwnCredentials = "required" | "optional" | "none";
+
+export interface LockoutContext {
+  readonly side: OwnSide;
+  readonly own: RecordedMember;
+  readonly credentials: OwnCredentials;
+  /** Whether a handshake of this node has failed for its secret, its certificate or an admission hook. */
+  readonly wasRefused: () => boolean;
+}
 
 /**
  * Keeps a process that could not join the cluster from taking its place during a restart. Only the cluster can tell: for
  * the process, a cluster behind a firewall looks like one that has crashed.
  */
 export class Lockout {
+  /** Whether this node was refused by a cluster that has gone for good. Its supervisor can start a new process. */
+  hasToEnd = false;
+  readonly #context: LockoutContext;
   readonly #side: OwnSide;
-  readonly #wasRefused: () => boolean;
   /** Since when each node id has been listed. */
   #listed = new Map<string, number>();
   #clusterSeenAt: number | undefined;
 
-  /** @param wasRefused whether a handshake of this node has failed for its secret, its certificate or an admission hook */
-  constructor(side: OwnSide, wasRefused: () => boolean) {
-    this.#side = side;
-    this.#wasRefused = wasRefused;
+  constructor(context: LockoutContext) {
+    this.#context = context;
+    this.#side = context.side;
   }
 
   listed(nodeIds: readonly string[], now: number): void {
@@ -35,24 +47,33 @@ export class Lockout {
 
   /** @returns what the leader has to write */
   next(record: ClusterRecord, now: number): ClusterRecord | undefined {
+    const isGuarded = this.#context.credentials === "required";
+    if (isGuarded !== (record.isGuarded === true)) return revised(record, { isGuarded });
     const due = this.#unrecorded(record).flatMap(([id, since]) => (now >= since + JOIN_WITHIN_MS ? id : []));
     return due.length === 0 ? undefined : revised(record, { lockedOut: [...this.#kept(record), ...due] });
   }
 
   /** Why this node must not form a cluster. */
   obstacle(record: ClusterRecord | undefined, now: number): string | undefined {
-    if (record?.lockedOut === undefined || record.members.some(({ id }) => this.#side.has(id))) return undefined;
-    const { lockedOut } = record;
+    const { credentials, own, wasRefused } = this.#context;
+    if (record === undefined || record.members.some(({ id }) => this.#side.has(id))) return undefined;
     // A process that has started since could form the cluster by itself.
-    if (!this.#side.present.every(({ node }) => lockedOut.includes(node.id))) return undefined;
-    const advice = "If that cluster has been stopped for good, restart this process";
-    if (this.#wasRefused()) return `the cluster has refused this process, so it does not take its place. ${advice}`;
+    const isLockedOut = this.#side.present.every(({ node }) => record.lockedOut?.includes(node.id));
+    const isNeighbour = () => record.members.some(({ places }) => places.some((place) => own.places.includes(place)));
+    const lacksCredentials = record.isGuarded === true && credentials === "none" && !isNeighbour();
+    if (!isLockedOut && !lacksCredentials) return undefined;
     if (this.#clusterSeenAt === undefined || record.members.some(({ id }) => this.#listed.has(id))) {
       this.#clusterSeenAt = now;
     }
-    if (now >= this.#clusterSeenAt + UNREACHED_WAIT_MS) return undefined;
-    const seconds = UNREACHED_WAIT_MS / 1_000;
-    return `this process could not join the cluster, and takes its place only ${seconds} s after it has gone. ${advice}`;
+    const isOver = now >= this.#clusterSeenAt + RETURN_WITHIN_MS;
+    const remedy = lacksCredentials ? "restart this process with ROLLCALL_TRANSITION=secret" : "restart this process";
+    const when = `${RETURN_WITHIN_MS / 1_000} s after that has gone. If that cluster has been stopped for good, ${remedy}`;
+    if (isLockedOut && wasRefused()) {
+      this.hasToEnd = isOver;
+      return `the cluster has refused this process, which does not take its place, and ends ${when}`;
+    }
+    const why = lacksCredentials ? "lacks the secret or TLS of the cluster" : "could not join the cluster";
+    return isOver ? undefined : `this process ${why}, and takes its place only ${when}`;
   }
 
   #kept(record: ClusterRecord | undefined): string[] {

@@ -3,7 +3,9 @@ import type { AccusationClock } from "./accusation-clock.js";
 import { accusing, type ClusterRecord, founded, isAccused, type RecordedMember, without } from "./cluster-record.js";
 import type { OwnSide } from "./own-side.js";
 
-/** How often a listed node is dialled, and how long a founder waits for the first result. In milliseconds. */
+/** How long a founder waits for the result of the first dial, for which the peer may ask its database. In milliseconds. */
+const FIRST_RESULT_MS = 1_000;
+/** How often a listed node is dialled, in milliseconds. */
 const DIAL_EVERY_MS = 500;
 /** How often a node without a predecessor tries to join a listed node, in milliseconds. */
 const KNOCK_EVERY_MS = 1_000;
@@ -62,7 +64,7 @@ export class Succession {
   /** Whether each listed node has had the chance to take this node in. After an outage, discovery may not list it. */
   hasTriedAll(record: ClusterRecord, now: number): boolean {
     return this.#dial(record, now).every(({ missingSince, presence }) =>
-      presence === undefined ? now >= missingSince + DIAL_EVERY_MS : presence !== "joined",
+      presence === undefined ? now >= missingSince + FIRST_RESULT_MS : presence !== "joined",
     );
   }
 
