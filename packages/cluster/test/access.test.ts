@@ -18,7 +18,9 @@ afterEach(() => void vi.unstubAllEnvs());
 
 function withSlowWrites(lease: Lease, clock: Clock, ms: number): Lease {
   const { read, replace } = lease.values ?? expect.fail();
-  const values: VersionedValues = { read, replace: (...args) => sleep(clock, ms).then(() => replace(...args)) };
+  // As behind the lock of a row.
+  const unlocked = sleep(clock, ms);
+  const values: VersionedValues = { read, replace: (...args) => unlocked.then(() => replace(...args)) };
   return ms === 0 ? lease : { ...lease, values };
 }
 
@@ -170,7 +172,7 @@ describe.for([
 });
 
 describe("a node on a copy of the database", () => {
-  it.for([400, 1_200, 1_500, 1_900])("does not join the original if a write takes %i ms", async (writeMs) => {
+  it.for([1_200, 1_500, 1_900, 2_500])("does not join the original if a write takes %i ms", async (writeMs) => {
     const { clock, database, up, values } = setUp();
     const production = await up();
     const copy = database(writeMs);
