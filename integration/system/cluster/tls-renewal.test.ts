@@ -20,21 +20,25 @@ async function chained(by: readonly [TestAuthority, ...TestAuthority[]], wish?: 
 }
 
 interface Setup {
+  readonly client?: boolean;
   readonly joins?: ClusterSystem;
   readonly shows?: Issued;
   readonly trusts?: readonly Pick<Issued, "certificate">[];
   readonly tls?: Partial<TlsSettings>;
 }
 
-async function start({ joins, shows, trusts = [root], tls }: Setup = {}) {
+async function start({ client, joins, shows, trusts = [root], tls }: Setup = {}) {
   const files = new Files();
   files.trust(...trusts);
   files.show(shows ?? (await chained([issuing])));
   const system = await startNodeThatKnows(joins === undefined ? [] : [joins.cluster.self.address], (settings) => {
     settings.tls = { ...files.settings, ...tls };
+    settings.client = client;
+    if (joins === undefined) settings.leadership.minimumMembers = 1;
     settings.logger = quietLogger;
   });
-  if (joins !== undefined) await allUp([joins, system]);
+  if (client) await system.cluster.joined({ withinMs: 20_000 });
+  else if (joins !== undefined) await allUp([joins, system]);
   const explain = () => system.cluster.explain().tls;
   const state = () => ({
     issuer: explain()?.certificate.issuer,
@@ -136,6 +140,17 @@ describe.each([20, undefined])("a change of the CA with renewWithinMs %s", (rene
     }
     await expect.poll(() => [a.state(), b.state()]).toEqual([DONE, DONE]);
     await allUp([a.system, b.system]);
+  });
+
+  it("a node keeps the CA of a client, whose certificate needs neither serverAuth nor an address", async () => {
+    const server = await start({ tls, trusts: [root, next], shows: await next.issue() });
+    const shows = await chained([issuing], { ...ELSEWHERE, usages: ["clientAuth"] });
+    const client = await start({ client: true, shows, trusts: [root, next], joins: server.system });
+    expect(client.explain()?.problems).toEqual([]);
+    server.files.trust(next);
+    await expect.poll(server.state).toMatchObject({ trusts: BOTH, error: expect.stringContaining("the client at") });
+    await client.system.shutdown();
+    await expect.poll(server.state).toEqual(DONE);
   });
 
   it("a node drops a CA when the last peer that needs it has left", async () => {

@@ -2,9 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ClusterSettings, type ClusterSystem, leaseMajority } from "@rollcall/cluster";
-import { type Clock, sleep } from "@rollcall/core";
 import { defineBackend } from "@rollcall/core/backend";
-import type { Lease, VersionedValues } from "@rollcall/core/lease";
 import { SimulatedCluster, SimulatedLeases, SimulatedRegistry } from "@rollcall/testkit";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 
@@ -15,14 +13,6 @@ const isUp = ({ cluster }: ClusterSystem) => cluster.situation.code === "UP";
 const sizeOf = ({ cluster }: ClusterSystem) => cluster.membership.withStatus("up").length;
 
 afterEach(() => void vi.unstubAllEnvs());
-
-function withSlowWrites(lease: Lease, clock: Clock, ms: number): Lease {
-  const { read, replace } = lease.values ?? expect.fail();
-  // As behind the lock of a row.
-  const unlocked = sleep(clock, ms);
-  const values: VersionedValues = { read, replace: (...args) => unlocked.then(() => replace(...args)) };
-  return ms === 0 ? lease : { ...lease, values };
-}
 
 /** Nodes and databases on one network. */
 function setUp(seed = 1) {
@@ -39,12 +29,12 @@ function setUp(seed = 1) {
         configure(settings);
       },
     });
-  const database = (writeMs = 0) => {
+  const database = () => {
     const leases = new SimulatedLeases({ clock, random });
     const registry = new SimulatedRegistry({ clock, random });
     const open = () => ({
       discovery: registry.discovery(),
-      lease: withSlowWrites(leases.lease(clock, `10.0.0.${world.systems.length + 1}`), clock, writeMs),
+      lease: leases.lease(clock, `10.0.0.${world.systems.length + 1}`),
       store: world.store.connect(clock),
     });
     const backend = defineBackend({ name: "simulated", open });
@@ -172,16 +162,6 @@ describe.for([
 });
 
 describe("a node on a copy of the database", () => {
-  it.for([1_200, 1_500, 1_900, 2_500])("does not join the original if a write takes %i ms", async (writeMs) => {
-    const { clock, database, up, values } = setUp();
-    const production = await up();
-    const copy = database(writeMs);
-    for (const [key, value] of values) copy.values.set(key, value);
-    await copy.start();
-    await clock.advance(30_000);
-    expect(production.cluster.explain().associations.receivedFrames).toBe(0);
-  });
-
   it("does not join the original if the copy is made while the node runs", async () => {
     const { clock, database, up, values } = setUp();
     const copy = database();

@@ -217,7 +217,7 @@ export class PendingCalls {
     const isUnwritten = this.#sender.isUnwritten?.(call.number) === true;
     const [what, whom, within] = [callTitle(to.name, method), titleAt(to), `within ${Math.round(timeoutMs)} ms`];
     const text = isUnwritten
-      ? `${what} could not be sent to ${whom} ${within}, so it was not handled. Its node is unreachable or busy.`
+      ? `${what} could not be sent to ${whom} ${within}, so it was not handled. Its node is unreachable or busy. If that lasts, look for refused handshakes in the log.`
       : `${whom} did not respond to ${what} ${within}. It may still have handled the call. ${this.#sender.delayOf?.(to, timeoutMs) ?? guessDelay(to)}`;
     this.#sender.onCallGivenUp(call, false);
     const error = new ActorError("TIMED_OUT", text, { actor: to.toString(), method });

@@ -80,6 +80,7 @@ export async function compose(settings: ClusterSettings, backend?: UsedBackend):
         clock,
         logger,
         isDue,
+        isClient: settings.client === true,
         isOptional: settings.transition === "tls",
       });
     }),

@@ -118,7 +118,7 @@ export class RunningNode {
     const { host, port } = settings.node;
     try {
       const self = new UniqueNode(name, host, port === 0 ? listener.port : port, parts.nodeId());
-      parts.transport.identify?.(self, !settings.client);
+      parts.transport.identify?.(self);
       const leases = await createLeases(self, settings, parts);
       const watch = await watchAddress(settings, parts);
       const bound = { host: settings.node.bindHost ?? host, port: listener.port };
@@ -238,7 +238,9 @@ export class RunningNode {
       formationObstacle: () => protection.access?.formationObstacle,
       logger,
       port: this.actors,
-      client: settings.client ? { hasDiscovery: settings.discovery !== undefined } : undefined,
+      client: settings.client
+        ? { hasDiscovery: settings.discovery !== undefined, denial: () => this.#denial() }
+        : undefined,
       downingLease: leases?.downing,
       formationLease: leases?.formation,
       record: parts.record,
@@ -342,6 +344,12 @@ export class RunningNode {
       const advice = code === "NOBODY_FOUND" ? alone : undefined;
       this.#logger.warn({ situation, join, ...(advice && { advice }) }, "this node is not up yet");
     });
+  }
+
+  #denial(): string | undefined {
+    return this.scheduler
+      .explain()
+      .endpoints.find(({ lastCode = "" }) => REFUSING.test(lastCode) || lastCode === "WRONG_CLUSTER")?.lastReason;
   }
 
   #hasRefusing(): boolean {

@@ -17,7 +17,10 @@ export const REFUSAL_ADVICE: Readonly<Record<RejectionCode, readonly [why: strin
     "its version of Rollcall is too old or too new",
     "Install a version that can talk to that of the members.",
   ],
-  NOT_UNDERSTOOD: ["another program connects to this port", "Find that program by its address."],
+  NOT_UNDERSTOOD: [
+    "another program connects to this port",
+    "Find that program by its address. It can be a node or a client whose settings.tls differs.",
+  ],
   WRONG_SYSTEM: ["it belongs to another system", "Nothing, unless its system should have the name of this one."],
   WRONG_CLUSTER: [
     "it uses another database",

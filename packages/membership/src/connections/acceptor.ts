@@ -211,7 +211,7 @@ class InboundHandshake {
 
   #receiveOffer(offer: Offer): void {
     const { admissionControl, view } = this.#acceptor.context;
-    const contradiction = this.connection.contradiction?.(offer.from);
+    const contradiction = this.connection.contradiction?.(offer.from, offer.client);
     const check = () =>
       contradiction === undefined ? admitOffer(offer, view) : reject("CERTIFICATE_REFUSED", contradiction);
     this.#cancelHook = admissionControl.decide(candidate(offer, this.connection, "them"), check, (admission) => {

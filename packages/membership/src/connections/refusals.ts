@@ -65,9 +65,9 @@ export class Refusals {
     if (code === "TOMBSTONED" && by !== undefined && refusal.refusedBy === "them") onAccused(by, reason);
   }
 
-  /** @internal Why a recent handshake has failed, if that was for a secret, a certificate or an admission hook. */
-  denial(withinMs: number): string | undefined {
-    return this.explain().find(({ agoMs, code }) => DENIALS.includes(code) && agoMs <= withinMs)?.reason;
+  /** @internal Whether a handshake has failed for a secret, a certificate or an admission hook. */
+  get hasDenial(): boolean {
+    return DENIALS.some((code) => this.#latest.has(code));
   }
 
   /** The number of refusals by code, of both sides. */

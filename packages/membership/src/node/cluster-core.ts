@@ -47,7 +47,7 @@ export interface ClusterCoreContext
   /** @internal The cluster record, if this node keeps one. */
   readonly arbiter?: () => Arbiter | undefined;
   /** @internal Set if this node is a client. Its table is a copy then, and it decides nothing. */
-  readonly client?: { readonly hasDiscovery: boolean } | undefined;
+  readonly client?: { readonly hasDiscovery: boolean; readonly denial: () => string | undefined } | undefined;
   /** What this node says about itself. */
   readonly attributes?: MemberAttributes | undefined;
   /** The lease of the downing strategy. */

@@ -40,8 +40,6 @@ import { SharedTimer } from "./shared-timer.js";
 /** The first byte of the frames of a {@link FramePort}. */
 export const PORT_FRAME = 3;
 
-/** How long a refusal explains why a client has no server, in milliseconds. It dials again after 30 s. */
-const DENIAL_MS = 45_000;
 /** How long the connection to a removed member stays open for the message about its removal, in milliseconds. */
 const CLOSE_REMOVED_AFTER_MS = 1_000;
 /** The same for a member that is down. */
@@ -272,14 +270,13 @@ export class ClusterShell implements Joiner, MembershipView {
         self,
         toNode,
         hasLeft,
-        denial: () => this.refusals.denial(DENIAL_MS),
       });
     const { downingLease, formationLease, onExpelled } = context;
     this.#keeper = context.record?.keeper({
       ...parts,
       self,
       onExpelled,
-      wasRefused: () => this.refusals.denial(Infinity) !== undefined,
+      wasRefused: () => this.refusals.hasDenial,
       failureDetector: settings.failureDetector,
     });
     this.#messenger = new DowningMessenger({

@@ -28,7 +28,7 @@ export interface Connection {
    * Returns why the peer cannot be the node that it claims to be, for both sides to show; undefined if it can.
    * Without this function, claims are not checked.
    */
-  readonly contradiction?: ((claimed: UniqueNode) => string | undefined) | undefined;
+  readonly contradiction?: ((claimed: UniqueNode, isClient?: boolean) => string | undefined) | undefined;
   /** The number of received bytes, including those of an incomplete frame. Absent if unknown. */
   readonly received?: number;
   /** Whether it accepts no more frames. Tells a closed connection from a full one when `send` returns false. */
@@ -70,7 +70,7 @@ export interface Transport {
    */
   connect(to: Endpoint, timeoutMs: number, signal: AbortSignal): Promise<Connection>;
   /** @internal Tells the transport which node it serves, after `listen`. */
-  identify?(self: UniqueNode, isDialled?: boolean): void;
+  identify?(self: UniqueNode): void;
   /** The state of the certificates; absent without TLS. */
   explainTls?(): TlsExplanation | undefined;
 }

@@ -5,7 +5,7 @@ import type { UniqueNode } from "../../members/node.js";
 import type { TlsSettings } from "../tls-settings.js";
 import { nameOf, oneLine } from "./certificate.js";
 import { type Credentials, type Material, ownChain, useCredentials } from "./tls-credentials.js";
-import type { Trouble } from "./tls-errors.js";
+import type { Side, Trouble } from "./tls-errors.js";
 import { contradiction, nameAt, nameMismatch } from "./tls-identity.js";
 import { hasBrokenBlock } from "./tls-material.js";
 
@@ -14,6 +14,9 @@ export interface Flaw extends Trouble {
   /** The check that has failed. Flaws of different files are compared by it. */
   readonly check: string;
 }
+
+/** In which roles peers verify the certificate of this node. */
+type VerifiedSides = Readonly<Record<Side, boolean>>;
 
 /** The handshake has no I/O. The limit is for runtimes whose TLS works only on sockets. */
 export const HANDSHAKE_MS = 2_000;
@@ -54,11 +57,11 @@ export function nameFlaws({ certificate }: Credentials, settings: TlsSettings, s
  */
 export async function chainFlaws(
   credentials: Credentials,
-  isMutual: boolean,
+  verified: VerifiedSides,
   clock: Clock,
   now: number,
 ): Promise<Flaw[]> {
-  const failure = await shakeOwnHands(credentials, isMutual, clock).catch(describeThrown);
+  const failure = await shakeOwnHands(credentials, verified, clock).catch(describeThrown);
   if (failure === undefined) return [];
   const chain = ownChain(credentials);
   const trusted = new Set(credentials.authorities.map(({ fingerprint256 }) => fingerprint256));
@@ -83,7 +86,11 @@ export async function chainFlaws(
 }
 
 /** The code with which a handshake in memory fails if both sides have these credentials. */
-async function shakeOwnHands(credentials: Credentials, isMutual: boolean, clock: Clock): Promise<string | undefined> {
+async function shakeOwnHands(
+  credentials: Credentials,
+  verified: VerifiedSides,
+  clock: Clock,
+): Promise<string | undefined> {
   const [near, far] = duplexPair();
   let finish = (_failure: string | undefined) => {};
   const finished = new Promise<string | undefined>((resolve) => {
@@ -97,9 +104,9 @@ async function shakeOwnHands(credentials: Credentials, isMutual: boolean, clock:
   };
   const limit = clock.schedule(HANDSHAKE_MS, () => finish("ETIMEDOUT"));
   try {
-    const server = createServer({ ...credentials.options, requestCert: isMutual, rejectUnauthorized: false });
+    const server = createServer({ ...credentials.options, requestCert: verified.dials, rejectUnauthorized: false });
     useCredentials(server, credentials);
-    server.on("secureConnection", (socket) => secured(socket.on("error", failed), isMutual));
+    server.on("secureConnection", (socket) => secured(socket.on("error", failed), verified.dials));
     server.on("tlsClientError", failed).emit("connection", far);
     const client = connect({
       socket: near,
@@ -107,7 +114,7 @@ async function shakeOwnHands(credentials: Credentials, isMutual: boolean, clock:
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,
     });
-    client.on("error", failed).on("secureConnect", () => secured(client, true));
+    client.on("error", failed).on("secureConnect", () => secured(client, verified.responds));
     return await finished;
   } finally {
     limit.cancel();

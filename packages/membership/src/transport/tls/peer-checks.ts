@@ -6,6 +6,7 @@ import { isClusterError } from "../../cluster-error.js";
 import { limitWait } from "../../waits.js";
 import type { TcpTransport } from "../tcp-transport.js";
 import type { TlsSettings } from "../tls-settings.js";
+import { chainOf } from "./certificate.js";
 import { type Credentials, ownChain } from "./tls-credentials.js";
 import { nameAt } from "./tls-identity.js";
 
@@ -58,6 +59,18 @@ export async function findObjection(
     first ??= objections[0];
   }
   return first;
+}
+
+/** A client cannot be dialled, so only the certificate of its connection tells whether it needs a CA. */
+export function objectionOfClients(
+  clients: ReadonlyMap<{ readonly remote: string }, X509Certificate>,
+  current: Credentials,
+  next: Credentials,
+): Objection | undefined {
+  const trusts = ({ authorities }: Credentials, certificate: X509Certificate) =>
+    chainOf(certificate, authorities).some((link) => authorities.some(({ raw }) => raw.equals(link.raw)));
+  const [connection] = [...clients].find(([, shown]) => trusts(current, shown) && !trusts(next, shown)) ?? [];
+  return connection && { address: `the client at ${connection.remote}`, to: "ca" };
 }
 
 /** Whether a CA is dropped, or other CAs vouch for the certificate. */

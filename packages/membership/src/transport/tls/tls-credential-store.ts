@@ -36,6 +36,8 @@ export interface TlsCredentialStoreContext {
   /** Milliseconds of the wall clock, because certificates have calendar dates. */
   readonly wallClock: () => number;
   readonly logger: Logger;
+  /** Whether this node only dials. Default `false`. */
+  readonly isClient?: boolean;
   /** Tries new credentials with the connected peers. */
   readonly findObjection: (
     current: Credentials,
@@ -92,7 +94,7 @@ export class TlsCredentialStore {
       const material = await readMaterial(settings);
       this.#seen = fingerprint(material);
       try {
-        const credentials = makeCredentials(material, settings, wallClock());
+        const credentials = makeCredentials(material, settings, wallClock(), this.#context.isClient);
         this.#take(credentials, await this.#flawsOf(material, credentials));
       } catch (error) {
         const isEarly = isClusterError(error) && error.code === "TLS_EXPIRED";
@@ -207,7 +209,7 @@ export class TlsCredentialStore {
   async #change(current: Credentials, material: Material): Promise<void> {
     const { findObjection, logger, settings, wallClock } = this.#context;
     const { signal } = this.#stopping;
-    const next = makeCredentials(material, settings, wallClock());
+    const next = makeCredentials(material, settings, wallClock(), this.#context.isClient);
     const flaws = await this.#flawsOf(material, next);
     // A flaw that the files in use share must not keep a certificate from being renewed.
     const added = flaws.find((flaw) => !this.#has(flaw));
@@ -234,7 +236,12 @@ export class TlsCredentialStore {
     const { clock, settings, wallClock } = this.#context;
     return [
       ...bundleFlaws(material),
-      ...(await chainFlaws(credentials, settings.mutual ?? true, clock, wallClock())),
+      ...(await chainFlaws(
+        credentials,
+        { dials: settings.mutual ?? true, responds: !this.#context.isClient },
+        clock,
+        wallClock(),
+      )),
       ...(this.#self === undefined ? [] : nameFlaws(credentials, settings, this.#self)),
     ];
   }

@@ -53,7 +53,7 @@ export function fingerprint({ ca, certificate, key, passphrase = "" }: Material)
  * @param now in milliseconds of the wall clock
  * @throws ClusterError `TLS_MATERIAL_INVALID`, `TLS_PASSPHRASE_WRONG`, `TLS_KEY_MISMATCH` or `TLS_EXPIRED`
  */
-export function makeCredentials(material: Material, settings: TlsSettings, now: number): Credentials {
+export function makeCredentials(material: Material, settings: TlsSettings, now: number, isClient = false): Credentials {
   const { name } = material.certificate;
   const shown = readCertificates(material.certificate, "is not a certificate");
   const keys = readKeys(material.key, material.passphrase);
@@ -63,7 +63,7 @@ export function makeCredentials(material: Material, settings: TlsSettings, now: 
   if (certificate === undefined || key === undefined) {
     return fail("TLS_KEY_MISMATCH", `${material.key.name} is not the key of ${name}. Take both from the same place`);
   }
-  checkUse(name, certificate, settings.mutual ?? true);
+  checkUse(name, certificate, settings.mutual ?? true, isClient);
   const { validFromDate, validToDate } = certificate;
   if (validToDate.getTime() <= now) {
     fail("TLS_EXPIRED", `${name} has expired on ${validToDate.toISOString()}. Renew it, or set this machine's clock`);
@@ -159,12 +159,12 @@ const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
 
 /** Other nodes would refuse the certificate with a less helpful error. Without key usages, it is valid for all. */
-function checkUse(name: string, { keyUsage }: X509Certificate, mutual: boolean): void {
+function checkUse(name: string, { keyUsage }: X509Certificate, mutual: boolean, isClient: boolean): void {
   if (keyUsage === undefined || keyUsage.length === 0) return;
-  const missing = [...(keyUsage.includes(SERVER_AUTH) ? [] : ["serverAuth"])];
+  const missing = [...(isClient || keyUsage.includes(SERVER_AUTH) ? [] : ["serverAuth"])];
   if (mutual && !keyUsage.includes(CLIENT_AUTH)) missing.push("clientAuth");
   if (missing.length === 0) return;
-  const why = `lacks ${missing.join(" and ")} in its extended key usage; nodes dial and are dialled`;
+  const why = `lacks ${missing.join(" and ")} in its extended key usage; ${isClient ? "a client dials" : "nodes dial and are dialled"}`;
   const without = "where the CA gives no clientAuth, set settings.tls.mutual to false, and settings.secret";
   fail("TLS_MATERIAL_INVALID", `${name} ${why}. Issue it for both; ${without}`);
 }

@@ -1,3 +1,4 @@
+import type { X509Certificate } from "node:crypto";
 import { isIP, type Socket } from "node:net";
 import { connect, createServer, type Server, type TLSSocket } from "node:tls";
 import { type Endpoint, formatEndpoint, type Timer } from "@rollcall/core";
@@ -9,7 +10,7 @@ import type { TcpTransport } from "../tcp-transport.js";
 import { type TlsExplanation, validateTls } from "../tls-settings.js";
 import type { Connection, Listener, Transport } from "../transport.js";
 import { detectTls, preferTls } from "./optional-tls.js";
-import { findObjection } from "./peer-checks.js";
+import { findObjection, objectionOfClients } from "./peer-checks.js";
 import { RecentPeers } from "./recent-peers.js";
 import { TlsCredentialStore, type TlsCredentialStoreContext } from "./tls-credential-store.js";
 import { useCredentials } from "./tls-credentials.js";
@@ -53,6 +54,7 @@ export class TlsTransport implements Transport {
   /** Connections that have finished TLS, oldest first, with the number of reloads before each. */
   readonly #generations = new Map<TcpConnection, number>();
   readonly #peers: RecentPeers;
+  readonly #clients = new Map<Connection, X509Certificate>();
   #self: UniqueNode | undefined;
   /** Timers that replace connections after a reload. */
   readonly #renewals = new Set<Timer>();
@@ -62,14 +64,15 @@ export class TlsTransport implements Transport {
   constructor(context: TlsTransportContext) {
     const { clock, isDue = () => true, isOptional = false, settings, wallClock = () => Date.now() } = context;
     validateTls(settings);
-    this.#context = { ...context, isDue, isOptional, wallClock };
+    this.#context = { isClient: false, ...context, isDue, isOptional, wallClock };
     this.#isMutual = settings.mutual ?? true;
     this.#peers = new RecentPeers(clock);
     this.#failures = new TlsFailures(clock);
     this.#credentialStore = new TlsCredentialStore({
       ...this.#context,
-      findObjection: (current, next, signal) =>
-        findObjection(this.#peers.list(), current, next, { ...context, signal }),
+      findObjection: async (current, next, signal) =>
+        (await findObjection(this.#peers.list(), current, next, { ...context, signal })) ??
+        objectionOfClients(this.#clients, current, next),
       onReload: (credentials, isComplete) => {
         if (this.#server !== undefined) useCredentials(this.#server, credentials);
         if (isComplete) this.#renew();
@@ -77,9 +80,9 @@ export class TlsTransport implements Transport {
     });
   }
 
-  identify(self: UniqueNode, isDialled = true): void {
+  identify(self: UniqueNode): void {
     this.#self = self;
-    if (isDialled) this.#credentialStore.identify(self);
+    if (!this.#context.isClient) this.#credentialStore.identify(self);
   }
 
   async listen(at: Endpoint, onConnection: (connection: Connection) => void): Promise<Listener> {
@@ -253,17 +256,20 @@ export class TlsTransport implements Transport {
     connection.open(socket, {
       channelBinding: socket.exportKeyingMaterial(BINDING_BYTES, BINDING_LABEL, Buffer.alloc(0)),
       peerCertificate: certificate,
-      contradiction: (claimed) => {
+      contradiction: (claimed, isClient) => {
         // Without a certificate, which happens if none is requested, there is nothing to compare.
         const reason = certificate && contradiction(settings.verifyPeer, certificate, claimed);
         const isPeer = claimed.system === this.#self?.system && claimed.id !== this.#self.id;
-        if (reason === undefined && isPeer && !socket.destroyed) this.#peers.opened(connection, claimed);
-        return reason;
+        if (reason !== undefined || !isPeer || socket.destroyed) return reason;
+        if (!isClient) this.#peers.opened(connection, claimed);
+        else if (certificate !== undefined) this.#clients.set(connection, certificate);
+        return undefined;
       },
     });
     this.#generations.set(connection, this.#credentialStore.reloads);
     socket.once("close", () => {
       this.#generations.delete(connection);
+      this.#clients.delete(connection);
       this.#peers.closed(connection);
     });
     return connection;
