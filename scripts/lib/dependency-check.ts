@@ -95,7 +95,8 @@ function manifestProblems(pkg: WorkspacePackage, imported: ReadonlySet<string>):
   const problems = [
     ...[...imported].filter((name) => !declared.has(name)).map((name) => `${file}: src imports ${name}; declare it.`),
     ...[...declared]
-      .filter((name) => !imported.has(name))
+      // An optional peer of an adapter can be a client that the program hands in.
+      .filter((name) => !imported.has(name) && !(pkg.isAdapter && pkg.manifest.peerDependenciesMeta?.[name]?.optional))
       .map((name) => `${file}: no source imports ${name}; remove it.`),
   ];
   for (const name of ordinary) {

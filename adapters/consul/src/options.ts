@@ -19,6 +19,7 @@ import {
   type TlsOptions,
   tlsRule,
 } from "@rollcall/core/adapter";
+import { warnOfIgnoredScope } from "./client-scope.js";
 import { type Environment, isAddress, readEnvironment, type SettingNames, settingNames } from "./environment.js";
 
 /** What is used of a client of the package `consul`. */
@@ -282,6 +283,7 @@ export function checkOptions(options: ConsulDiscoveryOptions): CheckedOptions {
   const isWhole =
     client === undefined || ((register === "agent" || client._put) && (checked.peer === undefined || client._get));
   requireOption(OWNER, "client", Boolean(isWhole), "a client of the package consul");
+  if (register !== "agent" || checked.peer !== undefined) warnOfIgnoredScope(OWNER, client, checked.partition);
   requireOption(OWNER, "check", register === "agent" || check === "ttl", '"ttl" with register: "catalog"');
   const isOften = check === "tcp" || checkIntervalMs < ttlMs / 2;
   requireOption(OWNER, "checkIntervalMs", isOften, `less than half of ttlMs, which is ${ttlMs}`);
@@ -316,6 +318,7 @@ export function checkLeaseOptions(
   const checked = checkConnection(owner, options, rules, CONSUL_LEASE_DEFAULTS);
   const isWhole = checked.client === undefined || (checked.client._put && checked.client._get);
   requireOption(owner, "client", Boolean(isWhole), "a client of the package consul");
+  warnOfIgnoredScope(owner, checked.client, checked.partition);
   return { ...CONSUL_DEFAULTS, ...checked };
 }
 

@@ -21,6 +21,7 @@ import {
 } from "@rollcall/core/adapter";
 import type { Etcd3Client, Etcd3LeaseClient } from "./api/client.js";
 import type { EtcdUser } from "./api/etcd-api.js";
+import { namespaceOf } from "./namespace.js";
 
 /** TLS to the servers. Certificates and keys are PEM, as strings or bytes. */
 export interface EtcdTls extends TlsOptions {}
@@ -49,6 +50,11 @@ export interface EtcdDiscoveryOptions extends AdapterOptions {
    * `srv`, `auth` and `tls`. Default: none.
    */
   readonly client?: Etcd3Client;
+  /**
+   * Whether the keys lie below the prefix of a `client` that `namespace()` has made. All nodes need the same. Default: they
+   * lie outside it, with a warning that `false` turns off.
+   */
+  readonly useNamespace?: boolean;
   /** First part of every key. Instances are at `<prefix>/<service>/<id>`. Default `rollcall`. */
   readonly prefix?: string;
   /** User to log in as. A function is called for each session, so that the password can change. Default: no login. */
@@ -83,7 +89,10 @@ export interface EtcdDiscoveryOptions extends AdapterOptions {
 
 /** Options of {@link etcdLease}. Durations are milliseconds. */
 export interface EtcdLeaseOptions
-  extends Pick<EtcdDiscoveryOptions, "url" | "urls" | "srv" | "srvName" | "auth" | "tls" | "clock" | "random"> {
+  extends Pick<
+    EtcdDiscoveryOptions,
+    "url" | "urls" | "srv" | "srvName" | "auth" | "tls" | "useNamespace" | "clock" | "random"
+  > {
   /** Name of the service, the same on all nodes of a system, such as `orders`. Any string without a slash. */
   readonly service: string;
   /**
@@ -168,6 +177,7 @@ const RULES: OptionRules<Current<EtcdDiscoveryOptions>> = {
   srv: { ...optionRule.host, what: "a domain such as example.com" },
   srvName: optionRule.text,
   client: optionRule.anything,
+  useNamespace: optionRule.flag,
   prefix: {
     what: "a string that does not end with a slash",
     holds: (value) => isText(value) && !value.endsWith("/"),
@@ -223,7 +233,8 @@ function checkTogether(
   requireOption(owner, "ttlMs", ttlMs % 1000 === 0, "whole seconds in milliseconds, such as 15000");
   if (typeof auth === "object") checkOptionNames(`${owner}: auth`, auth, ["username", "password"]);
   if (typeof tls === "object") checkTlsNames(`${owner}: tls`, tls);
-  return { ...rest, service, folder: `${prefix}/${service}${suffix}/`, urls: origins };
+  const namespace = namespaceOf(owner, client, rest.useNamespace);
+  return { ...rest, service, folder: `${namespace}${prefix}/${service}${suffix}/`, urls: origins };
 }
 
 /**
