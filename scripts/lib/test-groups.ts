@@ -54,6 +54,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly string[]>> = {
   "integration/docs/downing.test.ts": [],
   "integration/docs/frameworks.test.ts": [],
   "integration/docs/testing-your-cluster.test.ts": [],
+  "integration/adapters/backend-move.test.ts": ["consul", "etcd-new"],
   "integration/adapters/backends.test.ts": ["consul", "etcd-new", "kubernetes", "postgres"],
   "integration/adapters/backend-crashes.test.ts": [
     "consul",
