@@ -89,6 +89,7 @@ export default defineConfig({
         collapsed: true,
         items: [
           { text: "Forming clusters", link: "/guide/forming-clusters" },
+          { text: "Dependency injection", link: "/guide/dependency-injection" },
           { text: "Membership and events", link: "/guide/membership-and-events" },
           { text: "Failure detection", link: "/guide/failure-detection" },
           { text: "Downing", link: "/reference/downing" },

@@ -56,7 +56,7 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
       "shutdown/",
     ],
     // Settings let users register their own implementations in the container.
-    external: CONTAINER("tokens.ts", "node/container-composition.ts", "settings.ts"),
+    external: CONTAINER("tokens.ts", "node/composition.ts", "settings.ts"),
     // The grace period of a process passes in real time.
     nondeterminism: ["shutdown/"],
   },

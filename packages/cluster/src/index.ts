@@ -5,6 +5,7 @@
  */
 
 export { withoutSecrets } from "@rollcall/core/internal";
+export { JOIN_TOKENS } from "@rollcall/join";
 export {
   type AdmissionAnswer,
   type AdmissionCandidate,

@@ -85,6 +85,7 @@ export function defaultSettings(): ClusterSettings {
     },
     logRate: { lines: 100, perMs: 10_000 },
     register: undefined,
+    container: undefined,
   };
 }
 
@@ -233,4 +234,7 @@ export const RULES: { readonly [Name in keyof Required<ClusterSettings>]: Option
   },
   logRate: { lines: atLeast(1), perMs: atLeast(1) },
   register: optionRule.callable,
+  container: optional(
+    rule("a container of tsyringe", (value) => hasMethods(value, "createChildContainer", "isRegistered")),
+  ),
 };

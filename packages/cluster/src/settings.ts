@@ -138,7 +138,13 @@ export interface ClusterSettings extends MembershipSettings {
   /** How nodes exchange the actors that are registered with the receptionist. */
   receptionist: ReceptionistSettings;
   /**
-   * Replaces components by registering their tokens in the system's own container; see `CLUSTER_TOKENS`. Default: none.
+   * Replaces parts by registering `CLUSTER_TOKENS` or `JOIN_TOKENS` in the system's own container. Resolving a token there
+   * gives its default. Default: none.
    */
   register: ((container: DependencyContainer) => void) | undefined;
+  /**
+   * The tsyringe container of the application, also of another copy or version. The system's own container descends from
+   * it. Default: the global container of Rollcall's copy of tsyringe.
+   */
+  container?: { createChildContainer(): unknown } | undefined;
 }

@@ -1,6 +1,4 @@
 import type { Clock, Random } from "@rollcall/core";
-import type { JoinCollaborators } from "@rollcall/join";
-import type { JoinScheduler } from "@rollcall/join/scheduler";
 import type { Logger, Transport } from "@rollcall/membership";
 import type { InjectionToken } from "tsyringe";
 
@@ -18,16 +16,6 @@ export interface ClusterCollaborators {
   readonly transport: Transport;
   /** Default: `settings.logger`. */
   readonly logger: Logger;
-}
-
-/** Where the parts come from: the container of `settings.register`, or the defaults. */
-export interface Replacements {
-  /** Returns the part that the program registered, or creates the default. */
-  choose<Name extends keyof ClusterCollaborators>(
-    name: Name,
-    byDefault: () => ClusterCollaborators[Name],
-  ): ClusterCollaborators[Name];
-  createScheduler(parts: Partial<JoinCollaborators>): JoinScheduler;
 }
 
 const token = <Name extends keyof ClusterCollaborators>(name: Name): InjectionToken<ClusterCollaborators[Name]> =>

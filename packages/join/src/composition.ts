@@ -60,6 +60,9 @@ export const JOIN_TOKENS = Object.freeze({
   limits: token("limits"),
 }) satisfies { readonly [Name in keyof JoinCollaborators]: InjectionToken<JoinCollaborators[Name]> };
 
+/** In the container of a system: that of the application. The one between the two has only defaults. */
+const APPLICATION = Symbol.for("@rollcall/join.application");
+
 type Names = readonly (keyof JoinCollaborators)[];
 
 const DEFAULTS: { readonly [Name in keyof JoinCollaborators]?: (container: DependencyContainer) => unknown } = {
@@ -78,11 +81,13 @@ const DEFAULTS: { readonly [Name in keyof JoinCollaborators]?: (container: Depen
  * @param parts used instead of the defaults
  */
 export function registerJoinDefaults(container: DependencyContainer, parts: Partial<JoinCollaborators> = {}): void {
+  const above = container.isRegistered(APPLICATION) ? container.resolve<DependencyContainer>(APPLICATION) : container;
   for (const name of Object.keys(JOIN_TOKENS) as Names) {
     const part = parts[name];
     const useFactory = part === undefined ? DEFAULTS[name] : () => part;
     const token = JOIN_TOKENS[name] as InjectionToken;
-    if (useFactory !== undefined && !container.isRegistered(token, true)) container.register(token, { useFactory });
+    const isTaken = container.isRegistered(token) || (part === undefined ? container : above).isRegistered(token, true);
+    if (useFactory !== undefined && !isTaken) container.register(token, { useFactory });
   }
 }
 

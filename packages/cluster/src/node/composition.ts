@@ -1,99 +1,145 @@
-import { type ServiceDiscovery, systemClock, systemRandom } from "@rollcall/core";
-import type { JoinCollaborators } from "@rollcall/join";
-import { JoinScheduler } from "@rollcall/join/scheduler";
-import { TcpTransport } from "@rollcall/membership";
+// tsyringe throws an error if no Reflect polyfill has been loaded before it.
+import "reflect-metadata/lite";
+import { type Announcer, canAnnounce, merge, type ServiceDiscovery, systemClock, systemRandom } from "@rollcall/core";
 import {
-  encodeHandshake,
-  guardedLogger,
-  isLoopback,
-  loadTls,
-  Reminders,
-  refuseExposure,
-  reject,
-} from "@rollcall/membership/internal";
+  createJoinScheduler,
+  JOIN_TOKENS,
+  type JoinCollaborators,
+  type JoinScheduler,
+  registerJoinDefaults,
+} from "@rollcall/join";
+import { ClusterError } from "@rollcall/membership";
+import { guardedLogger, loadTls } from "@rollcall/membership/internal";
+import { type DependencyContainer, type InjectionToken, instanceCachingFactory, container as root } from "tsyringe";
 import { type AddressOrigin, settleAddress } from "../address/own-address.js";
 import type { UsedBackend } from "../backend/use-backend.js";
+import { hasMethods } from "../setting-rules.js";
 import type { ClusterSettings } from "../settings.js";
-import { CLUSTER_TOKENS, type ClusterCollaborators, type Replacements } from "../tokens.js";
+import { CLUSTER_TOKENS, type ClusterCollaborators } from "../tokens.js";
 import { warnOfUnguardedFormation } from "../validate-settings.js";
+import { checkExposure, createTransport } from "./default-transport.js";
 
-/** The parts of the join scheduler that the system provides. */
-export type JoinParts = Pick<JoinCollaborators, "joiner" | "membership" | "selfId"> & {
-  readonly discovery: ServiceDiscovery | undefined;
-};
+/** The parts of the join scheduler that exist only when the node runs. */
+type NodeParts = Pick<JoinCollaborators, "joiner" | "membership">;
 
 /** The parts of a system that the program can replace. */
 export interface Composition extends ClusterCollaborators {
   readonly addressOrigin: AddressOrigin;
+  readonly discovery: ServiceDiscovery | undefined;
+  readonly announcer: Announcer | undefined;
   /** Called when the system can join other nodes. */
-  createScheduler(parts: JoinParts): JoinScheduler;
+  createScheduler(parts: NodeParts): JoinScheduler;
 }
 
-const NO_REPLACEMENTS: Replacements = {
-  choose: (_, byDefault) => byDefault(),
-  createScheduler: ({ limits, ...parts }) => new JoinScheduler({ ...limits, ...(parts as JoinCollaborators) }),
-};
+/** Tells `registerJoinDefaults` which container has only what the application has registered. */
+const APPLICATION = Symbol.for("@rollcall/join.application");
 
 /**
- * Creates the parts of a system. Loads the container only for `settings.register`, and TLS only for `settings.tls`.
+ * Creates the parts of a system. Its container is a child of one with the defaults, which is a child of the application's.
  *
- * @throws ClusterError `NO_ADDRESS`, `INSECURE`, or `INVALID_SETTING` for `settings.tls`
+ * @throws ClusterError `NO_ADDRESS`, `INSECURE` or `INVALID_SETTING`
  */
 export async function compose(settings: ClusterSettings, backend?: UsedBackend): Promise<Composition> {
-  const { register, association } = settings;
   const tls = settings.tls === undefined ? undefined : await loadTls();
-  const { choose, createScheduler } =
-    register === undefined
-      ? NO_REPLACEMENTS
-      : await (await import("./container-composition.js")).replacements(register, CLUSTER_TOKENS);
-  const clock = choose("clock", () => systemClock);
-  const logger = guardedLogger(choose("logger", () => settings.logger));
-  const random = choose("random", () => systemRandom);
-  const { backoff, maxConcurrentJoins } = settings.join;
+  const application = (settings.container ?? root) as DependencyContainer;
+  const defaults = application.createChildContainer();
+  const container = defaults.createChildContainer();
+  /** The tokens whose defaults are in use, directly or wrapped. */
+  const used = new Set<InjectionToken>();
+  const byDefault = <Part>(token: InjectionToken<Part>, create: () => Part) => {
+    const useFactory = instanceCachingFactory(() => {
+      used.add(token);
+      return create();
+    });
+    if (!application.isRegistered(token, true)) defaults.register(token, { useFactory });
+  };
+  /** Registers the result, so that all collaborators share one instance. */
+  const resolve = <Part>(token: InjectionToken<Part>): Part => {
+    const part = container.resolve(token);
+    container.registerInstance(token, part);
+    return part;
+  };
+  const resolveLogger = () => guardedLogger(resolve(CLUSTER_TOKENS.logger));
+  let id: string | undefined;
+  const nodeId = () => (id ??= resolve(CLUSTER_TOKENS.nodeId)());
+  let node: NodeParts | undefined;
+  const { joiner, membership } = delegatingTo(() => node);
+  const { discovery: own, join } = settings;
+
+  byDefault(CLUSTER_TOKENS.clock, () => systemClock);
+  byDefault(CLUSTER_TOKENS.random, () => systemRandom);
+  byDefault(CLUSTER_TOKENS.logger, () => settings.logger);
+  byDefault(CLUSTER_TOKENS.nodeId, () => randomNodeId);
+  byDefault(CLUSTER_TOKENS.nonce, () => () => randomBytes(32));
+  byDefault(CLUSTER_TOKENS.transport, () =>
+    createTransport(settings, tls, { clock: resolve(CLUSTER_TOKENS.clock), logger: resolveLogger() }),
+  );
+  byDefault(JOIN_TOKENS.clock, () => resolve(CLUSTER_TOKENS.clock));
+  byDefault(JOIN_TOKENS.random, () => resolve(CLUSTER_TOKENS.random));
+  byDefault(JOIN_TOKENS.logger, resolveLogger);
+  byDefault(JOIN_TOKENS.selfId, nodeId);
+  if (own !== undefined) byDefault(JOIN_TOKENS.discovery, () => own);
+  const limits = { maxConcurrentJoins: join.maxConcurrentJoins };
+  registerJoinDefaults(defaults, { joiner, membership, backoff: join.backoff, limits });
+  container.registerInstance(APPLICATION, application);
+  // The type does not allow a promise, but the program may return one.
+  await settings.register?.(container);
+
+  const [clock, logger] = [resolve(CLUSTER_TOKENS.clock), resolveLogger()];
+  const discovery = container.isRegistered(JOIN_TOKENS.discovery, true) ? resolve(JOIN_TOKENS.discovery) : undefined;
+  if (discovery !== undefined && !hasMethods(discovery, "subscribe", "lookup")) {
+    throw new ClusterError(
+      "INVALID_SETTING",
+      "JOIN_TOKENS.discovery has to be a ServiceDiscovery, such as staticDiscovery([…]).",
+    );
+  }
   warnOfUnguardedFormation(settings, logger);
+  const addressOrigin = await settleAddress(
+    { ...settings, discovery: own ?? discovery },
+    { clock, logger },
+    backend?.mayUseLoopback,
+  );
+  const random = resolve(CLUSTER_TOKENS.random);
+  const transport = resolve(CLUSTER_TOKENS.transport);
+  if (used.has(CLUSTER_TOKENS.transport)) checkExposure(settings, backend, logger);
+  const announcers = [...new Set([discovery, own])].flatMap((each) => (each && canAnnounce(each) ? [each] : []));
+  // A wrapper announces for the discovery that it wraps.
+  const areSeparate = announcers.length > 1 && !used.has(JOIN_TOKENS.discovery);
   return {
-    addressOrigin: await settleAddress(settings, { clock, logger }, backend?.mayUseLoopback),
+    addressOrigin,
     clock,
     random,
-    nodeId: choose("nodeId", () => randomNodeId),
+    nodeId,
     logger,
-    nonce: choose("nonce", () => () => randomBytes(32)),
-    // Inside the factory, because the check applies only to the default transport.
-    transport: choose("transport", () => {
-      if (!backend?.generatesSecret) refuseExposure(settings, logger);
-      const { host, bindHost = host } = settings.node;
-      if (backend?.settings.includes("insecure") && !isLoopback(bindHost)) {
-        const advice =
-          "set ROLLCALL_SECRET on every node, to the output of `openssl rand -base64 32`. While nodes without it run, and only then, set ROLLCALL_TRANSITION=secret too";
-        logger.warn({ host: bindHost, advice }, "any process that reaches this node can join and stop the cluster");
-      }
-      const tcp = new TcpTransport(association, clock, logger);
-      if (tls === undefined || settings.tls === undefined) return tcp;
-      const { handshakeTimeoutMs } = association;
-      const reminders = new Reminders(clock);
-      const isDue = (warning: string) => reminders.isDue(warning);
-      return new tls.TlsTransport({
-        settings: settings.tls,
-        tcp,
-        handshakeTimeoutMs,
-        farewell,
-        clock,
-        logger,
-        isDue,
-        isClient: settings.client === true,
-        isOptional: settings.transition === "tls",
-      });
-    }),
-    createScheduler: ({ discovery, ...own }) =>
-      createScheduler({
-        ...own,
-        ...(discovery && { discovery }),
-        clock,
-        random,
-        logger,
-        backoff,
-        limits: { maxConcurrentJoins },
-      }),
+    nonce: resolve(CLUSTER_TOKENS.nonce),
+    transport,
+    discovery,
+    announcer: areSeparate ? merge(announcers, { clock }) : announcers[0],
+    createScheduler(parts) {
+      node = parts;
+      return createJoinScheduler(container);
+    },
+  };
+}
+
+/** Lets the program wrap these parts before they exist. */
+function delegatingTo(find: () => NodeParts | undefined): NodeParts {
+  const node = () => {
+    const parts = find();
+    if (parts !== undefined) return parts;
+    throw new ClusterError(
+      "INVALID_SETTING",
+      "settings.register cannot call the joiner or the membership, only wrap them.",
+    );
+  };
+  return {
+    joiner: { join: (endpoint, signal) => node().joiner.join(endpoint, signal) },
+    membership: {
+      memberAt: (endpoint) => node().membership.memberAt(endpoint),
+      isMember: (nodeId) => node().membership.isMember(nodeId),
+      memberCount: () => node().membership.memberCount?.() ?? 1,
+      onChange: (listener) => node().membership.onChange(listener),
+    },
   };
 }
 
@@ -121,8 +167,4 @@ function randomNodeId(): string {
     }
   }
   return randomBytes(id.length).toString("hex");
-}
-
-function farewell(reason: string): Uint8Array {
-  return encodeHandshake(reject("CERTIFICATE_REFUSED", reason));
 }

@@ -1,5 +1,5 @@
 import { ActorHost } from "@rollcall/actors/host";
-import { Alarm, type Announcer, type Clock, canAnnounce, detached, formatEndpoint, type Timer } from "@rollcall/core";
+import { Alarm, type Clock, detached, formatEndpoint, type Timer } from "@rollcall/core";
 import { callSafely, TurnScheduler } from "@rollcall/core/internal";
 import type { HeldLease } from "@rollcall/core/lease";
 import type { JoinScheduler } from "@rollcall/join/scheduler";
@@ -90,6 +90,8 @@ export class RunningNode {
   readonly #downed = Promise.withResolvers<void>();
   readonly #clock: Clock;
   readonly #logger: Logger;
+  /** Whether the listings are those of the backend. No other discovery may waive the generated secret. */
+  readonly #listsBackend: boolean;
   readonly #listener: Listener;
   #ending: Promise<void> | undefined;
   #onDown: Timer | undefined;
@@ -270,15 +272,12 @@ export class RunningNode {
     const { core } = this.shell;
     const snapshot = () => ({ kind: "snapshot", membership: core.table.snapshot, leader: core.leader }) as const;
     this.events = new ClusterEvents(snapshot, settings.events.buffered, turns);
-    const { discovery } = settings;
+    this.#listsBackend = parts.discovery === this.backend?.database?.discovery;
     this.scheduler = parts.createScheduler({
       joiner: this.shell,
       membership: this.shell.servers ?? this.shell,
-      selfId: self.id,
-      discovery,
     });
-    const announcer: Announcer | undefined =
-      settings.announce && discovery !== undefined && canAnnounce(discovery) ? discovery : undefined;
+    const announcer = settings.announce ? parts.announcer : undefined;
     const instance = {
       host: self.host,
       port: self.port,
@@ -328,7 +327,7 @@ export class RunningNode {
     this.addressWatch?.start();
     this.scheduler.start((listing) => {
       this.sharedAddress.listed(listing);
-      this.protection.access?.listed(listing);
+      if (this.#listsBackend) this.protection.access?.listed(listing);
       // Only announcements have node ids.
       this.shell.core.arbiter?.listed(
         listing.flatMap(({ id, metadata }) => (metadata?.system === this.self.system && id) || []),

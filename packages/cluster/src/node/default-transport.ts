@@ -1,0 +1,45 @@
+import { type Logger, TcpTransport, type Transport } from "@rollcall/membership";
+import {
+  encodeHandshake,
+  isLoopback,
+  type loadTls,
+  Reminders,
+  refuseExposure,
+  reject,
+} from "@rollcall/membership/internal";
+import type { UsedBackend } from "../backend/use-backend.js";
+import type { ClusterSettings } from "../settings.js";
+import type { ClusterCollaborators } from "../tokens.js";
+
+/** @param tls the module for TLS, if the settings need it */
+export function createTransport(
+  settings: ClusterSettings,
+  tls: Awaited<ReturnType<typeof loadTls>> | undefined,
+  { clock, logger }: Pick<ClusterCollaborators, "clock" | "logger">,
+): Transport {
+  const tcp = new TcpTransport(settings.association, clock, logger);
+  if (tls === undefined || settings.tls === undefined) return tcp;
+  const reminders = new Reminders(clock);
+  return new tls.TlsTransport({
+    settings: settings.tls,
+    tcp,
+    handshakeTimeoutMs: settings.association.handshakeTimeoutMs,
+    farewell: (reason) => encodeHandshake(reject("CERTIFICATE_REFUSED", reason)),
+    clock,
+    logger,
+    isDue: (warning) => reminders.isDue(warning),
+    isClient: settings.client === true,
+    isOptional: settings.transition === "tls",
+  });
+}
+
+/** @throws ClusterError `INSECURE` */
+export function checkExposure(settings: ClusterSettings, backend: UsedBackend | undefined, logger: Logger): void {
+  if (!backend?.generatesSecret) refuseExposure(settings, logger);
+  const { host, bindHost = host } = settings.node;
+  if (!backend?.settings.includes("insecure") || isLoopback(bindHost)) return;
+  const advice =
+    "set ROLLCALL_SECRET on every node, to the output of `openssl rand -base64 32`. While nodes without it run, and " +
+    "only then, set ROLLCALL_TRANSITION=secret too";
+  logger.warn({ host: bindHost, advice }, "any process that reaches this node can join and stop the cluster");
+}
