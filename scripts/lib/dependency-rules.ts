@@ -26,7 +26,8 @@ const CONTAINER = (...files: string[]) => ({ tsyringe: files, "reflect-metadata"
  * needs a rule; the check reports a missing one.
  */
 export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
-  core: { packages: [], nondeterminism: ["runtime/clock.ts", "runtime/random.ts"] },
+  // A URL can name a file with a secret.
+  core: { packages: [], builtins: ["url/parse-url.ts"], nondeterminism: ["runtime/clock.ts", "runtime/random.ts"] },
   grpc: { packages: ["core"], nondeterminism: [] },
   conformance: { packages: ["core"], builtins: EVERYWHERE, nondeterminism: EVERYWHERE },
   join: { packages: ["core"], external: CONTAINER("tokens.ts", "composition.ts"), nondeterminism: [] },

@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 export { cloudMapDiscovery } from "./cloud-map.js";
+export { cloudMapAdapter, ec2Adapter, ecsAdapter } from "./description.js";
 export { ec2Discovery } from "./ec2.js";
 export { ecsDiscovery } from "./ecs.js";
 export {

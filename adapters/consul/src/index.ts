@@ -3,7 +3,9 @@
  *
  * @packageDocumentation
  */
+
 export { type ConsulBackendOptions, consulBackend } from "./factories/backend.js";
+export { consulAdapter } from "./factories/description.js";
 export { consulDiscovery } from "./factories/discovery.js";
 export { consulLease } from "./lease.js";
 export type { ConsulClient } from "./options.js";

@@ -7,6 +7,7 @@ import type { DefinedDiscovery } from "@rollcall/core";
 import { createDiscovery } from "./discovery.js";
 import type { DnsDiscoveryOptions } from "./options.js";
 
+export { dnsAdapter } from "./description.js";
 export { DNS_DEFAULTS, type DnsDiscoveryOptions } from "./options.js";
 
 /**

@@ -18,6 +18,7 @@ export type {
 } from "./api/client.js";
 export type { EtcdUser } from "./api/etcd-api.js";
 export { type EtcdBackendOptions, etcdBackend } from "./backend.js";
+export { etcdAdapter } from "./description.js";
 export { etcdDiscovery } from "./discovery.js";
 export { etcdLease } from "./lease.js";
 export {

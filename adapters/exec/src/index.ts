@@ -6,6 +6,7 @@
 import { basename } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import {
+  type AdapterDescription,
   type DefinedDiscovery,
   DiscoveryError,
   type DiscoveryErrorCode,
@@ -15,6 +16,7 @@ import {
   type InstanceLike,
 } from "@rollcall/core";
 import { entriesOf } from "@rollcall/core/adapter";
+import { describeAdapter } from "./description.js";
 import { type CompleteOptions, type ExecDiscoveryOptions, readExecOptions } from "./options.js";
 import { parseOutput, USAGE } from "./output.js";
 import { run } from "./run.js";
@@ -104,3 +106,6 @@ async function list(name: string, options: CompleteOptions, signal: AbortSignal)
   if (instances.length === 0 && usage !== undefined) throw misused(usage);
   return instances;
 }
+
+/** Reads `exec:` URLs, for `discoveryFromUrl` and the command line. */
+export const execAdapter: AdapterDescription = describeAdapter(execDiscovery);

@@ -3,8 +3,9 @@
  *
  * @packageDocumentation
  */
-import { type DefinedDiscovery, defineDiscovery } from "@rollcall/core";
+import { type AdapterDescription, type DefinedDiscovery, defineDiscovery } from "@rollcall/core";
 import { shownUrl } from "@rollcall/core/adapter";
+import { describeAdapter } from "./description.js";
 import { ListReader } from "./list-reader.js";
 import { type HttpDiscoveryOptions, readHttpOptions } from "./options.js";
 import { proxyFor } from "./proxy.js";
@@ -36,3 +37,6 @@ export function httpDiscovery(given: HttpDiscoveryOptions): DefinedDiscovery {
     addressHints: () => (socketPath === undefined ? { registryHosts: [(proxy?.url ?? url).host] } : {}),
   });
 }
+
+/** Reads `http:` URLs, for `discoveryFromUrl` and the command line. */
+export const httpAdapter: AdapterDescription = describeAdapter(httpDiscovery);

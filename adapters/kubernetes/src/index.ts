@@ -9,6 +9,7 @@ import { createDiscovery } from "./discovery/discovery.js";
 import type { KubernetesDiscoveryOptions } from "./options.js";
 
 export { type KubernetesBackendOptions, kubernetesBackend } from "./backend/backend.js";
+export { kubernetesAdapter } from "./backend/description.js";
 export { kubernetesLease } from "./lease/kubernetes-lease.js";
 export { KUBERNETES_LEASE_DEFAULTS, type KubernetesLeaseOptions } from "./lease/lease-options.js";
 export { KUBERNETES_DEFAULTS, type KubernetesDiscoveryOptions } from "./options.js";

@@ -8,6 +8,7 @@ import type { Announcer, DefinedDiscovery } from "@rollcall/core";
 import { createDiscovery } from "./discovery.js";
 import type { MdnsDiscoveryOptions } from "./options.js";
 
+export { mdnsAdapter } from "./description.js";
 export { MDNS_DEFAULTS, type MdnsDiscoveryOptions } from "./options.js";
 
 /**

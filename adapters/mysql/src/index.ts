@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 export { type MysqlBackendOptions, mysqlBackend } from "./backend.js";
+export { mysqlAdapter } from "./description.js";
 export { MYSQL_DEFAULTS, type MysqlDiscoveryOptions, mysqlDiscovery } from "./discovery.js";
 export { MYSQL_LEASE_DEFAULTS, type MysqlLeaseOptions, mysqlLease } from "./lease.js";
 export type { MysqlServerOptions } from "./server/options.js";

@@ -11,6 +11,7 @@ import type { NatsDiscoveryOptions } from "./setup/options.js";
 export type { NatsAuth, Secret } from "./bus/auth.js";
 export type { NatsClient, NatsMessage } from "./bus/bus.js";
 export type { NatsTls } from "./bus/tls.js";
+export { natsAdapter } from "./description.js";
 export { NATS_DEFAULTS, type NatsDiscoveryOptions } from "./setup/options.js";
 
 /**

@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 export { type PostgresBackendOptions, postgresBackend } from "./backend/backend.js";
+export { postgresAdapter } from "./backend/description.js";
 export { postgresDiscovery } from "./discovery.js";
 export { POSTGRES_LEASE_DEFAULTS, type PostgresLeaseOptions, postgresLease } from "./lease.js";
 export { POSTGRES_DEFAULTS, type PostgresDiscoveryOptions } from "./options.js";

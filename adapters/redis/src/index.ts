@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 import {
+  type AdapterDescription,
   type Announcer,
   conflatingChannel,
   type DefinedDiscovery,
@@ -18,6 +19,7 @@ import {
 } from "@rollcall/core";
 import { type Argument, type Command, hostsOf, subscribe } from "./client.js";
 import { connectionOf, connectionTo } from "./connection.js";
+import { describeAdapter } from "./description.js";
 import { toRedisError } from "./failures.js";
 import { AUTH_TIMEOUT_MS, checkOptions, type RedisDiscoveryOptions } from "./options.js";
 
@@ -126,3 +128,6 @@ function instanceOf(key: string, record: unknown): InstanceLike {
     return unreadable(`The value of the key ${key} is not JSON.`);
   }
 }
+
+/** Reads `redis:` URLs, for `discoveryFromUrl` and the command line. */
+export const redisAdapter: AdapterDescription = describeAdapter(redisDiscovery);

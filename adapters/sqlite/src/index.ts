@@ -4,4 +4,5 @@
  * @packageDocumentation
  */
 export { type SqliteBackendOptions, sqliteBackend } from "./backend.js";
+export { sqliteAdapter } from "./description.js";
 export { SQLITE_STORE_DEFAULTS, type SqliteStoreOptions, sqliteStore } from "./store.js";

@@ -5,6 +5,7 @@
  */
 import { resolve } from "node:path";
 import {
+  type AdapterDescription,
   type DefinedDiscovery,
   DiscoveryError,
   defineDiscovery,
@@ -13,6 +14,7 @@ import {
   type SessionRequest,
   systemClock,
 } from "@rollcall/core";
+import { describeAdapter } from "./description.js";
 import { FilePattern } from "./file-pattern.js";
 import { looksCutOff, parseFile } from "./list-file.js";
 import { parseWords, readable, someReadable } from "./node-list.js";
@@ -129,3 +131,6 @@ function summary(instances: readonly InstanceLike[]): string {
   const others = instances.length - shown.length;
   return [...shown, ...(others > 0 ? [`${others} more`] : [])].join(", ");
 }
+
+/** Reads `static:` URLs, for `discoveryFromUrl` and the command line. */
+export const staticAdapter: AdapterDescription = describeAdapter(staticDiscovery);

@@ -10,3 +10,6 @@ export { TurnScheduler, type Work } from "./runtime/turn-scheduler.js";
 export { redacted } from "./text/redacted.js";
 export { withoutSecrets } from "./text/without-secrets.js";
 export * from "./text/words.js";
+export { isAdapterDescription } from "./url/adapter-description.js";
+export { parseDiscoveryUrl, unknownScheme } from "./url/from-url.js";
+export { parseUrl, schemeOf } from "./url/parse-url.js";

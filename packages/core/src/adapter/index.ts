@@ -4,6 +4,9 @@
  * @packageDocumentation
  */
 export { shownUrl } from "../text/secrets.js";
+export { type ApplicationUrl, applicationUrl, partsOf, serviceMissing } from "../url/application-url.js";
+export { invalidUrl } from "../url/parse-url.js";
+export { endpointsOf, serversOf, urlsOf, withServers } from "../url/servers.js";
 export { aliasedDefaults, readAliasedOptions } from "./aliases.js";
 export * from "./shared-options.js";
 export { entriesOf, entryReader } from "./target-groups.js";

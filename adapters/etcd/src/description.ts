@@ -1,0 +1,33 @@
+import type { AdapterDescription, AdapterUrl } from "@rollcall/core";
+import { serversOf, urlsOf, withServers } from "@rollcall/core/adapter";
+import { etcdBackend } from "./backend.js";
+import { etcdDiscovery } from "./discovery.js";
+import { ETCD_DEFAULTS } from "./options.js";
+
+function optionsOf(url: AdapterUrl): AdapterUrl["options"] {
+  const { path, user, options } = url;
+  return {
+    ...(path && { service: path }),
+    ...(user && { auth: { username: user.name, password: user.password } }),
+    ...withServers(urlsOf(url, 2379), options),
+  };
+}
+
+/** Reads `etcd:` URLs, for `discoveryFromUrl`, `backendFromUrl` and the command line. */
+export const etcdAdapter: AdapterDescription = {
+  schemes: ["etcd"],
+  examples: ["etcd://10.0.0.7:2379,10.0.0.8:2379/orders"],
+  whenEmpty: "etcd responded, and has no key for this service below the prefix.",
+  acceptsUser: true,
+  discovery(url) {
+    // The URL of a backend names its discovery, too.
+    const { lease: _, ...options } = optionsOf(url);
+    return etcdDiscovery({ service: "", ...options });
+  },
+  backend: (url) => etcdBackend(optionsOf(url)),
+  source(url) {
+    const { url: given, urls, srv, prefix = ETCD_DEFAULTS.prefix, service } = optionsOf(url);
+    const server = srv === undefined ? serversOf(given ?? urls ?? ETCD_DEFAULTS.url) : `(SRV records of ${srv})`;
+    return { server, prefix, service };
+  },
+};

@@ -1,0 +1,19 @@
+import type { AdapterDescription, ServiceDiscovery } from "@rollcall/core";
+import { invalidUrl } from "@rollcall/core/adapter";
+import type { HttpDiscoveryOptions } from "./options.js";
+
+/** Describes the URLs of the adapter with this factory. */
+export function describeAdapter(create: (options: HttpDiscoveryOptions) => ServiceDiscovery): AdapterDescription {
+  return {
+    schemes: ["http", "https"],
+    examples: ["https://registry.example/targets?service=orders"],
+    whenEmpty: "The server responded with an empty list.",
+    syntax: "http",
+    discovery({ path, options }) {
+      if (/^\w+:\/\/[^/]*\//.test(path)) return create({ url: path, ...options });
+      throw invalidUrl(
+        "an HTTP URL needs the path of its listing; for a registry write consul:SERVICE?url=URL or etcd:SERVICE?url=URL",
+      );
+    },
+  };
+}

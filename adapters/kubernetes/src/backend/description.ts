@@ -1,0 +1,38 @@
+import { type AdapterDescription, type AdapterUrl, looksSecret } from "@rollcall/core";
+import { createDiscovery } from "../discovery/discovery.js";
+import { kubernetesBackend } from "./backend.js";
+
+function optionsOf({ servers, path, options }: AdapterUrl): AdapterUrl["options"] {
+  const [, namespace, name] = /^(?:(.*)\/)?(.*)$/s.exec([...servers, path].join("/")) ?? [];
+  // With a selector there is no service, and what is left is the namespace.
+  if ("labelSelector" in options) return { namespace: name || namespace || undefined, ...options };
+  return { ...(name && { service: name }), ...(namespace && { namespace }), ...options };
+}
+
+/** A path, unless it may be a secret. */
+function pathOf(path: unknown): string | undefined {
+  return typeof path === "string" && !looksSecret(path) ? path : undefined;
+}
+
+/** Reads `k8s:` URLs, for `discoveryFromUrl`, `backendFromUrl` and the command line. */
+export const kubernetesAdapter: AdapterDescription = {
+  schemes: ["k8s", "kubernetes"],
+  examples: ["k8s:shop/orders"],
+  whenEmpty: "The API server responded, and the service has no pods, or does not exist in this namespace.",
+  discovery(url) {
+    // The URL of a backend names its discovery, too.
+    const { lease: _, ...options } = optionsOf(url);
+    return createDiscovery(options);
+  },
+  backend: (url) => kubernetesBackend(optionsOf(url)),
+  source(url) {
+    const { kubeconfig, context, namespace, labelSelector, service } = optionsOf(url);
+    return {
+      kubeconfig: pathOf(kubeconfig ?? process.env.KUBECONFIG),
+      context: context ?? "(current)",
+      namespace: namespace ?? "(of the context)",
+      labels: typeof labelSelector === "object" ? JSON.stringify(labelSelector) : labelSelector,
+      service,
+    };
+  },
+};

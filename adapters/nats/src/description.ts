@@ -1,0 +1,29 @@
+import type { AdapterDescription, AdapterUrl } from "@rollcall/core";
+import { endpointsOf, serversOf, withServers } from "@rollcall/core/adapter";
+import { createDiscovery } from "./discovery.js";
+import { NATS_DEFAULTS } from "./setup/options.js";
+
+function optionsOf(url: AdapterUrl): AdapterUrl["options"] & { service: string } {
+  const { scheme, path, user } = url;
+  const auth = user && (user.password === undefined ? { token: user.name } : { user: user.name, pass: user.password });
+  const options: AdapterUrl["options"] = { ...(auth && { auth }), ...url.options };
+  if (scheme === "nats") return { service: path, ...withServers(endpointsOf(url, 4222), options) };
+  // The parts of the path before the service belong to the URL of the WebSocket.
+  const parts = path.split("/").filter((part) => part !== "");
+  const service = String(options.service ?? parts.pop() ?? "");
+  const servers = url.servers.map((server) => [`${scheme}://${server}`, ...parts].join("/"));
+  return { service, ...withServers(servers, options) };
+}
+
+/** Reads `nats:` URLs, for `discoveryFromUrl` and the command line. */
+export const natsAdapter: AdapterDescription = {
+  schemes: ["nats", "ws", "wss"],
+  examples: ["nats://127.0.0.1:4222/orders"],
+  whenEmpty: "The server accepted the connection, and no node responded within a second.",
+  acceptsUser: true,
+  discovery: (url) => createDiscovery(optionsOf(url)),
+  source(url) {
+    const { url: given, servers, prefix = NATS_DEFAULTS.prefix, service } = optionsOf(url);
+    return { server: serversOf(given ?? servers ?? NATS_DEFAULTS.url), prefix, service };
+  },
+};

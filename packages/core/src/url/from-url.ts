@@ -1,0 +1,71 @@
+import type { Backend } from "../backend/backend.js";
+import { requireOption } from "../contract/discovery-error.js";
+import type { ServiceDiscovery } from "../contract/service-discovery.js";
+import { nearestNames } from "../text/nearest-names.js";
+import { looksSecret } from "../text/secrets.js";
+import { type AdapterDescription, type AdapterUrl, isAdapterDescription } from "./adapter-description.js";
+import { invalidUrl, parseUrl, schemeOf } from "./parse-url.js";
+
+/**
+ * Creates the discovery for a URL such as `consul://10.0.0.7/orders`, with the adapter that has its scheme. A URL can
+ * read files, so take it only from your own configuration.
+ *
+ * @throws DiscoveryError `INVALID_OPTION` or `INVALID_ENDPOINT` if the URL is missing or wrong
+ */
+export function discoveryFromUrl(url: string | undefined, adapters: readonly AdapterDescription[]): ServiceDiscovery {
+  const adapter = choose("discoveryFromUrl", url, adapters);
+  return adapter.discovery(parseDiscoveryUrl(String(url), adapter), { canCreate: true });
+}
+
+/**
+ * Like {@link discoveryFromUrl}, for `settings.backend`. The service defaults to the name of the system.
+ *
+ * @throws DiscoveryError `INVALID_OPTION` or `INVALID_ENDPOINT` if the URL is missing or wrong, or its adapter has no
+ * backend. Some backends check their options when the system starts
+ */
+export function backendFromUrl(url: string | undefined, adapters: readonly AdapterDescription[]): Backend {
+  const adapter = choose("backendFromUrl", url, adapters);
+  const parsed = parseUrl(String(url), adapter);
+  if (adapter.backend) return adapter.backend(parsed);
+  const others = adapters.flatMap(({ backend, schemes }) => (backend ? schemes : []));
+  const advice = others.length === 0 ? "" : `, or a URL of ${others.join(", ")}`;
+  throw invalidUrl(`backendFromUrl: ${parsed.scheme} has no backend. Use discoveryFromUrl${advice}.`);
+}
+
+/** Unlike a backend, a discovery has no default for its service. */
+export function parseDiscoveryUrl(written: string, adapter: AdapterDescription): AdapterUrl {
+  const url = parseUrl(written, adapter);
+  if (url.path !== "" || Object.keys(url.options).length > 0) return url;
+  throw invalidUrl(
+    `${url.scheme}: the name of the service is missing; write for example ${adapter.examples.join(" or ")}`,
+  );
+}
+
+/** Explains a URL that has none of the schemes, without quoting more than its scheme. */
+export function unknownScheme(written: string, schemes: readonly string[]): string {
+  const scheme = schemeOf(written);
+  const advice = /^[^/?]*:\d+(,|$)/.test(written) ? "; for a list of nodes, write static: before it" : "";
+  if (scheme === undefined || looksSecret(scheme))
+    return `a URL begins with a mechanism (${schemes.join(", ")}) and a colon${advice}`;
+  const [nearest] = nearestNames(scheme, schemes);
+  if (nearest !== undefined) return `unknown mechanism ${scheme}; did you mean ${nearest}?`;
+  return `unknown mechanism ${scheme}; there are ${schemes.join(", ")}${advice}`;
+}
+
+function choose(owner: string, url: string | undefined, adapters: readonly AdapterDescription[]): AdapterDescription {
+  const isList = Array.isArray(adapters) && adapters.length > 0 && adapters.every(isAdapterDescription);
+  requireOption(owner, "adapters", isList, "a list of descriptions, such as [consulAdapter, dnsAdapter]");
+  const written = String(url ?? "");
+  if (written.trim() === "") {
+    const example = adapters[0]?.examples[0];
+    throw invalidUrl(
+      `${owner}: the URL is missing. Check that its environment variable is set, for example to ${example}`,
+    );
+  }
+  const scheme = schemeOf(written) ?? "";
+  const [adapter, second] = new Set(adapters.filter(({ schemes }) => schemes.includes(scheme)));
+  if (second) throw invalidUrl(`${owner}: two adapters have the scheme ${scheme}. Remove one from the list.`);
+  if (adapter) return adapter;
+  const known = adapters.flatMap(({ schemes }) => schemes);
+  throw invalidUrl(`${owner}: ${unknownScheme(written, known)} (for another mechanism, add its adapter to the list)`);
+}
