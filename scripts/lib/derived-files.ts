@@ -1,9 +1,10 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { readJson, SCOPE, workspacePackages } from "./workspace.ts";
+import { readJson, SCOPE, type WorkspacePackage, workspacePackages } from "./workspace.ts";
 
 const FIRST_RELEASE = ".changeset/first-release.md";
+const INCLUDED_ADAPTERS = "packages/cli/src/command-line/included-adapters.ts";
 
 interface References {
   readonly references?: readonly { readonly path: string }[];
@@ -51,5 +52,25 @@ export function outdatedFiles(root: string): Map<string, string> {
     const after = before.replace(/^---\n[\s\S]*?---\n/, `---\n${list}---\n`);
     if (after !== before) outdated.set(FIRST_RELEASE, after);
   }
+  if (existsSync(join(root, INCLUDED_ADAPTERS))) {
+    const after = includedAdapters(packages);
+    if (after !== readFileSync(join(root, INCLUDED_ADAPTERS), "utf8")) outdated.set(INCLUDED_ADAPTERS, after);
+  }
   return outdated;
+}
+
+/** The command line needs literal imports, because the package of the whole repository has no manifests of adapters. */
+function includedAdapters(packages: readonly WorkspacePackage[]): string {
+  const entries = packages
+    .filter(({ isAdapter }) => isAdapter)
+    .map(
+      ({ shortName, manifest: { name, rollcall } }) => `  {
+    name: "the adapter ${shortName}",
+    schemes: [${(rollcall?.schemes ?? []).map((scheme) => `"${scheme}"`).join(", ")}],
+    load: (): Promise<object> => import("${name}"),
+  },\n`,
+    );
+  const note =
+    "/** The adapters that come with the command. `npm run format` writes this file from their manifests. */";
+  return `${note}\nexport const INCLUDED_ADAPTERS = [\n${entries.join("")}];\n`;
 }

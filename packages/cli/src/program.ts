@@ -53,6 +53,7 @@ export async function runProgram(
     const values = readOptions(rest, command.options, ...required, command.lastArgument);
     if (values.help === true) {
       stdout.write(commandUsage(command));
+      if (command.moreHelp) stdout.write(`\n${await command.moreHelp()}`);
       return 0;
     }
     const missing = required.find((each) => each !== undefined && !values[each]);

@@ -22,6 +22,8 @@ export interface Command {
   readonly summary: string;
   /** The text above the options in the command's help. */
   readonly description: string;
+  /** The end of the help, if it depends on what is installed. */
+  moreHelp?(): Promise<string>;
   /** The name of the command's argument, if it takes one. */
   readonly argument?: string;
   /** The name of a second one. */

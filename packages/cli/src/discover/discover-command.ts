@@ -1,9 +1,8 @@
 import { isDiscoveryError, isPort, parseEndpoint } from "@rollcall/core";
 import { indent } from "@rollcall/core/internal";
+import { adapterPackages, findAdapter, schemesOf } from "../command-line/adapter-packages.js";
 import { type Command, type OptionSpecs, UsageError } from "../command-line/command.js";
-import { columns } from "../terminal/text.js";
 import type { FileSd } from "./file-sd.js";
-import { MECHANISMS } from "./mechanisms.js";
 
 export const DISCOVER_OPTIONS = {
   watch: { type: "boolean", short: "w", help: "Follow the listing until Ctrl-C: what is added and removed." },
@@ -17,20 +16,26 @@ export const DISCOVER_OPTIONS = {
   json: { type: "boolean", help: "Print one JSON object per line." },
 } satisfies OptionSpecs;
 
-const EXAMPLES = columns(
-  [...new Set(Object.values(MECHANISMS))]
-    .map(({ example }) => example.split(" or "))
-    .flatMap((list) => list.map((one) => [one])),
-);
+/** The examples of all adapters. An adapter that cannot be loaded shows its error. */
+async function examples(): Promise<string> {
+  const packages = adapterPackages();
+  const lines = await Promise.all(
+    schemesOf(packages).map((scheme) =>
+      findAdapter(scheme, packages).then(
+        (adapter) => adapter?.examples ?? [],
+        (error: Error) => `${scheme}: (${error.message})`,
+      ),
+    ),
+  );
+  return `Examples of <where>:\n${indent([...new Set(lines.flat()), "./my-discovery.js"].join("\n"), "  ")}\n`;
+}
 
 /** `rollcall discover`: shows whether the registry or the cluster is at fault. */
 export const discoverCommand: Command = {
   name: "discover",
   summary: "Show which nodes a registry lists, or register one.",
   description: `Prints the current listing of a discovery, as the nodes of a cluster get it. <where> is a mechanism with the name of
-the service, or a module of yours:
-
-${indent([...EXAMPLES, "./my-discovery.js"].join("\n"), "  ")}
+the service, or a module of yours. Plugins among the dependencies of the project add their mechanisms.
 
 Options of the adapter follow as ?name=value&name=value, with @FILE for the content of a file:
 
@@ -46,6 +51,7 @@ The URL of an application works with the service added to it:
 
 Exits with code 0 if the listing can be read, even if it is empty, and after Ctrl-C with --watch or --announce. Exits
 with code 1 if it cannot be read or the address cannot be registered, and with code 2 for invalid arguments.`,
+  moreHelp: examples,
   argument: "where",
   options: DISCOVER_OPTIONS,
   async run(values, terminal) {

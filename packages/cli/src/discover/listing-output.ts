@@ -1,5 +1,4 @@
-import { type DiscoveryError, formatEndpoint, type Listing, looksSecret, type ServiceInstance } from "@rollcall/core";
-import { shownUrl } from "@rollcall/core/adapter";
+import { type DiscoveryError, formatEndpoint, type Listing, type ServiceInstance } from "@rollcall/core";
 import { count, indent } from "@rollcall/core/internal";
 import type { Palette } from "../terminal/terminal.js";
 import { columns, printable } from "../terminal/text.js";
@@ -81,16 +80,6 @@ function cells({ id = "", metadata = {}, ...endpoint }: ServiceInstance): string
 export function sourceOf(facts: Readonly<Record<string, unknown>>): Source {
   const known = Object.entries(facts).filter(([, value]) => value !== undefined && String(value) !== "");
   return Object.fromEntries(known.map(([name, value]) => [name, String(value)]));
-}
-
-/** Servers or their URLs, without credentials and parameters. */
-export function serversOf(servers: unknown): string[] {
-  return [servers ?? []].flat().map((server) => shownUrl(String(server)));
-}
-
-/** A path, unless it may be a secret. */
-export function pathOf(path: unknown): string | undefined {
-  return typeof path === "string" && !looksSecret(path) ? path : undefined;
 }
 
 /** One sentence. */

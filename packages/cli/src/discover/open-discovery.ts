@@ -1,11 +1,17 @@
-import { canAnnounce, defineDiscovery, isDiscoveryError, nearestNames } from "@rollcall/core";
+import { type Announcer, canAnnounce, defineDiscovery, isDiscoveryError, type ServiceDiscovery } from "@rollcall/core";
+import { parseDiscoveryUrl, schemeOf, unknownScheme } from "@rollcall/core/internal";
+import { adapterPackages, findAdapter, schemesOf } from "../command-line/adapter-packages.js";
 import { UsageError } from "../command-line/command.js";
 import { loadExport } from "../command-line/user-module.js";
-import { type Locator, parseLocator } from "./locator.js";
-import { type Located, MECHANISMS, type Mechanism, type OpenedDiscovery } from "./mechanisms.js";
+import { type Source, sourceOf } from "./listing-output.js";
+
+export type OpenedDiscovery = ServiceDiscovery & Partial<Announcer>;
 
 /** What `rollcall discover` was asked to show. */
-export interface Opened extends Located {
+export interface Opened {
+  readonly discovery: OpenedDiscovery;
+  /** Where the discovery looks, unless its name says that. */
+  readonly source?: Source;
   readonly whenEmpty: string;
 }
 
@@ -13,7 +19,6 @@ export interface Opened extends Located {
 const MODULE = /^(\.{0,2}[\\/]|[a-z]:[\\/])|^[^:?]+\.[cm]?[jt]s$/i;
 /** Timeout for the lookup of a module. */
 const LOOKUP_MS = 30_000;
-const NOT_FOUND = /^Cannot find package '([^']+)'/;
 
 /**
  * Opens the discovery for the argument of the command. No message contains that argument, because it can contain a
@@ -21,38 +26,26 @@ const NOT_FOUND = /^Cannot find package '([^']+)'/;
  *
  * @throws UsageError if the argument is wrong, and Error if the adapter or the module cannot be used
  */
-export async function openDiscovery(where: string, mechanisms = MECHANISMS): Promise<Opened> {
+export async function openDiscovery(where: string, packages = adapterPackages()): Promise<Opened> {
   if (MODULE.test(where)) {
     return { discovery: limited(await fromModule(where)), whenEmpty: "The module gave an empty list." };
   }
-  const locator = parseLocator(where);
-  const mechanism = locator && Object.hasOwn(mechanisms, locator.scheme) ? mechanisms[locator.scheme] : undefined;
-  if (locator === undefined || mechanism === undefined) throw new UsageError(unknownMechanism(locator, mechanisms));
-  const { scheme, path, user, options } = locator;
-  if (path === "" && Object.keys(options).length === 0) {
-    throw new UsageError(`${scheme}: the name of the service is missing; write for example ${mechanism.example}`);
-  }
-  if (user !== undefined && mechanism.credentials === undefined) {
-    throw new UsageError(`${scheme}: there can be no user; write the adapter's options as ?option=value`);
+  const adapter = await findAdapter(schemeOf(where), packages);
+  if (adapter === undefined) {
+    const advice = "For another mechanism, install its plugin in this project, or give the path of a module.";
+    throw new UsageError(`${unknownScheme(where, schemesOf(packages))}\n${advice}`);
   }
   try {
-    const located = await mechanism.open(locator, { ...(user && mechanism.credentials?.(user)), ...options });
-    return { ...located, whenEmpty: mechanism.whenEmpty };
+    const url = parseDiscoveryUrl(where, adapter);
+    await adapter.requireExisting?.(url);
+    return {
+      discovery: adapter.discovery(url, { canCreate: false }),
+      ...(adapter.source && { source: sourceOf(adapter.source(url)) }),
+      whenEmpty: adapter.whenEmpty ?? "The registry responded with an empty list.",
+    };
   } catch (error) {
-    if (isDiscoveryError(error)) throw new UsageError(error.message);
-    const [, missing] = NOT_FOUND.exec((error as Error).message) ?? [];
-    throw missing === undefined ? error : new Error(`${missing} is not installed: npm install ${missing}`);
+    throw isDiscoveryError(error) ? new UsageError(error.message) : error;
   }
-}
-
-function unknownMechanism(locator: Locator | undefined, mechanisms: Readonly<Record<string, Mechanism>>): string {
-  const names = Object.keys(mechanisms);
-  if (locator === undefined) return `<where> begins with a mechanism (${names.join(", ")}) or is the path of a module`;
-  const { scheme, path } = locator;
-  const [nearest] = nearestNames(scheme, names);
-  if (nearest !== undefined) return `unknown mechanism ${scheme}; did you mean ${nearest}?`;
-  const advice = /^\d+(,|$)/.test(path) ? "; for a list of nodes, write static: before it" : "";
-  return `unknown mechanism ${scheme}; there are ${names.join(", ")}${advice}`;
 }
 
 /** Adds the checks and the timeout that the lookup of a hand-written discovery may lack. Adapters have their own. */

@@ -14,8 +14,7 @@ import { paletteFor, type Terminal } from "../terminal/terminal.js";
 import { printable } from "../terminal/text.js";
 import { type FileSd, writeFileSd } from "./file-sd.js";
 import { type DiscoverEvent, describe, eventAsJson, eventAsText, sourceAsText } from "./listing-output.js";
-import type { OpenedDiscovery } from "./mechanisms.js";
-import { openDiscovery } from "./open-discovery.js";
+import { type OpenedDiscovery, openDiscovery } from "./open-discovery.js";
 
 export interface DiscoverOptions {
   readonly where: string;

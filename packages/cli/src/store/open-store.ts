@@ -1,17 +1,16 @@
 import { isDiscoveryError } from "@rollcall/core";
+import { parseUrl, schemeOf } from "@rollcall/core/internal";
 import { type DefinedStore, defineStore, type Store } from "@rollcall/core/store";
+import { adapterPackages, findAdapter } from "../command-line/adapter-packages.js";
 import { UsageError } from "../command-line/command.js";
 import { loadExport } from "../command-line/user-module.js";
-import { applicationUrl } from "../discover/application-url.js";
-import { type Locator, parseLocator } from "../discover/locator.js";
-import { requireStoreFile } from "./sqlite-file.js";
 
 /** Timeout for each request, in milliseconds. It covers the transfer of the largest state. */
 const TIMEOUT_MS = 60_000;
 const MODULE = /\.[cm]?[jt]s$/i;
 /** A single letter is a drive of Windows. */
 const SCHEME = /^[a-z][a-z\d+.-]+:/i;
-const CHOICES = "a postgres:// URL, the path of a SQLite file, or the path of a module";
+const CHOICES = "the URL of a database, the path of a SQLite file, or the path of a module";
 
 /**
  * Opens the store for the argument of a command. No message contains a URL, because it can contain a password.
@@ -22,32 +21,22 @@ export async function openStore(where: string, canCreate: boolean): Promise<Defi
   // A URL with a mistyped beginning, or the `host=… password=…` of libpq.
   const isNoPath = /:\/\/|:[^\\/]*@|password\s*=/i.test(where);
   try {
-    if (!SCHEME.test(where) && !isNoPath) {
-      return MODULE.test(where) ? await fromModule(where) : await fromFile(where, {}, canCreate);
-    }
-    const locator = parseLocator(where);
-    if (locator?.scheme === "postgres" || locator?.scheme === "postgresql") return await fromUrl(locator, canCreate);
-    if (locator?.scheme === "sqlite" && !isNoPath) return await fromFile(locator.path, locator.options, canCreate);
+    if (SCHEME.test(where) || isNoPath) return await fromUrl(where, canCreate);
+    return await (MODULE.test(where) ? fromModule(where) : fromUrl(`sqlite:${encodeURIComponent(where)}`, canCreate));
   } catch (error) {
     throw isDiscoveryError(error) ? new UsageError(error.message) : error;
   }
-  throw new UsageError(`the store has to be ${CHOICES}`);
 }
 
-async function fromUrl(locator: Locator, createTable: boolean): Promise<DefinedStore> {
-  if (/\/./.test(locator.path)) throw new UsageError("the path of the URL has to be the name of the database alone");
-  const { postgresStore } = await import("@rollcall/postgres");
-  const own = ["password", "schema", "tablePrefix"];
-  const { url, options } = applicationUrl(locator, { ...locator.options, service: "" }, own);
-  const { service: _, ...given } = options;
-  return postgresStore({ url, createTable, timeoutMs: TIMEOUT_MS, ...given });
-}
-
-async function fromFile(path: string, options: Locator["options"], canCreate: boolean): Promise<DefinedStore> {
-  const { sqliteStore } = await import("@rollcall/sqlite");
-  // It opens the file at its first request.
-  const store = sqliteStore({ timeoutMs: TIMEOUT_MS, ...options, path });
-  if (!canCreate) await requireStoreFile(path);
+async function fromUrl(where: string, canCreate: boolean): Promise<DefinedStore> {
+  const adapter = await findAdapter(schemeOf(where), adapterPackages());
+  if (adapter?.store === undefined) {
+    throw new UsageError(`${adapter ? `${schemeOf(where)} has no store; ` : ""}the store has to be ${CHOICES}`);
+  }
+  const url = parseUrl(where, adapter);
+  // It connects at its first request.
+  const store = adapter.store(url, { canCreate, timeoutMs: TIMEOUT_MS });
+  if (!canCreate) await adapter.requireExisting?.(url);
   return store;
 }
 

@@ -33,6 +33,8 @@ export const STORE_OPTIONS = {
 const WHERE = `[where] is the store. Its default is the variable ROLLCALL_STORE, which keeps a password out of the arguments:
 
   postgres://app@10.0.0.7/shop?schema=actors&tablePrefix=rollcall
+  mysql://app@10.0.0.7/shop
+  mongodb://app@10.0.0.7/shop
   data/shop.db
   ./my-store.js
 

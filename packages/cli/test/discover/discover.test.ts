@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { MECHANISMS } from "../../src/discover/mechanisms.js";
+import { adapterPackages, findAdapter } from "../../src/command-line/adapter-packages.js";
 import { openDiscovery } from "../../src/discover/open-discovery.js";
 import { runProgram } from "../../src/program.js";
 import { MemoryTerminal } from "../support/memory-terminal.js";
@@ -98,7 +98,7 @@ describe("rollcall discover", () => {
     [["consul:a", "consul:secret"], "there can be only one <where>"],
     [["orders"], "begins with a mechanism"],
     [["consol:orders"], "unknown mechanism consol; did you mean consul?"],
-    [["gopher:orders"], "unknown mechanism gopher; there are consul, "],
+    [["gopher:orders"], "unknown mechanism gopher; there are cloudmap, consul, "],
     [["localhost:7001,localhost:7002"], "write static: before it"],
     [["consul://127.0.0.1:8500/"], "the name of the service is missing; write for example consul://"],
     [["consul://127.0.0.1:70000/orders"], "port from 1 to 65535"],
@@ -120,8 +120,8 @@ describe("rollcall discover", () => {
     const missing = Object.assign(new Error("Cannot find package '@rollcall/redis' imported from /x.js"), {
       code: "ERR_MODULE_NOT_FOUND",
     });
-    const redis = { example: "redis:orders", whenEmpty: "", open: () => Promise.reject(missing) };
-    await expect(openDiscovery("redis:orders", { redis })).rejects.toThrow(
+    const redis = { name: "@rollcall/redis", schemes: ["redis"], load: () => Promise.reject(missing) };
+    await expect(openDiscovery("redis:orders", [redis])).rejects.toThrow(
       "@rollcall/redis is not installed: npm install @rollcall/redis",
     );
   });
@@ -145,6 +145,12 @@ describe("the URL of an application", () => {
     ["postgres://me@/shop?host=/run/postgresql&service=orders", "/run/postgresql shop rollcall orders"],
     ["nats://hunter2@a,nats://b:4223?service=orders", "a:4222,b:4223 rollcall orders"],
     ["wss://me:hunter2@h/nats?service=orders", "wss://h/nats rollcall orders"],
+    ["mariadb://me:hunter2@h/shop/orders?tls=skip-verify&tablePrefix=t", "h shop t orders"],
+    [
+      "mongodb://me:hunter2@a,b/shop?tls=true&connectTimeoutMS=5&appName=@shop@&service=orders",
+      "a,b shop rollcall orders",
+    ],
+    ["consul://h/orders?lease.ttlMs=20000", "http://h:8500 orders"],
     ["ws://h:8080/orders", "ws://h:8080 rollcall orders"],
     ["etcd:orders?url=https://a:2379,https://b:2379", "https://a:2379,https://b:2379 rollcall orders"],
     ["etcd://c/orders?urls=https://a:2379,https://b:2379", "https://a:2379,https://b:2379 rollcall orders"],
@@ -206,7 +212,9 @@ describe("a password that is not encoded", () => {
     ["static", { instances: ["tcp://app:Zk81/9Aq@127.0.0.1:1"] }],
   ])("is refused by the adapter for %s in %j, and not shown", async (scheme, options) => {
     const locator = { scheme, servers: [], path: scheme === "static" ? "" : "orders", options };
-    const opening = MECHANISMS[scheme]?.open(locator, options);
+    const opening = findAdapter(scheme, adapterPackages()).then((adapter) =>
+      adapter?.discovery(locator, { canCreate: false }),
+    );
     await expect(opening).rejects.toThrow(Object.keys(options)[0]);
     await expect(opening).rejects.not.toThrow(SHOWN);
   });

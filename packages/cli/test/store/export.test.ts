@@ -145,9 +145,10 @@ describe("the store of a command", () => {
 
   it.each([
     ["", "ROLLCALL_STORE"],
-    ["mysql://app:secret@127.0.0.1/shop", "has to be a postgres:// URL"],
-    ["postgres//app:secret@127.0.0.1/shop", "has to be a postgres:// URL"],
-    ["host=127.0.0.1 password=secret", "has to be a postgres:// URL"],
+    ["redis://app:secret@127.0.0.1/shop", "has to be the URL of a database"],
+    ["postgres//app:secret@127.0.0.1/shop", "has to be the URL of a database"],
+    ["sqlite://app:secret@127.0.0.1/shop", "there can be no user"],
+    ["host=127.0.0.1 password=secret", "has to be the URL of a database"],
     ["postgres://app:secret@127.0.0.1:1/shop/cart", "the name of the database alone"],
     ["postgres://app:secret@127.0.0.1:1/shop?tablePrefx=a", "tablePrefix"],
   ])("is refused as %j, without the password", async (where, why) => {
