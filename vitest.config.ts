@@ -76,7 +76,8 @@ export default defineConfig({
         test: {
           name: "processes",
           include: ["**/*.test.ts"],
-          exclude: ["**/{node_modules,dist,.cache}/**", patternOf(PACKED_TESTS), ...SERVERS, ...UNITS],
+          // The files of `with-backend` are complete only in a project that the scaffolder has made.
+          exclude: ["**/{node_modules,dist,.cache,with-backend}/**", patternOf(PACKED_TESTS), ...SERVERS, ...UNITS],
           env: { [WITHOUT_VARIABLE]: "1" },
           maxWorkers: WORKERS,
         },

@@ -1,6 +1,9 @@
-import { mkdtempSync } from "node:fs";
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, inject, it } from "vitest";
+import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { install, run } from "./npm.ts";
 import { TARBALLS } from "./packed-packages.ts";
 import { environmentOf } from "./user.ts";
@@ -13,12 +16,33 @@ describe.each(["--announce", "--no-announce"])("a project made with %s", (kind) 
 
   it("compiles, lints, and passes the conformance suite", async () => {
     // One kind takes the packages from the registry, the other from tarballs.
-    const args = ["My Registry", kind, "--folder", folder, ...(kind === "--announce" ? [] : ["--packages", TARBALLS])];
+    const args = [
+      "My Registry",
+      kind,
+      "--folder",
+      folder,
+      ...(kind === "--announce" ? ["--backend"] : ["--packages", TARBALLS]),
+    ];
     await run(root, "npm", ["create", "@rollcall/discovery", "--", ...args], env);
     await install(folder, env);
-    const { stdout } = await run(folder, "npm", ["test"]);
+    const { stdout } = await run(folder, "npm", ["test", "--", "conformance"]);
     expect(stdout).toMatch(/Tests .*\d+ passed/);
   });
+
+  it.runIf(kind === "--announce")(
+    "works with rollcall discover as soon as it is installed",
+    async ({ onTestFinished }) => {
+      const application = join(root, "application");
+      mkdirSync(application);
+      writeFileSync(join(application, "package.json"), "{}");
+      await run(application, "npm", ["install", "--no-audit", folder], env);
+      const registry = fork(join(folder, "test/registry.js"), { execArgv: [] });
+      onTestFinished(() => void registry.kill());
+      const [port] = await once(registry, "message");
+      const args = [join(REPOSITORY, "packages/cli/dist/bin.js"), "discover", `my-registry://127.0.0.1:${port}/orders`];
+      expect((await run(application, process.execPath, args)).stdout).toContain("my-registry(orders) lists no nodes");
+    },
+  );
 
   it("can be packed, with its types", async () => {
     await run(folder, "npm", ["run", "build"]);

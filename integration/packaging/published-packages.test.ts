@@ -111,7 +111,7 @@ describe("a program of two nodes", () => {
 /** Whether a packed file has a source. The build folder keeps files whose sources were renamed. */
 function isBuilt(folder: string, path: string): boolean {
   // What `npm create @rollcall/discovery` copies.
-  if (/^(template|lookup-only)\//.test(path)) return folder === "packages/create-discovery";
+  if (/^(template|lookup-only|with-backend)\//.test(path)) return folder === "packages/create-discovery";
   // Files for Grafana and Prometheus.
   if (/^(grafana|prometheus)\//.test(path)) return folder === "packages/management";
   // scripts/bundle.ts writes shared code into chunks with a hash in their names.

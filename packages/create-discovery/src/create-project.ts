@@ -9,6 +9,9 @@ const TEMPLATE = fileURLToPath(new URL("../template", import.meta.url));
 const LOOKUP_ONLY = fileURLToPath(new URL("../lookup-only", import.meta.url));
 /** Begins lines of the template that only such plugins need. */
 const LOOKUP_ONLY_LINE = / *\/\/ lookup-only: (.*\n)/g;
+/** Adds the files of a lease and a backend. */
+const WITH_BACKEND = fileURLToPath(new URL("../with-backend", import.meta.url));
+const WITH_BACKEND_LINE = /( *)\/\/ with-backend: ?(.*\n)/g;
 
 export interface ProjectOptions {
   readonly names: ProjectNames;
@@ -16,6 +19,8 @@ export interface ProjectOptions {
   readonly folder: string;
   /** Whether nodes can register themselves in the registry. */
   readonly announces: boolean;
+  /** Whether the plugin also has a lease and a backend. Default false. */
+  readonly hasBackend?: boolean | undefined;
   /** A folder with the packages of Rollcall as `.tgz` files. Default: they come from the npm registry. */
   readonly packages?: string | undefined;
 }
@@ -26,15 +31,15 @@ interface Manifest {
 }
 
 /** @throws Error if the folder is not empty, or has no packages */
-export function createProject({ names, folder, announces, packages }: ProjectOptions): void {
+export function createProject({ names, folder, announces, hasBackend, packages }: ProjectOptions): void {
   const existing = filesIn(folder).filter((name) => name !== ".git");
   if (existing.length > 0) {
     throw new Error(`${folder} is not empty: it has ${existing.slice(0, 3).join(", ")}. Choose another folder.`);
   }
   const dependencies = packages === undefined ? published() : packed(packages);
-  for (const source of announces ? [TEMPLATE] : [TEMPLATE, LOOKUP_ONLY]) {
+  for (const source of [TEMPLATE, ...(announces ? [] : [LOOKUP_ONLY]), ...(hasBackend ? [WITH_BACKEND] : [])]) {
     for (const file of filesBelow(source)) {
-      const text = readFileSync(file, "utf8");
+      const text = readFileSync(file, "utf8").replace(WITH_BACKEND_LINE, hasBackend ? "$1$2" : "");
       // npm does not publish .gitignore, and tools would read a second package.json in this package.
       const name = basename(file).replace(/^_(gitignore)?/, (_, hidden) => (hidden ? `.${hidden}` : ""));
       const complete = name === "package.json" ? withDependencies(text, dependencies) : text;

@@ -13,6 +13,7 @@ Makes a project for a new discovery plugin: it builds, lints, and passes the con
   name                 the mechanism, such as redis or my-registry
   --folder PATH        where the project is made (default: the name)
   --no-announce        for a mechanism in which nodes cannot register themselves
+  --backend            add a lease and a backend, for a registry with compare-and-set
   --packages FOLDER    take Rollcall's packages from .tgz files in this folder instead of the npm registry
   --help
 `;
@@ -48,7 +49,13 @@ export async function runProgram(args: readonly string[], terminal: Terminal): P
     const names = projectNames(answers.name);
     const folder = request.folder ?? names.mechanism;
     const announces = request.announces && answers.announces;
-    createProject({ names, folder: resolve(folder), announces, packages: request.packages });
+    createProject({
+      names,
+      folder: resolve(folder),
+      announces,
+      hasBackend: request.backend,
+      packages: request.packages,
+    });
     stdout.write(`Made ${names.packageName} in ${folder}. Now:
 
   cd ${folder}
@@ -56,7 +63,7 @@ export async function runProgram(args: readonly string[], terminal: Terminal): P
   npm test          # builds, lints, and runs the conformance suite
   npm start         # two nodes find each other
 
-Then replace the requests in src/index.ts, and the small registry test/registry.js, which the test and the example start.
+Then replace the requests in src/, and the small registry test/registry.js, which the test and the example start.
 `);
     return 0;
   } catch (error) {
@@ -72,14 +79,15 @@ function readArguments(args: readonly string[]) {
     options: {
       folder: { type: "string" },
       announce: { type: "boolean", default: true },
+      backend: { type: "boolean", default: false },
       packages: { type: "string" },
       help: { type: "boolean", short: "h", default: false },
     },
   });
   // "My Registry" without quotes.
   const name = positionals.length === 0 ? undefined : positionals.join("-");
-  const { announce: announces, folder, help, packages } = values;
-  return { name, announces, folder, help, packages };
+  const { announce: announces, backend, folder, help, packages } = values;
+  return { name, announces, backend, folder, help, packages };
 }
 
 /** @returns undefined after Ctrl-C or Ctrl-D */

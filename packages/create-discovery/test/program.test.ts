@@ -45,20 +45,20 @@ describe("npm create @rollcall/discovery", () => {
     const folder = join(root, "plugin");
     const { code } = await run(["--folder", folder], "redis", "n");
     expect(code).toBe(0);
-    const source = readFileSync(join(folder, "src/index.ts"), "utf8");
+    const source = readFileSync(join(folder, "src/discovery.ts"), "utf8");
     expect(source).toContain("redisDiscovery");
     expect(source).not.toContain("registration");
     expect(readFileSync(join(folder, "test/conformance.test.ts"), "utf8")).toMatch(/^ {4}announce: /m);
   });
 
   it("no marker and no name of the template remains in a project", async () => {
-    for (const kind of ["--announce", "--no-announce"]) {
+    for (const kind of ["--announce", "--no-announce", "--backend"]) {
       const folder = join(root, kind);
       await run(["redis", kind, "--folder", folder]);
       for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
         if (!entry.isFile()) continue;
         const text = readFileSync(join(entry.parentPath, entry.name), "utf8");
-        expect(text, entry.name).not.toMatch(/my-?registry|lookup-only/i);
+        expect(text, entry.name).not.toMatch(/my-?registry|lookup-only|with-backend/i);
       }
     }
   });

@@ -7,6 +7,8 @@
  */
 import { createServer } from "node:http";
 
+// with-backend: import { serveRecord } from "./records.js";
+
 /** @type {Map<string, { record: unknown, expiresAt: number }>} */
 const records = new Map();
 
@@ -18,6 +20,7 @@ const server = createServer(async (request, response) => {
 
   const { authorization = "Bearer secret" } = request.headers;
   if (authorization !== "Bearer secret") return answer(401);
+  // with-backend: if (path.startsWith("/records/")) return answer(200, await serveRecord(pathname, request));
   if (request.method === "GET") {
     const live = [...records].filter(([key, { expiresAt }]) => key.startsWith(`${path}/`) && expiresAt > Date.now());
     return answer(

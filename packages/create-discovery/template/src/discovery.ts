@@ -1,0 +1,74 @@
+import {
+  type Announcer,
+  type DefinedDiscovery,
+  DiscoveryError,
+  defineDiscovery,
+  formatEndpoint,
+  type InstanceLike,
+  type OptionRules,
+  optionRule,
+  readOptions,
+} from "@rollcall/core";
+
+export interface MyRegistryDiscoveryOptions {
+  /** Where my-registry answers, such as `http://127.0.0.1:8080`. */
+  readonly url: string;
+  /** The service whose nodes are listed, such as `orders`. */
+  readonly service: string;
+  /** Default: none. */
+  readonly token?: string;
+  /** Milliseconds between two lookups, and between two renewals. Default: 5000. */
+  readonly pollMs?: number;
+  /** Time-out of each request in milliseconds. Default: 3000. */
+  readonly timeoutMs?: number;
+}
+
+const RULES: OptionRules<MyRegistryDiscoveryOptions> = {
+  url: { ...optionRule.text, isRequired: true },
+  service: { ...optionRule.text, isRequired: true },
+  token: { ...optionRule.text, isSecret: true },
+  pollMs: optionRule.atLeast(1, "milliseconds"),
+  timeoutMs: optionRule.atLeast(1, "milliseconds"),
+};
+const DEFAULTS = { pollMs: 5_000, timeoutMs: 3_000 };
+
+/** Lists the nodes of a service in my-registry, and registers this node there. */
+export function myRegistryDiscovery(options: MyRegistryDiscoveryOptions): DefinedDiscovery & Announcer {
+  const { url, service, token, pollMs, timeoutMs } = readOptions("myRegistryDiscovery", options, RULES, DEFAULTS);
+  const name = `my-registry(${service})`;
+
+  async function send(method: "DELETE" | "GET" | "PUT", path: string, signal: AbortSignal, body?: object) {
+    const response = await fetch(new URL(`/services/${encodeURIComponent(service)}${path}`, url), {
+      method,
+      signal,
+      headers: { "content-type": "application/json", ...(token && { authorization: `Bearer ${token}` }) },
+      ...(body && { body: JSON.stringify(body) }),
+    });
+    if (response.status === 401) {
+      throw new DiscoveryError("UNAUTHENTICATED", `${name}: ${url} rejects the option token.`, { adapter: name });
+    }
+    if (!response.ok) throw new Error(`${url} answered ${response.status} to ${method} for the service ${service}`);
+    return response;
+  }
+
+  return defineDiscovery({
+    name,
+    pollMs,
+    timeoutMs,
+    // All nodes that are registered now. If the registry does not answer, this has to throw.
+    async lookup({ signal }) {
+      const response = await send("GET", "", signal);
+      return (await response.json()) as InstanceLike[];
+    },
+    // Called again every `renewMs`, so that the registry can drop the records of crashed nodes.
+    registration: {
+      renewMs: pollMs,
+      async register(self, { signal }) {
+        await send("PUT", `/${formatEndpoint(self)}?ttlMs=${3 * pollMs}`, signal, self);
+      },
+      async unregister(self, { signal }) {
+        await send("DELETE", `/${formatEndpoint(self)}`, signal);
+      },
+    },
+  });
+}
