@@ -60,6 +60,7 @@ export default defineConfig({
         items: [
           ...adapters,
           { text: "Discovery in detail", link: "/reference/discovery" },
+          { text: "By URL", link: "/guide/discovery-by-url" },
           { text: "Write your own discovery", link: "/guide/write-your-own-discovery" },
           { text: "Load balancing", link: "/guide/load-balancing" },
           { text: "gRPC without a cluster", link: "/guide/grpc" },

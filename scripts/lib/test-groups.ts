@@ -51,6 +51,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly string[]>> = {
   "integration/extensions/grpc/registries.test.ts": ["consul", "etcd-new"],
   "integration/extensions/grpc/traffic.test.ts": ["consul", "etcd-new", "nats-new", "postgres", "redis"],
   "integration/docs/backups.test.ts": ["postgres"],
+  "integration/docs/discovery-by-url.test.ts": ["bind", "consul", "etcd-new", "kubernetes"],
   "integration/docs/downing.test.ts": [],
   "integration/docs/frameworks.test.ts": [],
   "integration/docs/testing-your-cluster.test.ts": [],
