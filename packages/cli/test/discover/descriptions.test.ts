@@ -9,7 +9,7 @@ import { INCLUDED_ADAPTERS } from "../../src/command-line/included-adapters.js";
 import { openDiscovery } from "../../src/discover/open-discovery.js";
 
 const modules = await Promise.all(INCLUDED_ADAPTERS.map(({ load }) => load()));
-const described = modules.map((exported) => Object.values<unknown>(exported).filter(isAdapterDescription));
+const described = modules.map((exported) => Object.values(exported).filter(isAdapterDescription));
 const adapters = described.flat();
 const folder = mkdtempSync(join(tmpdir(), "rollcall-project-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -148,6 +148,7 @@ describe("the store of a command", () => {
     ["redis://app:secret@127.0.0.1/shop", "has to be the URL of a database"],
     ["postgres//app:secret@127.0.0.1/shop", "has to be the URL of a database"],
     ["sqlite://app:secret@127.0.0.1/shop", "there can be no user"],
+    ["sqlite:app:secret@127.0.0.1", "there can be no user"],
     ["host=127.0.0.1 password=secret", "has to be the URL of a database"],
     ["postgres://app:secret@127.0.0.1:1/shop/cart", "the name of the database alone"],
     ["postgres://app:secret@127.0.0.1:1/shop?tablePrefx=a", "tablePrefix"],

@@ -5,6 +5,8 @@ import type { AdapterDescription, AdapterUrl } from "./adapter-description.js";
 const PARTS = /^(?:\/\/([^/?]*)\/?)?([^?]*)(?:\?(.*))?$/s;
 const WORDS = /^((?:"[^"]*"|'[^']*'|[^?])*)\??(.*)$/s;
 const FILE = /^(?:\/\/(?:\/(?=[a-z]:))?)?([^?]*)\??(.*)$/is;
+/** Credentials where a path should be. Messages would show them. */
+const LOGIN = /^(\/\/)?[^/]*:[^\\/].*@|^\/\/[^/]*@|password\s*=/is;
 /** Ends in something other than a number where a port would be, as `user:password` does. */
 const NO_PORT = /:\d*[^\d,:@\]][^,:@\]]*$/;
 /** Options of adapters that are numbers, and those that are lists even if they have one entry. */
@@ -59,7 +61,8 @@ export function parseUrl(
 
 /** Splits what follows the scheme. */
 function split(scheme: string, rest: string, syntax: AdapterDescription["syntax"]) {
-  const isFile = syntax === "file" && !/^(\/\/)?[^/]*:[^\\/].*@|^\/\/[^/]*@/s.test(rest);
+  const isFile = syntax === "file";
+  if (isFile && LOGIN.test(rest)) throw invalidUrl(`${scheme}: there can be no user; write the path of a file`);
   if (isFile || (syntax === "words" && !rest.startsWith("//"))) {
     const [, path = "", query = ""] = (isFile ? FILE : WORDS).exec(rest) ?? [];
     return { authority: "", path, query };
