@@ -4,7 +4,7 @@ import { createServer, type ListenOptions, type Server } from "node:net";
 /**
  * Below the range from which Linux takes ports for outgoing connections, which could otherwise take a chosen port.
  */
-const FIRST = 10_000;
+const FIRST = 10_081; // `fetch` refuses port 10080, and no higher one.
 const LAST = 32_000;
 
 /**

@@ -25,7 +25,7 @@ interface ProxyConnection {
 const OPEN: Conduct = Object.freeze({ isStalled: false, delayMs: 0 });
 
 /** Below the range from which systems take ports for outgoing connections, which could take the port of a closed proxy. */
-const FIRST_PORT = 10_000;
+const FIRST_PORT = 10_081; // `fetch` refuses port 10080, and no higher one.
 const LAST_PORT = 32_000;
 
 /** A proxy in front of a TCP server. It forwards data unchanged until a fault is switched on. */
