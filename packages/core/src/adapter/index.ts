@@ -3,6 +3,8 @@
  *
  * @packageDocumentation
  */
+export { removed } from "../contract/removal.js";
+export { RecentRemovals } from "../define/recent-removals.js";
 export { shownUrl } from "../text/secrets.js";
 export { type ApplicationUrl, applicationUrl, partsOf, serviceMissing } from "../url/application-url.js";
 export { invalidUrl } from "../url/parse-url.js";
@@ -10,4 +12,5 @@ export { endpointsOf, serversOf, urlsOf, withServers } from "../url/servers.js";
 export { aliasedDefaults, readAliasedOptions } from "./aliases.js";
 export * from "./shared-options.js";
 export { entriesOf, entryReader } from "./target-groups.js";
+export { TRAFFIC_FIELDS, withTrafficFields } from "./traffic-fields.js";
 export { Turns } from "./turns.js";

@@ -1,6 +1,7 @@
 import { toDiscoveryError } from "../contract/discovery-error.js";
 import { parseEndpoint } from "../contract/endpoint.js";
 import { type InstanceLike, isList, isReady, unreadable } from "../contract/listing.js";
+import { trafficFieldsOf, withTrafficFields } from "./traffic-fields.js";
 
 /**
  * Creates a reader for the entries of one list: strings, instances, and target groups of Prometheus, whose labels become
@@ -21,15 +22,17 @@ export function entryReader(defaultPort?: number): (entry: unknown) => InstanceL
     if (id && !agrees(`#${id}`, `${host}:${port}`)) {
       return [unreadable(`${host}:${port} has the id ${id} of ${seen.get(`#${id}`)}.`)];
     }
-    if (group === undefined) return [entry as InstanceLike];
+    if (group === undefined) return [withTrafficFields(entry as InstanceLike)];
     const { labels, targets } = group;
     if (!Array.isArray(targets)) return [unreadable("the targets of a group must be a list.")];
     if (typeof (labels ?? {}) !== "object") return [unreadable("the labels of a group must be names with values.")];
-    const print = JSON.stringify(labels ?? {});
+    const fields = trafficFieldsOf(entry);
+    const metadata = (fields ? { ...fields, ...Object(labels) } : labels) as Record<string, string>;
+    const print = JSON.stringify(metadata ?? {});
     return targets.map((target) => {
       try {
         if (typeof target !== "string") return unreadable(`the target ${JSON.stringify(target)} is not a string.`);
-        const instance = { ...parseEndpoint(target, defaultPort), metadata: labels as Record<string, string> };
+        const instance = { ...parseEndpoint(target, defaultPort), metadata };
         // Of a ready entry and another one, the listing takes the ready one.
         if (agrees(`${isReady(instance)} ${target}`, print)) return instance;
         return unreadable(`${target} is also in an earlier group, whose labels count.`);

@@ -4,11 +4,12 @@ import {
   type Announcer,
   canAnnounce,
   type ServiceDiscovery,
+  type ServiceInstance,
 } from "../contract/service-discovery.js";
 import type { DiscoveryDefinition } from "../define/discovery-definition.js";
 import { sleep, systemClock } from "../runtime/clock.js";
 import { systemRandom } from "../runtime/random.js";
-import { allFailed, disposeAll, type WaitingOptions } from "./combinator.js";
+import { allFailed, disposeAll, updateAll, type WaitingOptions } from "./combinator.js";
 import { DEFAULT_BACKOFF } from "./supervise.js";
 
 /**
@@ -26,7 +27,8 @@ export function announceEverywhere(
   const { clock = systemClock, random = systemRandom, backoff = DEFAULT_BACKOFF } = options;
 
   return {
-    announce(self, request) {
+    announce(first, request) {
+      let self = first;
       const { signal, report, onHealth } = request;
       const announcements: Announcement[] = [];
       const failed = new Map<Announcer, DiscoveryError>();
@@ -36,17 +38,24 @@ export function announceEverywhere(
         else unhealthy.add(announcer);
         onHealth?.(unhealthy.size === 0);
       };
+      const update = (changed: ServiceInstance) => {
+        self = changed;
+        return updateAll(name, announcements, changed);
+      };
       return new Promise((resolve, reject) => {
         const keepTrying = async (announcer: ServiceDiscovery & Announcer) => {
           for (let failures = 1; !signal.aborted; failures++) {
             try {
-              const announcement = await announcer.announce(self, {
+              const sent = self;
+              const announcement = await announcer.announce(sent, {
                 ...request,
                 onHealth: (isHealthy) => setHealth(announcer, isHealthy),
               });
               announcements.push(announcement);
+              if (sent !== self)
+                updateAll(name, [announcement], self).catch((error) => report(toDiscoveryError(error, name)));
               if (failures > 1) setHealth(announcer, true);
-              resolve({ instance: announcement.instance, withdraw: () => disposeAll(announcements) });
+              resolve({ instance: announcement.instance, update, withdraw: () => disposeAll(announcements) });
               return;
             } catch (error) {
               if (signal.aborted) return;

@@ -1,5 +1,13 @@
 import { type DiscoveryError, failure } from "../contract/discovery-error.js";
-import { type Announcer, canAnnounce, type ServiceDiscovery } from "../contract/service-discovery.js";
+import { isReady } from "../contract/listing.js";
+import {
+  type Announcement,
+  type Announcer,
+  canAnnounce,
+  type ServiceDiscovery,
+  type ServiceInstance,
+} from "../contract/service-discovery.js";
+import { cannotUpdate } from "../define/announcing.js";
 import { type DefinedDiscovery, defineDiscovery } from "../define/define-discovery.js";
 import type { DiscoveryDefinition } from "../define/discovery-definition.js";
 import type { Backoff } from "../runtime/backoff.js";
@@ -50,7 +58,11 @@ export function derive<D extends ServiceDiscovery>(
   const announcing: Pick<DiscoveryDefinition, "announce"> | false = canAnnounce(source) && {
     async announce(self, request) {
       const announcement = await source.announce(self, request);
-      return { instance: announcement.instance, withdraw: () => disposeAll([announcement]) };
+      return {
+        instance: announcement.instance,
+        update: (changed) => updateAll(source.name, [announcement], changed),
+        withdraw: () => disposeAll([announcement]),
+      };
     },
   };
   return combine([source], {
@@ -59,6 +71,20 @@ export function derive<D extends ServiceDiscovery>(
     ...announcing,
     ...definition,
   });
+}
+
+/** Gives all announcements the `ready` of `self`, even if some fail. Then throws the first error. */
+export async function updateAll(
+  name: string,
+  announcements: readonly Announcement[],
+  self: ServiceInstance,
+): Promise<void> {
+  const updates = announcements.map(async (each) => {
+    if (!each.setReady) throw cannotUpdate(name);
+    await each.setReady(isReady(self));
+  });
+  await Promise.allSettled(updates);
+  await Promise.all(updates);
 }
 
 /** Disposes all, even if some fail. Then throws the first error. */

@@ -4,6 +4,7 @@ import { after } from "../runtime/clock.js";
 import { listingChannel } from "../runtime/conflating-channel.js";
 import { onAbort } from "../runtime/detached.js";
 import { allFailed, type Combined, combine, type WaitingOptions } from "./combinator.js";
+import { listingMerger } from "./merged-listing.js";
 import { allDown, follow, superviseAll } from "./supervised-sources.js";
 
 export interface MergeOptions extends WaitingOptions {
@@ -17,6 +18,7 @@ export interface MergeOptions extends WaitingOptions {
 /**
  * Combines the instances of several discoveries. Of two with one address, the ready one is listed, or else that of
  * the earlier source. Each source is supervised: after a failure its last listing stays in force, and it is opened again.
+ * Meanwhile, the working sources alone decide about each instance that they know.
  *
  * The first listing comes when each source has delivered a listing or failed once, or after `settleMs` if there is a
  * listing by then. The subscription throws only if all sources fail before the first listing. `lookup` asks all
@@ -49,14 +51,14 @@ export function merge(
     },
     subscribe(request) {
       const channel = listingChannel(request.signal);
+      const merged = listingMerger();
       let settled = false;
       const update = () => {
         const statuses = sources.map(({ status }) => status);
         settled ||= statuses.every(({ state, failures }) => state === "live" || failures > 0);
         if (!settled) return;
-        const listings = statuses.flatMap(({ listing }) => (listing ? [listing] : []));
         const failed = allDown(base.name, sources);
-        if (listings.length > 0) channel.push(listings.flat());
+        if (statuses.some(({ listing }) => listing)) channel.push(merged(statuses));
         else if (failed) channel.fail(failed);
       };
       const stopWaiting = after(base.clock, settleMs, () => {

@@ -1,5 +1,5 @@
 import { type DiscoveryError, ended, timedOut, toDiscoveryError } from "../contract/discovery-error.js";
-import { readListing, sameListing } from "../contract/listing.js";
+import { readListing, sameWithRemovals } from "../contract/listing.js";
 import type { Listing, ServiceDiscovery } from "../contract/service-discovery.js";
 import type { SessionRequest } from "../define/discovery-definition.js";
 import { checkOptionNames } from "../options/options.js";
@@ -118,11 +118,11 @@ function createSupervisor(discovery: ServiceDiscovery, options: SuperviseOptions
       for (const subscriber of subscribers) subscriber.report(problem);
     };
     try {
-      const reading = forEach(discovery.subscribe({ signal, report }), signal, (raw) => {
+      const reading = forEach(discovery.subscribe({ signal, report, followsRemovals: true }), signal, (raw) => {
         stopWaiting();
         const latest = readListing(raw, { name, report });
         // An unchanged listing stays the same object, so that readers of the status can compare it.
-        if (!listing || !sameListing(listing, latest)) listing = latest;
+        if (!listing || !sameWithRemovals(listing, latest)) listing = latest;
         failures = 0;
         for (const { channel } of subscribers) channel.push(listing);
         enter("live");

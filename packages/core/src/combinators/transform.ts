@@ -1,5 +1,6 @@
 import { toDiscoveryError } from "../contract/discovery-error.js";
 import type { InstanceLike } from "../contract/listing.js";
+import { removalEntries } from "../contract/removal.js";
 import type { Listing, ServiceDiscovery, ServiceInstance } from "../contract/service-discovery.js";
 import { type Combined, derive } from "./combinator.js";
 
@@ -11,7 +12,7 @@ export function map<D extends ServiceDiscovery>(
   discovery: D,
   change: (instance: ServiceInstance) => InstanceLike | undefined,
 ): Combined<D> {
-  const changeAll = (listing: Listing) =>
+  const changeEach = (listing: Listing) =>
     listing.flatMap((instance) => {
       try {
         return change(instance) ?? [];
@@ -19,6 +20,7 @@ export function map<D extends ServiceDiscovery>(
         return [toDiscoveryError(error) as unknown as InstanceLike];
       }
     });
+  const changeAll = (listing: Listing) => [...changeEach(listing), ...removalEntries(listing, changeEach)];
   return derive(discovery, {
     lookup: async (request) => changeAll(await discovery.lookup(request)),
     async *subscribe(request) {

@@ -1,9 +1,14 @@
 import { DiscoveryError, failure, toDiscoveryError } from "./discovery-error.js";
 import { canonicalHost, formatEndpoint, parseEndpoint } from "./endpoint.js";
+import { changesBetween, KeyCounts } from "./list-changes.js";
+import { noteRemoved, Removal, removedFrom } from "./removal.js";
 import type { Listing, ServiceInstance } from "./service-discovery.js";
 
 /** Listings that were already normalized, so that nested combinators do not check them again. */
 const normalized = new WeakSet<object>();
+
+/** Instances that were already checked and frozen, with the strings by which they are compared. */
+const checked = new WeakMap<object, { readonly endpoint: string; fingerprint?: string }>();
 
 /** An instance, or a string for {@link parseEndpoint}. */
 export type InstanceLike = ServiceInstance | string;
@@ -18,6 +23,10 @@ export interface NormalizeOptions {
   readonly defaultPort?: number;
   /** Called with a `MALFORMED_RECORD` error for each entry that was left out. */
   readonly report?: (problem: DiscoveryError) => void;
+  /** @internal Replaces {@link toInstance}. */
+  readonly readEntry?: typeof toInstance;
+  /** @internal Has counted the previous listing of the session. */
+  readonly keys?: KeyCounts<ServiceInstance>;
 }
 
 /**
@@ -32,17 +41,25 @@ export interface NormalizeOptions {
  */
 export function normalizeListing(raw: Iterable<InstanceLike>, options: NormalizeOptions): Listing {
   if (normalized.has(raw)) return raw as Listing;
-  const { name, defaultPort, report } = options;
+  const { name, defaultPort, report, readEntry = toInstance, keys = new KeyCounts(uniqueKeysOf) } = options;
   if (!isList(raw)) throw failure(name, "INVALID_RESPONSE", `expected a list of instances, got ${typeof raw}.`);
   const instances: ServiceInstance[] = [];
+  const gone: ServiceInstance[] = [];
+  const serving: ServiceInstance[] = [];
   for (const entry of raw) {
     try {
-      instances.push(toInstance(entry, defaultPort));
+      if (entry instanceof Removal) (entry.isServing ? serving : gone).push(readEntry(entry.instance, defaultPort));
+      else instances.push(readEntry(entry, defaultPort));
     } catch (cause) {
+      // The record would not be listed even if it were valid.
+      if (entry instanceof Removal) continue;
       report?.(failure(name, "MALFORMED_RECORD", `left out a record: ${toDiscoveryError(cause).message}`, { cause }));
     }
   }
-  const listing = uniqueInstances(instances);
+  keys.set(instances);
+  const listing = keys.areUnique ? Object.freeze(instances) : uniqueInstances(instances);
+  const isUnlisted = (instance: ServiceInstance) => keys.of(endpointKey(instance)) === 0;
+  noteRemoved(listing, { gone: gone.filter(isUnlisted), serving: uniqueInstances(serving.filter(isUnlisted)) });
   normalized.add(listing);
   return listing;
 }
@@ -79,13 +96,27 @@ export function unreadable(why: string): InstanceLike {
 
 /** Whether two listings have the same instances with the same metadata, in any order. */
 export function sameListing(a: Listing, b: Listing): boolean {
-  const print = (listing: Listing) => JSON.stringify(listing.map(fingerprint).sort());
-  return a === b || (a.length === b.length && print(a) === print(b));
+  if (a === b || a.length !== b.length) return a === b;
+  const { taken, added } = changesBetween(a, b);
+  const print = (listing: Listing) => listing.map(fingerprint).sort().join();
+  return print(taken) === print(added);
+}
+
+/** Like {@link sameListing}, and the removed instances are the same, too. */
+export function sameWithRemovals(a: Listing, b: Listing): boolean {
+  const [ofA, ofB] = [removedFrom(a), removedFrom(b)];
+  return sameListing(a, b) && sameListing(ofA.gone, ofB.gone) && sameListing(ofA.serving, ofB.serving);
+}
+
+/** A checked copy with this `ready` in its metadata. */
+export function withReady(instance: ServiceInstance, ready: boolean): ServiceInstance {
+  return toInstance({ ...instance, metadata: { ...instance.metadata, ready: String(ready) } });
 }
 
 /** Whether an instance may get traffic: its metadata has no `ready`, or one that is not `false`, `no`, `off` or `0`. */
 export function isReady({ metadata }: ServiceInstance): boolean {
-  return !/^\s*(false|no|off|0)\s*$/i.test(metadata?.ready ?? "");
+  const ready = metadata?.ready ?? "true";
+  return ready === "true" || !/^\s*(false|no|off|0)\s*$/i.test(ready);
 }
 
 /** The key of an instance in a listing: `#id` if it has an id, otherwise `host:port`. */
@@ -100,17 +131,20 @@ export function instanceKey(instance: ServiceInstance): string {
  */
 export function toInstance(entry: InstanceLike | Error, defaultPort?: number): ServiceInstance {
   if (entry instanceof Error) throw entry;
+  if (isChecked(entry)) return entry as ServiceInstance;
   const { host, port, id, metadata } = Object(entry);
   let text = entry;
   // JSON in brackets is never a valid endpoint, and the error message shows the value.
   if (typeof text !== "string")
     text = typeof host === "string" ? formatEndpoint({ host, port }) : JSON.stringify([text]);
-  return Object.freeze({
+  const instance: ServiceInstance = Object.freeze({
     ...parseEndpoint(text, defaultPort),
     // Registries write an empty string for a missing id. Two instances without an id are not the same.
     ...(id && { id: String(id) }),
     ...(metadata && { metadata: textsOf(metadata) }),
   });
+  checked.set(instance, { endpoint: endpointKey(instance) });
+  return instance;
 }
 
 /** Whether a value is iterable. Strings do not count. */
@@ -118,18 +152,31 @@ export function isList(value: unknown): value is Iterable<InstanceLike> {
   return typeof value === "object" && Symbol.iterator in Object(value);
 }
 
-function uniqueInstances(instances: readonly ServiceInstance[]): Listing {
-  const withId = instances.filter(({ id }) => id !== undefined);
-  const kept = new Set<ServiceInstance>();
-  const seen = new Set<string>();
-  const ranked = [...withId, ...instances];
-  for (const instance of [...ranked.filter(isReady), ...ranked]) {
-    const keys = [endpointKey(instance), instanceKey(instance)];
-    if (keys.some((key) => seen.has(key))) continue;
-    kept.add(instance);
-    for (const key of keys) seen.add(key);
+/** No two instances of a listing share one of these keys. */
+export function uniqueKeysOf(instance: ServiceInstance): string[] {
+  return instance.id === undefined ? [endpointKey(instance)] : [endpointKey(instance), instanceKey(instance)];
+}
+
+/** Whether {@link toInstance} has created the entry. */
+export function isChecked(entry: unknown): boolean {
+  return checked.has(entry as object);
+}
+
+function uniqueInstances(instances: Listing): Listing {
+  const rankOf = (instance: ServiceInstance) => (isReady(instance) ? 0 : 2) + (instance.id === undefined ? 1 : 0);
+  const ranks = instances.map(rankOf);
+  const isKept = instances.map(() => false);
+  const addresses = new Set<string>();
+  const ids = new Set<string | undefined>();
+  for (const rank of [0, 1, 2, 3]) {
+    instances.forEach((instance, index) => {
+      if (ranks[index] !== rank || addresses.has(endpointKey(instance)) || ids.has(instance.id)) return;
+      isKept[index] = true;
+      addresses.add(endpointKey(instance));
+      if (instance.id !== undefined) ids.add(instance.id);
+    });
   }
-  return Object.freeze(instances.filter((instance) => kept.has(instance)));
+  return Object.freeze(instances.filter((_, index) => isKept[index]));
 }
 
 function textsOf(metadata: object): Readonly<Record<string, string>> {
@@ -138,13 +185,14 @@ function textsOf(metadata: object): Readonly<Record<string, string>> {
 }
 
 /** Equal for two spellings of one address. */
-export function endpointKey({ host, port }: ServiceInstance): string {
-  return formatEndpoint({ host: canonicalHost(host), port });
+export function endpointKey(instance: ServiceInstance): string {
+  return checked.get(instance)?.endpoint ?? formatEndpoint({ host: canonicalHost(instance.host), port: instance.port });
 }
 
 /** Equal for equal instances. */
 function fingerprint(instance: ServiceInstance): string {
   const { id, metadata = {} } = instance;
-  const keys = Object.keys(metadata).sort();
-  return JSON.stringify([endpointKey(instance), id, metadata], keys);
+  const known = checked.get(instance) ?? { endpoint: endpointKey(instance) };
+  known.fingerprint ??= JSON.stringify([known.endpoint, id, metadata], Object.keys(metadata).sort());
+  return known.fingerprint;
 }

@@ -38,6 +38,8 @@ export interface DiscoveryRequest {
    * again. An outage is reported once. Some adapters do not call it. Must not throw.
    */
   readonly onHealth?: ((isHealthy: boolean) => void) | undefined;
+  /** @internal The subscription also yields a listing if only its removed instances have changed. */
+  readonly followsRemovals?: boolean | undefined;
 }
 
 /** What a discovery knows about where this process runs. */
@@ -100,6 +102,12 @@ export interface Announcer {
 export interface Announcement extends AsyncDisposable {
   /** The listed instance. It can differ from the requested one, for example in its name after a conflict. */
   readonly instance: ServiceInstance;
+  /**
+   * Changes the metadata `ready` of the listed instance, and resolves once the registry has accepted the change. If the
+   * registry fails, it rejects, and the next renewal repeats the change. Rejects with `MISCONFIGURED` if the adapter cannot
+   * change a record, and with `DISPOSED` after the withdrawal. Every discovery of `defineDiscovery` has this method.
+   */
+  setReady?(isReady: boolean): Promise<void>;
 }
 
 /** Whether a discovery can also announce. */

@@ -1,6 +1,6 @@
-import { requireOption, toDiscoveryError } from "../contract/discovery-error.js";
+import { failure, requireOption, toDiscoveryError } from "../contract/discovery-error.js";
 import { isHost, isPort } from "../contract/endpoint.js";
-import { toInstance } from "../contract/listing.js";
+import { toInstance, withReady } from "../contract/listing.js";
 import type { Announcer, ServiceInstance } from "../contract/service-discovery.js";
 import { abortable, within } from "../runtime/abort.js";
 import type { Clock } from "../runtime/clock.js";
@@ -45,11 +45,25 @@ export function announceWith(
     });
 
     try {
-      const { instance: result } = await abortable(registering, signal);
+      const registration = await abortable(registering, signal);
       // The signal can have aborted after the registration finished and before this line.
       signal.throwIfAborted();
+      let instance = isInstance(registration.instance) ? registration.instance : wanted;
       return {
-        instance: isInstance(result) ? result : wanted,
+        get instance() {
+          return instance;
+        },
+        async setReady(isReady) {
+          requireOption(name, "the argument of setReady", typeof isReady === "boolean", "true or false");
+          if (signal.aborted) throw failure(name, "DISPOSED", "the instance has been withdrawn. Announce it again.");
+          if (!registration.update) throw cannotUpdate(name);
+          instance = withReady(instance, isReady);
+          try {
+            await detached(() => registration.update?.(withReady(wanted, isReady)));
+          } catch (error) {
+            throw toDiscoveryError(error, name);
+          }
+        },
         [Symbol.asyncDispose]() {
           close();
           return withdrawn;
@@ -61,6 +75,10 @@ export function announceWith(
       throw reason;
     }
   };
+}
+
+export function cannotUpdate(name: string): Error {
+  return failure(name, "MISCONFIGURED", "the adapter cannot change an announced instance. Withdraw it instead.");
 }
 
 /** `register` may resolve with whatever its client does: "OK", a count, a result, or the connection itself. */

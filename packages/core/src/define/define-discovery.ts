@@ -1,5 +1,7 @@
 import { ended, toDiscoveryError } from "../contract/discovery-error.js";
-import { type InstanceLike, readListing, sameListing } from "../contract/listing.js";
+import { KeyCounts } from "../contract/list-changes.js";
+import { type InstanceLike, readListing, sameListing, sameWithRemovals, uniqueKeysOf } from "../contract/listing.js";
+import { removalEntries } from "../contract/removal.js";
 import type { Announcer, DiscoveryRequest, Listing, ServiceDiscovery } from "../contract/service-discovery.js";
 import { abortable, within } from "../runtime/abort.js";
 import { forEach } from "../runtime/async-iteration.js";
@@ -10,7 +12,9 @@ import { openSessions } from "../runtime/sessions.js";
 import { announceWith } from "./announcing.js";
 import { checkDefinition, type DiscoveryDefinition, type Listed, type SessionRequest } from "./discovery-definition.js";
 import { followChanges } from "./follow-changes.js";
+import { InstanceCache } from "./instance-cache.js";
 import { keepRegistered } from "./keep-registered.js";
+import { RecentRemovals } from "./recent-removals.js";
 
 /** The result of {@link defineDiscovery}. */
 export type DefinedDiscovery = ServiceDiscovery & AsyncDisposable;
@@ -82,12 +86,13 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
     timeoutMs,
     lookup: (request = {}) =>
       detached(async () => (await ask(request, normalizer(definition, request.report))).listing),
-    subscribe({ signal: parent, report = ignoreProblem } = {}) {
-      return sessions.subscription(parent, async (signal, emit) => {
+    subscribe({ signal: parent, report = ignoreProblem, followsRemovals } = {}) {
+      const run = async (signal: AbortSignal, emit: (listing: Listing) => void) => {
         const normalize = normalizer(definition, report);
         try {
           if (definition.subscribe) {
-            await forEach(subscribeTo({ signal, report }), signal, (raw) => emit(normalize(raw)));
+            const request = { signal, report, ...(followsRemovals && { followsRemovals }) };
+            await forEach(subscribeTo(request), signal, (raw) => emit(normalize(raw)));
           }
           const untilChange = definition.changes && followChanges(definition, { signal, report }, clock, random);
           let last: Listing | undefined;
@@ -105,7 +110,8 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
           throw toDiscoveryError(error, name);
         }
         if (!signal.aborted) throw ended(name);
-      });
+      };
+      return sessions.subscription(parent, run, followsRemovals ? sameWithRemovals : sameListing);
     },
     addressHints: (request) => definition.addressHints?.(request) ?? {},
     ...(announce && { announce: announceWith(definition, announce, sessions, clock, timeoutMs) }),
@@ -117,17 +123,25 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
 /** Normalizes the listings of a session. Reports a malformed record once, not at each poll. */
 function normalizer(definition: DiscoveryDefinition, report: DiscoveryRequest["report"]): Normalize {
   let known = new Set<string>();
+  const keys = new KeyCounts(uniqueKeysOf);
+  const cache = new InstanceCache();
+  const removals = definition.removesOnPurpose && new RecentRemovals(definition.clock ?? systemClock);
   return (raw) => {
+    cache.beginListing();
     const now = new Set<string>();
     const listing = readListing(raw, {
       ...definition,
+      readEntry: cache.read,
+      keys,
       report(problem) {
         now.add(problem.message);
         if (!known.has(problem.message)) report?.(problem);
       },
     });
     known = now;
-    return listing;
+    if (!removals) return listing;
+    const entries = removals.follow([...listing, ...removalEntries(listing)], listing.length > 0);
+    return readListing(entries, { name: definition.name, keys });
   };
 }
 

@@ -17,6 +17,8 @@ export interface SessionRequest {
   readonly report: (problem: DiscoveryError) => void;
   /** Only for `announce`. See {@link DiscoveryRequest}. */
   readonly onHealth?: ((isHealthy: boolean) => void) | undefined;
+  /** @internal The subscription also yields a listing if only its removed instances have changed. */
+  readonly followsRemovals?: boolean | undefined;
 }
 
 /** The result of a lookup with a time-to-live. */
@@ -35,6 +37,8 @@ export interface Registration {
    * aborted, so its own requests need another signal. It has `timeoutMs` to finish.
    */
   withdraw(): Promise<void>;
+  /** Replaces the record with `self`, which differs in the metadata `ready`. Without it, `setReady` rejects. */
+  update?(self: ServiceInstance): Promise<void>;
 }
 
 /**
@@ -80,6 +84,11 @@ export interface DiscoveryDefinition extends Pick<ServiceDiscovery, "addressHint
   readonly maxPollMs?: number;
   /** Time-out in milliseconds for a lookup or poll, for `withdraw` and for `dispose`. Default: 3000. */
   readonly timeoutMs?: number;
+  /**
+   * Whether an instance leaves the listing only on purpose, as in a file that a person edits. A balancer then doubts
+   * only an empty listing. Leave it out if records expire or can be lost. Default: false.
+   */
+  readonly removesOnPurpose?: boolean;
   /** Port for listed strings without one. Without a default port, such a string is malformed. */
   readonly defaultPort?: number;
   /** Default: the monotonic clock of the process. */

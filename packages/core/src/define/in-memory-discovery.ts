@@ -74,11 +74,18 @@ export function inMemoryDiscovery(
       session.push(listing());
       return session;
     },
-    async announce(self) {
+    async announce(first) {
+      // A copy, because its identity tells this announcement from a later one.
+      let self = { ...first };
       const key = instanceKey({ host: self.host, port: self.port });
       announced.set(key, self);
       publish();
       return {
+        async update(changed) {
+          if (announced.get(key) === self) announced.set(key, changed);
+          self = changed;
+          publish();
+        },
         async withdraw() {
           if (announced.get(key) === self) announced.delete(key);
           publish();

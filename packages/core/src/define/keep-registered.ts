@@ -22,7 +22,10 @@ export function keepRegistered(
   { clock, random, ...defaults }: KeepRegisteredOptions,
 ): Required<DiscoveryDefinition>["announce"] {
   const { name } = definition;
-  return async (self, { signal, report, onHealth = () => {} }): Promise<Registration> => {
+  return async (first, { signal, report, onHealth = () => {} }): Promise<Registration> => {
+    let self = first;
+    /** What the registry has accepted. Undefined if the outcome of a change is unknown. */
+    let written: ServiceInstance | undefined = first;
     const steps =
       typeof definition.registration === "function" ? definition.registration(self) : definition.registration;
     checkRegistration(name, steps);
@@ -50,6 +53,31 @@ export function keepRegistered(
     const unregister = () => call("the removal of the registration", steps.unregister);
     const close = () => ignore(steps.close && call("closing the registration", steps.close));
 
+    const replace = steps.update ?? (steps === definition.registration ? steps.register : undefined);
+    const writeChange = async () => {
+      const wanted = self;
+      if (!replace || written === wanted || signal.aborted) return;
+      written = undefined;
+      await call("the change of the registration", replace);
+      written = wanted;
+    };
+    /** Renewals and changes take turns, so that an older record cannot overtake a newer one. */
+    let turn = Promise.resolve();
+    const inTurn = (work: () => Promise<void>) => {
+      const done = turn.then(work);
+      turn = ignore(done);
+      return done;
+    };
+    const update = async (changed: ServiceInstance) => {
+      self = changed;
+      try {
+        await inTurn(writeChange);
+      } catch (error) {
+        lost();
+        throw error;
+      }
+    };
+
     const withdraw = async () => {
       // A write that the registry carries out after the removal would restore the record.
       await ignore(within(Promise.all(pending), timeoutMs, clock, name, "a write"));
@@ -70,6 +98,7 @@ export function keepRegistered(
       report(problem);
     };
     const renew = async () => {
+      if (signal.aborted) return;
       try {
         const isKnown = steps.renew && (await call("the renewal", steps.renew));
         // No write may begin after the abort, because the withdrawal waits only for those in flight.
@@ -80,6 +109,7 @@ export function keepRegistered(
         }
         // The result object of a driver does not say that the record was there.
         if (!isKnown || typeof isKnown === "object") await register();
+        await writeChange();
         if (reported.size > 0) onHealth(true);
         reported.clear();
       } catch (error) {
@@ -104,14 +134,14 @@ export function keepRegistered(
           attempts = 0;
         }
         isLost = false;
-        if (!signal.aborted) await renew();
+        await inTurn(renew);
       }
     };
 
     try {
       const instance = await register();
       void keepRenewing();
-      return { ...(instance && { instance }), withdraw };
+      return { ...(instance && { instance }), ...(replace && { update }), withdraw };
     } catch (thrown) {
       const error = toDiscoveryError(thrown, name);
       // Before the error, because the caller may announce the instance again. A refused record may be another node's.

@@ -40,6 +40,11 @@ export interface RegistrationDefinition {
    */
   renew?(self: ServiceInstance, request: RegistrationRequest): Promise<boolean>;
   /**
+   * Replaces the record after `setReady` has changed the metadata of `self`. All later calls get the new `self`.
+   * Default: `register`. A registration that a function has created has no default, because it may hold the old `self`.
+   */
+  update?(self: ServiceInstance, request: RegistrationRequest): Promise<unknown>;
+  /**
    * Removes the record. A missing record is no error. Also called if the first registration fails with a retryable
    * error, because the registry may have carried it out.
    */

@@ -16,7 +16,11 @@ export interface Sessions {
    * When `run` returns or throws, the iteration ends in the same way. The signal always aborts at the end, so `run`
    * can clean up then.
    */
-  subscription(parent: AbortSignal | undefined, run: Run): AsyncIterableIterator<Listing, undefined>;
+  subscription(
+    parent: AbortSignal | undefined,
+    run: Run,
+    isSame?: typeof sameListing,
+  ): AsyncIterableIterator<Listing, undefined>;
   /** Lets `dispose` wait for a promise, up to `limitMs` (default: 250). */
   closing(promise: Promise<unknown>, limitMs?: number): void;
   /** Ends all sessions at once, waits for them and calls `finish` once. Idempotent. */
@@ -49,9 +53,9 @@ export function openSessions(name: string, clock: Clock): Sessions {
 
   return {
     open,
-    subscription(parent, run) {
+    subscription(parent, run, isSame = sameListing) {
       let close = () => {};
-      const channel = conflatingChannel(sameListing, () => close());
+      const channel = conflatingChannel(isSame, () => close());
       let start: (() => Promise<void>) | undefined = async () => {
         const scope = open(parent);
         const leave = onAbort(scope.signal, channel.close);

@@ -16,7 +16,7 @@ export interface DoubtOptions extends WaitingOptions {
 /**
  * Doubts a listing that loses more than half of its instances within 5 s, as when a registry restarts without its data.
  * These stay listed with the metadata `doubted: "true"` until they return, as many ready ones have come, or `graceMs` has
- * passed. That is reported. Smaller losses show at once.
+ * passed. That is reported. Smaller losses, and removals that the registry has made on purpose, show at once.
  *
  * The source is supervised, so a subscription throws only before its first listing. `lookup` is passed on unchanged.
  *

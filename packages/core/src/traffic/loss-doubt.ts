@@ -1,8 +1,10 @@
 import { type DiscoveryError, failure } from "../contract/discovery-error.js";
-import { endpointKey, isReady } from "../contract/listing.js";
+import { endpointKey, normalizeListing, toInstance } from "../contract/listing.js";
+import { removalEntries, removedFrom } from "../contract/removal.js";
 import type { Listing, ServiceInstance } from "../contract/service-discovery.js";
 import { Alarm } from "../runtime/alarm.js";
 import type { Clock } from "../runtime/clock.js";
+import { byReadiness } from "./readiness.js";
 
 /** Instances that vanish within this time count as one loss, in milliseconds. Their records expire one by one. */
 const TOGETHER_MS = 5_000;
@@ -62,17 +64,21 @@ export class LossDoubt {
   #compare(listing: Listing): void {
     const { clock, graceMs, name, report } = this.#context;
     const now = clock.now();
-    const listed = new Set(listing.map(endpointKey));
-    for (const key of listed) this.#doubted.delete(key);
-    if (listing.filter(isReady).length >= this.#fullSize) this.#doubted.clear();
-    const before = this.#largestBefore(listing, now);
+    const { gone, serving } = removedFrom(listing);
+    const drained = new Set([...byReadiness(listing).others, ...gone, ...serving].map(endpointKey));
+    if (this.#doubted.size > 0) {
+      for (const key of [...listing.map(endpointKey), ...drained]) this.#doubted.delete(key);
+      if (byReadiness(listing).ready.length >= this.#fullSize) this.#doubted.clear();
+    }
+    const before = this.#largestBefore(drained, now);
     const isSameLoss = this.#doubted.size > 0 && now - this.#lostAt <= TOGETHER_MS;
     if (2 * listing.length >= before.length && !isSameLoss) return;
 
     const isNews = this.#doubted.size === 0;
+    const listed = new Set(listing.map(endpointKey));
     const lost = before.filter((instance) => !listed.has(endpointKey(instance)));
     for (const { metadata, ...rest } of lost) {
-      const instance = { ...rest, metadata: { ...metadata, doubted: "true" } };
+      const instance = toInstance({ ...rest, metadata: { ...metadata, doubted: "true" } });
       this.#doubted.set(endpointKey(instance), { instance, until: now + graceMs });
     }
     this.#fullSize = Math.max(isNews ? 0 : this.#fullSize, before.length);
@@ -85,10 +91,9 @@ export class LossDoubt {
     );
   }
 
-  /** An instance that was drained with `ready` before it went is no loss. */
-  #largestBefore(listing: Listing, now: number): Listing {
-    const drained = new Set(listing.filter((instance) => !isReady(instance)).map(endpointKey));
-    const latest = this.#latest.filter(isReady);
+  /** @param drained the addresses of instances that are not ready or were removed on purpose, which are no loss */
+  #largestBefore(drained: ReadonlySet<string>, now: number): Listing {
+    const latest = byReadiness(this.#latest).ready;
     this.#earlier = this.#earlier
       .filter((each) => now - each.replacedAt <= TOGETHER_MS && each.listing.length > latest.length)
       .concat({ listing: latest, replacedAt: now });
@@ -105,6 +110,8 @@ export class LossDoubt {
       else this.#alarm.ringBy(until);
     }
     const doubted = Array.from(this.#doubted.values(), ({ instance }) => instance);
-    this.#context.publish(doubted.length === 0 ? this.#latest : [...this.#latest, ...doubted]);
+    const { name, publish } = this.#context;
+    if (doubted.length === 0) publish(this.#latest);
+    else publish(normalizeListing([...this.#latest, ...doubted, ...removalEntries(this.#latest)], { name }));
   }
 }

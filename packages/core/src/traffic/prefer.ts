@@ -1,5 +1,6 @@
 import { type Combined, derive } from "../combinators/combinator.js";
 import { isReady } from "../contract/listing.js";
+import { removalEntries } from "../contract/removal.js";
 import type { Listing, ServiceDiscovery, ServiceInstance } from "../contract/service-discovery.js";
 import { type OptionRules, optionRule, readOptions } from "../options/options.js";
 import { priorityOf, weightOf } from "./metadata.js";
@@ -29,7 +30,9 @@ export function prefer<D extends ServiceDiscovery>(discovery: D, options: Prefer
   return derive(discovery, {
     lookup: async (request) => preferred(await discovery.lookup(request), checked),
     async *subscribe(request) {
-      for await (const listing of discovery.subscribe(request)) yield preferred(listing, checked);
+      for await (const listing of discovery.subscribe(request)) {
+        yield [...preferred(listing, checked), ...removalEntries(listing)];
+      }
     },
   });
 }

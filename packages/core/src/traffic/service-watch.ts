@@ -2,12 +2,14 @@ import { type SupervisedDiscovery, supervise } from "../combinators/supervise.js
 import { follow } from "../combinators/supervised-sources.js";
 import { DiscoveryError, failure } from "../contract/discovery-error.js";
 import { isReady, sameListing } from "../contract/listing.js";
+import { removedFrom } from "../contract/removal.js";
 import type { Listing, ServiceDiscovery } from "../contract/service-discovery.js";
 import { openScope } from "../runtime/abort.js";
 import { after, type Clock } from "../runtime/clock.js";
 import { detached } from "../runtime/detached.js";
 import { LossDoubt } from "./loss-doubt.js";
 import { metadataProblems } from "./metadata.js";
+import { byReadiness } from "./readiness.js";
 
 /** The instances that can get calls, at least one; or why there is none. */
 export type Resolution =
@@ -102,7 +104,8 @@ export class ServiceWatch {
     const problems = metadataProblems(name, listing);
     for (const problem of problems) if (!this.#reported.has(problem.message)) this.#settings.report(problem);
     this.#reported = new Set(problems.map(({ message }) => message));
-    const ready = listing.filter(isReady);
+    // As kube-proxy does with terminating pods.
+    const { ready } = byReadiness(listing.some(isReady) ? listing : removedFrom(listing).serving);
     const others = listing.length === 0 ? "" : ` that is ready, and ${listing.length} not ready`;
     const none = () => new DiscoveryError("UNAVAILABLE", `${name} lists no instance${others}.`, { adapter: name });
     this.#publish(ready.length > 0 ? { ready } : { error: none(), isListed: true });

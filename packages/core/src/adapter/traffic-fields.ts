@@ -1,0 +1,24 @@
+import type { InstanceLike } from "../contract/listing.js";
+
+/** The metadata that steers the traffic of clients. */
+export const TRAFFIC_FIELDS: readonly string[] = Object.freeze(["ready", "zone", "weight", "priority"]);
+
+/**
+ * Moves {@link TRAFFIC_FIELDS} into the metadata of an instance if a person has written them beside its host, under
+ * `labels`, or with capital letters. An exact name in the metadata takes precedence.
+ */
+export function withTrafficFields(entry: InstanceLike): InstanceLike {
+  const fields = trafficFieldsOf(entry);
+  if (!fields || typeof entry === "string") return entry;
+  return { ...entry, host: entry.host, port: entry.port, metadata: { ...fields, ...entry.metadata } };
+}
+
+/** The {@link TRAFFIC_FIELDS} of an instance or a target group, if it has any. */
+export function trafficFieldsOf(entry: unknown): Record<string, string> | undefined {
+  const { labels, metadata } = Object(entry);
+  const fields = [entry, labels, metadata]
+    .flatMap((place) => (typeof place === "object" ? Object.entries(place ?? {}) : []))
+    .map(([name, value]) => [name.toLowerCase(), value] as [string, string])
+    .filter(([name]) => TRAFFIC_FIELDS.includes(name));
+  return fields.length > 0 ? Object.fromEntries(fields) : undefined;
+}
