@@ -39,6 +39,7 @@ export const SERVER_TESTS: Readonly<Record<string, readonly string[]>> = {
   "integration/system/cluster/networks.test.ts": [],
   "integration/system/cluster/transitions.test.ts": [],
   "integration/system/cluster/two-copies.test.ts": [],
+  "integration/adapters/removals.test.ts": ["consul", "etcd-new"],
   "integration/adapters/consul/": ["consul"],
   "integration/adapters/dns/": ["bind", "knot", "dnsmasq", "coredns"],
   "integration/system/entities/moves.test.ts": [],

@@ -42,6 +42,7 @@ export function polling(name: string, options: Complete<AwsOptions>, source: Sou
     clock,
     random,
     timeoutMs,
+    removesOnPurpose: true,
     ...(pollMs && { pollMs }),
     async lookup({ signal, report }) {
       const { instances, requests, unknown = [] } = await source.find(callWith(signal));

@@ -29,8 +29,23 @@ interface HealthEntry {
  * pass its check until Consul deregisters it, and the first one counts.
  */
 export function readEntries(entries: readonly unknown[]): InstanceLike[] {
-  const createdAt = (entry: unknown) => Number((Object(entry) as HealthEntry).Service?.CreateIndex) || 0;
-  return [...entries].sort((a, b) => createdAt(b) - createdAt(a)).map(readEntry);
+  return latestFirst(entries).map(readEntry);
+}
+
+export function latestFirst(entries: readonly unknown[]): unknown[] {
+  return entries.toSorted((a, b) => createdAt(b) - createdAt(a));
+}
+
+export function createdAt(entry: unknown): number {
+  return Number((Object(entry) as HealthEntry).Service?.CreateIndex) || 0;
+}
+
+/** `expired`: only heartbeats are missing, as they are for all instances after a pause of their agent. */
+export function healthOf(entry: unknown): "expired" | "failing" | "passing" {
+  const { Checks } = Object(entry) as HealthEntry;
+  const failed = Array.isArray(Checks) ? Checks.filter((check) => Object(check).Status !== "passing") : [];
+  if (failed.length === 0) return "passing";
+  return failed.every((check) => /^TTL expired/.test(Object(check).Output)) ? "expired" : "failing";
 }
 
 /**

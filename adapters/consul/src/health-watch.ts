@@ -2,6 +2,7 @@ import { type Clock, DiscoveryError, type InstanceLike, type SessionRequest, sle
 import type { ConsulCalls, HealthAnswer } from "./calls.js";
 import { readEntries } from "./health-entry.js";
 import type { ReadPermission } from "./read-permission.js";
+import { SessionListing } from "./session-listing.js";
 
 /** How to continue a blocking query after an answer. */
 export interface NextIndex {
@@ -28,6 +29,12 @@ export interface HealthWatch {
   readonly clock: Clock;
 }
 
+interface HealthChange {
+  readonly entries: readonly unknown[];
+  /** Whether the index has grown since the last response, and no entry is hidden by an ACL. */
+  readonly isContinuous: boolean;
+}
+
 /** Rate limit for changes. Beyond the burst, one change is delivered per interval, always the latest. */
 const CHANGES = { burst: 100, intervalMs: 5 };
 /** Rate limit for answers with a new index and the same content. */
@@ -39,7 +46,7 @@ const IDLE_INTERVAL_MS = 1000;
  * One session of blocking queries. Yields the current answer, then each that may contain a change, until the signal
  * aborts or a query fails. The next query starts when the consumer asks for the next answer.
  */
-export async function* watchHealth(watch: HealthWatch, request: SessionRequest): AsyncGenerator<readonly unknown[]> {
+export async function* watchHealth(watch: HealthWatch, request: SessionRequest): AsyncGenerator<HealthChange> {
   const { name, calls, query, waitMs, clock } = watch;
   const { signal } = request;
   const report = once(name, request.report);
@@ -54,7 +61,8 @@ export async function* watchHealth(watch: HealthWatch, request: SessionRequest):
     const next = nextIndex(index, answer.index);
     if (next.verdict !== "same") {
       await checkPermission(watch, answer, said !== "[]", signal, report);
-      yield answer.entries;
+      const isContinuous = index !== undefined && next.verdict === "new" && !answer.isFiltered;
+      yield { entries: answer.entries, isContinuous };
     }
     if (next.verdict === "none") report("INVALID_RESPONSE", NO_INDEX);
     const cameAtOnce = clock.now() - askedAt < IDLE_INTERVAL_MS;
@@ -71,7 +79,12 @@ export async function* watchHealth(watch: HealthWatch, request: SessionRequest):
 
 /** The listing after each change. */
 export async function* watchListing(watch: HealthWatch, request: SessionRequest): AsyncGenerator<InstanceLike[]> {
-  for await (const entries of watchHealth(watch, request)) yield readEntries(entries);
+  // Filtered here, because an instance that Consul leaves out would look lost.
+  const { passing = false, ...query } = watch.query as { passing?: boolean };
+  const listing = new SessionListing(passing, watch.clock);
+  for await (const { entries, isContinuous } of watchHealth({ ...watch, query }, request)) {
+    yield listing.read(entries, isContinuous);
+  }
 }
 
 /** The current listing. */

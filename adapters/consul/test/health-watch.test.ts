@@ -37,7 +37,8 @@ it("the first query of a session returns at once, and each later one waits for a
   expect(ports()).toEqual([[1], [1, 2]]);
   expect(asked()).toEqual([undefined, "5", "9"]);
   expect(client.calls[0]?.options).not.toHaveProperty("wait");
-  expect(client.calls[1]?.options).toMatchObject({ service: "orders", passing: true, wait: "50000ms" });
+  expect(client.calls[1]?.options).toMatchObject({ service: "orders", wait: "50000ms" });
+  expect(client.calls[1]?.options).not.toHaveProperty("passing");
 });
 
 it("an empty answer is an empty listing", async () => {

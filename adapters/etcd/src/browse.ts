@@ -7,13 +7,14 @@ import {
   systemClock,
   type Timer,
 } from "@rollcall/core";
+import { RecentRemovals, removed } from "@rollcall/core/adapter";
 import type { EtcdApi } from "./api/etcd-api.js";
 import { type KeyValue, prefixEnd, type RangeAnswer, type Summary, type WatchAnswer } from "./api/messages.js";
 import { connectToEtcd } from "./connect.js";
 import { afterReading } from "./grpc/after-reading.js";
 import { GrpcError, STATUS } from "./grpc/grpc-error.js";
 import type { CheckedOptions } from "./options.js";
-import { entryOf } from "./records.js";
+import { entryOf, WITHDRAWN } from "./records.js";
 
 /** A watch may have a backlog of events. It has this many request time-outs to deliver a missing change. */
 const WATCH_TIMEOUTS = 5;
@@ -25,7 +26,7 @@ interface Entry {
 }
 
 const readEntry = (pair: Pick<KeyValue, "key" | "value" | "since">): Entry => ({
-  instance: entryOf(pair),
+  instance: pair.key.endsWith(WITHDRAWN) ? removed(entryOf(pair)) : entryOf(pair),
   since: pair.since,
 });
 
@@ -70,7 +71,8 @@ class Session {
   readonly #channel: ListingChannel;
   readonly #fail: (error: Error) => void;
   readonly #revision: number;
-  /** By key. */
+  readonly #removals: RecentRemovals;
+  /** By key, in the order of their latest puts, which is fast to sort. */
   readonly #entries: Map<string, Entry>;
   /** Number of answers that the watch has given. */
   #answers = 0;
@@ -89,11 +91,12 @@ class Session {
   ) {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
+    this.#removals = new RecentRemovals(this.#clock);
     this.#etcd = etcd;
     this.#channel = channel;
     this.#fail = fail;
     this.#revision = revision;
-    this.#entries = new Map(pairs.map((pair) => [pair.key, readEntry(pair)]));
+    this.#entries = new Map(pairs.toSorted((a, b) => a.since - b.since).map((pair) => [pair.key, readEntry(pair)]));
   }
 
   begin(): void {
@@ -117,7 +120,7 @@ class Session {
   }
 
   #list(): void {
-    this.#channel.push(latestFirst([...this.#entries.values()]));
+    this.#channel.push(this.#removals.appendTo(latestFirst([...this.#entries.values()])));
   }
 
   #take({ events }: WatchAnswer): void {
@@ -126,8 +129,12 @@ class Session {
     this.#deadline = undefined;
     if (events.length === 0) return;
     for (const { key, value, since } of events) {
-      if (value === undefined) this.#entries.delete(key);
-      else this.#entries.set(key, readEntry({ key, value, since }));
+      this.#entries.delete(key);
+      if (value === undefined) continue;
+      const entry = readEntry({ key, value, since });
+      this.#entries.set(key, entry);
+      if (key.endsWith(WITHDRAWN)) this.#removals.add(entryOf({ key, value }));
+      else this.#removals.delete(entry.instance);
     }
     this.#list();
   }

@@ -8,7 +8,7 @@ import {
 import { type EtcdApi, isNotFound } from "./api/etcd-api.js";
 import { type Connected, type ConnectRequest, connectToEtcd, MOST_SERVERS } from "./connect.js";
 import type { CheckedOptions } from "./options.js";
-import { keyOf, recordOf } from "./records.js";
+import { keyOf, recordOf, WITHDRAWN } from "./records.js";
 
 /** A lease can miss two renewals before it expires. */
 const RENEWALS_PER_TTL = 3;
@@ -48,21 +48,21 @@ export function etcdRegistration(
   };
 
   /** Writes the key with the current lease, or with a new one if that has expired. Returns the revision. */
-  const put = async (etcd: EtcdApi): Promise<number> => {
+  const put = async (etcd: EtcdApi, instance: ServiceInstance): Promise<number> => {
     if (lease !== 0) {
       try {
-        return await etcd.put(key, recordOf(self), lease);
+        return await etcd.put(key, recordOf(instance), lease);
       } catch (error) {
         if (!isNotFound(error)) throw error;
       }
     }
     lease = randomInt(1, LEASE_LIMIT);
     ttlMs = 1000 * (await etcd.grant(lease, options.ttlMs / 1000));
-    return etcd.put(key, recordOf(self), lease);
+    return etcd.put(key, recordOf(instance), lease);
   };
 
   /** Ends the lease, if there is one, and the connection. */
-  const end = async (_: ServiceInstance, { signal }: RegistrationRequest) => {
+  const end = async (instance: ServiceInstance, { signal }: RegistrationRequest) => {
     const etcd = connected?.etcd;
     const revoked = lease;
     const close = () => etcd?.close();
@@ -72,9 +72,10 @@ export function etcdRegistration(
     lease = 0;
     const revoke = async (etcd: EtcdApi) => revoked !== 0 && etcd.revoke(revoked);
     try {
+      await etcd?.put(key + WITHDRAWN, recordOf(instance), revoked);
       if (etcd) return void (await revoke(etcd));
     } catch {
-      // The connection has failed, so another one is used.
+      // The connection may have failed, so another one is used.
     } finally {
       disposed.removeEventListener("abort", close);
       close();
@@ -88,9 +89,9 @@ export function etcdRegistration(
     },
     // Each request has its own time-out, whose error names the server.
     timeoutMs: REQUESTS * timeoutMs * (urls.length || MOST_SERVERS),
-    async register(_, { signal, lost }) {
+    async register(instance, { signal, lost }) {
       disconnect();
-      const current = await connect(signal, put);
+      const current = await connect(signal, (etcd) => put(etcd, instance));
       const { etcd, first, failure } = current;
       connected = current;
       disposed.addEventListener("abort", disconnect);
@@ -106,6 +107,9 @@ export function etcdRegistration(
         },
         end: failed,
       });
+    },
+    async update(instance, { signal }) {
+      (await connect(signal, (etcd) => put(etcd, instance))).etcd.close();
     },
     async renew() {
       // A lost connection was reported by the watch.

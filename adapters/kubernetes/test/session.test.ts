@@ -1,4 +1,5 @@
 import { type DiscoveryError, type Listing, sleep, systemClock } from "@rollcall/core";
+import { ServiceWatch } from "@rollcall/core/traffic/internal";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { VirtualClock } from "../../../packages/testkit/src/virtual-clock.js";
 import { createDiscovery } from "../src/discovery/discovery.js";
@@ -302,4 +303,34 @@ describe("sessions", () => {
     await subscription.return?.();
     await until(() => server.open === 0);
   });
+});
+
+// "Traffic to terminating endpoints" in "Virtual IPs and Service Proxies".
+it("a terminating pod is not listed, and gets calls only while it serves and no pod is ready", async () => {
+  const { server, put, subscribe } = await world();
+  for (const number of [1, 2, 3]) put(number);
+  const { discovery } = subscribe();
+  const watch = new ServiceWatch(discovery, { clock: systemClock, graceMs: 600_000, timeoutMs: 5_000, report() {} });
+  onTestFinished(watch.follow(() => {}));
+  const called = () => (watch.resolution && "ready" in watch.resolution ? watch.resolution.ready : []);
+  const reaches = (numbers: string) =>
+    expect
+      .poll(() =>
+        called()
+          .map(({ host }) => host.at(-1))
+          .join(""),
+      )
+      .toBe(numbers);
+  const terminate = (number: number, serving: boolean) => {
+    const endpoints = [{ addresses: [`10.0.0.${number}`], conditions: { ready: false, serving, terminating: true } }];
+    server.store.put(PATH, slice("orders", `s-${number}`, { endpoints }));
+  };
+  await reaches("123");
+  for (const number of [2, 3]) terminate(number, true);
+  await reaches("1");
+  terminate(1, false);
+  await reaches("23");
+  expect(await discovery.lookup()).toEqual([]);
+  terminate(2, false);
+  await reaches("3");
 });

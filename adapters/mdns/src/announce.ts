@@ -8,7 +8,8 @@ import {
 } from "@rollcall/core";
 import { AnnouncedService } from "./announce/announced-service.js";
 import { isLoopback, isWildcard } from "./dns/address.js";
-import { describeInstance, type ResolveHost } from "./instance-description.js";
+import { readTxt } from "./dns/txt.js";
+import { describeInstance, type ResolveHost, txtOf } from "./instance-description.js";
 import { noLink } from "./net/link-error.js";
 import type { Link, Network } from "./net/network.js";
 import type { CheckedOptions } from "./options.js";
@@ -83,6 +84,7 @@ export async function announce(
   const [address] = service.addresses;
   return {
     instance: isWildcard(self.host) && address !== undefined ? { ...self, host: address } : self,
+    update: async (changed) => service.update(txtOf(changed, readTxt(description.txt).host, name)),
     async withdraw() {
       await service.withdraw();
       await open.close();

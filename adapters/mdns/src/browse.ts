@@ -6,6 +6,7 @@ import {
   systemClock,
   systemRandom,
 } from "@rollcall/core";
+import { RecentRemovals } from "@rollcall/core/adapter";
 import { Browser } from "./browse/browser.js";
 import { serviceType } from "./dns/names.js";
 import { noLink } from "./net/link-error.js";
@@ -21,14 +22,17 @@ export async function* browse(
 ): AsyncGenerator<Iterable<InstanceLike>, void, undefined> {
   if (signal.aborted) return;
   const channel = listingChannel(signal);
+  const removals = new RecentRemovals(options.clock ?? systemClock);
   const browser = new Browser({
     ...options,
     type: serviceType(options.service),
     clock: options.clock ?? systemClock,
     random: options.random ?? systemRandom,
-    onListing(instances) {
+    onListing(instances, leaving) {
+      for (const instance of instances) removals.delete(instance);
+      for (const instance of leaving) removals.add(instance);
       // Without a network, an empty listing would say that there are no instances.
-      if (instances.length > 0 || hasNetwork) channel.push(instances);
+      if (instances.length > 0 || hasNetwork) channel.push(removals.appendTo(instances));
       else channel.fail(noLink(name, [], []));
     },
     onOverflow: () => report(overflow(name, options)),

@@ -77,7 +77,7 @@ async function resolved(host: string, { clock, signal, resolve }: AnnounceContex
   }
 }
 
-function txtOf({ id, metadata = {} }: ServiceInstance, host: string | undefined, name: string): Buffer[] {
+export function txtOf({ id, metadata = {} }: ServiceInstance, host: string | undefined, name: string): Buffer[] {
   try {
     return writeTxt({ metadata, ...(id === undefined ? {} : { id }), ...(host === undefined ? {} : { host }) });
   } catch (cause) {

@@ -10,10 +10,14 @@ const HEARTBEATS = 3;
 export function natsRegistration(self: ServiceInstance, setup: Setup): RegistrationDefinition {
   const { subjects, ttlMs } = setup;
   const lease: Lease = { lease: token(setup.random), ttlMs, instance: self };
-  const alive = encodeAlive(lease);
+  const encode = (instance: ServiceInstance) => {
+    const message = encodeAlive({ ...lease, instance });
+    const bytes = Buffer.byteLength(message);
+    if (bytes > MAX_MESSAGE_BYTES) throw tooLong(setup.name, instance, bytes);
+    return message;
+  };
+  let alive = encode(self);
   const bye = encodeBye(lease.lease);
-  const bytes = Buffer.byteLength(alive);
-  if (bytes > MAX_MESSAGE_BYTES) throw tooLong(setup.name, self, bytes);
   let bus: Bus | undefined;
   /** Whether a server has ever accepted the lease. */
   let isAccepted = false;
@@ -64,6 +68,12 @@ export function natsRegistration(self: ServiceInstance, setup: Setup): Registrat
         await opened.close();
         throw error;
       }
+    },
+    async update(instance) {
+      alive = encode(instance);
+      if (bus) return say(bus, subjects.alive, alive);
+      const message = `${setup.name}: there is no connection to a NATS server. The change is sent after the reconnect.`;
+      throw new DiscoveryError("UNAVAILABLE", message, { adapter: setup.name });
     },
     async renew() {
       if (!bus) return false;

@@ -1,3 +1,4 @@
+import { doubtLosses } from "@rollcall/core/traffic";
 import { describe, expect, it } from "vitest";
 import { World } from "./support/world.js";
 
@@ -199,4 +200,16 @@ describe("announcements", () => {
     await world.clock.advance(60_000);
     expect(browsing.listings.map((listing) => listing.map(({ id }) => id))).toEqual([[], ["zzz"], ["n1"]]);
   });
+});
+
+it("a change of ready reaches subscribers, and a goodbye is not doubted", async () => {
+  const world = new World();
+  const announcement = await world.announce();
+  const browsing = world.browse({}, doubtLosses(world.discovery(), { clock: world.clock }));
+  await world.clock.advance(1_000);
+  for (const isReady of [false, true]) await Promise.all([announcement.setReady?.(isReady), world.clock.advance(100)]);
+  await world.withdraw(announcement);
+  await world.clock.advance(100);
+  const seen = browsing.listings.map((listing) => listing.map(({ metadata }) => metadata));
+  expect(seen).toEqual([[undefined], [{ ready: "false" }], [{ ready: "true" }], []]);
 });

@@ -14,6 +14,7 @@ import {
   type SessionRequest,
   systemClock,
 } from "@rollcall/core";
+import { withTrafficFields } from "@rollcall/core/adapter";
 import { describeAdapter } from "./description.js";
 import { FilePattern } from "./file-pattern.js";
 import { looksCutOff, parseFile } from "./list-file.js";
@@ -52,7 +53,7 @@ export function staticDiscovery(
 
 function fromList(written: readonly InstanceLike[], options: StaticListOptions): DefinedDiscovery {
   checkListOptions(options);
-  const entries = written.map((entry, index) => ({ entry, where: `instances[${index}]` }));
+  const entries = written.map((entry, index) => ({ entry: withTrafficFields(entry), where: `instances[${index}]` }));
   const instances = readable(entries, { ...options, name: "staticDiscovery" }, ({ message, cause }) => {
     throw new DiscoveryError("INVALID_ENDPOINT", message, { cause });
   });
@@ -95,6 +96,7 @@ function fromFile(given: StaticFileOptions): DefinedDiscovery {
     return defineDiscovery({
       name,
       timeoutMs,
+      removesOnPurpose: true,
       lookup: async (request) => (await pattern.reader(request)()) ?? [],
       async *subscribe(request) {
         const read = pattern.reader(request);
@@ -109,6 +111,7 @@ function fromFile(given: StaticFileOptions): DefinedDiscovery {
   return defineDiscovery({
     name,
     timeoutMs,
+    removesOnPurpose: true,
     async lookup({ signal, report }) {
       const text = await readSettled({ ...source, signal });
       return text === undefined ? [] : parseFile(text, options, report);

@@ -99,15 +99,15 @@ export function readable(
   options: ReadOptions,
   refuse: (problem: DiscoveryError) => void,
 ): InstanceLike[] {
-  return entries.flatMap(({ entry, where }) => [
-    ...normalizeListing([entry], {
+  return entries.flatMap(({ entry, where, metadata }) =>
+    normalizeListing([entry], {
       ...options,
       report({ cause }) {
         const message = `${options.name}: ${where}: ${(cause as Error).message}`;
         refuse(new DiscoveryError("MALFORMED_RECORD", message, { adapter: options.name, cause }));
       },
-    }),
-  ]);
+    }).map((instance) => (metadata ? { ...instance, metadata } : instance)),
+  );
 }
 
 /**

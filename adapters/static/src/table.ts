@@ -1,4 +1,5 @@
 import { unreadable } from "@rollcall/core";
+import { TRAFFIC_FIELDS } from "@rollcall/core/adapter";
 import { clean, type WrittenEntry } from "./written-entry.js";
 
 /** Names of the column with the host. The first that a table has counts. */
@@ -12,7 +13,7 @@ interface Row {
 }
 
 /**
- * Parses lines that have a header row. Only the columns with the host and the port are read.
+ * Parses lines that have a header row. Only the columns with the host, the port and the fields for traffic are read.
  *
  * @returns undefined if there is no header row
  * @throws TypeError if the header has no column for the host, or a cell has a line break;
@@ -35,8 +36,12 @@ export function parseTable(lines: readonly string[]): WrittenEntry[] | undefined
     if (cells.map(nameOf).join() === names.join()) return [];
     if (index < at) return { where, entry: unreadable("it is above the header row.") };
     const isTooLong = cells.slice(names.length).some(Boolean);
+    const fields = names.flatMap((name, column) =>
+      TRAFFIC_FIELDS.includes(name) && cells[column] ? [[name, cells[column]]] : [],
+    );
     return {
       where,
+      ...(fields.length > 0 && { metadata: Object.fromEntries(fields) }),
       entry: isTooLong ? unreadable("it has more columns than the header row.") : entryOf(cells[host], cells[port]),
     };
   });

@@ -4,6 +4,8 @@ import type { InstanceLike } from "@rollcall/core";
 export interface WrittenEntry {
   readonly entry: InstanceLike;
   readonly where: string;
+  /** From the other columns of a table. */
+  readonly metadata?: Readonly<Record<string, string>>;
 }
 
 /** Quotation marks that shells, spreadsheets and editors leave around a text. */

@@ -50,9 +50,10 @@ describe.skipIf(!consul)("a session with Consul", { concurrent: true }, () => {
     const rest = new Promise((resolve) => setTimeout(resolve, REST_MS, "rested"));
     expect(await Promise.race([listings.next(), rest])).toBe("rested");
     const restedMs = performance.now() - startedAt;
-    const expected = restedMs / WAIT_MS + restedMs / BEAT_MS;
+    // Each heartbeat is followed by a query of the instance's own record.
+    const expected = restedMs / WAIT_MS + (2 * restedMs) / BEAT_MS;
     expect(proxy.requests - requests).toBeGreaterThan(expected / 4);
-    expect(proxy.requests - requests).toBeLessThanOrEqual(expected + 2);
+    expect(proxy.requests - requests).toBeLessThanOrEqual(expected + 3);
     expect(proxy.accepted).toBe(accepted);
   });
 

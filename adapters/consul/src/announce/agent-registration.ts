@@ -12,6 +12,11 @@ import type { CheckedOptions } from "../options.js";
 import { ReadPermission } from "../read-permission.js";
 import { isWildcard, serviceRecord } from "./service-record.js";
 
+interface CatalogNode {
+  readonly Node?: string;
+  readonly Address?: string;
+}
+
 /** The registration of one instance with the agent, which renews it until its check fails. */
 export function agentRegistration(
   self: ServiceInstance,
@@ -20,21 +25,29 @@ export function agentRegistration(
   connect: () => OpenClient,
 ): RegistrationDefinition {
   const { service, check, checkIntervalMs, timeoutMs, waitMs, clock = systemClock } = options;
-  const { id, checkId, body } = serviceRecord(self, name, options);
+  const { id, checkId } = serviceRecord(self, name, options);
   const open = connect();
   const calls = new ConsulCalls(name, open, options);
   /** The agent syncs the service to the servers with the token of its registration, which may have been revoked. */
   let token: string | undefined;
   let listed: ServiceInstance | undefined;
+  /** The agent's node in the catalog. Unknown if the token may not read it. */
+  let node: CatalogNode | undefined;
+  let losses = 0;
+  let isMissing = false;
+  let isLooking = false;
+  const query = { filter: `Service.ID == ${JSON.stringify(id)}` };
 
-  const write = async (signal: AbortSignal) => {
-    await calls.register(body, signal);
+  const write = async (instance: ServiceInstance, signal: AbortSignal) => {
+    const { body } = serviceRecord(instance, name, options);
+    // The agent sends the servers only what has changed. A changed check takes its service along.
+    const notes = losses > 0 && { notes: `Registered again after the servers had lost it (${losses})` };
+    await calls.register({ ...body, check: { ...body.check, ...notes } }, signal);
     token = calls.token;
   };
 
-  /** Waits until the servers list the instance or no longer do. Resolves with the address of its node. */
-  const synced = async (signal: AbortSignal, isWanted: boolean): Promise<string | undefined> => {
-    const query = { filter: `Service.ID == ${JSON.stringify(id)}` };
+  /** Waits until the servers list the instance or no longer do. Resolves with its node. */
+  const synced = async (signal: AbortSignal, isWanted: boolean): Promise<CatalogNode | undefined> => {
     const permission = isWanted ? new ReadPermission(calls, { name, service, clock }) : undefined;
     const limit = new AbortController();
     const timer = clock.schedule(timeoutMs, () => {
@@ -44,9 +57,8 @@ export function agentRegistration(
     });
     try {
       const request = { signal: AbortSignal.any([signal, limit.signal]), report: () => {} };
-      for await (const entries of watchHealth({ name, calls, permission, query, waitMs, clock }, request)) {
-        if (entries.length > 0 === isWanted)
-          return (entries[0] as { Node?: { Address?: string } } | undefined)?.Node?.Address;
+      for await (const { entries } of watchHealth({ name, calls, permission, query, waitMs, clock }, request)) {
+        if (entries.length > 0 === isWanted) return Object(entries[0]).Node;
       }
       throw request.signal.reason;
     } catch (error) {
@@ -58,21 +70,56 @@ export function agentRegistration(
     }
   };
 
+  /** After a restore of the servers, the agent accepts heartbeats, and notices the loss only at its next full sync. */
+  const isUnlisted = async (signal: AbortSignal): Promise<boolean> => {
+    if (node?.Node === undefined) return false;
+    try {
+      // Unlike the health query, this costs the servers the same however many instances the service has.
+      const own = { params: { node: node.Node }, query: { filter: `ID == ${JSON.stringify(id)}`, stale: "" } };
+      const asked = { what: "the query of its own record", needs: "node:read", ...own };
+      const { body } = await calls.ask("/catalog/node-services/{node}", asked, signal);
+      if (Object(body).Services?.length > 0) return false;
+      const { entries, isFiltered } = await calls.health(query, signal);
+      node = Object(entries[0]).Node ?? node;
+      return entries.length === 0 && !isFiltered;
+    } catch {
+      // The agent has the registration, and repeating it would not help. The next heartbeat asks again.
+      return false;
+    }
+  };
+
+  const lookForRecord = async (onMissing: () => void) => {
+    if (isLooking) return;
+    isLooking = true;
+    isMissing = await isUnlisted(open.closed);
+    isLooking = false;
+    if (isMissing) onMissing();
+  };
+
   return {
     renewMs: checkIntervalMs,
     // Each request has its own time-out, whose error names the agent.
     timeoutMs: 3 * timeoutMs,
-    async register(_, { signal }) {
-      await write(signal);
+    async register(instance, { signal }) {
+      await write(instance, signal);
       if (!listed) {
-        const host = await synced(signal, true);
+        node = await synced(signal, true);
+        const host = node?.Address;
         listed = host !== undefined && isWildcard(self.host) ? { ...self, host } : self;
       }
       return listed;
     },
-    async renew(_, { signal }) {
+    update: (instance, { signal }) => write(instance, signal),
+    async renew(instance, { signal, lost }) {
       const isKnown = await (check === "ttl" ? calls.pass(checkId, signal) : calls.knows(id, signal));
-      if (isKnown && calls.token !== token) await write(signal);
+      if (isKnown && calls.token !== token) await write(instance, signal);
+      if (isMissing) {
+        isMissing = false;
+        losses++;
+        return false;
+      }
+      // Not awaited, because servers without a leader must not delay heartbeats or the withdrawal.
+      if (isKnown) void lookForRecord(lost);
       return isKnown;
     },
     async unregister(_, { signal }) {

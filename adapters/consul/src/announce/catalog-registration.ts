@@ -27,7 +27,7 @@ export function catalogRegistration(
 ): RegistrationDefinition {
   const { service, checkIntervalMs, timeoutMs, ttlMs, random = systemRandom } = options;
   const { id, checkId, body } = serviceRecord(self, name, options);
-  const { address, port, tags, meta, check } = body;
+  const { address, port, tags, check } = body;
   if (address === undefined) {
     const message =
       `${name}: cannot announce an instance on all addresses without an agent, whose address it would have. Announce ` +
@@ -36,10 +36,18 @@ export function catalogRegistration(
   }
   const open = connect();
   const calls = new ConsulCalls(name, open, options);
-  const record = {
-    Service: { ID: id, Service: service, Address: address, Port: port, Tags: tags, Meta: meta },
+  const recordOf = (instance: ServiceInstance) => ({
+    NodeMeta: { [SESSION_KEY]: session },
+    Service: {
+      ID: id,
+      Service: service,
+      Address: address,
+      Port: port,
+      Tags: tags,
+      Meta: serviceRecord(instance, name, options).body.meta,
+    },
     Check: { CheckID: checkId, Name: check.name, ServiceID: id, Status: "passing" },
-  };
+  });
   let session = "";
   /** Number of instances at the latest count. */
   let count = 1;
@@ -79,18 +87,19 @@ export function catalogRegistration(
   return {
     renewMs: checkIntervalMs,
     timeoutMs: MOST_REQUESTS * timeoutMs,
-    async register(_, { signal }) {
+    async register(instance, { signal }) {
       // A session needs an existing node. One that exists keeps its record until the new session is in it.
       await write({ SkipNodeUpdate: true }, signal);
       try {
         session = await openSession(signal);
-        await write({ NodeMeta: { [SESSION_KEY]: session }, ...record }, signal);
+        await write(recordOf(instance), signal);
       } catch (error) {
         // Nothing else would remove a node without a service.
         if (!(await isListed(signal).catch(() => true))) await remove(signal).catch(() => {});
         throw error;
       }
     },
+    update: (instance, { signal }) => write(recordOf(instance), signal),
     async renew(_, { signal, report }) {
       if (!(await renewSession(signal)) || !(await isListed(signal))) return false;
       // On average one instance of the service does this in each interval, however many there are.

@@ -42,9 +42,10 @@ export class Collection {
     const readings = [...this.#readings.values()];
     const places = readings.flatMap((reading) => reading.places);
     const { addressFamily } = this.#options;
-    const isOfFamily = places.some(({ host }) => addressFamily === undefined || familyOf(host) === addressFamily);
+    const staying = places.filter(({ isTerminating }) => !isTerminating);
+    const isOfFamily = staying.some(({ host }) => addressFamily === undefined || familyOf(host) === addressFamily);
     const problem =
-      places.length > 0
+      staying.length > 0
         ? `none has an ${addressFamily} address; correct addressFamily`
         : readings.find((reading) => reading.problem !== undefined)?.problem;
     if (isOfFamily || problem === undefined) return instancesOf(places, this.#options);

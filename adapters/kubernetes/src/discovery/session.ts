@@ -1,4 +1,5 @@
 import { type Clock, DiscoveryError, type InstanceLike, isDiscoveryError, type Random } from "@rollcall/core";
+import { RecentRemovals } from "@rollcall/core/adapter";
 import type { ApiClient, Snapshot } from "../api/api-client.js";
 import { Expired } from "../api/api-error.js";
 import type { Collection } from "./collection.js";
@@ -29,8 +30,10 @@ export async function* watchCollection(
   signal: AbortSignal,
 ): AsyncGenerator<InstanceLike[]> {
   const { name, watchMs, inactivityMs, clock, random } = options;
+  // An event is a change that was made on purpose. A new listing may come from a restored database.
+  const removals = new RecentRemovals(clock);
   let version = await relist(api, collection, name, signal);
-  yield collection.instances();
+  yield removals.follow(collection.instances(), false);
   /** Whether the last step was a new listing after 410. */
   let hasRelisted = false;
   for (;;) {
@@ -44,7 +47,7 @@ export async function* watchCollection(
           version = event.object?.metadata?.resourceVersion ?? version;
         }
         if (events.length > 0) hasRelisted = false;
-        if (events.some(({ type }) => type !== "BOOKMARK")) yield collection.instances();
+        if (events.some(({ type }) => type !== "BOOKMARK")) yield removals.follow(collection.instances(), true);
       }
     } catch (error) {
       if (isDiscoveryError(error) && error.code === "TIMED_OUT") {
@@ -55,7 +58,7 @@ export async function* watchCollection(
       if (!(error instanceof Expired)) throw error;
       if (hasRelisted) throw stale(name, "watched", error);
       version = await relist(api, collection, name, signal);
-      yield collection.instances();
+      yield removals.follow(collection.instances(), false);
       hasRelisted = true;
       continue;
     }

@@ -14,12 +14,12 @@ export function endpointSlices(service: string, options: CheckedOptions): Resour
     verbs: ["list", "watch"],
     labelSelector: `kubernetes.io/service-name=${service}`,
     read({ endpoints, ports }) {
-      // With publishNotReadyAddresses, `ready` is true for terminating pods as well.
-      const present = (endpoints ?? []).filter(({ conditions }) => !conditions?.terminating);
+      const present = endpoints ?? [];
       // A headless service without pods has no ports either.
       if (present.length === 0) return NOTHING;
       const choice = choosePort(ports ?? [], options);
-      if ("problem" in choice) return { places: [], problem: choice.problem };
+      const areLeaving = present.every(({ conditions }) => conditions?.terminating);
+      if ("problem" in choice) return areLeaving ? NOTHING : { places: [], problem: choice.problem };
       const places = present.flatMap(({ addresses, conditions, nodeName, zone, targetRef }) => {
         const [host] = addresses ?? [];
         if (host === undefined) return [];
@@ -27,7 +27,9 @@ export function endpointSlices(service: string, options: CheckedOptions): Resour
           uid: targetRef?.uid || undefined,
           host,
           port: choice.port,
-          ready: conditions?.ready ?? true,
+          // With publishNotReadyAddresses, `ready` is true for terminating pods as well.
+          ready: (conditions?.terminating ? conditions.serving : conditions?.ready) ?? true,
+          isTerminating: Boolean(conditions?.terminating),
           rank: familyOf(host) === "IPv4" ? 0 : 1,
           pod: targetRef?.name || undefined,
           node: nodeName || undefined,

@@ -21,8 +21,12 @@ export interface EndpointSlice extends KubernetesObject {
 export interface SliceEndpoint {
   /** All addresses belong to the same pod; usually there is one. */
   readonly addresses?: readonly string[] | null;
-  /** Without a value, `ready` means true and `terminating` means false. */
-  readonly conditions?: { readonly ready?: boolean | null; readonly terminating?: boolean | null } | null;
+  /** Without a value, `ready` and `serving` mean true and `terminating` means false. */
+  readonly conditions?: {
+    readonly ready?: boolean | null;
+    readonly serving?: boolean | null;
+    readonly terminating?: boolean | null;
+  } | null;
   readonly nodeName?: string | null;
   readonly zone?: string | null;
   readonly targetRef?: { readonly kind?: string; readonly name?: string; readonly uid?: string } | null;

@@ -1,4 +1,5 @@
-import { isIPv6, type ServiceInstance } from "@rollcall/core";
+import { type InstanceLike, isIPv6, type ServiceInstance } from "@rollcall/core";
+import { removed } from "@rollcall/core/adapter";
 import type { CheckedOptions } from "../options.js";
 
 /** An address of a pod, as listed in one API object. */
@@ -7,7 +8,9 @@ export interface PodAddress {
   readonly uid?: string | undefined;
   readonly host: string;
   readonly port: number;
+  /** For a terminating pod: whether it still serves. */
   readonly ready: boolean;
+  readonly isTerminating: boolean;
   /** The address with the lowest rank represents its pod. */
   readonly rank: number;
   readonly pod?: string | undefined;
@@ -21,10 +24,9 @@ export interface PodAddress {
  * When the controller moves a pod between EndpointSlices, it is in two of them for a moment, one of which may be
  * outdated. So the pod counts as ready if any slice says so.
  */
-export function instancesOf(places: Iterable<PodAddress>, options: CheckedOptions): ServiceInstance[] {
+export function instancesOf(places: Iterable<PodAddress>, options: CheckedOptions): InstanceLike[] {
   const pods = new Map<string, PodAddress[]>();
   for (const place of places) {
-    if (!place.ready && !options.includeNotReady) continue;
     if (options.addressFamily !== undefined && familyOf(place.host) !== options.addressFamily) continue;
     const key = place.uid ?? `${place.host} ${place.port}`;
     const known = pods.get(key);
@@ -32,8 +34,12 @@ export function instancesOf(places: Iterable<PodAddress>, options: CheckedOption
     else known.push(place);
   }
   return [...pods.values()].map((several) => {
-    const [best] = several.sort(byPreference) as [PodAddress];
-    return instanceOf({ ...best, ready: several.some(({ ready }) => ready) });
+    const listed = several.filter(({ isTerminating, ready }) => !isTerminating && (ready || options.includeNotReady));
+    const counted = listed.length > 0 ? listed : several;
+    const [best] = counted.sort(byPreference) as [PodAddress];
+    const ready = counted.some((place) => place.ready);
+    const instance = instanceOf({ ...best, ready });
+    return listed.length > 0 ? instance : removed(instance, { isServing: ready });
   });
 }
 
@@ -46,11 +52,10 @@ function byPreference(a: PodAddress, b: PodAddress): number {
 }
 
 function instanceOf({ uid, host, port, ready, pod, node, zone }: PodAddress): ServiceInstance {
-  const known = Object.entries({ pod, node, zone, ready: String(ready) }).filter(([, value]) => value !== undefined);
-  return {
-    host,
-    port,
-    ...(uid === undefined ? {} : { id: uid }),
-    metadata: Object.fromEntries(known) as Record<string, string>,
-  };
+  const metadata: Record<string, string> = {};
+  if (pod !== undefined) metadata.pod = pod;
+  if (node !== undefined) metadata.node = node;
+  if (zone !== undefined) metadata.zone = zone;
+  metadata.ready = String(ready);
+  return uid === undefined ? { host, port, metadata } : { host, port, id: uid, metadata };
 }

@@ -14,7 +14,8 @@ export function podsByLabel(labelSelector: string, options: CheckedOptions): Res
     verbs: ["list", "watch"],
     labelSelector,
     read({ metadata = {}, spec = {}, status = {} }) {
-      if (metadata.deletionTimestamp || OVER.has(status.phase)) return NOTHING;
+      const isTerminating = Boolean(metadata.deletionTimestamp);
+      if (OVER.has(status.phase)) return NOTHING;
       const hosts = [status.podIP, ...(status.podIPs ?? []).map(({ ip }) => ip)].flatMap((ip) => ip || []);
       // The pod has no address yet. The watch delivers the change that adds it.
       if (hosts.length === 0) return NOTHING;
@@ -27,13 +28,14 @@ export function podsByLabel(labelSelector: string, options: CheckedOptions): Res
         offered.map(({ containerPort, ...rest }) => ({ ...rest, port: containerPort })),
         options,
       );
-      if ("problem" in choice) return { places: [], problem: choice.problem };
+      if ("problem" in choice) return isTerminating ? NOTHING : { places: [], problem: choice.problem };
       const ready = (status.conditions ?? []).some(({ type, status }) => type === "Ready" && status === "True");
       const places = [...new Set(hosts)].map((host, rank) => ({
         uid: metadata.uid,
         host,
         port: choice.port,
         ready,
+        isTerminating,
         rank,
         pod: metadata.name,
         node: spec.nodeName || undefined,

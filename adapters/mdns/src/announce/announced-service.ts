@@ -34,7 +34,7 @@ interface LinkState {
  * after a conflict. The name is the same on every link.
  */
 export class AnnouncedService {
-  readonly #options: AnnouncedServiceOptions;
+  #options: AnnouncedServiceOptions;
   readonly #links = new Map<string, LinkState>();
   readonly #ours = new Set<string>();
   #attempt = 1;
@@ -93,6 +93,21 @@ export class AnnouncedService {
     } else {
       responder.response(message);
     }
+  }
+
+  /** Announces another TXT record. The name stays, so it needs no probes (RFC 6762 section 8.4). */
+  update(txt: InstanceDescription["txt"]): void {
+    this.#options = { ...this.#options, description: { ...this.#options.description, txt } };
+    for (const state of this.#links.values()) {
+      if (state.responder === undefined) {
+        this.#probe(state);
+        continue;
+      }
+      stop(state);
+      state.records = ownRecords(this.#options.description, this.#attempt, state.link);
+      this.#won(state);
+    }
+    this.#collectOurs();
   }
 
   /** Sends a goodbye on every link where the instance was announced, and stops answering. */

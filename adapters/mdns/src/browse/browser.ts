@@ -9,7 +9,8 @@ export interface BrowserOptions extends ServiceCacheOptions {
   readonly clock: Clock;
   readonly firstListingMs: number;
   readonly settleMs: number;
-  readonly onListing: (instances: InstanceLike[]) => void;
+  /** @param leaving the listed instances that have sent a goodbye */
+  readonly onListing: (instances: InstanceLike[], leaving: InstanceLike[]) => void;
   /** Called when there are more than `maxInstances` instances, some of which are left out. */
   readonly onOverflow: () => void;
 }
@@ -111,7 +112,8 @@ export class Browser {
       this.#schedule(gatherMs);
     } else {
       this.#gatherUntil = undefined;
-      this.#options.onListing(instances);
+      const views = Array.from(this.#links.values(), ({ link, leaving }) => ({ link, instances: () => leaving }));
+      this.#options.onListing(instances, assemble(views));
     }
   }
 

@@ -70,6 +70,12 @@ export class LinkBrowser {
     for (const instance of this.#cache.instances()) if (this.#isComplete(instance)) yield instance;
   }
 
+  /** The instances that have sent a goodbye. They are listed for one more second. */
+  get leaving(): FoundInstance[] {
+    const names = this.#cache.records.leaving(this.#options.type);
+    return names.size === 0 ? [] : [...this.instances()].filter(({ name }) => names.has(name));
+  }
+
   /** Whether records of an instance are still being queried. */
   get isResolving(): boolean {
     return [...this.#cache.instances()].some((instance) => !this.#isComplete(instance));

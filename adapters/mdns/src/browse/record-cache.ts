@@ -85,6 +85,12 @@ export class RecordCache {
     return inOrder.map((entry) => entry.record as Extract<DnsRecord, { type: T }>);
   }
 
+  /** The instance names of a service whose pointers have had a goodbye, and are about to expire. */
+  leaving(name: string): Set<unknown> {
+    const entries = [...(this.#sets.get(setKey({ name, type: "PTR" }))?.values() ?? [])];
+    return new Set(entries.filter(({ dying }) => dying).map(({ record }) => record.data));
+  }
+
   count(name: string, type: DnsRecord["type"]): number {
     return this.#sets.get(setKey({ name, type }))?.size ?? 0;
   }

@@ -1,4 +1,5 @@
-import { Alarm, DiscoveryError, type ServiceInstance, toDiscoveryError } from "@rollcall/core";
+import { Alarm, DiscoveryError, type InstanceLike, toDiscoveryError } from "@rollcall/core";
+import { RecentRemovals } from "@rollcall/core/adapter";
 import { answered, type Bus, type BusMessage } from "../bus/bus.js";
 import { type Setup, token } from "../setup/setup.js";
 import { decodeAlive, decodeBye, encodeQuestion, type Lease } from "../wire/messages.js";
@@ -18,7 +19,7 @@ export interface BrowserOptions {
   /** Leases of the last session. They are listed until their TTL has passed without a heartbeat. */
   readonly remembered: readonly Lease[];
   /** Called with all instances: first when the answers are collected, then after each change. */
-  readonly onListing: (instances: readonly ServiceInstance[]) => void;
+  readonly onListing: (instances: readonly InstanceLike[]) => void;
   /** Called once, when the session fails. No other call follows. */
   readonly onError: (error: DiscoveryError) => void;
 }
@@ -28,6 +29,7 @@ export class Browser {
   readonly #options: BrowserOptions;
   readonly #setup: Setup;
   readonly #leaseTable: LeaseTable;
+  readonly #removals: RecentRemovals;
   readonly #reported = new Set<string>();
   readonly #alarm: Alarm;
   #bus: Bus | undefined;
@@ -41,6 +43,7 @@ export class Browser {
     this.#options = options;
     this.#setup = options.setup;
     this.#leaseTable = new LeaseTable(options.setup.maxInstances);
+    this.#removals = new RecentRemovals(options.setup.clock);
     this.#alarm = new Alarm(options.setup.clock, (now) => void this.#check(now));
     this.#remember();
   }
@@ -107,7 +110,10 @@ export class Browser {
       const lease = decodeAlive(data);
       const heard = this.#leaseTable.heard(lease, this.#heardAt);
       if (heard === "full") this.#report(overflow(this.#setup));
-      if (heard === "changed") this.#list();
+      if (heard === "changed") {
+        this.#removals.delete(lease.instance);
+        this.#list();
+      }
       if (heard === "changed" || heard === "renewed") this.#alarm.ringBy(this.#heardAt + lease.ttlMs);
     } catch (cause) {
       const problem = unreadable(this.#setup.name, this.#setup.subjects.alive, cause);
@@ -120,7 +126,10 @@ export class Browser {
     if (this.#over) return;
     this.#heardAt = this.#setup.clock.now();
     try {
-      if (this.#leaseTable.left(decodeBye(data), this.#heardAt)) this.#list();
+      const lease = decodeBye(data);
+      const instance = this.#leaseTable.instanceOf(lease);
+      if (instance) this.#removals.add(instance);
+      if (this.#leaseTable.left(lease, this.#heardAt)) this.#list();
     } catch (cause) {
       this.#report(unreadable(this.#setup.name, this.#setup.subjects.bye, cause));
     }
@@ -140,7 +149,7 @@ export class Browser {
       const { problem } = this.#unread;
       const what = `${name}: all announced instances are unreadable: ${problem.message.slice(name.length + 2)}`;
       this.#fail(new DiscoveryError("INVALID_RESPONSE", what, { adapter: name, cause: problem }));
-    } else this.#options.onListing(instances);
+    } else this.#options.onListing(this.#removals.appendTo(instances));
   }
 
   #report(problem: DiscoveryError): void {

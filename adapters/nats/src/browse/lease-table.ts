@@ -32,6 +32,10 @@ export class LeaseTable {
     return known?.print === print ? "renewed" : "changed";
   }
 
+  instanceOf(lease: string): ServiceInstance | undefined {
+    return this.#entries.get(lease)?.lease.instance;
+  }
+
   /** Removes a withdrawn lease. Returns whether it was listed. */
   left(lease: string, now: number): boolean {
     const known = this.#entries.get(lease);
