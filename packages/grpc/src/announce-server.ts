@@ -34,7 +34,12 @@ export interface AnnounceServerOptions {
    * With a discovery that polls, choose more than its interval. Default: 1,000.
    */
   readonly drainMs?: number;
-  /** Milliseconds that calls in flight get after that. Then they are cancelled. Default: 10,000. */
+  /**
+   * Milliseconds for which the server is listed as not ready before its withdrawal, so that clients do not take the
+   * withdrawal for lost data. With a discovery that polls, choose more than its interval. Default: `drainMs`, at most 500.
+   */
+  readonly noticeMs?: number;
+  /** Milliseconds that calls in flight get after `drainMs`. Then they are cancelled. Default: 10,000. */
   readonly graceMs?: number;
   /** Called when a renewal of the registration fails. Default: `process.emitWarning`. */
   readonly report?: (problem: DiscoveryError) => void;
@@ -47,13 +52,16 @@ export interface AnnouncedServer extends AsyncDisposable {
   /** The listed instance. */
   readonly instance: ServiceInstance;
   /**
-   * Withdraws the server, waits `drainMs`, and shuts it down. Idempotent. If the withdrawal fails, the server stops all
+   * Lists the server as not ready for `noticeMs`.
+   * Then withdraws the server, waits `drainMs`, and shuts it down. Idempotent. If the withdrawal fails, the server stops all
    * the same, and the promise then rejects with the `DiscoveryError`.
    */
   stop(): Promise<void>;
 }
 
 export const ANNOUNCE_SERVER_DEFAULTS = Object.freeze({ drainMs: 1_000, graceMs: 10_000 });
+
+const NOTICE_MS = 500;
 
 const OWNER = "announceServer";
 
@@ -63,6 +71,7 @@ const RULES: OptionRules<AnnounceServerOptions> = {
   id: optionRule.text,
   metadata: { what: "an object with strings", holds: (value) => Object(value) === value && !Array.isArray(value) },
   drainMs: optionRule.between(0, 3_600_000),
+  noticeMs: optionRule.between(0, 3_600_000),
   graceMs: optionRule.atLeast(0),
   report: optionRule.callable,
   clock: optionRule.anything,
@@ -80,7 +89,7 @@ export async function announceServer(
   options: AnnounceServerOptions,
 ): Promise<AnnouncedServer> {
   const checked = readOptions(OWNER, options, RULES, ANNOUNCE_SERVER_DEFAULTS);
-  const { drainMs, graceMs, report, clock = systemClock, ...self } = checked;
+  const { drainMs, noticeMs = Math.min(drainMs, NOTICE_MS), graceMs, report, clock = systemClock, ...self } = checked;
   const isVague = ["0.0.0.0", "::", "auto"].includes(canonicalHost(self.host));
   requireOption(OWNER, "host", !isVague, `an address that clients can reach, not ${self.host}`);
   requireOption(OWNER, "server", typeof server?.tryShutdown === "function", "a Server of @grpc/grpc-js");
@@ -89,6 +98,11 @@ export async function announceServer(
 
   const announcement = await discovery.announce(self, { report: reporter(PACKAGE, report) });
   const withdrawAndShutDown = async () => {
+    if (noticeMs > 0 && announcement.setReady) {
+      // The withdrawal follows in any case, and rejects if the registry fails.
+      announcement.setReady(false).catch(() => {});
+      await sleep(clock, noticeMs);
+    }
     try {
       await announcement[Symbol.asyncDispose]();
     } finally {

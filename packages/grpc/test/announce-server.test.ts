@@ -13,12 +13,14 @@ function serverThat(finishes: boolean) {
 }
 
 describe("an announced server", () => {
-  it("is withdrawn first, and accepts calls until the clients have had time to notice", async () => {
+  it("is first not ready, then withdrawn, and accepts calls until the clients have had time to notice", async () => {
     const [clock, server, discovery] = [new VirtualClock(), serverThat(true), inMemoryDiscovery()];
     const announced = await announceServer(server, discovery, { ...SELF, metadata: { zone: "a" }, clock });
     expect(discovery.listing).toEqual([{ ...SELF, metadata: { zone: "a" } }]);
     const stopped = Promise.all([announced.stop(), announced[Symbol.asyncDispose]()]);
-    await clock.advance(999);
+    await clock.advance(499);
+    expect(discovery.listing).toEqual([{ ...SELF, metadata: { zone: "a", ready: "false" } }]);
+    await clock.advance(1_000);
     expect(discovery.listing).toEqual([]);
     expect(server.tryShutdown).not.toHaveBeenCalled();
     await clock.advance(1);
@@ -30,7 +32,7 @@ describe("an announced server", () => {
   it("cancels the calls that outlast the grace period", async () => {
     const [clock, server] = [new VirtualClock(), serverThat(false)];
     const stopped = (await announceServer(server, inMemoryDiscovery(), { ...SELF, clock })).stop();
-    await clock.advance(10_999);
+    await clock.advance(11_499);
     expect(server.forceShutdown).not.toHaveBeenCalled();
     await clock.advance(1);
     await stopped;
