@@ -155,15 +155,18 @@ describe.each(["oldest", "newest"] as const)("with the %s grpc-js", (version) =>
     await expect.poll(() => reached(client)).toEqual(["again"]);
   });
 
-  it("a server that is connected and responds with UNAVAILABLE is left out, unlike one with another error", async () => {
-    const failing = (code: number) => ({ onCall: vi.fn(() => Promise.reject({ code })) });
-    const [sick, strict] = [failing(grpc.status.UNAVAILABLE), failing(grpc.status.NOT_FOUND)];
-    const clock = { ...systemClock, now: () => 0 };
-    register({ orders: inMemoryDiscovery([await echo("sick", sick), await echo("strict", strict)]) }, { clock });
-    const client = connect();
-    while (sick.onCall.mock.calls.length < 3) await ask(client).catch(() => {});
-    for (let call = 0; call < 20; call++) await expect(ask(client)).rejects.toMatchObject({ code: 5 });
-  });
+  it.each(["UNAVAILABLE", "INTERNAL", "UNKNOWN", "RESOURCE_EXHAUSTED"] as const)(
+    "a server that is connected and responds with %s is left out, unlike one with NOT_FOUND",
+    async (status) => {
+      const failing = (code: number) => ({ onCall: vi.fn(() => Promise.reject({ code })) });
+      const [sick, strict] = [failing(grpc.status[status]), failing(grpc.status.NOT_FOUND)];
+      const clock = { ...systemClock, now: () => 0 };
+      register({ orders: inMemoryDiscovery([await echo("sick", sick), await echo("strict", strict)]) }, { clock });
+      const client = connect();
+      while (sick.onCall.mock.calls.length < 3) await ask(client).catch(() => {});
+      for (let call = 0; call < 20; call++) await expect(ask(client)).rejects.toMatchObject({ code: 5 });
+    },
+  );
 
   it("a server that renews its connections is not left out for the calls that this refuses", async () => {
     const peers = new Set<string>();

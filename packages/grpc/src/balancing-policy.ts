@@ -1,5 +1,5 @@
 import { type Endpoint, formatEndpoint, type ServiceInstance, systemClock, type Timer } from "@rollcall/core";
-import { Backends, type PickRules, preferred } from "@rollcall/core/traffic/internal";
+import { Backends, type Outcome, type PickRules, preferred } from "@rollcall/core/traffic/internal";
 import type { GrpcModule } from "./grpc-module.js";
 import type { Balancing, ChildPolicy, Helper, Picker, PickResult } from "./policy-api.js";
 
@@ -7,7 +7,19 @@ export const POLICY = "rollcall";
 
 /** Members of `connectivityState` and of `status`. */
 const [CONNECTING, READY, TRANSIENT_FAILURE] = [1, 2, 3];
-const [CANCELLED, DEADLINE_EXCEEDED, UNAVAILABLE] = [1, 4, 14];
+const [OK, CANCELLED] = [0, 1];
+/** The statuses that map to HTTP's 5xx, which Envoy counts against a server, and the status of an overloaded server. */
+const FAILURES: ReadonlySet<number> = new Set(
+  Object.values({
+    UNKNOWN: 2,
+    DEADLINE_EXCEEDED: 4,
+    RESOURCE_EXHAUSTED: 8,
+    UNIMPLEMENTED: 12,
+    INTERNAL: 13,
+    UNAVAILABLE: 14,
+    DATA_LOSS: 15,
+  }),
+);
 /** How long the first calls wait after the first connection: for any preferred instance, and for all. In milliseconds. */
 const PATIENCE_MS = { any: 1_000, all: 100 };
 /** grpc-js sets it for each attempt after the first. */
@@ -75,7 +87,7 @@ class BalancingPolicy {
     const listed = "ok" in given ? (given.value ?? []) : given;
     if (listed[0] === undefined) return true;
     this.#listed = listed;
-    this.#backends ??= new Backends(listed[0].rules);
+    this.#backends ??= new Backends(listed[0].rules, (address) => this.#children.get(address)?.state === READY);
     this.#backends.set(listed.map(({ instance }) => instance));
     const gone = new Map(this.#children);
     const config = this.#api.parseLoadBalancingConfig({ round_robin: {} });
@@ -118,6 +130,7 @@ class BalancingPolicy {
       updateState: (state, picker, message) => {
         if (this.#children.get(address) !== child) return;
         Object.assign(child, { state, picker, message });
+        this.#backends?.connectionChanged(address);
         if (!this.#isUpdating) this.#publish();
       },
     });
@@ -157,26 +170,24 @@ class BalancingPolicy {
   }
 
   #picker(): Picker {
-    const ready = [...this.#children].filter(([, { state }]) => state === READY);
-    const pickers = new Map(ready.map(([address, { picker }]) => [address, picker as Picker]));
-    const isConnected = ({ address }: { readonly address: string }) => pickers.has(address);
+    const backends = this.#backends as Backends;
     return {
       pick: (args): PickResult => {
         const isRetry = args.metadata.get(RETRY_HEADER).length > 0;
-        const other = isRetry ? this.#backends?.pick((each) => !each.hasFailed && isConnected(each)) : undefined;
-        const backend = other ?? this.#backends?.pick(isConnected);
-        // A later listing has replaced these instances, and its picker follows.
-        if (backend === undefined) return new this.#api.QueuePicker(this).pick(args);
-        const picker = pickers.get(backend.address) as Picker;
+        const other = isRetry ? backends.pick(({ health }) => health.failures === 0) : undefined;
+        const backend = other ?? backends.pick();
+        const picker = backend && this.#children.get(backend.address)?.picker;
+        // The last connection has ended, and another picker follows.
+        if (backend === undefined || picker === undefined) return new this.#api.QueuePicker(this).pick(args);
         const result = picker.pick(args);
         // The end of a connection, as after `max_connection_age`, fails several calls of a healthy server.
         const isStillConnected = () => this.#children.get(backend.address)?.picker === picker;
-        let end: ReturnType<typeof backend.begin> | undefined;
+        let end: ((outcome: Outcome) => void) | undefined;
         return {
           ...result,
           // grpc-js drops a result without a word if the connection has just ended.
           onCallStarted() {
-            end = backend.begin();
+            end = backends.begin(backend);
             result.onCallStarted?.();
           },
           onCallEnded(code, ...details) {
@@ -189,7 +200,8 @@ class BalancingPolicy {
   }
 }
 
-function outcomeOf(code: number): "failed" | "ok" | undefined {
-  if (code === UNAVAILABLE || code === DEADLINE_EXCEEDED) return "failed";
-  return code === CANCELLED ? undefined : "ok";
+function outcomeOf(code: number): Outcome {
+  if (code === OK) return "ok";
+  if (code === CANCELLED) return undefined;
+  return FAILURES.has(code) ? "failed" : "rejected";
 }

@@ -42,7 +42,8 @@ export function registerResolver(
   const { clock = systemClock, ...checked } = readOptions(OWNER, options, CLIENT_RULES, RESOLVER_DEFAULTS);
   const rules = { ...(checked as typeof RESOLVER_DEFAULTS), clock, report: reporter(PACKAGE, checked.report) };
   const added = readServices(services).map(
-    ([name, source]) => [name, { watch: new ServiceWatch(source, rules), rules }] as const,
+    ([name, source]) =>
+      [name, { watch: new ServiceWatch(source, rules), rules: { ...rules, name: source.name } }] as const,
   );
 
   const known = registered.get(grpc.Metadata) ?? new Map<string, Service>();

@@ -3,7 +3,7 @@ import type { ServiceDiscovery } from "../contract/service-discovery.js";
 import { checkOptionNames, readOptions } from "../options/options.js";
 import { abortable } from "../runtime/abort.js";
 import { systemClock } from "../runtime/clock.js";
-import type { Backend } from "./backend.js";
+import type { Backend, InstanceStatus } from "./backend.js";
 import { Backends } from "./backends.js";
 import { CLIENT_DEFAULTS, CLIENT_RULES, type ClientOptions, reporter } from "./client-options.js";
 import { type CallOptions, repeatedCall, type Target, targetOf } from "./repeated-call.js";
@@ -39,22 +39,28 @@ export interface Balancer extends Disposable, AsyncDisposable {
   pick(options?: Pick<CallOptions, "signal">): Promise<Picked>;
 }
 
+/** What {@link balancer} returns. */
+export interface ExplainingBalancer extends Balancer {
+  /** The ready instances, and which of them are ejected. Empty before the first call. */
+  explain(): InstanceStatus[];
+}
+
 const OWNER = "balancer";
-const ANY = () => true;
 
 /**
- * Picks among the ready instances of a discovery: by priority, zone, weight and calls in flight. An instance that fails
- * three times in a row is left out for 1 s, doubling up to 30 s, unless all fail. It subscribes at the first call, keeps
+ * Picks among the ready instances of a discovery: by priority, zone, weight and calls in flight. An instance that keeps
+ * failing is ejected for 1 s, doubling up to 30 s. It subscribes at the first call, keeps
  * its listing while the registry fails, and doubts losses like `doubtLosses`. It does not dispose the discovery.
  *
  * @throws DiscoveryError `INVALID_OPTION`
  */
-export function balancer(discovery: ServiceDiscovery, options: BalancerOptions = {}): Balancer {
+export function balancer(discovery: ServiceDiscovery, options: BalancerOptions = {}): ExplainingBalancer {
   requireOption(OWNER, "the first argument", typeof Object(discovery).subscribe === "function", "a discovery");
   const { clock = systemClock, ...checked } = readOptions(OWNER, options, CLIENT_RULES, CLIENT_DEFAULTS);
   const { graceMs, timeoutMs } = checked as typeof CLIENT_DEFAULTS;
-  const watch = new ServiceWatch(discovery, { clock, graceMs, timeoutMs, report: reporter(OWNER, checked.report) });
-  const backends = new Backends({ ...checked, clock });
+  const report = reporter(OWNER, checked.report);
+  const watch = new ServiceWatch(discovery, { clock, graceMs, timeoutMs, report });
+  const backends = new Backends({ ...checked, clock, report, name: discovery.name });
   const known = Promise.withResolvers<void>();
   let unfollow: (() => void) | undefined;
   let isDisposed = false;
@@ -87,14 +93,13 @@ export function balancer(discovery: ServiceDiscovery, options: BalancerOptions =
       requireOption(OWNER, "the first argument of call", typeof work === "function", "a function");
       if (watch.resolution === undefined) await firstListing(given?.signal);
       check(given?.signal);
-      const pick = (tried: ReadonlySet<Backend>) => backends.pick(tried.size === 0 ? ANY : (each) => !tried.has(each));
-      return await repeatedCall(pick, work, given ?? {});
+      return await repeatedCall(backends, work, given ?? {});
     },
     async pick({ signal } = {}) {
       if (watch.resolution === undefined) await firstListing(signal);
       check(signal);
-      const backend = backends.pick(ANY) as Backend;
-      const end = backend.begin();
+      const backend = backends.pick() as Backend;
+      const end = backends.begin(backend);
       return {
         ...targetOf(backend),
         succeeded: () => end("ok"),
@@ -102,6 +107,7 @@ export function balancer(discovery: ServiceDiscovery, options: BalancerOptions =
         [Symbol.dispose]: () => end(undefined),
       };
     },
+    explain: () => backends.explain(),
     [Symbol.dispose]: dispose,
     [Symbol.asyncDispose]: async () => dispose(),
   };

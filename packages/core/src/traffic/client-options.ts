@@ -16,8 +16,8 @@ export interface ClientOptions extends PreferOptions {
   /** Milliseconds for which instances are kept if most of them vanish together. 0 keeps none. Default: 30,000. */
   readonly graceMs?: number | undefined;
   /**
-   * Called once for each outage of a registry, each doubted loss and each malformed record. Default:
-   * `process.emitWarning`.
+   * Called once for each outage of a registry, each doubted loss and each malformed record, and at most once a minute
+   * for an ejected instance. Default: `process.emitWarning`.
    */
   readonly report?: ((problem: DiscoveryError) => void) | undefined;
   /** For tests. */

@@ -4,7 +4,15 @@
  * @packageDocumentation
  */
 export { isReady } from "../contract/listing.js";
-export { BALANCER_DEFAULTS, type Balancer, type BalancerOptions, balancer, type Picked } from "./balancer.js";
+export type { InstanceStatus } from "./backend.js";
+export {
+  BALANCER_DEFAULTS,
+  type Balancer,
+  type BalancerOptions,
+  balancer,
+  type ExplainingBalancer,
+  type Picked,
+} from "./balancer.js";
 export { type DoubtOptions, doubtLosses } from "./doubt-losses.js";
 export { type PreferOptions, prefer } from "./prefer.js";
 export type { CallOptions, Target } from "./repeated-call.js";

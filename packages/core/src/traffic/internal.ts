@@ -1,9 +1,13 @@
 /**
- * What `@rollcall/grpc` shares with the balancer. Not for programs or plugins: any release may change it.
+ * What `@rollcall/grpc` and pools share with the balancer. Not for programs or plugins: any release may change it.
  *
  * @packageDocumentation
  */
 export { Backends, type PickRules } from "./backends.js";
+export { Chooser } from "./choice/chooser.js";
+export type { Outcome } from "./choice/health.js";
+export { Level } from "./choice/level.js";
+export { Candidate } from "./choice/rotation.js";
 export { CLIENT_DEFAULTS, CLIENT_RULES, type ClientOptions, reporter } from "./client-options.js";
 export { preferred } from "./prefer.js";
 export { type Resolution, ServiceWatch } from "./service-watch.js";

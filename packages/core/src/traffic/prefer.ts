@@ -59,7 +59,7 @@ interface Tier {
 }
 
 /** The best first. */
-export function tiersOf(listing: Listing, zone: string | undefined): Tier[] {
+function tiersOf(listing: Listing, zone: string | undefined): Tier[] {
   // In SRV records, a priority whose weights are all 0 has equal ones.
   const weighted = new Set(listing.filter((instance) => weightOf(instance) > 0).map(priorityOf));
   const rankOf = (instance: ServiceInstance) => ({

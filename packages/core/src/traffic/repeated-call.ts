@@ -1,5 +1,6 @@
 import type { ServiceInstance } from "../contract/service-discovery.js";
 import type { Backend } from "./backend.js";
+import type { Backends } from "./backends.js";
 
 /** The instance that gets a call. */
 export interface Target extends ServiceInstance {
@@ -21,16 +22,16 @@ export interface CallOptions {
 const UNCONNECTED = new Set<unknown>(["UND_ERR_CONNECT_TIMEOUT", "ECONNREFUSED", "connect", "getaddrinfo"]);
 const MAX_DEPTH = 5;
 
-/** @param pick returns undefined if all instances were tried, which is never so at first */
+/** @param backends must have an instance */
 export async function repeatedCall<Result>(
-  pick: (tried: ReadonlySet<Backend>) => Backend | undefined,
+  backends: Backends,
   work: (target: Target) => Result | PromiseLike<Result>,
   { attempts = 1, signal }: CallOptions,
 ): Promise<Result> {
   const tried = new Set<Backend>();
-  let backend = pick(tried) as Backend;
+  let backend = backends.pick() as Backend;
   for (let left = attempts; ; ) {
-    const end = backend.begin();
+    const end = backends.begin(backend);
     try {
       const result = await work(targetOf(backend));
       end("ok");
@@ -39,7 +40,8 @@ export async function repeatedCall<Result>(
       // A caller that has lost interest says nothing about the instance. `AbortSignal.timeout` does.
       end(signal?.aborted && Object(signal.reason).name !== "TimeoutError" ? undefined : "failed");
       if (signal?.aborted || (!wasNotSent(error) && --left === 0)) throw error;
-      const other = pick(tried.add(backend));
+      tried.add(backend);
+      const other = backends.pick((each) => !tried.has(each));
       if (other === undefined) throw error;
       backend = other;
     }

@@ -1,0 +1,174 @@
+import type { Clock } from "../../runtime/clock.js";
+import type { Random } from "../../runtime/random.js";
+import { type Outcome, UsualFailures } from "./health.js";
+import { Heap, type HeapEntry } from "./heap.js";
+import type { Level, Locality } from "./level.js";
+import { type Candidate, type Filter, type LoadRules, pickFrom, Rotation, takeTurn } from "./rotation.js";
+
+/** A client begins at one of so many turns, or the first calls of all clients would go to the heaviest instance. */
+const FIRST_TURNS = 200;
+/** Its multiples are spread evenly between whole numbers. */
+const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
+
+interface ChooserRules<Member> extends LoadRules {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly minReady: number;
+  readonly onEjected?: (member: Member) => void;
+}
+
+/** Its key is the time at which it ends. */
+interface Ejection<Member> extends HeapEntry {
+  readonly member: Member;
+}
+
+/** Decides which candidate gets the next call, and ejects outliers. Balancers, gRPC channels and pools share it. */
+export class Chooser<Member extends Candidate> {
+  /** The best first. */
+  levels: readonly Level[] = [];
+  readonly #rules: ChooserRules<Member>;
+  readonly #usual = new UsualFailures();
+  readonly #places = new Map<Member, Locality>();
+  readonly #ejections = new Map<Member, Ejection<Member>>();
+  readonly #returns = new Heap<Ejection<Member>>();
+  /** They get the calls for which the others have no capacity. */
+  readonly #ejected = new Rotation();
+  /** Ejected while they were doubted. They have probably stopped, and get calls only if no other candidate can. */
+  readonly #gone = new Rotation();
+  #haveAllFailed = false;
+  #skippedTurns: number;
+  /** From 0 to 1. Divides the calls among the levels. */
+  #point: number;
+
+  constructor(rules: ChooserRules<Member>) {
+    this.#rules = rules;
+    this.#point = rules.random();
+    this.#skippedTurns = Math.floor(this.#point * FIRST_TURNS);
+  }
+
+  /** Adds or moves a candidate. Without a place, it gets no calls, and keeps its load and its health. */
+  place(member: Member, place: Locality | undefined, weight = 1): void {
+    if (member.weight === weight && (member.rotation === place || this.#places.get(member) === place)) return;
+    this.#leave(member);
+    member.weight = weight;
+    if (place === undefined) this.#places.delete(member);
+    else this.#places.set(member, place);
+    this.#enter(member);
+  }
+
+  /** Forgets the failures of a candidate. */
+  pardon(member: Member): void {
+    member.health.reset();
+    this.#eject(member, undefined);
+  }
+
+  /** The rest of its ejection in milliseconds, or 0. */
+  ejectedForMs(member: Member): number {
+    const ejection = this.#ejections.get(member);
+    return ejection === undefined ? 0 : Math.max(0, ejection.key - this.#rules.clock.now());
+  }
+
+  /** @param filter for a further attempt of a call, which goes to a working candidate if there is one */
+  pick(prefersZone: boolean, filter?: (member: Member) => boolean): Member | undefined {
+    const rules = this.#rules;
+    const isAllowed = filter as Filter | undefined;
+    if (this.#ejections.size > 0) this.#readmit(rules.clock.now());
+    const group = this.#nextGroup(prefersZone, filter !== undefined);
+    for (; this.#skippedTurns > 0; this.#skippedTurns--) takeTurn(group);
+    let chosen = pickFrom(group, rules, isAllowed);
+    if (chosen !== undefined) return chosen as Member;
+    for (const { both } of this.levels) chosen ??= pickFrom(both, rules, isAllowed);
+    this.#haveAllFailed ||= filter === undefined && this.#ejections.size > 0;
+    return (chosen ?? pickFrom([this.#ejected, this.#gone], rules, isAllowed)) as Member | undefined;
+  }
+
+  /** A call begins. @returns what {@link ended} needs */
+  began(member: Member): number {
+    const { outMs, period } = member.health;
+    if (outMs === 0) return period;
+    // The failure of a call during an ejection does not prolong it.
+    if (this.#ejections.has(member)) return -period;
+    // One call finds out whether it works again.
+    this.#eject(member, outMs);
+    return period;
+  }
+
+  ended(member: Member, ticket: number, outcome: Outcome): void {
+    const { health } = member;
+    if (outcome === undefined || Math.abs(ticket) !== health.period) return;
+    if (outcome === "failed") {
+      if (ticket < 0 || !health.failed(this.#usual)) return;
+      this.#eject(member, health.outMs);
+      this.#rules.onEjected?.(member);
+      return;
+    }
+    if (health.outMs > 0) this.#eject(member, undefined);
+    health.responded(outcome === "ok", this.#usual);
+    // They had a common cause, which has ended. The first to recover must not get all calls.
+    if (this.#haveAllFailed) this.#readmit(Infinity);
+    this.#haveAllFailed = false;
+  }
+
+  /** Each level takes the part of the calls for which it has the capacity, as priority levels do in Envoy. */
+  #nextGroup(prefersZone: boolean, mustWork: boolean): readonly Rotation[] {
+    const { minReady } = this.#rules;
+    this.#point = (this.#point + GOLDEN_RATIO) % 1;
+    const point = mustWork ? 0 : this.#point;
+    let capacity = 0;
+    for (const level of this.levels) {
+      if (level.isSpare && capacity > 0) break;
+      capacity += level.capacity;
+      if (capacity <= point) continue;
+      if (level.size < minReady) return this.#widened();
+      return prefersZone && level.near.size >= minReady ? level.nextLocality().alone : level.both;
+    }
+    return capacity > 0 ? [this.#ejected] : [];
+  }
+
+  /** The best levels that have `minReady` working candidates together. */
+  #widened(): Rotation[] {
+    const group: Rotation[] = [];
+    let found = 0;
+    for (const { both, isSpare } of this.levels) {
+      for (const rotation of both) {
+        if (found >= this.#rules.minReady || (found > 0 && isSpare)) return group;
+        group.push(rotation);
+        found += rotation.size;
+      }
+    }
+    return group;
+  }
+
+  #readmit(now: number): void {
+    const { entries } = this.#returns;
+    while (entries[0] !== undefined && entries[0].key <= now) this.#eject(entries[0].member, undefined);
+  }
+
+  /** @param forMs undefined ends the ejection */
+  #eject(member: Member, forMs: number | undefined): void {
+    this.#leave(member);
+    const earlier = this.#ejections.get(member);
+    if (earlier !== undefined) this.#returns.remove(earlier);
+    if (forMs === undefined) this.#ejections.delete(member);
+    else {
+      const ejection = { member, key: this.#rules.clock.now() + forMs, index: 0 };
+      this.#ejections.set(member, ejection);
+      this.#returns.add(ejection);
+    }
+    this.#enter(member);
+  }
+
+  #leave(member: Member): void {
+    if (member.rotation === this.#ejected) (this.#places.get(member) as Locality).ejected--;
+    member.rotation?.remove(member);
+  }
+
+  #enter(member: Member): void {
+    const place = this.#places.get(member);
+    if (place === undefined) return;
+    const out = member.health.isDoubted ? this.#gone : this.#ejected;
+    const rotation = this.#ejections.has(member) ? out : place;
+    if (rotation === this.#ejected) place.ejected++;
+    rotation.add(member, this.#rules.random);
+  }
+}

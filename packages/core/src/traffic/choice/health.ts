@@ -1,0 +1,67 @@
+/** So many failures in a row eject an instance. The more calls fail everywhere, the more are needed. */
+const FAILURES = { fewest: 3, most: 10 };
+/** A run of failures makes an outlier if it is this improbable for an instance that works. */
+const CHANCE = 1e-5;
+/** The usual failure rate is an average over about this many calls. */
+const AVERAGED_CALLS = 100;
+/** How long an ejection lasts, in milliseconds. The time doubles with each further failure. */
+const OUT_MS = { first: 1_000, longest: 30_000 };
+/** An error counts as recent until so many calls have succeeded. */
+const RECENT_CALLS = 20;
+
+/**
+ * `rejected` is an error response for which the request may be to blame. `undefined` says nothing about the instance,
+ * as when the caller has given up.
+ */
+export type Outcome = "ok" | "rejected" | "failed" | undefined;
+
+/** How often calls fail on the instances that work. */
+export class UsualFailures {
+  #rate = 0;
+
+  /** The number of failures in a row that makes an outlier. */
+  get limit(): number {
+    return Math.min(FAILURES.most, Math.max(FAILURES.fewest, Math.log(CHANCE) / Math.log(this.#rate)));
+  }
+
+  /** An instance that is not ejected has responded after so many failures. */
+  responded(failures: number): void {
+    this.#rate += (failures - this.#rate * (failures + 1)) / AVERAGED_CALLS;
+  }
+}
+
+/** What the outcomes of its calls say about one instance. */
+export class Health {
+  /** In a row. */
+  failures = 0;
+  /** The length of its ejection. 0 once a call has succeeded. */
+  outMs = 0;
+  /** Changes with each ejection, so that calls from before have no effect. */
+  period = 0;
+  /** One failure ejects a doubted instance, for the longest time. */
+  isDoubted = false;
+  #successes = RECENT_CALLS;
+
+  get hasRecentError(): boolean {
+    return this.#successes < RECENT_CALLS;
+  }
+
+  responded(isOk: boolean, usual: UsualFailures): void {
+    if (this.outMs === 0) usual.responded(this.failures);
+    this.#successes = isOk ? Math.min(RECENT_CALLS, this.#successes + 1) : 0;
+    this.reset();
+  }
+
+  /** @returns whether the instance has to be ejected */
+  failed(usual: UsualFailures): boolean {
+    this.#successes = 0;
+    if (++this.failures < usual.limit && this.outMs === 0 && !this.isDoubted) return false;
+    this.period++;
+    this.outMs = this.isDoubted ? OUT_MS.longest : Math.min(OUT_MS.longest, 2 * this.outMs || OUT_MS.first);
+    return true;
+  }
+
+  reset(): void {
+    this.failures = this.outMs = 0;
+  }
+}

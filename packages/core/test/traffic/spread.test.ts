@@ -1,0 +1,90 @@
+/** The limits are those of Envoy's pages on outlier detection, priority levels and zone aware routing, and of gRFC A50. */
+import { describe, expect, it, vi } from "vitest";
+import { type ServiceInstance, systemClock } from "../../src/index.js";
+import { Backends } from "../../src/traffic/backends.js";
+import type { Outcome } from "../../src/traffic/choice/health.js";
+
+/** @param zones a letter for each instance. The ports count from 0 */
+function service(zones: string, zone?: string) {
+  let now = 0;
+  const report = vi.fn();
+  const backends = new Backends({ name: "orders", clock: { ...systemClock, now: () => now }, report, zone });
+  const listing = [...zones].map((each, port) => ({ host: "server", port, metadata: { zone: each } }));
+  backends.set(listing);
+  const ends = new Map<number, (() => void)[]>();
+  /** Makes a call each millisecond. @returns the calls of each instance */
+  const run = (calls: number, respond: (port: number, nth: number) => [Outcome, ms: number] = () => ["ok", 1]) => {
+    const counts = listing.map(() => 0);
+    for (let call = 0; call < calls; call++) {
+      const backend = backends.pick() ?? expect.unreachable();
+      const { port } = backend.instance;
+      counts[port] = (counts[port] ?? 0) + 1;
+      const [outcome, ms] = respond(port, counts[port]);
+      const end = backends.begin(backend);
+      ends.set(now + ms, [...(ends.get(now + ms) ?? []), () => end(outcome)]);
+      for (const due of ends.get(++now) ?? []) due();
+    }
+    return counts;
+  };
+  return { backends, listing, report, run };
+}
+
+describe("the choice of an instance", () => {
+  it("gives a new instance at most twice its share beside open streams, and its share after 2 s", () => {
+    const { backends, listing, run } = service("aaaa");
+    backends.set(listing.slice(0, 3));
+    run(30, () => ["ok", Infinity]);
+    backends.set(listing);
+    expect(run(2_000)[3]).toBeLessThan(1_010);
+    expect(run(400)).toEqual([100, 100, 100, 100]);
+  });
+
+  it.each(["failed", "rejected"] as const)("gives no more than its share to a fast instance with %s calls", (error) => {
+    const [fast] = service("aaa").run(900, (port, nth) => (port > 0 ? ["ok", 50] : [nth % 2 ? error : "ok", 1]));
+    expect(fast).toBeLessThan(310);
+  });
+
+  it("ejects no instance for a run of failures that is usual in its service", () => {
+    const { report, run } = service("aaa");
+    run(300, (_, nth) => [nth % 5 === 1 ? "failed" : "ok", 1]);
+    run(900, (_, nth) => [nth % 20 < 4 ? "failed" : "ok", 1]);
+    expect(report).not.toHaveBeenCalled();
+  });
+
+  it("gives the last working instance twice its share, not all calls", () => {
+    const [working] = service("aaaaaaaaaa").run(2_000, (port) => [port === 0 ? "ok" : "failed", 1]);
+    expect(working).toBeCloseTo(400, -2);
+  });
+
+  it("reports an ejected instance once, and explains it", () => {
+    const { backends, report, run } = service("aa");
+    run(5_000, (port) => [port === 0 ? "ok" : "failed", 1]);
+    expect(report.mock.calls).toMatchObject([[{ message: expect.stringContaining("server:1 is ejected") }]]);
+    expect(backends.explain().filter(({ ejectedForMs }) => ejectedForMs > 0)).toMatchObject([
+      { address: "server:1", failures: 5 },
+    ]);
+  });
+
+  it("keeps as many calls in a small zone as it has instances for", () => {
+    expect(service("abbbbcccc", "a").run(900)[0]).toBeCloseTo(300, -1);
+  });
+
+  it("leaves a zone of the usual size only while calls pile up there", () => {
+    const { run } = service("abc", "a");
+    expect(run(300, () => ["ok", 5])).toEqual([300, 0, 0]);
+    expect(run(900, (port) => ["ok", port === 0 ? 100 : 5])[0]).toBeLessThan(300);
+  });
+
+  it("looks at one of 10,000 instances for a pick, and reads no unchanged instance again", () => {
+    const { backends, listing } = service("a".repeat(10_000));
+    const isAllowed = vi.fn(() => true);
+    backends.pick(isAllowed);
+    expect(isAllowed).toHaveBeenCalledOnce();
+    const get = vi.fn(Reflect.get);
+    const watched = new Proxy<ServiceInstance>({ host: "watched", port: 1 }, { get });
+    backends.set([watched, ...listing]);
+    get.mockClear();
+    backends.set([watched, ...listing.slice(1)]);
+    expect(get).not.toHaveBeenCalled();
+  });
+});
