@@ -15,6 +15,8 @@ export interface CallEnd {
 /** A call or a notification for an actor on this node. */
 export interface Delivery extends CallEnd {
   readonly method: string;
+  /** @internal Among the calls of its node to this node. Undefined for notifications. */
+  readonly number?: number;
   /** Whether it is only for this instance of the actor, and not for the next one of that name. */
   readonly isPersonal?: boolean;
   /** Approximate size of a call of another node. 0 for deliveries of this node. */

@@ -168,7 +168,7 @@ class LocalCall extends CallerContext implements Delivery {
   readonly timeoutMs: number;
   waitsSince: number | undefined;
   readonly #calls: LocalCalls;
-  readonly #number: number;
+  readonly number: number;
   #heldBytes: number | undefined;
 
   constructor(
@@ -187,7 +187,7 @@ class LocalCall extends CallerContext implements Delivery {
     this.actor = actor;
     this.method = method;
     this.#calls = calls;
-    this.#number = number;
+    this.number = number;
     this.args = args;
     this.context = context;
   }
@@ -203,19 +203,19 @@ class LocalCall extends CallerContext implements Delivery {
   }
 
   get signal(): AbortSignal {
-    return this.#calls.signals.of(this.#number);
+    return this.#calls.signals.of(this.number);
   }
 
   get isGivenUp(): boolean {
-    return !this.#calls.pending.has(this.#number);
+    return !this.#calls.pending.has(this.number);
   }
 
   succeed(value: unknown): void {
     const { pending, signals } = this.#calls;
-    signals.end(this.#number);
+    signals.end(this.number);
     try {
       const given = this.#calls.pass(value);
-      pending.take(this.#number)?.succeed(given);
+      pending.take(this.number)?.succeed(given);
     } catch (error) {
       this.fail(unsentResult(error, this.method));
     }
@@ -223,8 +223,8 @@ class LocalCall extends CallerContext implements Delivery {
 
   fail(thrown: unknown): void {
     const { pending, signals } = this.#calls;
-    signals.end(this.#number);
-    const call = pending.take(this.#number);
+    signals.end(this.number);
+    const call = pending.take(this.number);
     if (call !== undefined) pending.reject(call, this.#calls.passError(thrown, call));
   }
 }

@@ -136,6 +136,15 @@ export class PendingCalls {
     return this.#calls.get(number) !== undefined;
   }
 
+  get(number: number): PendingCall | undefined {
+    return this.#calls.get(number);
+  }
+
+  /** Oldest first. */
+  [Symbol.iterator](): Iterator<PendingCall> {
+    return this.#calls[Symbol.iterator]();
+  }
+
   /** Removes a call that has ended. Undefined if it ended before. */
   take(number: number): PendingCall | undefined {
     const call = this.#calls.take(number);

@@ -184,6 +184,17 @@ export class ActorCell implements Work {
     return this.#mailbox === undefined ? 0 : this.#mailbox.length;
   }
 
+  /** @internal Whether a further call would not have to wait. */
+  get isFree(): boolean {
+    return this.#stopping === undefined && this.#mailbox === undefined && !this.#isBusy();
+  }
+
+  /** @internal Whether a call is in the mailbox. @param nodeId of its caller; undefined for this node */
+  hasWaiting(nodeId: string | undefined, number: number): boolean {
+    for (const call of this.#mailbox ?? []) if (call.number === number && call.from?.id === nodeId) return true;
+    return false;
+  }
+
   start(onFailure: (error: unknown) => void): void {
     if (this.#actor.onStart === undefined) return;
     void this.#hook("onStart", (error) => {

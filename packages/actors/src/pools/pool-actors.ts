@@ -1,41 +1,61 @@
+import { Candidate, Chooser, Level, type Outcome } from "@rollcall/core/traffic/internal";
 import type { UniqueNode } from "@rollcall/membership";
 import { isLiving } from "@rollcall/membership/internal";
 import { ActorId, type AnyActorRef, actorId, STREAM_SUFFIX, shapeOf, type Target } from "../definition/reference.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
-import { Balancer, type Candidate, hashOf, type Preference } from "./balancer.js";
+import { hashOf, highest } from "./affinity.js";
 import { pooledId } from "./withdrawal.js";
 
-/** One registration under the key of a pool. */
-export class PooledActor implements Candidate {
-  readonly id: ActorId;
-  readonly hash: number;
-  readonly target: Target;
-  /** For calls that may be repeated after they were sent. */
-  readonly idempotentTarget: Target;
-  inFlight = 0;
-  penalty = 0;
-  failing: Candidate["failing"];
+/** Stricter than the rules for servers: most actors handle one call at a time, and their streams are no load. */
+const RULES = { overload: 1, maxShare: Infinity, prefersIdle: true, minReady: 1 };
 
-  constructor(runtime: ActorServices, { name, node }: ActorId) {
+/** How a reference chooses. */
+export interface Preference {
+  readonly preferZone: boolean;
+  /** From {@link hashOf}. */
+  readonly affinity: number | undefined;
+}
+
+/** `idempotent` is for calls that may be repeated after they were sent. */
+type Targets = Readonly<Record<"once" | "idempotent", Target>>;
+
+/** One registration under the key of a pool. */
+export class PooledActor extends Candidate {
+  readonly id: ActorId;
+  /** Hash of its address and name, which all nodes agree on and which can outlast a restart. */
+  readonly hash: number;
+  readonly movable: Targets;
+  /** For calls with an affinity. */
+  readonly pinned: Targets;
+  /** Whether it can be called, and its node is not leaving. */
+  isStaying = false;
+
+  constructor(runtime: ActorServices, key: string, { name, node }: ActorId) {
+    super();
     this.id = new ActorId(node, name);
     this.hash = hashOf(`${node.address}/${name}`);
-    this.target = runtime.targetAt(pooledId(this.id, false));
-    this.idempotentTarget = runtime.targetAt(pooledId(this.id, true));
+    const targets = (movesWithin: string | undefined) => ({
+      once: runtime.targetAt(pooledId(this.id, { isIdempotent: false, movesWithin })),
+      idempotent: runtime.targetAt(pooledId(this.id, { isIdempotent: true, movesWithin })),
+    });
+    this.movable = targets(key);
+    this.pinned = targets(undefined);
   }
-
-  readonly succeeded = (value: unknown): unknown => {
-    this.inFlight--;
-    if (this.penalty > 0) this.penalty--;
-    this.failing = undefined;
-    return value;
-  };
 }
 
 /** The actors that are registered under one key, and which of them this node can call. */
 export class PoolActors {
   readonly #runtime: ActorServices;
   readonly #lookup: () => readonly AnyActorRef[];
-  readonly #balancer: Balancer<PooledActor>;
+  readonly #key: string;
+  readonly #chooser: Chooser<PooledActor>;
+  /** Actors on leaving nodes handle calls until their handover is complete. */
+  readonly #levels = { staying: new Level(false, 0), leaving: new Level(true, 0) };
+  #callable: Readonly<Record<"near" | "staying" | "leaving", readonly PooledActor[]>> = {
+    near: [],
+    staying: [],
+    leaving: [],
+  };
   #listing: readonly AnyActorRef[] = [];
   #actors = new Map<AnyActorRef, PooledActor>();
   /** For each method of the last actors that were listed, whether it is a generator. */
@@ -43,10 +63,12 @@ export class PoolActors {
   #className: string | undefined;
   #isStale = true;
 
-  constructor(runtime: ActorServices, lookup: () => readonly AnyActorRef[]) {
+  constructor(runtime: ActorServices, key: string, lookup: () => readonly AnyActorRef[]) {
     this.#runtime = runtime;
     this.#lookup = lookup;
-    this.#balancer = new Balancer(runtime.node.clock, hashOf(runtime.node.self.id));
+    this.#key = key;
+    this.#chooser = new Chooser({ ...RULES, clock: runtime.node.clock, random: runtime.node.random });
+    this.#chooser.levels = [this.#levels.staying, this.#levels.leaving];
   }
 
   /** Undefined unless this process has the class. */
@@ -65,13 +87,50 @@ export class PoolActors {
     return this.#streams.get(method);
   }
 
-  choose(preference: Preference, tried?: ReadonlySet<PooledActor>): PooledActor | undefined {
+  all(): PooledActor[] {
     if (this.#isStale) this.#refresh();
-    return this.#balancer.choose(preference, tried);
+    return [...this.#actors.values()];
   }
 
-  penalize(actor: PooledActor): void {
-    this.#balancer.penalize(actor);
+  /** @param tried actors that have refused the call @param idle an actor that has said that it is idle */
+  choose(
+    { affinity, preferZone }: Preference,
+    tried?: ReadonlySet<PooledActor>,
+    idle?: PooledActor,
+  ): PooledActor | undefined {
+    if (this.#isStale) this.#refresh();
+    if (idle?.isStaying && !tried?.has(idle)) return idle;
+    if (affinity === undefined)
+      return this.#chooser.pick(preferZone, tried?.size ? (each) => !tried.has(each) : undefined);
+    const { leaving, near, staying } = this.#callable;
+    const preferred = preferZone ? highest(near, affinity, tried) : undefined;
+    return preferred ?? highest(staying, affinity, tried) ?? highest(leaving, affinity, tried);
+  }
+
+  /** Counts a call. @returns what {@link ended} needs */
+  began(actor: PooledActor): number {
+    actor.addLoad(1);
+    return this.#chooser.began(actor);
+  }
+
+  ended(actor: PooledActor, ticket: number, outcome: Outcome): void {
+    actor.addLoad(-1);
+    this.#chooser.ended(actor, ticket, outcome);
+  }
+
+  /** Whether the actor works, and has no call of this node. */
+  mayBeIdle(actor: PooledActor): boolean {
+    return actor.load === 0 && actor.isStaying && this.#chooser.ejectedForMs(actor) === 0;
+  }
+
+  /** The actors that get no calls, or fewer, and why. */
+  leftOut(): { readonly actor: string; readonly why: string }[] {
+    return this.all().flatMap((each) => {
+      const actor = each.id.toString();
+      if (!each.isStaying) return { actor, why: `its node is ${each.rotation ? "leaving" : "unreachable"}` };
+      const why = `it is ejected, because ${each.health.failures} calls in a row have failed`;
+      return this.#chooser.ejectedForMs(each) > 0 ? { actor, why } : [];
+    });
   }
 
   /** Why no actor takes a call, as part of a sentence. */
@@ -89,18 +148,36 @@ export class PoolActors {
     const listing = this.#lookup();
     if (listing !== this.#listing) this.#list(listing);
     const zoneOf = (node: UniqueNode) => member(node.id)?.attributes?.zone;
-    const isLeaving = ({ id }: PooledActor) => member(id.node.id)?.status === "leaving";
-    const available = [...this.#actors.values()].filter(({ id }) => this.#canCall(id.node));
-    const staying = available.filter((actor) => !isLeaving(actor));
     const zone = zoneOf(self);
-    const near = zone === undefined ? [] : staying.filter(({ id }) => zoneOf(id.node) === zone);
-    this.#balancer.candidates = { staying, near, leaving: available.filter(isLeaving) };
+    const callable: Record<"near" | "staying" | "leaving", PooledActor[]> = { near: [], staying: [], leaving: [] };
+    for (const actor of this.#actors.values()) {
+      const { node } = actor.id;
+      if (!this.#canCall(node)) {
+        this.#exclude(actor);
+        continue;
+      }
+      const status = member(node.id)?.status === "leaving" ? "leaving" : "staying";
+      actor.isStaying = status === "staying";
+      const isNear = actor.isStaying && zone !== undefined && zoneOf(node) === zone;
+      callable[status].push(actor);
+      if (isNear) callable.near.push(actor);
+      this.#chooser.place(actor, this.#levels[status][isNear ? "near" : "far"]);
+    }
+    this.#callable = callable;
+  }
+
+  #exclude(actor: PooledActor): void {
+    actor.isStaying = false;
+    this.#chooser.place(actor, undefined);
   }
 
   #list(listing: readonly AnyActorRef[]): void {
     const known = this.#actors;
     this.#listing = listing;
-    this.#actors = new Map(listing.map((ref) => [ref, known.get(ref) ?? new PooledActor(this.#runtime, actorId(ref))]));
+    this.#actors = new Map(
+      listing.map((ref) => [ref, known.get(ref) ?? new PooledActor(this.#runtime, this.#key, actorId(ref))]),
+    );
+    for (const [ref, actor] of known) if (!this.#actors.has(ref)) this.#exclude(actor);
     if (listing.length === 0) return;
     this.#streams = new Map();
     for (const { className, key } of new Set(listing.map(shapeOf))) {

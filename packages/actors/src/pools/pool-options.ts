@@ -4,7 +4,7 @@ import type { AnyActor, MethodsOf } from "../definition/distributed-actor.js";
 
 /** Options for `system.pool`. */
 export interface PoolOptions<Actor extends AnyActor = AnyActor> {
-  /** Uses other zones only if no actor in `settings.node.zone` can take the call. Default `false`. */
+  /** Uses other zones only if the actors in `settings.node.zone` are missing, failing or overloaded. Default `false`. */
   readonly preferZone?: boolean | undefined;
   /** Calls with the same value go to the same actor while it is available, whatever its load. */
   readonly affinity?: string | number | undefined;

@@ -14,8 +14,9 @@ import {
 } from "../definition/reference.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";
-import { hashOf, type Preference } from "./balancer.js";
+import { hashOf } from "./affinity.js";
 import type { Pool } from "./pool.js";
+import type { Preference } from "./pool-actors.js";
 import type { PoolOptions } from "./pool-options.js";
 
 /** What promises, NestJS, Fastify and test runners look for on any object, and call if it is a function. */

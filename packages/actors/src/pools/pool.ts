@@ -7,9 +7,10 @@ import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { guardOf } from "../ownership/guard.js";
 import { sizeOfCall } from "../values/check-size.js";
-import type { Preference } from "./balancer.js";
-import type { PoolActors, PooledActor } from "./pool-actors.js";
+import type { Mailboxes } from "./mailboxes.js";
+import type { PoolActors, PooledActor, Preference } from "./pool-actors.js";
 import { Withdrawal } from "./withdrawal.js";
+import { Recall, WorkStealing } from "./work-stealing.js";
 
 /** Refusals of an actor that handles no more calls. The call can wait for another one. */
 const GONE: ReadonlySet<ActorErrorCode> = new Set(["UNKNOWN_ACTOR", "ACTOR_STOPPED", "SHUT_DOWN", "NODE_DOWN"]);
@@ -35,6 +36,7 @@ export interface PoolCall {
 
 interface Failure {
   readonly actor: PooledActor;
+  readonly ticket: number;
   readonly error: unknown;
 }
 
@@ -44,6 +46,7 @@ export class Pool {
   readonly id: ActorId;
   readonly runtime: ActorServices;
   readonly actors: PoolActors;
+  readonly stealing: WorkStealing;
   readonly #title: string;
   readonly #guard: OwnerGuard;
   /** Each function lets a waiting call look for an actor again. */
@@ -51,10 +54,11 @@ export class Pool {
   readonly #memory = { heldBytes: 0 };
   #isStopped = false;
 
-  constructor(runtime: ActorServices, key: string, actors: PoolActors) {
+  constructor(runtime: ActorServices, key: string, actors: PoolActors, mailboxes: Mailboxes) {
     this.id = new ActorId(runtime.node.self, `$pool.${key}`);
     this.runtime = runtime;
     this.actors = actors;
+    this.stealing = new WorkStealing(runtime, key, actors, mailboxes);
     this.#title = `the pool ${JSON.stringify(key)}`;
     this.#guard = guardOf(runtime.node);
   }
@@ -64,8 +68,11 @@ export class Pool {
     const begunAt = this.runtime.turnTime;
     const actor = this.#isOver ? undefined : this.actors.choose(call.preference);
     if (actor === undefined) return tallied(this.#persist(call, begunAt), tally, this.id.name, call.options);
-    return this.#send(call, actor, call.options, tally?.ofAttempt).then(actor.succeeded, (error: unknown) =>
-      tallied(this.#persist(call, begunAt, { actor, error }), tally, this.id.name, call.options),
+    const ticket = this.actors.began(actor);
+    return this.#send(call, actor, call.options, tally?.ofAttempt).then(
+      (value) => this.#succeeded(actor, ticket, value),
+      (error: unknown) =>
+        tallied(this.#persist(call, begunAt, { actor, ticket, error }), tally, this.id.name, call.options),
     );
   }
 
@@ -77,6 +84,7 @@ export class Pool {
 
   stop(): void {
     this.#isStopped = true;
+    this.stealing.stop();
     this.changed();
   }
 
@@ -87,8 +95,15 @@ export class Pool {
   #send(call: PoolCall, actor: PooledActor, options: CallOptions | undefined, tally?: CallTally): Promise<unknown> {
     const { args, intercepted, isIdempotent, method } = call;
     if (intercepted !== undefined) Object.assign(intercepted, { actor: actor.id.name, peer: actor.id.node.toString() });
-    actor.inFlight++;
-    return (isIdempotent ? actor.idempotentTarget : actor.target).call(method, args, options, intercepted, tally);
+    const targets = call.preference.affinity === undefined ? actor.movable : actor.pinned;
+    if (targets === actor.movable) this.stealing.watch();
+    return (isIdempotent ? targets.idempotent : targets.once).call(method, args, options, intercepted, tally);
+  }
+
+  #succeeded(actor: PooledActor, ticket: number, value: unknown): unknown {
+    this.actors.ended(actor, ticket, "ok");
+    this.stealing.offer(actor);
+    return value;
   }
 
   /** Tries one actor after the other, and waits while there is none. @param first the attempt that has failed */
@@ -104,27 +119,30 @@ export class Pool {
     let failure = first;
     try {
       for (;;) {
-        if (failure !== undefined) {
+        const recall = failure?.error instanceof Recall ? failure.error : undefined;
+        if (failure !== undefined && recall !== undefined) this.actors.ended(failure.actor, failure.ticket, undefined);
+        else if (failure !== undefined) {
           const error = this.#repeatable(call, failure);
           if (!isSafeToRepeat(error) && ++doubtful > MAX_REPEATS) throw error;
           if (!(error instanceof Withdrawal)) tried.add(failure.actor);
           if (DECLINED.has(error.code)) declined = error;
-          failure = undefined;
         }
+        failure = undefined;
         options?.signal?.throwIfAborted();
         if (this.#isOver) throw this.#shutDown(call);
-        const actor = this.actors.choose(preference, tried);
+        const actor = this.actors.choose(preference, tried, recall?.idle);
         if (actor === undefined) {
           if (declined !== undefined) throw declined;
           if (await this.#change(call, until)) continue;
         }
         const timeoutMs = until - clock.now();
         if (actor === undefined || timeoutMs <= 0) throw this.#timedOut(call, wholeMs, actor, doubtful > 0);
+        const ticket = this.actors.began(actor);
         try {
           const rest: RepeatedCallOptions = { ...options, timeoutMs, wholeMs };
-          return actor.succeeded(await this.#send(call, actor, rest));
+          return this.#succeeded(actor, ticket, await this.#send(call, actor, rest));
         } catch (error) {
-          failure = { actor, error };
+          failure = { actor, ticket, error };
         }
       }
     } catch (error) {
@@ -133,11 +151,10 @@ export class Pool {
   }
 
   /** Ends a failed attempt. @returns its error if the call can go to another actor @throws the error otherwise */
-  #repeatable({ isIdempotent, options, preference }: PoolCall, { actor, error }: Failure): ActorError {
-    actor.inFlight--;
-    if (options?.signal?.aborted && error === options.signal.reason) throw error;
-    if (!(error instanceof Withdrawal)) this.actors.penalize(actor);
-    if (!isActorError(error)) throw error;
+  #repeatable({ isIdempotent, options, preference }: PoolCall, { actor, error, ticket }: Failure): ActorError {
+    const isAborted = options?.signal?.aborted && error === options.signal.reason;
+    this.actors.ended(actor, ticket, isAborted || error instanceof Withdrawal ? undefined : "failed");
+    if (isAborted || !isActorError(error)) throw error;
     const { code } = error;
     // A method on this node can pass on the `NODE_DOWN` of another actor.
     if (isIdempotent && code === "NODE_DOWN" && error.actor === actor.id.toString()) return error;

@@ -1,11 +1,13 @@
 import { describeValue } from "@rollcall/core";
 import { ActorError } from "../actor-error.js";
 import type { Peers } from "../calls/peers.js";
+import type { PendingCalls } from "../calls/pending-calls.js";
 import type { AnyActorRef } from "../definition/reference.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { guardOf } from "../ownership/guard.js";
 import type { ReceptionKey } from "../receptionist/reception-key.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
+import { Mailboxes } from "./mailboxes.js";
 import { Pool } from "./pool.js";
 import { PoolActors } from "./pool-actors.js";
 import { checkPoolOptions, type PoolOptions } from "./pool-options.js";
@@ -17,12 +19,14 @@ export class NodePools {
   readonly #runtime: ActorServices;
   readonly #receptionist: NodeReceptionist;
   readonly #peers: Peers;
+  readonly #mailboxes: Mailboxes;
   readonly #pools = new Map<string, Pool>();
 
-  constructor(runtime: ActorServices, receptionist: NodeReceptionist, peers: Peers) {
+  constructor(runtime: ActorServices, receptionist: NodeReceptionist, peers: Peers, local: PendingCalls) {
     this.#runtime = runtime;
     this.#receptionist = receptionist;
     this.#peers = peers;
+    this.#mailboxes = new Mailboxes(runtime, peers, local, (key) => this.#pools.get(key)?.stealing);
     guardOf(runtime.node).onChange(() => this.changed());
     runtime.onChange((change) => {
       this.changed();
@@ -53,7 +57,11 @@ export class NodePools {
     if (typeof key !== "object") {
       throw new ActorError("INVALID_OPTION", `pool needs a key from receptionKey(id), but got ${describeValue(key)}.`);
     }
-    const pool = new Pool(this.#runtime, key.id, new PoolActors(this.#runtime, () => this.#receptionist.lookup(key)));
+    const actors = new PoolActors(this.#runtime, key.id, () => this.#receptionist.lookup(key));
+    const pool = new Pool(this.#runtime, key.id, actors, this.#mailboxes);
+    this.#runtime.explainWith("pools", () =>
+      Array.from(this.#pools, ([id, each]) => ({ key: id, leftOut: each.actors.leftOut() })),
+    );
     this.#pools.set(key.id, pool);
     this.#receptionist.observe(key.id, () => pool.changed());
     this.#runtime.onStop(() => pool.stop());

@@ -3,14 +3,25 @@ import type { CallDetails } from "../calls/call-errors.js";
 import type { PeerChannel } from "../calls/peer-channel.js";
 import { ActorId } from "../definition/reference.js";
 
-/** The ids that pools call, and whether those calls are idempotent. A call carries its id anyway, so this costs nothing. */
-const POOLED = new WeakMap<ActorId, boolean>();
+interface CallKind {
+  readonly isIdempotent: boolean;
+  /** The key of the pool. Undefined for calls with an affinity, which stay with their actor. */
+  readonly movesWithin: string | undefined;
+}
+
+/** The ids that pools call. A call carries its id anyway, so this costs nothing. */
+const POOLED = new WeakMap<ActorId, CallKind>();
 
 /** A copy of an id that marks the calls to it as those of a pool. */
-export function pooledId({ name, node }: ActorId, isIdempotent: boolean): ActorId {
+export function pooledId({ name, node }: ActorId, kind: CallKind): ActorId {
   const id = new ActorId(node, name);
-  POOLED.set(id, isIdempotent);
+  POOLED.set(id, kind);
   return id;
+}
+
+/** Whether the calls to an id may move to another actor of this pool. */
+export function isMovable(id: ActorId, key: string): boolean {
+  return POOLED.get(id)?.movesWithin === key;
 }
 
 /** Ends an attempt whose node may come back, so that the call can go to the same actor again. */
@@ -27,7 +38,7 @@ export class Withdrawal extends ActorError {
  */
 export function withdraw(channel: PeerChannel | undefined, isUnreachable: boolean): void {
   channel?.pending.withdraw((call) => {
-    const isIdempotent = POOLED.get(call.to);
+    const isIdempotent = POOLED.get(call.to)?.isIdempotent;
     if (isIdempotent === undefined) return undefined;
     if (channel.isUnwritten(call.number)) return unwritten(new Withdrawal(call, "had not been sent"));
     return isIdempotent && isUnreachable

@@ -31,6 +31,7 @@ import type { CallObserver } from "../lifecycle/actor-group.js";
 import { ActorServices } from "../lifecycle/actor-services.js";
 import { LocalActors } from "../lifecycle/local-actors.js";
 import { Departure } from "../ownership/departure.js";
+import { POOL_TOPIC } from "../pools/mailboxes.js";
 import type { PoolOptions } from "../pools/pool-options.js";
 import { NodePools } from "../pools/pools.js";
 import type { ReceptionistExplanation, ReceptionKey } from "../receptionist/reception-key.js";
@@ -120,6 +121,7 @@ export class ActorRuntime extends ActorServices {
       onMessage: (from, topic, message) => {
         if (topic === RECEPTIONIST_TOPIC) void this.receptionist;
         else if (topic === SINGLETON_TOPIC || topic === HANDOVER_TOPIC) void this.singletons;
+        else if (topic === POOL_TOPIC) this.#usePools();
         this.received(from, topic, message);
       },
       onProgress: (bytes) => this.sent(bytes),
@@ -153,8 +155,12 @@ export class ActorRuntime extends ActorServices {
 
   /** See `system.pool`. @throws ActorError `INVALID_OPTION` */
   pool(key: ReceptionKey, options?: PoolOptions): AnyActorRef {
-    this.#pools ??= new NodePools(this, this.receptionist, this.peers);
-    return this.#pools.reference(key, options);
+    return this.#usePools().reference(key, options);
+  }
+
+  #usePools(): NodePools {
+    this.#pools ??= new NodePools(this, this.receptionist, this.peers, this.#local.pending);
+    return this.#pools;
   }
 
   spawn(actor: ActorClass, options: SpawnOptions, args: readonly unknown[]): AnyActorRef {

@@ -33,6 +33,8 @@ const FEATURES = Object.freeze({
   record: 9,
   /** Nodes serve clients, which are not members. */
   clients: 9,
+  /** A pool can take a call back from a mailbox, for an actor that is idle. */
+  recalls: 9,
 });
 
 export type ProtocolFeature = keyof typeof FEATURES;
