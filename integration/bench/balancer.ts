@@ -23,7 +23,7 @@ await benchmark(OPTIONS, async ({ rounds }) => {
   await once(server, "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   const request = async () => await (await fetch(url)).text();
-  for (const size of [3, 100, 1_000]) {
+  for (const size of [3, 1_000, 100_000]) {
     const instances = Array.from({ length: size }, (_, at) => {
       return { host: "127.0.0.1", port: at + 1, metadata: { weight: String(1 + (at % 3)) } };
     });
