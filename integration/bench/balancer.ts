@@ -25,7 +25,7 @@ await benchmark(OPTIONS, async ({ rounds }) => {
   const request = async () => await (await fetch(url)).text();
   for (const size of [3, 1_000, 100_000]) {
     const instances = Array.from({ length: size }, (_, at) => {
-      return { host: "127.0.0.1", port: at + 1, metadata: { weight: String(1 + (at % 3)) } };
+      return { host: `server-${at}`, port: 80, metadata: { weight: String(1 + (at % 3)) } };
     });
     using orders = balancer(inMemoryDiscovery(instances));
     const [alone, floors] = [[], []] as [number[], number[]];

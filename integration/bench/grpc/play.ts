@@ -51,8 +51,14 @@ export async function play(scenario: Scenario, options: grpc.ChannelOptions, cal
   await pause(SETTLE_MS);
 
   const scaleDown = async () => {
-    orders.set(without("withdrawn"));
+    // A planned stop: first not ready, then unlisted.
+    orders.set(
+      servers.map(({ instance, listed }) =>
+        listed === "withdrawn" ? { ...instance, metadata: { ready: "false" } } : instance,
+      ),
+    );
     await pause(SETTLE_MS);
+    orders.set(without("withdrawn"));
     // They keep their connections, as a process does that has closed its database.
     for (const { listed, state } of servers) if (listed === "withdrawn") state.fails = 1;
   };
