@@ -19,7 +19,7 @@ async function serve({ fails = 0, isSerial, listed, ms = 20, zone = "" }: Behavi
       state.calls++;
       if (Math.random() < state.fails) throw Object.assign(new Error("broken"), { code: grpc.status.INTERNAL });
       state.freeAt = Math.max(performance.now(), isSerial ? state.freeAt : 0) + ms;
-      await pause(state.freeAt - performance.now());
+      await pause(Math.max(0, state.freeAt - performance.now()));
     },
   });
   const watch: grpc.handleServerStreamingCall<Buffer, Buffer> = (stream) => void stream.write(Buffer.alloc(0));
