@@ -14,6 +14,9 @@ const PACKAGES: ReadonlySet<string> = new Set(
   ["core", "join", "swim", "membership", "actors", "cluster"].map((name) => `packages/${name}`),
 );
 
+/** The parts of core that a discovery does not run. Every adapter installs core, and source maps are half of its size. */
+const UNMAPPED = /^src\/(lease|store|traffic|url)\//;
+
 for (const pkg of workspacePackages()) {
   if (!PACKAGES.has(pkg.folder)) continue;
   const folder = join(REPOSITORY, pkg.folder);
@@ -39,6 +42,10 @@ for (const pkg of workspacePackages()) {
     plugins: [bundled()],
   });
   for (const file of Object.keys(metafile.outputs)) if (file.endsWith(".js")) restoreClassNames(join(folder, file));
+  for (const [file, { inputs }] of Object.entries(metafile.outputs)) {
+    const isUnmapped = Object.keys(inputs).every((source) => UNMAPPED.test(source));
+    if (isUnmapped && `${file}.map` in metafile.outputs) removeSourceMap(join(folder, file));
+  }
 }
 
 await buildPage();
@@ -57,6 +64,11 @@ function restoreClassNames(file: string): void {
   const code = readFileSync(file, "utf8");
   const names = [...code.matchAll(/^var (\w+) = class _\1 /gm)].map(([, name]) => name);
   if (names.length > 0) writeFileSync(file, code.replaceAll(new RegExp(`\\b_(${names.join("|")})\\b`, "g"), "$1"));
+}
+
+function removeSourceMap(file: string): void {
+  rmSync(`${file}.map`);
+  writeFileSync(file, readFileSync(file, "utf8").replace(/^\/\/# sourceMappingURL=.*\n/m, ""));
 }
 
 /** Makes esbuild include the few packages of `BUNDLED`. All others stay external. */
