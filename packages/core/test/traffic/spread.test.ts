@@ -65,6 +65,26 @@ describe("the choice of an instance", () => {
     ]);
   });
 
+  it("stops preferring a zone while a part of its calls fails", () => {
+    const { run } = service("ab", "a");
+    expect(run(4_000, (port, nth) => [port === 0 && nth % 3 === 0 ? "failed" : "ok", 1])[0]).toBeLessThan(2_050);
+    run(11_000);
+    expect(run(100)).toEqual([100, 0]);
+  });
+
+  it("keeps preferring a zone if calls fail as often in the others", () => {
+    const { run } = service("ab", "a");
+    const failSome = (calls: number) => run(calls, (_, nth) => [nth % 5 === 0 ? "failed" : "ok", 1]);
+    failSome(12_000);
+    expect(failSome(1_000)).toEqual([1_000, 0]);
+  });
+
+  it("tries an ejected instance early if the working ones begin to fail", () => {
+    const { run } = service("aa");
+    run(35_000, (port) => [port === 0 ? "failed" : "ok", 1]);
+    expect(run(1_000, (port, nth) => [port === 1 && nth % 3 === 0 ? "failed" : "ok", 1])[0]).toBeGreaterThan(450);
+  });
+
   it("keeps as many calls in a small zone as it has instances for", () => {
     expect(service("abbbbcccc", "a").run(900)[0]).toBeCloseTo(300, -1);
   });

@@ -9,6 +9,10 @@ import { type Candidate, type Filter, type LoadRules, pickFrom, Rotation, takeTu
 const FIRST_TURNS = 200;
 /** Its multiples are spread evenly between whole numbers. */
 const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
+/** How long a failing zone is not preferred, in milliseconds. Its failures may end only because it gets fewer calls. */
+const ZONE_PAUSE_MS = 10_000;
+/** After this time, an ejection ends early if a working candidate fails. In milliseconds. */
+const EARLY_RETURN_MS = 2_000;
 
 interface ChooserRules<Member> extends LoadRules {
   readonly clock: Clock;
@@ -20,6 +24,7 @@ interface ChooserRules<Member> extends LoadRules {
 /** Its key is the time at which it ends. */
 interface Ejection<Member> extends HeapEntry {
   readonly member: Member;
+  readonly since: number;
 }
 
 /** Decides which candidate gets the next call, and ejects outliers. Balancers, gRPC channels and pools share it. */
@@ -29,6 +34,7 @@ export class Chooser<Member extends Candidate> {
   readonly #rules: ChooserRules<Member>;
   readonly #usual = new UsualFailures();
   readonly #places = new Map<Member, Locality>();
+  /** Oldest first. */
   readonly #ejections = new Map<Member, Ejection<Member>>();
   readonly #returns = new Heap<Ejection<Member>>();
   /** They get the calls for which the others have no capacity. */
@@ -36,6 +42,7 @@ export class Chooser<Member extends Candidate> {
   /** Ejected while they were doubted. They have probably stopped, and get calls only if no other candidate can. */
   readonly #gone = new Rotation();
   #haveAllFailed = false;
+  #zonePausedUntil: number | undefined;
   #skippedTurns: number;
   /** From 0 to 1. Divides the calls among the levels. */
   #point: number;
@@ -73,7 +80,9 @@ export class Chooser<Member extends Candidate> {
     const rules = this.#rules;
     const isAllowed = filter as Filter | undefined;
     if (this.#ejections.size > 0) this.#readmit(rules.clock.now());
-    const group = this.#nextGroup(prefersZone, filter !== undefined);
+    if (this.#zonePausedUntil !== undefined && rules.clock.now() >= this.#zonePausedUntil)
+      this.#zonePausedUntil = undefined;
+    const group = this.#nextGroup(prefersZone && this.#zonePausedUntil === undefined, filter !== undefined);
     for (; this.#skippedTurns > 0; this.#skippedTurns--) takeTurn(group);
     let chosen = pickFrom(group, rules, isAllowed);
     if (chosen !== undefined) return chosen as Member;
@@ -96,7 +105,10 @@ export class Chooser<Member extends Candidate> {
   ended(member: Member, ticket: number, outcome: Outcome): void {
     const { health } = member;
     if (outcome === undefined || Math.abs(ticket) !== health.period) return;
+    const wasWorking = health.outMs === 0 && !health.isDoubted;
+    if (wasWorking) this.#places.get(member)?.noteOutcome(outcome === "failed");
     if (outcome === "failed") {
+      if (wasWorking) this.#seekRelief();
       if (ticket < 0 || !health.failed(this.#usual)) return;
       this.#eject(member, health.outMs);
       this.#rules.onEjected?.(member);
@@ -107,6 +119,15 @@ export class Chooser<Member extends Candidate> {
     // They had a common cause, which has ended. The first to recover must not get all calls.
     if (this.#haveAllFailed) this.#readmit(Infinity);
     this.#haveAllFailed = false;
+  }
+
+  /** A working candidate has failed, perhaps because it gets the calls of other zones or of ejected candidates. */
+  #seekRelief(): void {
+    const now = this.#rules.clock.now();
+    if (this.levels.some(({ isZoneFailing }) => isZoneFailing)) this.#zonePausedUntil = now + ZONE_PAUSE_MS;
+    if (this.#ejected.size === 0) return;
+    const oldest = this.#ejections.values().find(({ member }) => member.rotation === this.#ejected);
+    if (oldest !== undefined && now >= oldest.since + EARLY_RETURN_MS) this.#eject(oldest.member, undefined);
   }
 
   /** Each level takes the part of the calls for which it has the capacity, as priority levels do in Envoy. */
@@ -149,9 +170,10 @@ export class Chooser<Member extends Candidate> {
     this.#leave(member);
     const earlier = this.#ejections.get(member);
     if (earlier !== undefined) this.#returns.remove(earlier);
-    if (forMs === undefined) this.#ejections.delete(member);
-    else {
-      const ejection = { member, key: this.#rules.clock.now() + forMs, index: 0 };
+    this.#ejections.delete(member);
+    if (forMs !== undefined) {
+      const since = this.#rules.clock.now();
+      const ejection = { member, since, key: since + forMs, index: 0 };
       this.#ejections.set(member, ejection);
       this.#returns.add(ejection);
     }

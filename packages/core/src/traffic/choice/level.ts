@@ -4,11 +4,18 @@ import { Rotation } from "./rotation.js";
 const OVERPROVISIONING = 2;
 /** A zone is overloaded if its instances have `times` as many calls in flight as the others, and `plus` more. */
 const SPILL = { times: 2, plus: 8 };
+/** A zone fails if more than `rate` of about its last `calls` have failed, and `times` as many as elsewhere. */
+const FAILING = { rate: 0.05, calls: 100, times: 2 };
 
 /** The candidates of one priority, in the client's zone or outside it. Only those that work take turns. */
 export class Locality extends Rotation {
   readonly alone: readonly Rotation[] = [this];
   ejected = 0;
+  failureRate = 0;
+
+  noteOutcome(hasFailed: boolean): void {
+    this.failureRate += (Number(hasFailed) - this.failureRate) / FAILING.calls;
+  }
 
   /** The part of its calls that it can take. */
   get capacity(): number {
@@ -40,6 +47,10 @@ export class Level {
   /** The part of all calls that it can take. */
   get capacity(): number {
     return Math.min(1, this.near.capacity + this.far.capacity);
+  }
+
+  get isZoneFailing(): boolean {
+    return this.near.failureRate > Math.max(FAILING.rate, FAILING.times * this.far.failureRate);
   }
 
   /** Where the next call of a client that prefers its zone goes. */
