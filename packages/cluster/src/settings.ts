@@ -144,7 +144,7 @@ export interface ClusterSettings extends MembershipSettings {
   register: ((container: DependencyContainer) => void) | undefined;
   /**
    * The tsyringe container of the application, also of another copy or version. The system's own container descends from
-   * it. Default: the global container of Rollcall's copy of tsyringe.
+   * it. Default: none, or with `register` the global container of Rollcall's copy of tsyringe.
    */
   container?: { createChildContainer(): unknown } | undefined;
 }

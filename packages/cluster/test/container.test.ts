@@ -2,7 +2,7 @@ import { createRequire } from "node:module";
 import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem, JOIN_TOKENS } from "@rollcall/cluster";
 import { registerJoinDefaults } from "@rollcall/join";
 import { SimulatedCluster, SimulatedRegistry } from "@rollcall/testkit";
-import type { DependencyContainer, InjectionToken } from "tsyringe";
+import { type DependencyContainer, container as global, type InjectionToken } from "tsyringe";
 import { describe, expect, it, vi } from "vitest";
 
 /** The root container of a second copy of tsyringe. */
@@ -36,6 +36,13 @@ describe("the container of a system", () => {
     });
     await world.clock.advance(1_000);
     expect([world.registry.listing.length, other.listing.length]).toEqual([2, 2]);
+  });
+
+  it("ignores the global container unless the program asks for a container", async ({ onTestFinished }) => {
+    global.registerInstance(CLUSTER_TOKENS.nodeId, () => "0123456789abcdef");
+    onTestFinished(() => global.reset());
+    await using system = await ClusterSystem.start("orders", ({ node }) => void Object.assign(node, { port: 0 }));
+    expect(system.cluster.self.id).not.toBe("0123456789abcdef");
   });
 
   it("lets a program wrap each default", async () => {

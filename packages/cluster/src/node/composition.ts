@@ -41,7 +41,7 @@ const APPLICATION = Symbol.for("@rollcall/join.application");
  */
 export async function compose(settings: ClusterSettings, backend?: UsedBackend): Promise<Composition> {
   const tls = settings.tls === undefined ? undefined : await loadTls();
-  const application = (settings.container ?? root) as DependencyContainer;
+  const application = applicationContainer(settings);
   const defaults = application.createChildContainer();
   const container = defaults.createChildContainer();
   /** The tokens whose defaults are in use, directly or wrapped. */
@@ -120,6 +120,13 @@ export async function compose(settings: ClusterSettings, backend?: UsedBackend):
       return createJoinScheduler(container);
     },
   };
+}
+
+/** What one part of a process registers globally must not change a system that has asked for no container. */
+function applicationContainer({ container, register }: ClusterSettings): DependencyContainer {
+  // tsyringe does not export the class.
+  const Container = root.constructor as new () => DependencyContainer;
+  return (container as DependencyContainer | undefined) ?? (register === undefined ? new Container() : root);
 }
 
 /** Lets the program wrap these parts before they exist. */
