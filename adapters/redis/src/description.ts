@@ -24,10 +24,10 @@ export function describeAdapter(create: (options: RedisDiscoveryOptions) => Serv
     acceptsUser: true,
     discovery: (url) => create(optionsOf(url)),
     source(given) {
-      const { url, prefix = REDIS_DEFAULTS.prefix, service } = optionsOf(given);
+      const { url, keyPrefix = "", prefix = REDIS_DEFAULTS.prefix, service } = optionsOf(given);
       // The adapter reads no parameters.
       const { server, database = 0 } = partsOf(String(url).replace(/\?.*/s, ""));
-      return { server, database, key: `{${prefix}:${service}}`, service };
+      return { server, database, key: `${keyPrefix}{${prefix}:${service}}`, service };
     },
   };
 }

@@ -47,7 +47,7 @@ export function toRedisError(thrown: unknown, { name, server, key }: Asked): Dis
   } = Object(thrown) as Partial<Record<"message" | "code" | "redirectedTo", string>>;
   const said = (message || code || String(thrown)).replace(/(, with args.*|[.?\s]+)$/s, "");
   const [, kind, advice] = RULES.find(([pattern]) => pattern.test(said) || pattern.test(code)) as Rule;
-  const rights = `~${key}* &${key}* +psetex +pexpire +del +mget +sadd +srem +smembers +publish +subscribe +select`;
+  const rights = `~${key}* &${key.slice(key.lastIndexOf("{"))}* +psetex +pexpire +del +mget +sadd +srem +smembers +publish +subscribe +select`;
   const where = redirectedTo ? `${redirectedTo}, to which the Cluster at ${server} redirects` : server;
   const text = `${name}: ${where}: ${said}. ${advice}${kind === "FORBIDDEN" ? ` ${rights}` : ""}.`;
   return new DiscoveryError(kind, text, { adapter: name, cause: Object.assign(new Error(said), code && { code }) });

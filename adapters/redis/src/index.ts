@@ -35,8 +35,10 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
   const checked = checkOptions(options);
   const { name, service, prefix, client, url, ttlMs, timeoutMs } = checked;
   const { clock = systemClock, random = systemRandom } = checked;
-  /** A set with the addresses of the instances, the channel, and the beginning of the other keys. */
-  const key = `{${prefix}:${service}}`;
+  /** Clients do not apply their `keyPrefix` to it. */
+  const channelName = `{${prefix}:${service}}`;
+  /** A set with the addresses of the instances, and the beginning of the other keys. */
+  const key = `${checked.keyPrefix ?? ""}${channelName}`;
   const recordOf = (address: string) => `${key}:${address}`;
   const connection = client ? connectionOf(client, timeoutMs, clock) : connectionTo(checked, clock);
   const asked = { name, key, server: client ? "the option client" : formatEndpoint(url) };
@@ -78,7 +80,9 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
         () => void subscribed.then((close) => close(), lost),
       );
       const lost = (error: unknown) => hints.fail(toRedisError(error, asked));
-      const subscribed = connection.subscriber().then((own) => subscribe(own, key, () => hints.push(undefined), lost));
+      const subscribed = connection
+        .subscriber()
+        .then((own) => subscribe(own, channelName, () => hints.push(undefined), lost));
       subscribed.catch(lost);
       return hints;
     },
@@ -96,7 +100,7 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
       async register(self) {
         const address = formatEndpoint(self);
         await Promise.all([send("PSETEX", recordOf(address), ttlMs, JSON.stringify(self)), send("SADD", key, address)]);
-        await Promise.all([send("PUBLISH", key, address), removeExpired()]);
+        await Promise.all([send("PUBLISH", channelName, address), removeExpired()]);
       },
       async renew(self) {
         const address = formatEndpoint(self);
@@ -107,7 +111,7 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
       async unregister(self) {
         const address = formatEndpoint(self);
         await Promise.all([send("DEL", recordOf(address)), send("SREM", key, address)]);
-        await send("PUBLISH", key, address);
+        await send("PUBLISH", channelName, address);
       },
     },
     dispose: connection.close,

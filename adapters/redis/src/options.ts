@@ -58,6 +58,11 @@ export interface RedisDiscoveryOptions extends AdapterOptions {
   /** First part of all keys: letters, digits, `.`, `-`, `_` and `:`. Default `rollcall`. */
   readonly prefix?: string;
   /**
+   * Precedes all keys, like the `keyPrefix` of a Redis client. Use it without `client`, to see the nodes whose client has
+   * one. Default: none.
+   */
+  readonly keyPrefix?: string;
+  /**
    * Time after which the record of an instance expires if its process has crashed or cannot reach Redis. It is renewed
    * three times as often. Subscriptions read the listing at this interval, besides after each change. At least 1,000.
    * Default 15,000.
@@ -108,6 +113,7 @@ const RULES: OptionRules<RedisDiscoveryOptions> = {
     isSecret: true,
   },
   prefix: { what: "letters, digits, ., -, _ and :", holds: like(/^[\w.:-]+$/) },
+  keyPrefix: optionRule.text,
   ttlMs: {
     what: `a whole number from 1000 to ${DAY_MS}`,
     holds: (value) => Number.isInteger(value) && optionRule.between(1_000, DAY_MS).holds(value),
@@ -120,7 +126,7 @@ const RULES: OptionRules<RedisDiscoveryOptions> = {
 export function checkOptions(options: RedisDiscoveryOptions) {
   const { url, ...rest } = readOptions(OWNER, options, RULES, REDIS_DEFAULTS);
   const server = readUrl(url) as ServerOptions["url"];
-  refuseWithClient(OWNER, options, ["url", "auth", "tls"]);
+  refuseWithClient(OWNER, options, ["url", "auth", "tls", "keyPrefix"]);
   requireOption(OWNER, "url", rest.tls === undefined || server.isSecure, "a rediss URL, when there is the option tls");
   if (typeof rest.auth === "object") checkOptionNames(`${OWNER}: auth`, rest.auth, ["username", "password"]);
   if (rest.tls) checkTlsNames(`${OWNER}: tls`, rest.tls);

@@ -44,6 +44,19 @@ async function expectSubscription(server: RedisServer, options: Partial<RedisDis
 }
 
 describe.skipIf(!redis.program)("a connection to Redis", () => {
+  it("sees the instances of a client with a keyPrefix only with the same keyPrefix", async () => {
+    const server = await start();
+    const client = new Client({ host, port: server.port, keyPrefix: "staging:" });
+    onTestFinished(() => client.disconnect());
+    await opened({ client }).announce(SELF);
+    const url = `redis://${host}:${server.port}`;
+    expect([await opened({ url }).lookup(), await opened({ url, keyPrefix: "staging:" }).lookup()]).toEqual([
+      [],
+      [SELF],
+    ]);
+    await expectSubscription(server, { url, keyPrefix: "staging:" });
+  });
+
   it("sends the host name to a front that routes by it", async () => {
     const [server, authority] = [await start(), await Authority.create(onTestFinished)];
     const port = await tlsFront(await authority.issue("front"), server.port, onTestFinished);
