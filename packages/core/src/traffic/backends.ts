@@ -74,12 +74,15 @@ export class Backends {
   begin(backend: Backend): (outcome: Outcome) => void {
     const ticket = this.#chooser.began(backend);
     const release = this.#recent.begin(backend);
+    const { clock, zone } = this.#rules;
+    const begunAt = zone ? clock.now() : 0;
     let hasEnded = false;
     return (outcome) => {
       if (hasEnded) return;
       hasEnded = true;
       release();
       this.#chooser.ended(backend, ticket, outcome);
+      if (zone && outcome === "ok") this.#chooser.took(backend, clock.now() - begunAt);
     };
   }
 

@@ -85,6 +85,35 @@ describe("the choice of an instance", () => {
     expect(run(1_000, (port, nth) => [port === 1 && nth % 3 === 0 ? "failed" : "ok", 1])[0]).toBeGreaterThan(450);
   });
 
+  it.each([
+    [20, 5],
+    [600, 10],
+  ])("if calls take 600 ms in its zone and %i ms elsewhere, keeps %i of 10 rare calls there", (farMs, kept) => {
+    let now = 0;
+    const backends = new Backends({
+      name: "orders",
+      clock: { ...systemClock, now: () => now },
+      report() {},
+      zone: "a",
+    });
+    backends.set(service("ab").listing);
+    const areNear = Array.from({ length: 60 }, () => {
+      const backend = backends.pick() ?? expect.unreachable();
+      const end = backends.begin(backend);
+      now += backend.instance.port === 0 ? 600 : farMs;
+      end("ok");
+      return backend.instance.port === 0;
+    });
+    expect(areNear.slice(-10).filter(Boolean)).toHaveLength(kept);
+  });
+
+  it("ejects no instance for a short burst of requests that fail on all of them", () => {
+    const { report, run } = service("aa");
+    run(100);
+    run(5, () => ["failed", 1]);
+    expect([run(100), report.mock.calls]).toEqual([[50, 50], []]);
+  });
+
   it("keeps as many calls in a small zone as it has instances for", () => {
     expect(service("abbbbcccc", "a").run(900)[0]).toBeCloseTo(300, -1);
   });

@@ -9,7 +9,7 @@ import { type Candidate, type Filter, type LoadRules, pickFrom, Rotation, takeTu
 const FIRST_TURNS = 200;
 /** Its multiples are spread evenly between whole numbers. */
 const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
-/** How long a failing zone is not preferred, in milliseconds. Its failures may end only because it gets fewer calls. */
+/** How long a failing or slow zone is not preferred, in milliseconds. Its trouble may end only because it gets fewer calls. */
 const ZONE_PAUSE_MS = 10_000;
 /** After this time, an ejection ends early if a working candidate fails. In milliseconds. */
 const EARLY_RETURN_MS = 2_000;
@@ -121,13 +121,23 @@ export class Chooser<Member extends Candidate> {
     this.#haveAllFailed = false;
   }
 
+  /** A call has succeeded after so many milliseconds. Rare calls never pile up, so only their time shows a slow zone. */
+  took(member: Member, ms: number): void {
+    this.#places.get(member)?.noteDuration(ms);
+    if (this.levels.some(({ isZoneSlow }) => isZoneSlow))
+      this.#zonePausedUntil = this.#rules.clock.now() + ZONE_PAUSE_MS;
+  }
+
   /** A working candidate has failed, perhaps because it gets the calls of other zones or of ejected candidates. */
   #seekRelief(): void {
     const now = this.#rules.clock.now();
     if (this.levels.some(({ isZoneFailing }) => isZoneFailing)) this.#zonePausedUntil = now + ZONE_PAUSE_MS;
     if (this.#ejected.size === 0) return;
-    const oldest = this.#ejections.values().find(({ member }) => member.rotation === this.#ejected);
-    if (oldest !== undefined && now >= oldest.since + EARLY_RETURN_MS) this.#eject(oldest.member, undefined);
+    for (const { member, since } of this.#ejections.values()) {
+      if (member.rotation !== this.#ejected) continue;
+      if (now >= since + EARLY_RETURN_MS) this.#eject(member, undefined);
+      return;
+    }
   }
 
   /** Each level takes the part of the calls for which it has the capacity, as priority levels do in Envoy. */

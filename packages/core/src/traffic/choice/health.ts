@@ -17,6 +17,8 @@ export type Outcome = "ok" | "rejected" | "failed" | undefined;
 
 /** How often calls fail on the instances that work. */
 export class UsualFailures {
+  /** The failures of all instances since the last response of any. */
+  inRow = 0;
   #rate = 0;
 
   /** The number of failures in a row that makes an outlier. */
@@ -47,6 +49,7 @@ export class Health {
   }
 
   responded(isOk: boolean, usual: UsualFailures): void {
+    usual.inRow = 0;
     if (this.outMs === 0) usual.responded(this.failures);
     this.#successes = isOk ? Math.min(RECENT_CALLS, this.#successes + 1) : 0;
     this.reset();
@@ -55,7 +58,9 @@ export class Health {
   /** @returns whether the instance has to be ejected */
   failed(usual: UsualFailures): boolean {
     this.#successes = 0;
-    if (++this.failures < usual.limit && this.outMs === 0 && !this.isDoubted) return false;
+    // While other instances fail too and none responds, the requests may be to blame.
+    const isShared = ++usual.inRow > ++this.failures;
+    if (this.failures < (isShared ? FAILURES.most : usual.limit) && this.outMs === 0 && !this.isDoubted) return false;
     this.period++;
     this.outMs = this.isDoubted ? OUT_MS.longest : Math.min(OUT_MS.longest, 2 * this.outMs || OUT_MS.first);
     return true;

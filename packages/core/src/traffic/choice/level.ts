@@ -6,12 +6,20 @@ const OVERPROVISIONING = 2;
 const SPILL = { times: 2, plus: 8 };
 /** A zone fails if more than `rate` of about its last `calls` have failed, and `times` as many as elsewhere. */
 const FAILING = { rate: 0.05, calls: 100, times: 2 };
+/** A zone is slow if about its last `calls` have taken `times` as long as those elsewhere, and `plusMs` more. */
+const SLOW = { calls: 8, times: 2, plusMs: 100 };
 
 /** The candidates of one priority, in the client's zone or outside it. Only those that work take turns. */
 export class Locality extends Rotation {
   readonly alone: readonly Rotation[] = [this];
   ejected = 0;
   failureRate = 0;
+  /** 0 until it has had calls, so a client with long calls tries the other zones once. */
+  meanMs = 0;
+
+  noteDuration(ms: number): void {
+    this.meanMs += (ms - this.meanMs) / SLOW.calls;
+  }
 
   noteOutcome(hasFailed: boolean): void {
     this.failureRate += (Number(hasFailed) - this.failureRate) / FAILING.calls;
@@ -47,6 +55,10 @@ export class Level {
   /** The part of all calls that it can take. */
   get capacity(): number {
     return Math.min(1, this.near.capacity + this.far.capacity);
+  }
+
+  get isZoneSlow(): boolean {
+    return this.near.size > 0 && this.far.size > 0 && this.near.meanMs > SLOW.times * this.far.meanMs + SLOW.plusMs;
   }
 
   get isZoneFailing(): boolean {
