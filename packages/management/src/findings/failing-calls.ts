@@ -43,7 +43,7 @@ type Failure = CallFailure & { readonly method: MethodFigures };
 export function callFindings(clusterReport: ClusterReport): RelatedFinding[] {
   const { methods } = summariseCalls(clusterReport);
   const all = methods.flatMap((method) => (method.failures ?? []).map((failure) => ({ ...failure, method })));
-  const failing = all.filter(({ agoMs, hasRecovered }) => agoMs < FAILING_MS[hasRecovered ? "busy" : "quiet"]);
+  const failing = all.filter((failure) => failure.agoMs < FAILING_MS[wasLastCall(failure) ? "quiet" : "busy"]);
   const troubles = findTroubles(clusterReport);
   const ofKeys = troubles.map((trouble) => {
     const own = failing.filter((failure) => explains(trouble, failure));
@@ -57,6 +57,11 @@ export function callFindings(clusterReport: ClusterReport): RelatedFinding[] {
     ...(failing.length === 0 ? pastFailures(all) : []),
     ...handledByOlderNodes(clusterReport),
   ];
+}
+
+/** A later call may have succeeded, or may have failed for another reason. */
+function wasLastCall({ agoMs, hasRecovered, method }: Failure): boolean {
+  return !hasRecovered && !method.failures?.some((other) => other.agoMs < agoMs - FAILING_MS.busy);
 }
 
 function explains({ keys, kind, named, type }: Trouble, failure: Failure): boolean {

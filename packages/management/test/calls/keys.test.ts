@@ -111,6 +111,15 @@ describe("calls", () => {
     expect(await problems()).toEqual([]);
   });
 
+  it("are no longer a problem when later calls fail only for another reason", async () => {
+    await using play = await theatre();
+    const { all, problems, shows, world } = play;
+    await all([shows.get("a").wait(6_000)]);
+    await world.clock.advance(30_000);
+    await all([shows.get("broken").wait(0)]);
+    expect(await problems()).toEqual(['show "broken" cannot start.']);
+  });
+
   it("that no node can handle get no advice about slow actors", async () => {
     await using play = await theatre();
     await play.all([entities(play.outsider).proxy("film", Show).get("a").book()]);
