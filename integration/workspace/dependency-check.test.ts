@@ -53,6 +53,7 @@ describe("the dependency check", () => {
     ["an adapter that imports a client that its manifest lacks", "consul", "adapters/mdns", "(it may import none)"],
     ["the container outside a composition root", "tsyringe", "packages/join", "in tokens.ts, composition.ts only"],
     ["a relative path to another package", "../../core/src/index.js", "packages/join", "is outside src"],
+    ["a file inside storage", "../storage/io/store-queue.js", "packages/actors", "import storage/index.js"],
     ["I/O in a package of pure decisions", "node:net", "packages/join", "not allowed here"],
     ["a built-in module without its prefix", "fs", "packages/core", "not allowed here"],
     ["a timer module", "node:timers/promises", "packages/testkit", "not allowed here"],

@@ -66,8 +66,11 @@ function ruleFor(pkg: WorkspacePackage): DependencyRule | undefined {
 
 function importProblem(pkg: WorkspacePackage, rule: DependencyRule, path: string, what: string): Problem | undefined {
   if (what.startsWith(".")) {
-    const inside = !posix.join(posix.dirname(path), what).startsWith("..");
-    return inside ? undefined : `${what} is outside src: import its package by name.`;
+    const target = posix.join(posix.dirname(path), what);
+    if (target.startsWith("..")) return `${what} is outside src: import its package by name.`;
+    const entered = rule.closed?.find((folder) => target.startsWith(folder) && !path.startsWith(folder));
+    const isPrivate = entered !== undefined && target !== `${entered}index.js`;
+    return isPrivate ? `${what} is private to ${entered}: import ${entered}index.js.` : undefined;
   }
   if (isBuiltin(what)) {
     const clock = NONDETERMINISTIC_MODULES.has(what) && !listed(path, rule.nondeterminism ?? []);

@@ -13,6 +13,8 @@ export interface DependencyRule {
    * them injected, so that whole clusters run in virtual time as a pure function of one seed.
    */
   readonly nondeterminism?: readonly string[];
+  /** Folders below `src`, with a final slash, of which other folders may import only `index.ts`. */
+  readonly closed?: readonly string[];
 }
 
 const EVERYWHERE = ["*"] as const;
@@ -42,7 +44,8 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
   actors: {
     packages: ["core", "membership"],
     // Values use functions of `node:util` that detect their type.
-    builtins: ["calls/local-calls.ts", "interception/", "storage/instance-alarms.ts", "values/"],
+    builtins: ["calls/local-calls.ts", "interception/", "storage/alarms/instance-alarms.ts", "values/"],
+    closed: ["storage/"],
     external: { msgpackr: ["values/special-values.ts", "values/value-codec.ts"] },
     // Subscribers of the diagnostics channels learn when a call began. Nothing is decided by that.
     nondeterminism: ["interception/interception.ts"],

@@ -42,11 +42,10 @@ export {
   storageOptionsOf,
   storeOf,
 } from "./ownership/slot-type.js";
-export type { RecordChange } from "./ownership/type-storage.js";
 export type { TroubledKey } from "./repairs/actor-troubles.js";
 export * from "./repairs/entity-operations.js";
-export { alarmOf, formatState, parseState, type SetAlarm } from "./storage/stored-state.js";
-export type { LoneTenant } from "./tenure/lone-tenant.js";
+export type { JobLock, JobLock as LoneTenant, RecordChange } from "./storage/index.js";
+export { alarmOf, formatState, parseState, type SetAlarm } from "./storage/index.js";
 export { sizeOf } from "./values/check-size.js";
 export type { BatchReader, BatchWriter } from "./values/value-batch.js";
 export { Unreadable } from "./values/value-codec.js";

@@ -11,7 +11,7 @@ import {
   storageOptionsOf,
   storeOf,
 } from "@rollcall/cluster/internal";
-import { EntityDesk } from "./entity-desk.js";
+import { EntityAdmin } from "./entity-admin.js";
 import type { EntitySpec } from "./entity-options.js";
 import { IdleEntities } from "./idle-entities.js";
 import { keyOf, nameOf, SHARDS } from "./shards/entity-name.js";
@@ -86,9 +86,9 @@ export class EntityHost {
   answer(slot: Slot, name: string, call: Delivery, from: UniqueNode): void {
     const { group } = this;
     const query = () => {
-      const desk = { group, slot, shard: name, from: from.toString(), exposesValues: this.#exposesValues };
-      const actor = methodTable(EntityDesk).methods.has(call.method)
-        ? new EntityDesk({ ...desk, onRepaired: this.#supervisor?.repaired })
+      const context = { group, slot, shard: name, from: from.toString(), exposesValues: this.#exposesValues };
+      const actor = methodTable(EntityAdmin).methods.has(call.method)
+        ? new EntityAdmin({ ...context, onRepaired: this.#supervisor?.repaired })
         : (this.#supervisor?.keysOf(slot, name) ?? new ShardKeys(group, slot));
       return call.invoke(actor as never, methodTable(actor.constructor as ActorClass), name);
     };

@@ -6,7 +6,7 @@ import { nameOf } from "./shards/entity-name.js";
 /** Long enough for a stop and two requests to the store, in milliseconds. */
 const TIMEOUT_MS = 8_000;
 
-/** Calls a method of `EntityDesk` on the owner of an entity, whose name is the first argument. */
+/** Calls a method of `EntityAdmin` on the owner of an entity, whose name is the first argument. */
 export type AskOwner = (method: string, args: readonly [string, ...unknown[]], timeoutMs: number) => Promise<unknown>;
 
 export function operationsOf(type: string, askOwner: AskOwner): EntityOperations {

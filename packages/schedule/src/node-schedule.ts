@@ -1,6 +1,6 @@
 import type { ActorRuntime } from "@rollcall/cluster/actors";
 import { ActorError, DistributedActor } from "@rollcall/cluster/extension";
-import type { LoneTenant, ScheduleExplanation } from "@rollcall/cluster/internal";
+import type { JobLock, ScheduleExplanation } from "@rollcall/cluster/internal";
 import { wallTime } from "@rollcall/core";
 import { type Definition, JobRunner } from "./job-runner.js";
 import { fromText, MAX_AHEAD_MS, type Progress, type RunResult, toNote, toText } from "./progress.js";
@@ -16,7 +16,7 @@ export class NodeSchedule {
   readonly #definition: Definition;
   readonly #history = new RunHistory();
   /** Undefined without a store. */
-  readonly #tenant: LoneTenant | undefined;
+  readonly #lock: JobLock | undefined;
   /** The latest progress that any node has told. */
   #known: Progress | undefined;
   #runner: JobRunner | undefined;
@@ -30,7 +30,7 @@ export class NodeSchedule {
     this.#services = services;
     this.#definition = definition;
     const { store } = definition.options;
-    this.#tenant =
+    this.#lock =
       store &&
       services.singletons.tenant(this.singleton, store, {
         name: `job/${definition.name}`,
@@ -81,7 +81,7 @@ export class NodeSchedule {
         const isInDoubt = fences !== undefined && (hasFailed || (fences.downs?.() ?? 0) > 0);
         const needsFence = isInDoubt && isUnused && clock.now() >= this.#fencedAt + NEW_FENCE_MS;
         if (needsFence) this.#fencedAt = clock.now();
-        if (this.#tenant !== undefined) return this.#services.singletons.mayBegin(this.singleton, needsFence);
+        if (this.#lock !== undefined) return this.#services.singletons.mayBegin(this.singleton, needsFence);
         return this.#services.singletons.confirm(this.singleton, toNote(progress), needsFence);
       },
       onWait: () => this.#services.progressed(),
@@ -107,11 +107,11 @@ export class NodeSchedule {
   #openStore(): StoredJob | undefined {
     const { clock, logger, random, self } = this.#services.node;
     const { name, options } = this.#definition;
-    const tenant = this.#tenant;
-    if (tenant === undefined) return undefined;
+    const lock = this.#lock;
+    if (lock === undefined) return undefined;
     const id = `${self.id}.${Math.floor(random() * 2 ** 32).toString(36)}`;
     const system = self.system;
-    return new StoredJob({ clock, history: this.#history, id, logger, name, options, random, system, tenant });
+    return new StoredJob({ clock, history: this.#history, id, logger, name, options, random, system, lock });
   }
 
   /** @throws ActorError `STORE_UNAVAILABLE` */
@@ -135,8 +135,8 @@ export class NodeSchedule {
     // This instance was given up meanwhile, and the next one has started.
     if (this.#runner !== runner) return undefined;
     this.#runner = this.#stored = undefined;
-    this.#tenant?.release();
-    await this.#tenant?.returned();
+    this.#lock?.release();
+    await this.#lock?.returned();
     // A job that no node has any more begins anew when it is scheduled again.
     if (!this.isStopped || this.#services.singletons.isHostedElsewhere(this.singleton)) return progress;
     this.#services.singletons.tell(this.singleton, "");
@@ -148,7 +148,7 @@ export class NodeSchedule {
     this.#stopping ??= Promise.resolve().then(async () => {
       await this.#services.singletons.unhost(this.singleton, true);
       this.#withdraw();
-      this.#tenant?.close();
+      this.#lock?.close();
     });
     this.#runner?.end();
     return this.#stopping;
@@ -158,7 +158,7 @@ export class NodeSchedule {
   end(): void {
     this.#runner?.end();
     this.#stored?.close();
-    this.#tenant?.close();
+    this.#lock?.close();
   }
 
   /** Remembers what the other nodes tell, because that goes with a node that crashes. */

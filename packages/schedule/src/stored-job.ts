@@ -1,6 +1,6 @@
-import type { LoneTenant } from "@rollcall/cluster/internal";
+import type { JobLock } from "@rollcall/cluster/internal";
 import { detached, type Random, sleep, wallTime } from "@rollcall/core";
-import type { RecordId, Store } from "@rollcall/core/store";
+import type { RecordId } from "@rollcall/core/store";
 import {
   type JobRecord,
   latest,
@@ -26,7 +26,7 @@ const MAX_CONFLICTS = 10;
 const FOREIGN_RUN_MS = 3_600_000;
 
 export interface StoredJobContext extends Pick<JobRunnerContext, "clock" | "history" | "logger" | "name" | "options"> {
-  readonly tenant: LoneTenant;
+  readonly lock: JobLock;
   readonly system: string;
   /** Unique among all instances of the job, in all clusters. */
   readonly id: string;
@@ -42,7 +42,6 @@ export class StoredJob implements RunClaims {
   /** Why the last step has failed. */
   problem: string | undefined;
   readonly #context: StoredJobContext;
-  readonly #store: Store;
   readonly #recordId: RecordId;
   readonly #closed = new AbortController();
   readonly #firstStep = Promise.withResolvers<void>();
@@ -61,7 +60,6 @@ export class StoredJob implements RunClaims {
 
   constructor(context: StoredJobContext) {
     this.#context = context;
-    this.#store = context.tenant.store;
     this.#recordId = { collection: `${context.system}/job`, key: context.name };
   }
 
@@ -111,7 +109,7 @@ export class StoredJob implements RunClaims {
   async holds(): Promise<boolean> {
     if (this.#closed.signal.aborted) return false;
     try {
-      await this.#context.tenant.hold();
+      await this.#context.lock.hold();
       if (!this.#isWorking) this.problem = undefined;
       return true;
     } catch (error) {
@@ -190,19 +188,20 @@ export class StoredJob implements RunClaims {
 
   /** @returns false if the commit was fenced */
   async #step(runner: JobRunner): Promise<boolean> {
-    const request = { signal: this.#closed.signal };
-    const { id, state, version } = await this.#context.tenant.claim(this.#recordId, request);
-    request.signal.throwIfAborted();
-    const stored = state === null ? undefined : parseRecord(state);
+    const { lock } = this.#context;
+    const { signal } = this.#closed;
+    const found = await lock.claim(this.#recordId, { signal });
+    signal.throwIfAborted();
+    const stored = found.state === null ? undefined : parseRecord(found.state);
     this.#learn(runner, stored);
     const standing = this.#standingOf(runner);
     const onClaim = this.#onClaim;
     const record = merge(stored, standing, this.#writer);
     const isGranted = record.runs.some(({ at, by }) => at === standing.wanted?.at && by === this.id);
     if (isGranted) this.#asked = standing.wanted?.at;
-    const write = { ...id, version, state: JSON.stringify(record), alarms: [], shard: 0 };
-    if (write.state !== state && (await this.#store.commit([write], request))[0] === "fenced") return false;
-    request.signal.throwIfAborted();
+    const state = JSON.stringify(record);
+    if (state !== found.state && !(await lock.write(found, state, signal))) return false;
+    signal.throwIfAborted();
     this.#record = record;
     this.#takenOver.clear();
     runner.adopt(record, standing);
@@ -247,7 +246,7 @@ export class StoredJob implements RunClaims {
 
   #report(err: unknown): void {
     const { logger, name } = this.#context;
-    const details = { schedule: name, store: this.#store.name, err };
+    const details = { schedule: name, store: this.#context.lock.store.name, err };
     if (this.problem === undefined) logger.warn(details, "a scheduled job does not run until it can use its store");
     this.problem = describeError(err);
   }

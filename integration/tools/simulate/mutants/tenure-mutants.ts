@@ -1,7 +1,7 @@
 import type { Mutant } from "../lib/bundle.ts";
 import { STORE_RULES } from "../rude/rules.ts";
 
-const TENURE = "packages/actors/src/tenure";
+const TENURE = "packages/actors/src/storage/session";
 const STORAGE = "packages/actors/src/storage";
 
 const FAULTS: readonly Mutant[] = [
@@ -26,28 +26,28 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: STORE_RULES.linearizable,
     fault: "a slot is given back while its actors run",
-    file: `${TENURE}/slot-holds.ts`,
-    edits: [["hold.tenant.vacate(hold.slot, false);", "hold.users = 0;\nthis.#giveBack(hold);"]],
+    file: `${TENURE}/slot-lock.ts`,
+    edits: [["this.#owner.vacate(this.#slot, false);", "this.#users = 0;\nthis.#giveBack();"]],
   },
   {
     invariant: STORE_RULES.oneSide,
     fault: "each side may ask for each slot",
-    file: `${TENURE}/slot-holds.ts`,
+    file: `${TENURE}/slot-lock.ts`,
     edits: [['isOutranked || demand === "alarm"', "false"]],
   },
   {
     invariant: STORE_RULES.linearizable,
     fault: "the tenure is checked when a call begins, and not when its outputs leave",
-    file: `${STORAGE}/output-gate.ts`,
-    edits: [["this.#isKnownOpen && this.term?.isTrusted() !== false", "this.#isKnownOpen"]],
+    file: `${STORAGE}/gate/output-gate.ts`,
+    edits: [['this.#isKnownOpen && this.permit.state() === "valid"', "this.#isKnownOpen"]],
   },
   {
     invariant: STORE_RULES.owner,
     fault: "calls and alarms begin without a tenure",
-    file: `${STORAGE}/stored-instance.ts`,
+    file: `${STORAGE}/instance/stored-instance.ts`,
     edits: [
-      ["if (term === undefined || term.isTrusted() || term.isOverdue) return false;", "if (this.handle) return false;"],
-      ["term?.isOverdue === true && !term.isTrusted()", "false"],
+      ['if (this.permit.state() !== "waiting") return false;', "if (this.handle) return false;"],
+      ['this.permit.state() === "lost"', "false"],
     ],
   },
   {
@@ -72,7 +72,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: STORE_RULES.moves,
     fault: "a node that alone has lost the store keeps its slots",
     file: `${TENURE}/witnesses.ts`,
-    edits: [["tenant.standAside(true);", ""]],
+    edits: [["session.cordon(owner, true);", ""]],
   },
   {
     invariant: STORE_RULES.linearizable,

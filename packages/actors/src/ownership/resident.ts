@@ -5,7 +5,7 @@ import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { movingWork, type SlowHooks } from "../lifecycle/slow-hooks.js";
 import type { ActorTroubles } from "../repairs/actor-troubles.js";
-import type { StoredInstance } from "../storage/stored-instance.js";
+import type { StoredInstance } from "../storage/index.js";
 import { guardOf } from "./guard.js";
 import type { ResidentTask } from "./resident-task.js";
 import type { SlotStates } from "./slot-states.js";
@@ -134,7 +134,7 @@ export class Resident {
     } finally {
       host.hooks.ended(this);
     }
-    if (this.stored !== undefined) this.stored.alarms.isStarting = false;
+    this.stored?.alarms.started();
     if (this.cell.hasEnded) return;
     states.delete(this.name);
     host.troubles?.end(this.name, STARTS);

@@ -1,12 +1,12 @@
 import { Alarm } from "@rollcall/core";
 import type { OwnerGuard } from "@rollcall/membership/internal";
 import type { ActorClass } from "../definition/actor-class.js";
-import { warnOfStoredHosts } from "../identity/store-agreement.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { SlowHooks } from "../lifecycle/slow-hooks.js";
 import { ActorTroubles } from "../repairs/actor-troubles.js";
-import type { StoredInstance } from "../storage/stored-instance.js";
+import type { StoredInstance } from "../storage/index.js";
+import { collectionOf, TypeStorage, warnOfStoredHosts } from "../storage/index.js";
 import type { OwnershipMessage } from "./claim.js";
 import type { Clearance } from "./clearance.js";
 import { DelayedMoves } from "./delayed-moves.js";
@@ -21,7 +21,6 @@ import { Slot, type SlotHost } from "./slot.js";
 import type { HeldCall } from "./slot-calls.js";
 import { OWNERSHIP_LIMITS, type OwnershipProtocol, type SlotType } from "./slot-type.js";
 import { Takeovers } from "./takeovers.js";
-import { TypeStorage, tenantOf } from "./type-storage.js";
 
 /** A node that leaves lets the next owners take its slots one after the other for so many times `claimRetryMs`. */
 const RETRIES_OF_LEAVING = 4;
@@ -100,7 +99,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
       this.updateAll((machine, now) => machine.wake(now));
     });
     if (hasStore) this.storage = new TypeStorage(this);
-    else warnOfStoredHosts(services, tenantOf(type), () => !this.isStopped);
+    else warnOfStoredHosts(services, collectionOf(type), () => !this.isStopped);
   }
 
   /** Whether the program has raised the time limit of hooks. */
@@ -201,7 +200,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
   }
 
   loadStorage(cell: ActorCell, instance: ResidentHooks): Promise<StoredInstance> | undefined {
-    if (this.storage?.queue === undefined && (instance.onAlarm === undefined || this.isStopped)) return undefined;
+    if (this.type.storage?.store === undefined && (instance.onAlarm === undefined || this.isStopped)) return undefined;
     this.storage ??= new TypeStorage(this);
     return this.storage.load(cell, instance);
   }

@@ -3,7 +3,7 @@ import { lacks } from "@rollcall/membership/internal";
 import { Refusal } from "../actor-error.js";
 import { titleOf } from "../actor-title.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
-import { type PackedAlarms, SlotAlarms } from "./slot-alarms.js";
+import { type PackedAlarms, SlotAlarms } from "../storage/index.js";
 import type { OwnershipProtocol, SlotType } from "./slot-type.js";
 
 /** Default maximum size of a singleton's state, in bytes. */

@@ -5,6 +5,7 @@ import { ActorError } from "../actor-error.js";
 import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { HostStorageOptions, StorageOptions } from "../definition/actor-storage.js";
+import type { SlotStorage } from "../storage/index.js";
 import type { OwnershipMessage } from "./claim.js";
 
 /** Time limits of a singleton or a type of entities, in milliseconds. */
@@ -113,14 +114,6 @@ export interface SlotType<Resident> extends OwnershipLimits {
   readonly storage?: SlotStorage | undefined;
   /** Time after which the state of an actor that does not run is deleted, in milliseconds. Default: never. */
   readonly expireMs?: number | undefined;
-}
-
-export interface SlotStorage extends StorageOptions {
-  /** The key in the store for the name of an actor, and the inverse. */
-  readonly keyOf: (name: string) => string;
-  readonly nameOf: (key: string) => string;
-  /** This node has to cease being a candidate for slots, because it cannot use the store; or can be one again. */
-  readonly standAside?: (isAside: boolean) => void;
 }
 
 export interface SlotWorkers {

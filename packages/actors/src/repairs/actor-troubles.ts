@@ -3,7 +3,7 @@ import { excerpt, MAX_MESSAGE, withoutSecrets } from "@rollcall/core/internal";
 import { isStoreRefusal } from "../actor-error.js";
 import type { GroupWatcher } from "../lifecycle/actor-group.js";
 import { movingWork } from "../lifecycle/slow-hooks.js";
-import { LaterState } from "../storage/stored-state.js";
+import { LaterState } from "../storage/index.js";
 import type { EntityFailure } from "./entity-operations.js";
 
 /** Number of actors whose last error is kept, and the same for each kind of trouble. */

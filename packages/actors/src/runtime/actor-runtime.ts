@@ -38,7 +38,7 @@ import type { ReceptionistExplanation, ReceptionKey } from "../receptionist/rece
 import { NodeReceptionist, RECEPTIONIST_TOPIC } from "../receptionist/receptionist.js";
 import type { SingletonExplanation } from "../singletons/singleton-api.js";
 import { HANDOVER_TOPIC, NodeSingletons, SINGLETON_TOPIC } from "../singletons/singletons.js";
-import { NodeStorage } from "../storage/node-storage.js";
+import { NodeStorage } from "../storage/index.js";
 import { checkSize } from "../values/check-size.js";
 import { findObstacle, isPlainData } from "../values/find-obstacle.js";
 import { BatchReader, BatchWriter } from "../values/value-batch.js";

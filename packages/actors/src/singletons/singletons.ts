@@ -13,8 +13,7 @@ import { MovingCalls, MovingTarget } from "../ownership/moving-calls.js";
 import { Ownership } from "../ownership/ownership.js";
 import { LIMIT_RULES, STORAGE_RULES, storageOptionsOf } from "../ownership/slot-type.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
-import { NodeStorage } from "../storage/node-storage.js";
-import { LoneTenant, type LoneTenantContext } from "../tenure/lone-tenant.js";
+import { JobLock, type JobLockContext, NodeStorage } from "../storage/index.js";
 import type { SingletonExplanation, SingletonOptions } from "./singleton-api.js";
 import { SingletonHost } from "./singleton-host.js";
 import { fromWire, hostsKey, instanceKey, instanceName, toWire, versionedKey } from "./singleton-message.js";
@@ -204,10 +203,10 @@ export class NodeSingletons {
   }
 
   /** For a hosted singleton that keeps a record in a store by itself: its slot there, which has to be closed. */
-  tenant(singleton: string, store: Store, context: Omit<LoneTenantContext, "standAside">): LoneTenant {
+  tenant(singleton: string, store: Store, context: Omit<JobLockContext, "standAside">): JobLock {
     const standAside = (isAside: boolean) => this.#known.get(singleton)?.host?.standAside(isAside);
-    const { queue, tenancy } = NodeStorage.of(this.#runtime).use(store);
-    return new LoneTenant(tenancy, this.#runtime.node.clock, { ...context, standAside }, queue);
+    const session = NodeStorage.of(this.#runtime).sessionOf(store);
+    return new JobLock(session, this.#runtime.node.clock, { ...context, standAside });
   }
 
   /** Whether another node hosts the singleton, as far as this node knows. */

@@ -2,14 +2,15 @@ import { Alarm } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import type { ClusterChange } from "@rollcall/membership";
 import type { AlarmsExplanation, StorageExplanation } from "../definition/actor-storage.js";
-import { Sightings } from "../identity/sightings.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
-import { LiveBytes } from "../requests/live-bytes.js";
-import { StoreQueue } from "../requests/store-queue.js";
-import { Tenancy } from "../tenure/tenancy.js";
-import { Witnesses } from "../tenure/witnesses.js";
-import { LoneAttempt } from "./lone-attempt.js";
-import { SuspectedAlarms } from "./suspected-alarms.js";
+import type { StrayAlarm } from "./alarms/alarmed-type.js";
+import { LoneAttempt } from "./alarms/lone-attempt.js";
+import { SuspectedAlarms } from "./alarms/suspected-alarms.js";
+import { LiveBytes } from "./io/live-bytes.js";
+import type { StoreQueue } from "./io/store-queue.js";
+import { IdentityProbes } from "./session/identity/identity-probes.js";
+import { StoreSession } from "./session/store-session.js";
+import { Witnesses } from "./session/witnesses.js";
 
 /** How often the node checks whether its process has stood still, and for how long that counts. In milliseconds. */
 const TICK_MS = 1_000;
@@ -24,20 +25,7 @@ const SHARE_OF_HEAP = 1 / 16;
 
 const TOPIC = "$alarms";
 
-/** An alarm that the store has under another shard than that of its key. */
-export interface StrayAlarm {
-  readonly collection: string;
-  readonly key: string;
-  readonly at: number;
-}
-
 const known = new WeakMap<ActorServices, NodeStorage>();
-
-/** One store, as one node uses it. */
-export interface StoreUse {
-  readonly queue: StoreQueue;
-  readonly tenancy: Tenancy;
-}
 
 /** The alarms of one type. */
 export interface NodeAlarms {
@@ -57,11 +45,11 @@ export class NodeStorage {
   readonly lone: LoneAttempt;
   readonly suspected: SuspectedAlarms;
   readonly #services: ActorServices;
-  readonly #uses = new Map<Store, StoreUse>();
+  readonly #sessions = new Map<Store, StoreSession>();
   /** Tells the owner of a key of its alarm. */
   readonly tell: (nodeId: string, alarm: StrayAlarm) => void;
   readonly #witnesses: Witnesses;
-  readonly #sightings: Sightings;
+  readonly #probes: IdentityProbes;
   readonly #tick: Alarm;
   #tickedAt: number;
   #quietSince = -Infinity;
@@ -75,7 +63,7 @@ export class NodeStorage {
     const storage = known.get(services);
     if (storage === undefined) return undefined;
     return {
-      stores: [...storage.#uses.values()].map(({ queue, tenancy }) => ({ ...queue.explain(), ...tenancy.explain() })),
+      stores: [...storage.#sessions.values()].map((session) => session.explain()),
       alarms: [...storage.alarms].flatMap((alarms) => alarms.explain() ?? []),
       live: { bytes: storage.live.bytes, maxBytes: storage.live.limit },
     };
@@ -91,10 +79,10 @@ export class NodeStorage {
     this.lone = new LoneAttempt(clock);
     this.suspected = new SuspectedAlarms(services);
     this.#tickedAt = clock.now();
-    this.#witnesses = new Witnesses(services, () => Array.from(this.#uses.values(), ({ tenancy }) => tenancy));
-    this.#sightings = new Sightings(services, (tenant) => {
-      const uses = [...this.#uses.values()];
-      return uses.find(({ tenancy }) => [...tenancy.tenants].some(({ name }) => name === tenant))?.queue;
+    this.#witnesses = new Witnesses(services, () => this.#sessions.values());
+    this.#probes = new IdentityProbes(services, (owner) => {
+      const sessions = [...this.#sessions.values()];
+      return sessions.find((session) => [...session.tenants].some(({ name }) => name === owner))?.requests;
     });
     const receive = (_: string, alarm: unknown) => {
       for (const alarms of this.alarms) alarms.listed?.(alarm as StrayAlarm);
@@ -110,31 +98,35 @@ export class NodeStorage {
     services.onStop(() => {
       this.#tick.stop();
       this.live.stop();
-      for (const { queue, tenancy } of this.#uses.values()) {
-        queue.stop();
-        tenancy.stop();
-      }
+      for (const session of this.#sessions.values()) session.stop();
     });
   }
 
-  /** @deprecated Use {@link use}. */
-  queueOf(store: Store): StoreQueue {
-    return this.use(store).queue;
+  /** @internal */
+  sessionOf(store: Store): StoreSession {
+    if (!this.#sessions.has(store)) {
+      const session = new StoreSession({
+        store,
+        place: this.#sessions.size,
+        services: this.#services,
+        live: this.live,
+        probes: this.#probes,
+        witnesses: this.#witnesses,
+        onStaleListings: () => this.#listAlarmsAgain(),
+      });
+      this.#sessions.set(store, session);
+    }
+    return this.#sessions.get(store) as StoreSession;
   }
 
-  use(store: Store): StoreUse {
-    const { node } = this.#services;
-    if (!this.#uses.has(store)) {
-      const queue = new StoreQueue(store, node, this.live);
-      const peers = { services: this.#services, sightings: this.#sightings };
-      const tenancy = new Tenancy(peers, queue, this.#uses.size, this.#witnesses);
-      queue.store.onDoubt = (hasGoneBack) => {
-        if (hasGoneBack) tenancy.tenure.restart();
-        for (const alarms of this.alarms) alarms.doubt();
-      };
-      this.#uses.set(store, { queue, tenancy });
-    }
-    return this.#uses.get(store) as StoreUse;
+  /** @deprecated Rollcall uses `sessionOf`. */
+  queueOf(store: Store): StoreQueue {
+    return this.sessionOf(store).requests;
+  }
+
+  /** @deprecated Rollcall uses `sessionOf`. */
+  use(store: Store): { readonly queue: StoreQueue; readonly tenancy: StoreSession } {
+    return { queue: this.queueOf(store), tenancy: this.sessionOf(store) };
   }
 
   /** How long the node should begin no work of its own, because it has just woken from a pause. */
@@ -149,10 +141,14 @@ export class NodeStorage {
     if (change.kind === "leadership") return;
     const { node, reachability } = change.member;
     if (change.kind === "reachability") {
-      if (reachability === "unreachable") for (const { tenancy } of this.#uses.values()) tenancy.watch(node.id);
+      if (reachability === "unreachable") for (const session of this.#sessions.values()) session.watch(node.id);
     } else if (change.to === "down" && !this.#services.node.hasLeft(node.id)) {
-      for (const { tenancy } of this.#uses.values()) tenancy.follow(node.id);
-      for (const alarms of this.alarms) alarms.doubt();
+      for (const session of this.#sessions.values()) session.follow(node.id);
+      this.#listAlarmsAgain();
     }
+  }
+
+  #listAlarmsAgain(): void {
+    for (const alarms of this.alarms) alarms.doubt();
   }
 }

@@ -51,7 +51,7 @@ export class ShardKeys extends DistributedActor.with("has", "page", "stored") {
   page(after: string): Page {
     const { residents, states } = this.#slot;
     const names = new Set([...residents.keys(), ...states.names, ...(states.alarms.packed?.keys() ?? [])]);
-    return { ...pageOf(names, after), hasStore: this.#group.storage?.queue !== undefined };
+    return { ...pageOf(names, after), hasStore: this.#group.type.storage?.store !== undefined };
   }
 }
 

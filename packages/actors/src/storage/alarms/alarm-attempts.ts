@@ -1,0 +1,146 @@
+import { type Clock, type Random, wallTime } from "@rollcall/core";
+import { inScope } from "../../interception/output-scope.js";
+import type { Writable } from "../gate/output-gate.js";
+import type { SetAlarm } from "../gate/stored-state.js";
+import { afterFailedHandler, afterInterruption } from "./alarm-backoff.js";
+import type { LoneAttempt } from "./lone-attempt.js";
+
+export type NamedAlarm = readonly [name: string, alarm: SetAlarm];
+
+type Count = Pick<SetAlarm, "failures" | "interruptions" | "nextAt">;
+
+/** Number of untried attempts that a type remembers. */
+const REMEMBERED = 100_000;
+
+/** An attempt whose commit has failed, so that no handler ran. The store may have counted it all the same. */
+export interface UntriedAttempt {
+  readonly name: string;
+  readonly at: number;
+  readonly before: Count;
+}
+
+/** What the alarms of one type share. */
+export interface AttemptRules {
+  readonly maxAttempts: number;
+  readonly random: Random;
+  readonly lone: LoneAttempt;
+  /** By actor. */
+  readonly untried?: Map<string, UntriedAttempt>;
+  /** The last attempt of an alarm has not ended. */
+  interrupted(actor: string, alarm: NamedAlarm): void;
+  gaveUp(actor: string, alarm: NamedAlarm): void;
+}
+
+/**
+ * Counts the attempts of the alarms of one instance. With a store, an attempt is durable before its handler runs, and
+ * has moved the alarm to the time of the next one. So a handler that ends its process backs off, too.
+ */
+export class AlarmAttempts {
+  /** The attempt that is counted, and whose handler has not been called. */
+  begun: NamedAlarm | undefined;
+  /** Whether the first alarm is due, and waits for its turn to run alone. */
+  isWaiting = false;
+  #before: Count | undefined;
+  readonly #gate: Writable;
+  readonly #clock: Clock;
+  readonly #rules: AttemptRules;
+  readonly #actor: string;
+
+  constructor(gate: Writable, clock: Clock, rules: AttemptRules, actor: string) {
+    this.#gate = gate;
+    this.#clock = clock;
+    this.#rules = rules;
+    this.#actor = actor;
+  }
+
+  /** Counts an attempt of the first alarm if that is due, or gives the alarm up. */
+  begin(): void {
+    const { contents } = this.#gate;
+    const now = wallTime(this.#clock);
+    if (this.isCurrent(this.begun)) return;
+    this.begun = undefined;
+    this.isWaiting = false;
+    this.#takeBackUntried();
+    const next = contents.nextAlarm;
+    if (next === undefined || next[1].nextAt > now) return;
+    const [name, alarm] = next;
+    const { failures, interruptions = 0, nextAt } = alarm;
+    const { lone, maxAttempts } = this.#rules;
+    // A first interruption is no reason to give up, because any handler of the node may have caused it.
+    const isSpent = failures >= maxAttempts && interruptions !== 1;
+    this.isWaiting = !isSpent && interruptions > 0 && failures + 1 >= maxAttempts && !lone.take(this.#actor);
+    if (this.isWaiting) return;
+    if (interruptions > 0) this.#rules.interrupted(this.#actor, next);
+    if (isSpent) {
+      this.#giveUp(next);
+      return;
+    }
+    this.#before = { failures, interruptions, nextAt };
+    alarm.failures++;
+    this.begun = next;
+    if (this.#gate.queue === undefined) return;
+    alarm.interruptions = interruptions + 1;
+    alarm.nextAt = Math.ceil(now + afterInterruption(interruptions, this.#rules.random));
+    this.#store(name, alarm);
+  }
+
+  /** @internal The attempt is durable, so its handler may be called. */
+  confirmed(): void {
+    this.begun = undefined;
+  }
+
+  /** The handler has thrown. */
+  fail(tried: NamedAlarm): void {
+    const [name, alarm] = tried;
+    if (!this.isCurrent(tried)) return;
+    if (alarm.failures >= this.#rules.maxAttempts) {
+      this.#giveUp(tried);
+      return;
+    }
+    alarm.interruptions = 0;
+    alarm.nextAt = Math.ceil(wallTime(this.#clock) + afterFailedHandler(alarm.failures - 1));
+    this.#store(name, alarm);
+  }
+
+  /** The instance stops in good order, so an attempt whose handler was never called does not count. */
+  withdraw(): void {
+    const { begun } = this;
+    this.begun = undefined;
+    if (!this.isCurrent(begun) || this.#gate.failure !== undefined) return;
+    this.#store(begun[0], Object.assign(begun[1], this.#before));
+  }
+
+  /** The commit of the attempt has failed. If it was applied, the next instance must not take that for a crash. */
+  unconfirmed(): void {
+    const { untried } = this.#rules;
+    if (this.begun === undefined || this.#before === undefined || untried === undefined) return;
+    untried.set(this.#actor, { name: this.begun[0], at: this.begun[1].at, before: this.#before });
+    if (untried.size > REMEMBERED) untried.delete(untried.keys().next().value as string);
+  }
+
+  /** Whether no call has replaced or deleted the alarm. */
+  isCurrent(named: NamedAlarm | undefined): named is NamedAlarm {
+    return named !== undefined && this.#gate.contents.alarms.get(named[0]) === named[1];
+  }
+
+  #takeBackUntried(): void {
+    const attempt = this.#rules.untried?.get(this.#actor);
+    if (attempt === undefined) return;
+    this.#rules.untried?.delete(this.#actor);
+    const { at, before, name } = attempt;
+    const alarm = this.#gate.contents.alarms.get(name);
+    const isCounted = alarm?.at === at && alarm.failures === before.failures + 1 && (alarm.interruptions ?? 0) > 0;
+    if (isCounted) this.#store(name, Object.assign(alarm, before));
+  }
+
+  #giveUp(tried: NamedAlarm): void {
+    this.#store(tried[0], tried[1].successor);
+    this.#rules.gaveUp(this.#actor, tried);
+  }
+
+  /** Outside the call, whose writes are undone if it throws. */
+  #store(name: string, alarm: SetAlarm | undefined): void {
+    const gate = this.#gate;
+    inScope(undefined, () => gate.write(() => gate.contents.putAlarm(name, alarm)));
+  }
+}

@@ -1,0 +1,61 @@
+/** What the alarms of a type need to know of the type, its slots, its instances and its node. */
+import type { ActorClass } from "../../definition/actor-class.js";
+import type { StorageOptions } from "../../definition/actor-storage.js";
+import type { OutputGate } from "../gate/output-gate.js";
+import type { LiveBytes } from "../io/live-bytes.js";
+import type { AlarmAttempts } from "./alarm-attempts.js";
+import type { Waking } from "./alarm-timers.js";
+import type { InstanceAlarms } from "./instance-alarms.js";
+import type { LoneAttempt } from "./lone-attempt.js";
+import type { SlotAlarms } from "./slot-alarms.js";
+import type { SuspectedAlarms } from "./suspected-alarms.js";
+
+export interface SlotStorage extends StorageOptions {
+  /** The key in the store for the name of an actor, and the inverse. */
+  readonly keyOf: (name: string) => string;
+  readonly nameOf: (key: string) => string;
+  /** This node has to cease being a candidate for slots, because it cannot use the store; or can be one again. */
+  readonly standAside?: (isAside: boolean) => void;
+}
+
+/** See `SlotType`. */
+export interface AlarmedType {
+  readonly name: string;
+  readonly actor: ActorClass;
+  readonly hookTimeoutMs?: number | undefined;
+  readonly single?: object;
+  readonly storage?: SlotStorage | undefined;
+  readonly slotOf: (name: string) => number;
+  readonly about: (name: string) => object;
+  readonly choose: (slot: number) => string | undefined;
+}
+
+export interface AlarmedSlot {
+  readonly number: number;
+  readonly isOpen: boolean;
+  readonly states: { readonly alarms: SlotAlarms };
+  readonly calls: { resume(nodeId: string): void };
+  readonly residents: ReadonlyMap<string, { readonly stored: AlarmedInstance | undefined }>;
+}
+
+export interface AlarmedInstance extends Pick<OutputGate, "contents" | "failure" | "name" | "verify"> {
+  readonly alarms: InstanceAlarms;
+  readonly attempts: AlarmAttempts;
+  readonly nextAlarm: Waking | undefined;
+}
+
+/** An alarm that the store has under another shard than that of its key. */
+export interface StrayAlarm {
+  readonly collection: string;
+  readonly key: string;
+  readonly at: number;
+}
+
+/** See `NodeStorage`. */
+export interface AlarmedNode {
+  readonly live: LiveBytes;
+  readonly lone: LoneAttempt;
+  readonly suspected: SuspectedAlarms;
+  quietMs(): number;
+  tell(nodeId: string, alarm: StrayAlarm): void;
+}

@@ -1,0 +1,149 @@
+import { types } from "node:util";
+import { type Clock, describeValue, wallTime } from "@rollcall/core";
+import { ActorError } from "../../actor-error.js";
+import type { AlarmAttempt } from "../../definition/actor-storage.js";
+import { type OutputScope, outputScope } from "../../interception/output-scope.js";
+import type { Writable } from "../gate/output-gate.js";
+import { type SetAlarm, setAlarm } from "../gate/stored-state.js";
+import type { AlarmAttempts } from "./alarm-attempts.js";
+
+const MAX_NAME = 256;
+/** A time in 1973. Smaller numbers are meant as durations, or as seconds. */
+const EARLY_TIME = 1e11;
+/** The latest time that a `Date` can have. */
+const LAST_TIME = 8.64e15;
+
+export interface AlarmHook {
+  onAlarm?(name: string, attempt?: AlarmAttempt): unknown;
+}
+
+/** The alarm whose handler runs. */
+interface Firing {
+  readonly name: string;
+  readonly scope: OutputScope | undefined;
+  /** What the handler puts in its place, unless another call replaces `over` meanwhile. */
+  next: SetAlarm | undefined;
+  over: SetAlarm | undefined;
+}
+
+/**
+ * The alarms of one instance. What a handler does to its own alarm is written only when it returns. An earlier commit,
+ * for a call that the handler awaits, would otherwise end the retries of a handler that then fails or crashes.
+ */
+export class InstanceAlarms {
+  /** Until `onActivate` has returned. */
+  isStarting = true;
+  readonly #gate: Writable;
+  readonly #clock: Clock;
+  #firing: Firing | undefined;
+
+  constructor(gate: Writable, clock: Clock) {
+    this.#gate = gate;
+    this.#clock = clock;
+  }
+
+  /** @internal The hooks of the start have returned. */
+  started(): void {
+    this.isStarting = false;
+  }
+
+  get(name: string): SetAlarm | undefined {
+    const stored = this.#gate.contents.alarms.get(name);
+    const own = this.#own(name);
+    return own !== undefined && own.over === stored ? own.next : stored;
+  }
+
+  put(name: string, next: SetAlarm | undefined): void {
+    const { contents } = this.#gate;
+    const own = this.#own(name);
+    // The hooks of the start run before the handler of the alarm that has caused it, and would replace it each time.
+    const due = this.isStarting && next !== undefined && !this.#isDue(next) ? contents.alarms.get(name) : undefined;
+    this.#gate.write(() => {
+      if (due !== undefined && this.#isDue(due)) due.successor = next as SetAlarm;
+      else if (own === undefined) contents.putAlarm(name, next);
+      else Object.assign(own, { next, over: contents.alarms.get(name) });
+    });
+  }
+
+  /** @throws ActorError `INVALID_OPTION` */
+  checked(name: string, time: number | Date): SetAlarm {
+    const at = types.isDate(time) ? time.getTime() : time;
+    if (typeof name !== "string" || name === "" || name.length > MAX_NAME) {
+      throw invalid(
+        `The name of an alarm is ${describeValue(name)}; it has to be a string of 1 to ${MAX_NAME} characters`,
+      );
+    }
+    if (/[\0\p{Surrogate}]/u.test(name)) {
+      throw invalid(
+        `The name ${JSON.stringify(name)} of an alarm contains U+0000 or a lone surrogate, which databases refuse`,
+      );
+    }
+    const example = "such as this.context.now() + 60_000";
+    if (typeof at !== "number" || !(Math.abs(at) <= LAST_TIME)) {
+      throw invalid(
+        `The time of the alarm ${name} is ${describeValue(at)}; pass a Date or milliseconds since 1970, ${example}`,
+      );
+    }
+    if (at !== 0 && at < EARLY_TIME && wallTime(this.#clock) > EARLY_TIME) {
+      const advice = `Pass milliseconds since 1970, not seconds or a duration, ${example}`;
+      throw invalid(`The time of the alarm ${name} is ${at}, which is long ago. ${advice}`);
+    }
+    return setAlarm(Math.max(0, Math.ceil(at)));
+  }
+
+  /** Calls `onAlarm` for the first alarm, if that is due. Must run in the scope of a call. @returns its name */
+  async fire(
+    actor: AlarmHook,
+    onFailure: (alarm: string, error: unknown, attempt?: number) => void,
+    attempts?: AlarmAttempts,
+  ): Promise<string | undefined> {
+    const { contents } = this.#gate;
+    // Another call of a reentrant actor may have changed alarms. That is sealed now, like all that a call can see.
+    this.#gate.write(() => {});
+    attempts?.begin();
+    const begun = attempts?.begun;
+    if (attempts === undefined || begun === undefined) return undefined;
+    try {
+      if (this.#gate.queue !== undefined) await this.#gate.flush?.();
+    } catch (error) {
+      attempts.unconfirmed();
+      throw error;
+    }
+    attempts.confirmed();
+    if (!attempts.isCurrent(begun)) return undefined;
+    const [name, alarm] = begun;
+    const firing: Firing = { name, scope: outputScope(), next: alarm, over: alarm };
+    this.#firing = firing;
+    try {
+      if (actor.onAlarm === undefined) throw new Error("the class has no method onAlarm(name)");
+      const result = actor.onAlarm(name, { attempt: alarm.failures, at: alarm.at });
+      // The deletion has to join the writes of a synchronous handler, whose message can begin their commit.
+      if (typeof Object(result).then === "function") await result;
+    } catch (error) {
+      if (this.#gate.failure !== undefined) throw error;
+      // Before a stream or another call can see the writes, which would commit them.
+      this.#gate.undo?.();
+      onFailure(name, error, alarm.failures);
+      attempts.fail(begun);
+      throw error;
+    } finally {
+      this.#firing = undefined;
+    }
+    if (contents.alarms.get(name) === firing.over)
+      this.put(name, firing.next === alarm ? alarm.successor : firing.next);
+    return name;
+  }
+
+  #isDue({ at }: SetAlarm): boolean {
+    return at <= wallTime(this.#clock);
+  }
+
+  /** Undefined unless the running code is the handler of that alarm. */
+  #own(name: string): Firing | undefined {
+    return this.#firing?.name === name && this.#firing.scope === outputScope() ? this.#firing : undefined;
+  }
+}
+
+function invalid(message: string): ActorError {
+  return new ActorError("INVALID_OPTION", `${message}.`);
+}

@@ -1,0 +1,56 @@
+import type { ActorServices } from "../../lifecycle/actor-services.js";
+
+const TOPIC = "$suspected-alarms";
+/** Number of keys that a node remembers. */
+const REMEMBERED = 100;
+
+/** `forMs` is 0 if the suspicion has ended. */
+interface Suspicion {
+  readonly type: string;
+  readonly key: string;
+  readonly interruptions: number;
+  readonly forMs: number;
+}
+
+/**
+ * Alarms whose handlers may end their process. Their owner tells all members before each attempt, because it may not
+ * live to report it, and the next owner loads the alarm only for the next attempt.
+ */
+export class SuspectedAlarms {
+  readonly #services: ActorServices;
+  readonly #send: (nodeId: string, suspicion: Suspicion) => void;
+  readonly #known = new Map<string, Suspicion & { readonly until: number }>();
+
+  constructor(services: ActorServices) {
+    this.#services = services;
+    this.#send = services.connect(TOPIC, { receive: (_, suspicion) => this.#note(suspicion as Suspicion) });
+  }
+
+  tell(suspicion: Suspicion): void {
+    const { members, self, standing } = this.#services.node;
+    this.#note(suspicion);
+    for (const { node } of members()) {
+      if (node.id !== self.id && standing(node.id) === "member") this.#send(node.id, suspicion);
+    }
+  }
+
+  /** @param always also if this node has not heard of it, because it has started since */
+  clear(type: string, key: string, always = false): void {
+    const isKnown = this.#known.size > 0 && this.#known.has(`${type} ${key}`);
+    if (isKnown || always) this.tell({ type, key, interruptions: 0, forMs: 0 });
+  }
+
+  of(type: string): { key: string; interruptions: number }[] {
+    const now = this.#services.node.clock.now();
+    const own = [...this.#known.values()].filter((each) => each.type === type && each.until > now);
+    return own.map(({ interruptions, key }) => ({ key, interruptions }));
+  }
+
+  #note(suspicion: Suspicion): void {
+    const id = `${suspicion.type} ${suspicion.key}`;
+    this.#known.delete(id);
+    if (suspicion.forMs > 0)
+      this.#known.set(id, { ...suspicion, until: this.#services.node.clock.now() + suspicion.forMs });
+    if (this.#known.size > REMEMBERED) this.#known.delete(this.#known.keys().next().value as string);
+  }
+}

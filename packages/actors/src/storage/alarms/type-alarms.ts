@@ -1,0 +1,335 @@
+import { Alarm, wallTime } from "@rollcall/core";
+import type { StoredAlarm } from "@rollcall/core/store";
+import type { UniqueNode } from "@rollcall/membership";
+import { type ActorError, isActorError } from "../../actor-error.js";
+import { titleOf } from "../../actor-title.js";
+import type { Delivery } from "../../calls/delivery.js";
+import type { AlarmsExplanation } from "../../definition/actor-storage.js";
+import { inScope } from "../../interception/output-scope.js";
+import type { ActorServices } from "../../lifecycle/actor-services.js";
+import { SlowHooks } from "../../lifecycle/slow-hooks.js";
+import type { SetAlarm } from "../gate/stored-state.js";
+import { KeptElsewhere } from "../session/slot-lock.js";
+import type { StoreSession } from "../session/store-session.js";
+import type { AttemptRules } from "./alarm-attempts.js";
+import { afterInterruption, LAST_RETRY_MS } from "./alarm-backoff.js";
+import { AlarmListing } from "./alarm-listing.js";
+import { AlarmTimers, HORIZON_MS, type Woken } from "./alarm-timers.js";
+import type { AlarmedInstance, AlarmedNode, AlarmedSlot, AlarmedType, StrayAlarm } from "./alarmed-type.js";
+import type { AlarmHook } from "./instance-alarms.js";
+
+/** Pauses before the next listing: as a rule, after this node has got slots, and after a failure. In milliseconds. */
+const LIST_EVERY_MS = HORIZON_MS / 2;
+const LIST_SOON_MS = 100;
+const LIST_AGAIN_MS = 1_000;
+/** A listing goes on only while fewer of its alarms wait in memory. */
+const MAX_LISTED = 20_000;
+/** Errors after which the same alarm can soon succeed. */
+const PASSING = new Set(["STORE_UNAVAILABLE", "NOT_CONFIRMED", "ACTOR_STOPPED", "MAILBOX_FULL", "SHUT_DOWN"]);
+/** The sender of alarms. A slot that refuses one must not hold back the calls of this node. */
+const SENDER = { id: "alarms" } as UniqueNode;
+
+export interface TypeAlarmsContext {
+  readonly services: ActorServices;
+  readonly node: AlarmedNode;
+  readonly type: AlarmedType;
+  readonly slots: readonly AlarmedSlot[];
+  readonly troubles: { end(name: string, kinds: readonly "alarm"[]): void };
+  readonly session: StoreSession | undefined;
+  readonly collection: string;
+  /** The name of the actor for a key of the store. */
+  readonly nameOf: (key: string) => string;
+}
+
+/** Fires the alarms in the slots that this node owns. Lists those that are near, so the others cost nothing. */
+export class TypeAlarms {
+  readonly rules: AttemptRules;
+  readonly #context: TypeAlarmsContext;
+  readonly #timers: AlarmTimers;
+  readonly #listing: Alarm;
+  /** Undefined without a store. */
+  readonly #stored: AlarmListing | undefined;
+  readonly #stopping = new AbortController();
+  readonly #open = new Set<number>();
+  /** Without a store: by actor, the alarms whose handlers have thrown. The instance may stop between two attempts. */
+  readonly #failing = new Map<string, readonly (readonly [name: string, SetAlarm])[]>();
+  readonly #slow: SlowHooks<string>;
+  #isListing = false;
+  #hasNewSlots = false;
+  #isUsed: boolean;
+  #fired = 0;
+  #failed = 0;
+  #givenUp = 0;
+  #hasStrays = false;
+
+  constructor(context: TypeAlarmsContext) {
+    const { clock } = context.services.node;
+    this.#context = context;
+    this.#isUsed = "onAlarm" in context.type.actor.prototype;
+    const quietMs = () => context.node.quietMs();
+    const isCrowded = () => context.node.live.isCrowded;
+    const runs = (name: string) => context.slots[context.type.slotOf(name)]?.residents.get(name)?.stored !== undefined;
+    this.#timers = new AlarmTimers({ clock, quietMs, isCrowded, runs, wake: (name, done) => this.#wake(name, done) });
+    this.#listing = new Alarm(clock, () => void this.#list());
+    const { collection, services, session, type } = context;
+    this.#stored =
+      session &&
+      new AlarmListing({
+        clock,
+        queue: session.requests,
+        collection,
+        shards: this.#open,
+        signal: this.#stopping.signal,
+        isPollDue: (askedAt) => session.isPollDue(askedAt),
+        isFull: () => this.#timers.listed >= MAX_LISTED,
+        found: (key, at, shards) => this.#listKey(key, at, shards),
+      });
+    const { logger, random } = services.node;
+    const maxAttempts = type.storage?.maxAlarmAttempts ?? Infinity;
+    this.rules = {
+      maxAttempts,
+      random,
+      lone: context.node.lone,
+      untried: new Map(),
+      interrupted: (name, [alarm, { failures: attempt, interruptions = 0 }]) => {
+        const details = { ...type.about(name), alarm, attempt };
+        const remedy = maxAttempts === Infinity ? ". Set maxAlarmAttempts to end that" : "";
+        const advice = `Its handler may be what ends the process, so it fires ever later${remedy}`;
+        // Each crash interrupts the alarms that happen to run.
+        if (interruptions === 1) logger.info(details, "an alarm was interrupted");
+        else logger.error(details, `an alarm was interrupted again. ${advice}`);
+        const key = this.#keyOf(name);
+        if (interruptions === 1 || key === undefined) return;
+        // Beyond the latest time of the next attempt.
+        const forMs = afterInterruption(interruptions, () => 1) + LAST_RETRY_MS;
+        context.node.suspected.tell({ type: type.name, key, interruptions, forMs });
+      },
+      gaveUp: (name, [alarm, { at, failures: attempt }]) => {
+        this.#givenUp++;
+        this.#clearSuspicion(name);
+        logger.error(
+          { ...type.about(name), alarm, at, attempt },
+          "an alarm has reached maxAlarmAttempts, and is deleted",
+        );
+      },
+    };
+    const warn = (name: string, afterMs: number) =>
+      logger.warn(
+        { ...type.about(name), hook: "onAlarm", afterMs },
+        "a hook of an actor has not ended, and its calls wait",
+      );
+    this.#slow = new SlowHooks(clock, warn, type.hookTimeoutMs);
+    for (const slot of context.slots) this.settled(slot);
+  }
+
+  /** A slot may have opened or closed. */
+  settled({ isOpen, number }: AlarmedSlot): void {
+    if (!isOpen) this.#open.delete(number);
+    else if (!this.#open.has(number)) {
+      this.#open.add(number);
+      this.#hasNewSlots = true;
+      this.#stored?.expect();
+      if (!this.#isListing) this.#listing.ringBy(this.#context.services.node.clock.now() + LIST_SOON_MS);
+    }
+  }
+
+  /** An instance has loaded its alarms. Those that keep failing continue their backoff. */
+  loaded(instance: AlarmedInstance): void {
+    for (const [name, { at, failures, nextAt }] of this.#failing.get(instance.name) ?? []) {
+      const alarm = instance.contents.alarms.get(name);
+      if (alarm?.at === at) Object.assign(alarm, { failures, nextAt });
+    }
+    this.changed(instance);
+  }
+
+  /** An instance has changed its alarms. */
+  changed(instance: AlarmedInstance): void {
+    if (this.#failing.has(instance.name)) this.#noteFailing(instance);
+    this.#timers.set(instance.name, instance.nextAlarm);
+    for (const { at } of instance.contents.sealedAlarms) this.#stored?.expect(at);
+  }
+
+  /** An operator has stopped an actor, so its backoff ends. @param alarms the present ones, if they have changed */
+  repaired(name: string, alarms?: readonly StoredAlarm[]): void {
+    if (alarms === undefined) {
+      this.#timers.retry(name);
+      return;
+    }
+    const at = Math.min(...alarms.map((alarm) => alarm.at));
+    this.#failing.delete(name);
+    this.#clearSuspicion(name, true);
+    this.#timers.set(name, alarms.length === 0 ? undefined : { at, nextAt: at });
+  }
+
+  /** Whether an alarm waits for the actor, or is being handled. */
+  isWaking(name: string): boolean {
+    return this.#timers.isDue(name);
+  }
+
+  /** A commit that is still on its way may store an alarm. */
+  doubt(): void {
+    this.#stored?.expectLateCommit();
+  }
+
+  listed({ at, collection, key }: StrayAlarm): void {
+    if (collection === this.#context.collection && this.#timers.listed < MAX_LISTED) this.#listKey(key, at);
+  }
+
+  explain(): AlarmsExplanation | undefined {
+    if (!this.#isUsed) return undefined;
+    const counts = { fired: this.#fired, failed: this.#failed, givenUp: this.#givenUp };
+    const { node, type } = this.#context;
+    const { earliest, ...overdue } = this.#timers.overdue();
+    const interrupted = node.suspected.of(type.name);
+    const keys = {
+      ...(earliest && { overdueKey: this.#keyOf(earliest) }),
+      ...(interrupted.length > 0 && { interrupted }),
+    };
+    return { type: type.name, ...counts, ...overdue, ...keys };
+  }
+
+  stop(): void {
+    this.#stopping.abort();
+    this.#listing.stop();
+    this.#timers.stop();
+    this.#slow.stop();
+  }
+
+  /** Undefined for a singleton. */
+  #keyOf(name: string): string | undefined {
+    const { single, storage } = this.#context.type;
+    return single === undefined ? storage?.keyOf(name) : undefined;
+  }
+
+  #clearSuspicion(name: string, always = false): void {
+    const key = this.#stored && this.#keyOf(name);
+    if (key !== undefined) this.#context.node.suspected.clear(this.#context.type.name, key, always);
+  }
+
+  #noteFailing({ contents, name }: AlarmedInstance): void {
+    if (this.#stored !== undefined) return;
+    const failing = [...contents.alarms].filter(([, { failures }]) => failures > 0);
+    if (failing.length === 0) this.#failing.delete(name);
+    else this.#failing.set(name, failing);
+  }
+
+  async #list(): Promise<void> {
+    const { services, slots } = this.#context;
+    const { clock } = services.node;
+    const until = Math.ceil(wallTime(clock)) + HORIZON_MS;
+    let nextAt = clock.now() + LIST_EVERY_MS;
+    this.#isListing = true;
+    this.#hasNewSlots = false;
+    if (this.#stored === undefined) {
+      for (const number of this.#open)
+        slots[number]?.states.alarms.due(until, (name, at) => this.#timers.list(name, at));
+    } else {
+      // The queue has logged and counted the error.
+      await this.#stored.list(until).catch(() => {
+        this.#context.session?.suspect();
+        nextAt = clock.now() + LIST_AGAIN_MS;
+        this.#hasNewSlots = false;
+      });
+    }
+    this.#isListing = false;
+    if (this.#hasNewSlots) this.#listing.ringBy(clock.now() + LIST_SOON_MS);
+    else if (this.#open.size > 0) this.#listing.ringBy(nextAt);
+  }
+
+  #listKey(key: string, at: number, shards?: ReadonlySet<number>): void {
+    const { collection, nameOf, node, services, type } = this.#context;
+    try {
+      const slot = type.slotOf(nameOf(key));
+      if (shards?.has(slot) !== false || this.#open.has(slot)) {
+        this.#timers.list(nameOf(key), at);
+        return;
+      }
+      // The shard depends on the name of the type, so a rename with SQL leaves the wrong one.
+      const owner = type.choose(slot);
+      if (owner !== undefined) node.tell(owner, { collection, key, at });
+      if (this.#hasStrays) return;
+      this.#hasStrays = true;
+      const what =
+        "the store has alarms under wrong shards, as after a rename with SQL. They are passed to their owners";
+      services.node.logger.warn({ collection, key }, what);
+    } catch (err) {
+      services.node.logger.error({ collection, key, err }, "the store has an alarm with an invalid key. Delete it");
+    }
+  }
+
+  #wake(name: string, done: (woken: Woken) => void): void {
+    const { services, slots, type } = this.#context;
+    const slot = slots[type.slotOf(name)] as AlarmedSlot;
+    this.#isUsed = true;
+    // The slot is listed again when it opens. A singleton starts by itself, and then knows its alarms.
+    const isHere = slot.isOpen && (type.single === undefined || slot.residents.has(name));
+    if (!slot.isOpen) this.#failing.delete(name);
+    if (!isHere) {
+      done({ next: undefined });
+      return;
+    }
+    slot.calls.resume(SENDER.id);
+    if (!services.deliver(name, this.#delivery(name, slot, done), SENDER)) done({ retryWithinMs: LIST_SOON_MS });
+  }
+
+  #delivery(name: string, slot: AlarmedSlot, done: (woken: Woken) => void): Delivery {
+    const { services, troubles, type } = this.#context;
+    let instance: AlarmedInstance | undefined;
+    let hasThrown = false;
+    const report = (alarm: string, err: unknown, attempt = 0) => {
+      hasThrown = true;
+      this.#clearSuspicion(name);
+      if (instance !== undefined) this.#noteFailing(instance);
+      const what = attempt < this.rules.maxAttempts ? "onAlarm failed, and is called again later" : "onAlarm failed";
+      services.node.logger.error({ ...type.about(name), alarm, attempt, err }, what);
+    };
+    return {
+      method: "onAlarm",
+      isPersonal: true,
+      bytes: 0,
+      invoke: async (actor, _table, _name, scope) => {
+        instance = slot.residents.get(name)?.stored;
+        if (instance === undefined) throw new Error(`${titleOf(name)} has an alarm, but no method onAlarm(name).`);
+        const running = instance;
+        this.#slow.began(name);
+        const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report, running.attempts));
+        const fired = await firing.finally(() => this.#slow.ended(name));
+        // The store may have an alarm that this instance does not know.
+        if (fired === undefined && !running.attempts.isWaiting) running.verify();
+        return fired;
+      },
+      succeed: (fired) => {
+        if (fired !== undefined) {
+          this.#fired++;
+          this.#clearSuspicion(name);
+        }
+        const isFailing = [...(instance?.contents.alarms.values() ?? [])].some(({ failures }) => failures > 0);
+        if (!isFailing) troubles.end(name, ["alarm"]);
+        this.rules.lone.release(name);
+        done(instance?.attempts.isWaiting ? { retryWithinMs: LIST_SOON_MS } : { next: instance?.nextAlarm });
+      },
+      fail: (error) => {
+        this.rules.lone.release(name);
+        const code = isActorError(error) ? error.code : undefined;
+        // The constructor has thrown, whose error otherwise only a caller gets.
+        if (!hasThrown && code === undefined)
+          services.node.logger.error({ ...type.about(name), err: error }, "cannot start an actor");
+        // The other cluster fires it. If not, a later listing has it again.
+        if (startFailure(error)?.cause instanceof KeptElsewhere) {
+          this.#stored?.expect();
+          return done({ next: undefined });
+        }
+        if (hasThrown || code !== "ACTOR_STOPPED" || (error as Error).cause !== undefined) this.#failed++;
+        const isPassing = PASSING.has(startFailure(error)?.code ?? "");
+        if (hasThrown && instance?.failure === undefined) done({ next: instance?.nextAlarm });
+        else done({ retryWithinMs: isPassing ? LIST_AGAIN_MS * 2 : LAST_RETRY_MS });
+      },
+    };
+  }
+}
+
+/** An error of the runtime, or that of the failed start which it reports. */
+function startFailure(error: unknown): ActorError | undefined {
+  if (!isActorError(error)) return undefined;
+  return error.code === "ACTOR_STOPPED" && error.cause !== undefined ? startFailure(error.cause) : error;
+}

@@ -1,0 +1,445 @@
+import { disown } from "@rollcall/core/internal";
+import type { RecordId, RecordWrite, StoredRecord } from "@rollcall/core/store";
+import { Refusal } from "../../actor-error.js";
+import { titleOf } from "../../actor-title.js";
+import type { CallEnd } from "../../calls/delivery.js";
+import { CallerContext } from "../../interception/call-context.js";
+import { inScope, type OutputScope, outputScope } from "../../interception/output-scope.js";
+import { snapshot } from "../../values/snapshot.js";
+import type { Writer } from "../io/commit-queue.js";
+import { isEmpty, type StoreQueue } from "../io/store-queue.js";
+import type { Permit, PermitWaiter } from "../session/permit.js";
+import { Term } from "../session/term.js";
+import type { Contents } from "./contents.js";
+
+/** Something that leaves the actor when the writes before it are durable. */
+interface Output {
+  release(): void;
+  refuse(error: unknown): void;
+}
+
+type State = RecordWrite["state"];
+
+const NO_END: CallEnd = { succeed() {}, fail() {} };
+
+/** Where the writes of a record go. */
+export interface Commits {
+  readonly name: string;
+  /** The error of the last request, until one succeeds. */
+  readonly problem: string | undefined;
+  /** The writer is asked for its write when the next commit begins. */
+  write(writer: Writer): void;
+  /** Changes the number of outputs that wait. */
+  countWaiting(outputs: number): void;
+}
+
+/** A record as its only writer has loaded it. */
+export interface OpenRecord extends StoredRecord {
+  readonly id: RecordId;
+  readonly shard: number;
+  readonly permit: Permit;
+  readonly commits: Commits;
+}
+
+/**
+ * - `closing`: the last hook has run, and its writes are being committed.
+ * - `dropped`: the instance may differ from its record, and has been told to stop.
+ * - `ended`: the instance has stopped.
+ */
+type Phase = "running" | "closing" | "dropped" | "ended";
+
+/** One call or hook. Its writes are the draft until it ends, or until other work of the actor may have seen them. */
+export class Turn implements CallEnd, Output, OutputScope {
+  isOver: boolean;
+  /** Whether it has read the storage after its actor had stopped. */
+  isStale = false;
+  readonly gate: OutputGate;
+  readonly #end: CallEnd;
+  /** The result, while it waits. */
+  #held: unknown;
+
+  /** @param end undefined for the callback of a timer, which is no call */
+  constructor(gate: OutputGate, end: CallEnd | undefined) {
+    this.gate = gate;
+    this.isOver = end === undefined;
+    this.#end = end ?? NO_END;
+  }
+
+  /** @deprecated Always false. */
+  get isDrafted(): boolean {
+    return false;
+  }
+
+  /** @internal */
+  readAfterEnd(): void {
+    this.isStale = true;
+  }
+
+  succeed(value: unknown): void {
+    this.isOver = true;
+    if (this.gate.isOpen()) {
+      this.#end.succeed(value);
+      return;
+    }
+    try {
+      this.#held = snapshot(value);
+    } catch (error) {
+      // A getter of the result has thrown.
+      this.fail(error);
+      return;
+    }
+    this.gate.hold(this);
+  }
+
+  fail(thrown: unknown): void {
+    this.isOver = true;
+    this.gate.undo(this);
+    this.gate.hold({ release: () => this.#end.fail(thrown), refuse: (error) => this.refuse(error) });
+  }
+
+  release(): void {
+    const held = this.#held;
+    // A timer of the call keeps its turn alive.
+    this.#held = undefined;
+    this.#end.succeed(held);
+  }
+
+  refuse(error: unknown): void {
+    this.#end.fail(error);
+  }
+
+  send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result> {
+    // A timer or a connection that the actor has created may outlive it, and serve others.
+    if (this.gate.isOpen() || (this.isOver && this.gate.hasEnded && !this.isStale))
+      return inScope(undefined, act, value);
+    const { promise, reject, resolve } = Promise.withResolvers<Result>();
+    const held = snapshot(value);
+    const context = inScope(undefined, () => new CallerContext());
+    const refuse = (error: unknown) => {
+      // The caller of the actor gets the error. A message that the actor does not await must not end the process.
+      promise.catch(() => {});
+      reject(error);
+    };
+    this.gate.hold({ release: () => resolve(context.runInAsyncScope(async () => await act(held))), refuse }, this);
+    return promise;
+  }
+}
+
+/**
+ * Commits the writes of one instance. Holds all that leaves the instance, in order, until the writes before it are
+ * durable and the permit is valid.
+ */
+export abstract class OutputGate implements PermitWaiter, Writer {
+  abstract readonly name: string;
+  /** Undefined without a store. */
+  readonly queue: StoreQueue | undefined;
+  /** Saves calls that only read a look at the contents, which are rarely in the processor's cache. */
+  #isKnownOpen = false;
+  protected readonly permit: Permit;
+  readonly id: RecordId;
+  readonly shard: number;
+  readonly contents: Contents;
+  readonly #commits: Commits;
+  #phase: Phase = "running";
+  #version: number;
+  /** Whether the record in the store has neither a state nor alarms. */
+  #isStoredEmpty: boolean;
+  /** The errors for an instance that was dropped, and for one that has stopped in good order. */
+  #dropped: Refusal | undefined;
+  #stopped: Refusal | undefined;
+  /** The call that has written the draft. */
+  #author: Turn | undefined;
+  /** What has to follow the write in flight. */
+  #due: "nothing" | "write" | "removal" = "nothing";
+  #changes = 0;
+  /** What waits for the next write. The last `#drafted` outputs follow writes of the draft, and fail if it is undone. */
+  readonly #next: Output[] = [];
+  #drafted = 0;
+  #inFlight: { readonly outputs: Output[]; readonly hasAlarms: boolean; readonly state: State } | undefined;
+  /** What waits only for the permit. */
+  #durable: Output[] | undefined;
+
+  constructor(record: OpenRecord, contents: Contents, queue: StoreQueue | undefined) {
+    this.queue = queue;
+    this.permit = record.permit;
+    this.id = record.id;
+    this.shard = record.shard;
+    this.contents = contents;
+    this.#commits = record.commits;
+    this.#version = record.version;
+    this.#isStoredEmpty = isEmpty(record);
+  }
+
+  /** A write that has changed alarms is durable. */
+  protected abstract alarmsChanged(): void;
+  /** The instance has to stop, because it may differ from its record. */
+  protected abstract drop(): void;
+
+  /** Why the instance can neither write nor send any more. */
+  get failure(): Refusal | undefined {
+    if (this.#phase === "running") return undefined;
+    if (this.#dropped !== undefined) return this.#dropped;
+    const message = `${titleOf(this.name)} has stopped, so its storage takes no more writes.`;
+    this.#stopped ??= new Refusal("NOT_CONFIRMED", message, { actor: this.name });
+    return this.#stopped;
+  }
+
+  get hasEnded(): boolean {
+    return this.#phase === "ended";
+  }
+
+  /** @deprecated Rollcall uses the permit. */
+  get term(): Term | undefined {
+    return this.permit instanceof Term ? this.permit : undefined;
+  }
+
+  get ownsEmptyRecord(): boolean {
+    return this.#isStoredEmpty && this.#mayCommit() && this.permit.state() === "valid";
+  }
+
+  /** Number of outputs that wait. */
+  get waiting(): number {
+    return this.#next.length + (this.#inFlight?.outputs.length ?? 0) + (this.#durable?.length ?? 0);
+  }
+
+  /** Whether all that the actor has written is durable, nothing waits, and its state is the current one. */
+  isOpen(): boolean {
+    if (!this.#isKnownOpen) {
+      const isClean =
+        this.#phase === "running" &&
+        this.#due === "nothing" &&
+        this.#inFlight === undefined &&
+        !this.contents.hasDraft();
+      this.#isKnownOpen = isClean && this.#next.length === 0 && this.#durable === undefined;
+    }
+    return this.#isKnownOpen && this.permit.state() === "valid";
+  }
+
+  /** Changes the contents. Outside a call or a hook, nothing would seal the change later. @throws the {@link failure} */
+  write(change: () => void): void {
+    const author = this.#current();
+    // An error in a timer would end the process, before `onStop` can cancel it. Nothing can learn of this write.
+    if (this.#phase === "dropped" && author === undefined) return;
+    if (this.failure !== undefined) throw this.failure;
+    if (author !== this.#author) this.#seal();
+    this.#author = author;
+    this.#isKnownOpen = false;
+    this.#changes++;
+    change();
+    if (author === undefined) this.#seal();
+  }
+
+  /** Undoes the writes of a call that has thrown. */
+  undo(turn = this.#current()): void {
+    if (turn === undefined || this.#author !== turn || !this.contents.hasDraft()) return;
+    this.contents.undo();
+    this.#author = undefined;
+    if (this.#drafted === 0) return;
+    const undone = this.#next.splice(-this.#drafted);
+    this.#drafted = 0;
+    const why = `${titleOf(this.name)} has thrown an error, so its writes were undone and what followed them was not sent.`;
+    this.#refuse(undone, new Refusal("NOT_CONFIRMED", why));
+  }
+
+  /** @param turn the call that goes on. Its draft is sealed late, so that its writes up to the next `await` stay together */
+  hold(output: Output, turn?: Turn): void {
+    const isDrafted = turn?.isOver === false && turn === this.#author && this.contents.hasDraft();
+    if (this.#phase === "running" && !isDrafted) this.#seal();
+    if (this.#phase !== "running") output.refuse(this.failure);
+    else if (this.isOpen()) output.release();
+    else {
+      this.#commits.countWaiting(1);
+      if (isDrafted) this.#drafted++;
+      const needsNext = isDrafted || this.#due !== "nothing" || this.#next.length > 0;
+      const outputs = needsNext ? this.#next : this.#inFlight?.outputs;
+      if (outputs === undefined) this.#release([output]);
+      else outputs.push(output);
+      if (needsNext) this.#commits.write(this);
+    }
+  }
+
+  /** Resolves when the writes so far are durable. */
+  flush(): Promise<void> {
+    return new Promise((release, refuse) => this.hold({ release, refuse }, this.#current()));
+  }
+
+  /** Like {@link flush}, but the store confirms the record also if nothing was written. */
+  confirm(): Promise<void> {
+    if (!this.contents.hasDraft()) this.verify();
+    return this.flush();
+  }
+
+  /** Runs the callback of a timer, outside any call. */
+  runTimer(callback: () => unknown): void {
+    const turn = new Turn(this, undefined);
+    // A failure that has been logged must not end the process. A write after an ordinary stop has not been.
+    disown(inScope(turn, callback), (error) => {
+      if (error !== this.failure || (this.#dropped === undefined && !turn.isStale)) throw error;
+    });
+  }
+
+  /** The storage is read after the actor has stopped, so nothing that follows may be sent. */
+  readAfterEnd(): void {
+    const scope = outputScope();
+    if (scope instanceof Turn && scope.gate === this) scope.readAfterEnd();
+  }
+
+  /** Runs a hook like a call. */
+  run<Result>(hook: () => Result): Promise<Awaited<Result>> {
+    return new Promise((succeed, fail) => {
+      const turn = new Turn(this, { succeed: succeed as CallEnd["succeed"], fail });
+      inScope(turn, async () => await hook()).then(
+        (value) => turn.succeed(value),
+        (error: unknown) => turn.fail(error),
+      );
+    });
+  }
+
+  /** Makes the next output wait until the store has confirmed that no other instance has loaded the record. */
+  verify(): void {
+    this.#commitSoon("write");
+  }
+
+  /** Runs the last hook. Resolves when an empty record is removed. Rejects if the hook throws, or its writes fail. */
+  async finish(hook: () => unknown): Promise<void> {
+    const { contents } = this;
+    const changes = this.#changes;
+    // A failed commit has been logged, and the callers that waited for it were told. The hook has no caller.
+    const unlessTold = (error: unknown) => (error === this.failure ? undefined : Promise.reject(error));
+    await this.run(hook).catch((error) => (this.#changes > changes ? Promise.reject(error) : unlessTold(error)));
+    // While the store is unavailable, the removal would only delay a move.
+    const isBare = contents.values.size + contents.alarms.size === 0 && !contents.isDeferred;
+    if (isBare && this.#commits.problem === undefined) this.#commitSoon("removal");
+    const flushed = this.flush();
+    if (this.#phase === "running") this.#phase = "closing";
+    this.#isKnownOpen = false;
+    await flushed.catch(unlessTold);
+  }
+
+  /** Fails all that waits. Nothing is written afterwards. */
+  end(): void {
+    this.#close("ended");
+  }
+
+  takeWrite(): RecordWrite | undefined {
+    if (this.#inFlight !== undefined) return undefined;
+    const due = this.#drafted > 0 ? "write" : this.#due;
+    if (this.#drafted > 0) this.contents.seal();
+    this.#drafted = 0;
+    this.#due = "nothing";
+    // A new list for each write would live long enough to burden the garbage collector.
+    const outputs = this.#next.splice(0);
+    if (due === "nothing") return void this.#release(outputs);
+    const { alarms, state } = this.contents.takeChanges();
+    const { id, shard } = this;
+    this.#inFlight = { outputs, hasAlarms: alarms.length > 0, state };
+    return {
+      collection: id.collection,
+      key: id.key,
+      version: this.#version,
+      state,
+      alarms,
+      shard,
+      isLast: due === "removal",
+    };
+  }
+
+  written(version = this.#version): void {
+    const written = this.#inFlight;
+    if (written === undefined) return;
+    this.#version = version + 1;
+    if (written.state !== undefined) this.#isStoredEmpty = written.state === null;
+    if (written.hasAlarms) this.alarmsChanged();
+    this.#inFlight = undefined;
+    this.#release(written.outputs);
+    if (this.#due !== "nothing" || this.#next.length > 0) this.#commits.write(this);
+  }
+
+  termChanged(): void {
+    const { permit } = this;
+    const outputs = this.#durable;
+    if (outputs === undefined) return;
+    // What an output causes at once, such as a listener's message, joins the list and keeps the order.
+    while (outputs.length > 0 && permit.state() === "valid") {
+      for (const output of outputs.splice(0)) {
+        this.#commits.countWaiting(-1);
+        output.release();
+      }
+    }
+    if (outputs.length === 0) this.#durable = undefined;
+    else if (permit.state() === "waiting") permit.wait(this);
+    else this.notOwned();
+  }
+
+  /** Another instance may have loaded the record. */
+  notOwned(): void {
+    const why = `its node has not renewed its tenure in ${this.#commits.name}, so its state may be out of date`;
+    this.#fail(`What ${titleOf(this.name)} has done was not confirmed: ${why}.`);
+  }
+
+  notWritten(why: string): void {
+    this.#fail(`The writes of ${titleOf(this.name)} were not confirmed; ${why.replace(/\.$/, "")}.`);
+  }
+
+  #fail(message: string): void {
+    if (!this.#mayCommit()) return;
+    this.#dropped = new Refusal("NOT_CONFIRMED", message, { actor: this.name });
+    this.#close("dropped");
+    this.drop();
+  }
+
+  #current(): Turn | undefined {
+    const scope = outputScope();
+    return scope instanceof Turn && scope.gate === this && !scope.isOver ? scope : undefined;
+  }
+
+  #seal(): void {
+    if (!this.contents.hasDraft()) return;
+    this.contents.seal();
+    this.#author = undefined;
+    this.#drafted = 0;
+    this.#commitSoon("write");
+  }
+
+  #commitSoon(due: "write" | "removal"): void {
+    if (this.#phase !== "running") return;
+    if (this.#due !== "removal") this.#due = due;
+    this.#isKnownOpen = false;
+    this.#commits.write(this);
+  }
+
+  #mayCommit(): boolean {
+    return this.#phase === "running" || this.#phase === "closing";
+  }
+
+  #release(outputs: Output[]): void {
+    if (this.#durable !== undefined) for (const output of outputs) this.#durable.push(output);
+    else if (outputs.length > 0) {
+      this.#durable = outputs;
+      this.#isKnownOpen = false;
+      this.termChanged();
+    }
+  }
+
+  #close(phase: "dropped" | "ended"): void {
+    const outputs = [this.#durable, this.#inFlight?.outputs, this.#next].flatMap((list) => list?.splice(0) ?? []);
+    this.#durable = undefined;
+    this.#phase = phase;
+    this.#isKnownOpen = false;
+    this.#inFlight = undefined;
+    this.#due = "nothing";
+    this.#drafted = 0;
+    if (outputs.length > 0) this.#refuse(outputs, this.failure);
+  }
+
+  #refuse(outputs: readonly Output[], failure: Refusal | undefined): void {
+    for (const output of outputs) {
+      this.#commits.countWaiting(-1);
+      output.refuse(failure);
+    }
+  }
+}
+
+/** What writes need of a gate. A migration has one without a store. */
+export type Writable = Pick<OutputGate, "contents" | "failure" | "confirm" | "write"> &
+  Partial<Pick<OutputGate, "flush" | "hasEnded" | "queue" | "readAfterEnd" | "undo">>;

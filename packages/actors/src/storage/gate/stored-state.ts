@@ -1,0 +1,71 @@
+/** The state of an actor as a string; see docs/reference/stored-form.md. */
+import type { StoredAlarm } from "@rollcall/core/store";
+import type { Stored } from "../../values/stored-values.js";
+
+const FORMAT = 1;
+
+/** An alarm. Setting it again creates another object. */
+export interface SetAlarm {
+  readonly at: number;
+  /** When it fires: later than `at` once an attempt has begun. The store lists it at this time. */
+  nextAt: number;
+  /** Number of attempts that have begun and not succeeded. */
+  failures: number;
+  /** How many of the last ones have not ended, as far as the store knows. */
+  interruptions?: number;
+  /** What takes its place when its handler has not set it again. */
+  successor?: SetAlarm;
+}
+
+export const setAlarm = (at: number): SetAlarm => ({ at, nextAt: at, failures: 0 });
+
+export interface StoredState {
+  readonly migrations: number;
+  readonly values: Readonly<Record<string, Stored>>;
+  readonly attempts?: unknown;
+}
+
+/** A later program or release has written the state. */
+export class LaterState extends Error {}
+
+/** @throws Error if the state is damaged, or a later release has written it */
+export function parseState(state: string): StoredState {
+  let parsed: Record<string, unknown>;
+  try {
+    parsed = Object(JSON.parse(state));
+  } catch {
+    // The error of the parser quotes the state.
+    throw new Error("it is not valid JSON");
+  }
+  const { format, migrations, values } = parsed;
+  if (typeof format === "number" && format > FORMAT) {
+    throw new LaterState(`it has the format ${format} of a later release. Upgrade Rollcall on this node`);
+  }
+  const isObject = typeof values === "object" && values !== null && !Array.isArray(values);
+  if (format !== FORMAT || !isObject || !Number.isSafeInteger(migrations) || (migrations as number) < 0) {
+    throw new Error('it is not of the form {"format":1,"migrations":0,"values":{…}}');
+  }
+  return parsed as unknown as StoredState;
+}
+
+/** @param values the members of the object, as JSON. @param attempts from {@link formatAttempts} */
+export function formatState(migrations: number, values: string, attempts: string): string {
+  return `{"format":${FORMAT},"migrations":${migrations},"values":{${values}}${attempts}}`;
+}
+
+/** Empty if no alarm has been tried. */
+export function formatAttempts(alarms: ReadonlyMap<string, SetAlarm>): string {
+  const tried = [...alarms].filter(([, { failures }]) => failures > 0);
+  const attempts = tried.map(([name, { at, failures, interruptions = 0, nextAt }]) => {
+    return { name, at, nextAt, count: failures, interruptions };
+  });
+  return attempts.length === 0 ? "" : `,"attempts":${JSON.stringify(attempts)}`;
+}
+
+/** Attempts count only while their alarm has their time. Otherwise an older node or SQL has set it anew. */
+export function alarmOf({ at: nextAt, name }: StoredAlarm, attempts: unknown): SetAlarm {
+  const entries = Array.isArray(attempts) ? (attempts as Record<string, unknown>[]) : [];
+  const { at, count, interruptions } = entries.find((each) => each?.name === name && each.nextAt === nextAt) ?? {};
+  if (![at, count, interruptions].every(Number.isSafeInteger)) return setAlarm(nextAt);
+  return { at, nextAt, failures: count, interruptions } as SetAlarm;
+}

@@ -1,0 +1,31 @@
+/** What storage needs to know of a type that this node hosts. `ownership` implements these interfaces. */
+import type { ActorServices } from "../lifecycle/actor-services.js";
+import type { AlarmedSlot, AlarmedType } from "./alarms/alarmed-type.js";
+import type { StoredInstance } from "./instance/stored-instance.js";
+
+export interface HostedGroup {
+  readonly services: ActorServices;
+  readonly type: HostedType;
+  readonly slots: readonly HostedSlot[];
+  readonly troubles: {
+    failed(name: string, during: string, error: unknown): void;
+    end(name: string, kinds: readonly "alarm"[]): void;
+  };
+}
+
+export interface HostedType extends AlarmedType {
+  readonly workers?: object | undefined;
+}
+
+export interface HostedSlot extends AlarmedSlot {
+  readonly runs: boolean;
+  readonly residents: ReadonlyMap<string, HostedActor>;
+}
+
+export interface HostedActor {
+  readonly stored: StoredInstance | undefined;
+  readonly cell: { readonly waiting: number };
+  readonly isIdle: boolean;
+  passivate(): void;
+  halt(): void;
+}

@@ -1,0 +1,11 @@
+/** All that the rest of Rollcall uses of storage. See "Storage" in docs/architecture.md. */
+
+export type { SlotStorage } from "./alarms/alarmed-type.js";
+export { type PackedAlarms, SlotAlarms } from "./alarms/slot-alarms.js";
+export { alarmOf, formatState, LaterState, parseState, type SetAlarm } from "./gate/stored-state.js";
+export type { StoredInstance } from "./instance/stored-instance.js";
+export { JobLock, type JobLockContext } from "./job-lock.js";
+export { NodeStorage } from "./node-storage.js";
+export type { RecordChange } from "./records/type-records.js";
+export { warnOfStoredHosts } from "./session/identity/store-agreement.js";
+export { collectionOf, TypeStorage } from "./type-storage.js";

@@ -1,0 +1,126 @@
+import { describeThrown } from "@rollcall/core";
+import type { RecordId } from "@rollcall/core/store";
+import { Refusal } from "../actor-error.js";
+import { titleOf } from "../actor-title.js";
+import type { ActorCell } from "../lifecycle/actor-cell.js";
+import type { AlarmHook } from "./alarms/instance-alarms.js";
+import type { TypeAlarms } from "./alarms/type-alarms.js";
+import type { OpenRecord } from "./gate/output-gate.js";
+import type { HostedGroup } from "./hosted-type.js";
+import { StoredInstance, type StoredType } from "./instance/stored-instance.js";
+import { toStoredKey } from "./records/stored-key.js";
+import type { Opener, TypeRecords } from "./records/type-records.js";
+
+export interface InstanceLoaderContext {
+  readonly group: HostedGroup;
+  readonly shared: StoredType;
+  readonly records: TypeRecords;
+  readonly alarms: TypeAlarms;
+}
+
+/** Gives the instances of one type their storage: opens the record, reads it, and runs the migrations. */
+export class InstanceLoader {
+  readonly #context: InstanceLoaderContext;
+  #problem: string | undefined;
+  #hasWarned = false;
+
+  constructor(context: InstanceLoaderContext) {
+    this.#context = context;
+  }
+
+  /** Why the last instance could not load its state. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  /** The stored key of an actor. */
+  keyOf(name: string): string {
+    return toStoredKey(this.#context.group.type.storage?.keyOf(name) ?? name);
+  }
+
+  /** @throws ActorError `STORE_UNAVAILABLE` */
+  async open(opener: Opener, key: string, slot: number): Promise<OpenRecord> {
+    try {
+      return await this.#context.records.open(opener, key, slot);
+    } catch (cause) {
+      const problem = `the state cannot be loaded: ${describeThrown(cause).replace(/\.$/, "")}`;
+      throw this.#cannotStart("STORE_UNAVAILABLE", opener.name, problem, cause);
+    }
+  }
+
+  /** @throws ActorError `STORE_UNAVAILABLE` or `UNDECODABLE` */
+  async load(cell: ActorCell, actor: AlarmHook): Promise<StoredInstance> {
+    const { alarms, group, records, shared } = this.#context;
+    const { name } = cell;
+    const slot = group.type.slotOf(name);
+    const record = await this.open(cell, this.keyOf(name), slot);
+    if (record.state === null && record.alarms.length > 0) this.#warnOfUncountedMigrations(name);
+    let instance: StoredInstance;
+    try {
+      instance = new StoredInstance(shared, cell, actor, record);
+    } catch (cause) {
+      records.close(slot);
+      throw this.#unreadable(name, record.id, cause);
+    }
+    const entity = group.type.single === undefined ? group.slots[slot]?.residents.get(name) : undefined;
+    if (entity !== undefined && shared.queue !== undefined) shared.live.add(instance, entity);
+    try {
+      await this.#prepare(instance, actor);
+    } catch (error) {
+      instance.end();
+      throw error;
+    }
+    this.#problem = undefined;
+    shared.largest?.set(name, instance.contents.bytes);
+    if (cell.hasEnded) instance.end();
+    else alarms.loaded(instance);
+    return instance;
+  }
+
+  /** A migration or a hook of the start can end the process as well as `onAlarm` can, so the attempt is counted first. */
+  async #prepare(instance: StoredInstance, actor: object): Promise<void> {
+    const { alarms, group, shared } = this.#context;
+    const { cell, contents, id, name } = instance;
+    const isForAlarm = shared.queue !== undefined && alarms.isWaking(name);
+    const countAttempt = () => {
+      if (!cell.hasEnded) instance.attempts.begin();
+      const flushing = instance.flush();
+      flushing.catch(() => instance.attempts.unconfirmed());
+      return flushing;
+    };
+    const isCounted = isForAlarm && contents.migrations < shared.migrations.length;
+    if (isCounted) await countAttempt();
+    try {
+      await instance.migrate();
+    } catch (cause) {
+      if (isCounted) {
+        instance.attempts.withdraw();
+        await instance.flush();
+      }
+      throw this.#unreadable(name, id, cause);
+    }
+    if (isForAlarm && ("onStart" in group.type.actor.prototype || "onActivate" in actor)) await countAttempt();
+  }
+
+  #unreadable(name: string, { collection, key }: RecordId, cause: unknown): Refusal {
+    const { queue } = this.#context.shared;
+    queue?.countRefusal("unreadable");
+    const what = `the state of ${JSON.stringify(key)} in ${collection} of ${queue?.name}`;
+    const problem = `${what} cannot be read or migrated, and stays unchanged: ${describeThrown(cause)}`;
+    return this.#cannotStart("UNDECODABLE", name, problem, cause);
+  }
+
+  #cannotStart(code: "STORE_UNAVAILABLE" | "UNDECODABLE", actor: string, problem: string, cause: unknown): Refusal {
+    this.#problem = problem;
+    return new Refusal(code, `${titleOf(actor)} cannot start: ${problem}.`, { actor, cause });
+  }
+
+  #warnOfUncountedMigrations(name: string): void {
+    const { group, shared } = this.#context;
+    if (this.#hasWarned || shared.queue === undefined || shared.migrations.length === 0) return;
+    this.#hasWarned = true;
+    const what =
+      "an older release has stored alarms without the number of their migrations, so they count as up to date";
+    group.services.node.logger.warn(group.type.about(name), what);
+  }
+}

@@ -1,0 +1,38 @@
+import type { ActorStorage } from "../../definition/actor-storage.js";
+import { InstanceAlarms } from "../alarms/instance-alarms.js";
+import type { OutputGate } from "../gate/output-gate.js";
+import { StorageHandle, type StorageRules } from "./storage-handle.js";
+
+export type Migration = (storage: ActorStorage) => unknown;
+
+/**
+ * Runs the migrations that the values have not been through. Their results are stored with the first write of the actor,
+ * so that a release that has only read can be rolled back. They are stored at once if they change the next alarm.
+ */
+export async function migrate(gate: OutputGate, migrations: readonly Migration[], rules: StorageRules): Promise<void> {
+  const { contents, name } = gate;
+  const pending = migrations.slice(contents.migrations);
+  if (pending.length === 0) return;
+  const wakesAt = contents.nextAlarm?.[1].nextAt;
+  let isFlushed = false;
+  const confirm = async () => {
+    isFlushed = true;
+  };
+  // A gate without a store, so that nothing of an unfinished migration can be committed.
+  const drafting = { contents, failure: undefined, write: (change: () => void) => change(), confirm };
+  const alarms = new InstanceAlarms(drafting, rules.clock);
+  // A migration does not run again, so a new time that waited in memory for a due alarm could be lost.
+  alarms.started();
+  try {
+    for (const migration of pending) {
+      await migration(new StorageHandle(drafting, alarms, rules, name, true));
+      contents.migrated();
+    }
+  } catch (error) {
+    contents.undoMigrations(migrations.length - pending.length);
+    throw error;
+  }
+  contents.seal();
+  if (isFlushed || contents.nextAlarm?.[1].nextAt !== wakesAt) gate.write(() => contents.touch());
+  else contents.defer();
+}

@@ -1,0 +1,188 @@
+import { type Clock, describeThrown, describeValue } from "@rollcall/core";
+import { ActorError, Refusal } from "../../actor-error.js";
+import { titleOf } from "../../actor-title.js";
+import type { ActorStorage, TypedStorage } from "../../definition/actor-storage.js";
+import type { WireContext } from "../../definition/wire-types.js";
+import { fromStored, type Stored, toStored } from "../../values/stored-values.js";
+import type { InstanceAlarms } from "../alarms/instance-alarms.js";
+import { storedValue } from "../gate/contents.js";
+import type { Writable } from "../gate/output-gate.js";
+import type { StoreQueue } from "../io/store-queue.js";
+
+/** Maximum number of alarms of one actor, which are loaded together. */
+const MAX_ALARMS = 1_000;
+
+/** What the storages of one type share. */
+export interface StorageRules {
+  readonly clock: Clock;
+  readonly wire: WireContext;
+  readonly maxDepth: number;
+  readonly maxBytes: number;
+  readonly queue: StoreQueue | undefined;
+}
+
+/** `this.context.storage`. Checks what the program passes, and converts values. */
+export class StorageHandle implements ActorStorage {
+  /** The value that was read last, until the next write. Finding it in the contents misses the processor's cache. */
+  #lastName: string | undefined;
+  #last: Stored | undefined;
+  readonly #rules: StorageRules;
+  readonly #gate: Writable;
+  readonly #alarms: InstanceAlarms;
+  readonly #actor: string;
+  readonly #hasOnAlarm: boolean;
+
+  constructor(gate: Writable, alarms: InstanceAlarms, rules: StorageRules, actor: string, hasOnAlarm: boolean) {
+    this.#gate = gate;
+    this.#alarms = alarms;
+    this.#rules = rules;
+    this.#actor = actor;
+    this.#hasOnAlarm = hasOnAlarm;
+  }
+
+  get<Value>(name: string): Value | undefined {
+    const stored = this.#last !== undefined && name === this.#lastName ? this.#last : this.#find(name);
+    if (stored === undefined) return void checkName(name);
+    try {
+      return fromStored(this.#rules.wire, stored) as Value;
+    } catch (cause) {
+      this.#rules.queue?.countRefusal("unreadable");
+      const message = `The value ${JSON.stringify(name)} of ${titleOf(this.#actor)} cannot be read: ${describeThrown(cause)}.`;
+      throw new ActorError("UNDECODABLE", message, { actor: this.#actor, cause });
+    }
+  }
+
+  set(name: string, given: unknown): void {
+    const { maxBytes, queue } = this.#rules;
+    const { contents } = this.#gate;
+    checkName(name);
+    if (queue === undefined) {
+      const advice = "Host its type with the option store, or keep the value in a field and return it from onPassivate";
+      throw new ActorError("INVALID_OPTION", `${titleOf(this.#actor)} has no store for values. ${advice}.`);
+    }
+    if (given === undefined) return void this.delete(name);
+    const value = storedValue(name, this.#encode(name, given));
+    const bytes = contents.bytes + value.bytes - (contents.values.get(name)?.bytes ?? 0);
+    // A state from before a lower limit can still shrink.
+    if (bytes > maxBytes && bytes > contents.bytes) {
+      const size = `With ${JSON.stringify(name)}, the values of ${titleOf(this.#actor)} would have ${bytes} bytes`;
+      throw this.#tooLarge(`${size}, and maxStorageBytes allows ${maxBytes}. Keep less in one actor, or raise it.`);
+    }
+    this.#write(() => contents.putValue(name, value));
+  }
+
+  delete(name: string): boolean {
+    const { contents } = this.#gate;
+    checkName(name);
+    const isSet = contents.values.has(name);
+    if (isSet) this.#write(() => contents.putValue(name, undefined));
+    else this.#deleteNothing();
+    return isSet;
+  }
+
+  get migrations(): number {
+    return this.#gate.contents.migrations;
+  }
+
+  names(): string[] {
+    this.#noteRead();
+    return [...this.#gate.contents.values.keys()].sort();
+  }
+
+  clear(): void {
+    const { contents } = this.#gate;
+    if (contents.values.size + contents.alarms.size === 0) this.#deleteNothing();
+    this.#write(() => {
+      for (const name of [...contents.values.keys()]) contents.putValue(name, undefined);
+    });
+    for (const name of [...contents.alarms.keys()]) this.#alarms.put(name, undefined);
+  }
+
+  flush(): Promise<void> {
+    const flushed = this.#gate.confirm();
+    // The caller of the actor gets the error, too. A flush that the actor does not await must not end the process.
+    flushed.catch(() => {});
+    return flushed;
+  }
+
+  setAlarm(name: string, time: number | Date): void {
+    const { contents } = this.#gate;
+    const alarm = this.#alarms.checked(name, time);
+    if (!this.#hasOnAlarm) {
+      throw new ActorError("INVALID_ACTOR", `${titleOf(this.#actor)} sets an alarm, but has no method onAlarm(name).`);
+    }
+    if (contents.alarms.size >= MAX_ALARMS && !contents.alarms.has(name)) {
+      throw this.#tooLarge(
+        `${titleOf(this.#actor)} has ${MAX_ALARMS} alarms, and can have no more. Use one entity for each.`,
+      );
+    }
+    this.#alarms.put(name, alarm);
+  }
+
+  getAlarm(name: string): number | undefined {
+    this.#noteRead();
+    return this.#alarms.get(name)?.at;
+  }
+
+  deleteAlarm(name: string): boolean {
+    const isSet = this.#alarms.get(name) !== undefined;
+    if (isSet) this.#alarms.put(name, undefined);
+    else this.#deleteNothing();
+    return isSet;
+  }
+
+  as<Values extends object>(): TypedStorage<Values> {
+    return this as unknown as TypedStorage<Values>;
+  }
+
+  /** The actor has stopped, so each read has to be noticed. */
+  ended(): void {
+    this.#last = undefined;
+  }
+
+  #noteRead(): void {
+    if (this.#gate.hasEnded === true) this.#gate.readAfterEnd?.();
+  }
+
+  #find(name: string): Stored | undefined {
+    const { contents, hasEnded } = this.#gate;
+    const stored = contents.values.get(name)?.stored;
+    this.#noteRead();
+    this.#lastName = name;
+    // A draft may still be undone.
+    this.#last = contents.hasDraft() || hasEnded ? undefined : stored;
+    return stored;
+  }
+
+  #write(change: () => void): void {
+    this.#last = undefined;
+    this.#gate.write(change);
+  }
+
+  /** Only the store can confirm that there is nothing to delete: another instance may have written the record. */
+  #deleteNothing(): void {
+    this.#write(() => this.#gate.contents.touch());
+  }
+
+  #encode(name: string, value: unknown): Stored {
+    try {
+      return toStored(this.#rules.wire, value, this.#rules.maxDepth);
+    } catch (cause) {
+      const message = `${titleOf(this.#actor)} cannot store ${JSON.stringify(name)}: ${describeThrown(cause)}.`;
+      throw new Refusal("NOT_SENDABLE", message, { actor: this.#actor, cause });
+    }
+  }
+
+  #tooLarge(message: string): Refusal {
+    this.#rules.queue?.countRefusal("tooLarge");
+    return new Refusal("TOO_LARGE", message, { actor: this.#actor });
+  }
+}
+
+function checkName(name: unknown): void {
+  if (typeof name === "string") return;
+  throw new ActorError(
+    "INVALID_OPTION",
+    `The name of a stored value is ${describeValue(name)}; it has to be a string.`,
+  );
+}

@@ -1,0 +1,166 @@
+import { type Clock, detached, wallTime } from "@rollcall/core";
+import type { Ranking } from "@rollcall/core/internal";
+import { Refusal } from "../../actor-error.js";
+import { titleOf } from "../../actor-title.js";
+import type { CallEnd, CellStorage } from "../../calls/delivery.js";
+import type { ActorCell } from "../../lifecycle/actor-cell.js";
+import type { ActorServices } from "../../lifecycle/actor-services.js";
+import { snapshot } from "../../values/snapshot.js";
+import { AlarmAttempts, type AttemptRules } from "../alarms/alarm-attempts.js";
+import type { Waking } from "../alarms/alarm-timers.js";
+import { type AlarmHook, InstanceAlarms } from "../alarms/instance-alarms.js";
+import { Contents } from "../gate/contents.js";
+import { type OpenRecord, OutputGate, Turn } from "../gate/output-gate.js";
+import type { LiveBytes } from "../io/live-bytes.js";
+import { type Migration, migrate } from "./migrations.js";
+import { StorageHandle, type StorageRules } from "./storage-handle.js";
+
+/** Maximum number of responses and messages of one node that wait for one store. */
+const MAX_WAITING = 100_000;
+
+/** The instances whose storage was read after their end. */
+const warned = new WeakSet<StoredInstance>();
+
+/** What the instances of one type share. */
+export interface StoredType extends StorageRules {
+  readonly services: ActorServices;
+  readonly live: LiveBytes;
+  readonly largest?: Ranking;
+  readonly migrations: readonly Migration[];
+  readonly readsUpToMigration?: number | undefined;
+  readonly attemptRules?: AttemptRules;
+  alarmsChanged(instance: StoredInstance): void;
+  /** Stops the instance after its current call, without a state for the next one. */
+  drop(instance: StoredInstance): void;
+  /** The instance sends nothing any more. */
+  ended(instance: StoredInstance): void;
+}
+
+/** The storage of one running singleton or entity, as its cell, its hooks and its alarms use it. */
+export class StoredInstance extends OutputGate implements CellStorage {
+  readonly #type: StoredType;
+  readonly handle: StorageHandle;
+  readonly alarms: InstanceAlarms;
+  readonly cell: ActorCell;
+  #attempts: AlarmAttempts | undefined;
+
+  /** @throws Error if the state cannot be read */
+  constructor(type: StoredType, cell: ActorCell, actor: AlarmHook, record: OpenRecord) {
+    super(record, new Contents(record, type.migrations.length, type.readsUpToMigration), type.queue);
+    this.cell = cell;
+    this.#type = type;
+    this.alarms = new InstanceAlarms(this, type.clock);
+    this.handle = new StorageHandle(this, this.alarms, type, cell.name, typeof actor.onAlarm === "function");
+  }
+
+  get name(): string {
+    return this.cell.name;
+  }
+
+  get clock(): Clock {
+    const { clock } = this.#type;
+    return {
+      now: () => clock.now(),
+      wallTime: () => wallTime(clock),
+      schedule: (delayMs, callback) => clock.schedule(delayMs, () => this.runTimer(callback)),
+    };
+  }
+
+  get nextAlarm(): Waking | undefined {
+    return this.contents.nextAlarm?.[1];
+  }
+
+  get attempts(): AlarmAttempts {
+    this.#attempts ??= new AlarmAttempts(this, this.#type.clock, this.#type.attemptRules as AttemptRules, this.name);
+    return this.#attempts;
+  }
+
+  migrate(): Promise<void> {
+    return migrate(this, this.#type.migrations, this.#type);
+  }
+
+  override finish(hook: () => unknown): Promise<void> {
+    this.#attempts?.withdraw();
+    return super.finish(hook);
+  }
+
+  /** @deprecated Does nothing. */
+  arrives(): void {}
+
+  override write(change: () => void): void {
+    const { bytes } = this.contents;
+    super.write(change);
+    if (this.contents.bytes !== bytes) this.#type.largest?.set(this.name, this.contents.bytes);
+    this.#type.live.written(this);
+  }
+
+  holdsCalls(): boolean {
+    if (this.#type.live.holds(this)) return true;
+    if (this.permit.state() !== "waiting") return false;
+    this.permit.wait(this);
+    return true;
+  }
+
+  override termChanged(): void {
+    super.termChanged();
+    this.cell.release();
+  }
+
+  override readAfterEnd(): void {
+    if (this.queue === undefined) return;
+    super.readAfterEnd();
+    if (warned.has(this)) return;
+    warned.add(this);
+    const why =
+      "an actor has stopped and still reads its storage, so what it sends is dropped. End its timers in onStop";
+    this.#type.services.node.logger.warn({ actor: this.name }, why);
+  }
+
+  override end(): void {
+    if (this.hasEnded) return;
+    super.end();
+    this.#type.live.remove(this);
+    this.handle.ended();
+    this.#type.ended(this);
+  }
+
+  begin(end: CallEnd): Turn | null {
+    const { queue } = this;
+    if (this.permit.isOverdue && this.permit.state() === "lost") return this.#refuseUnowned(end);
+    if (queue === undefined || queue.waiting === 0) return new Turn(this, end);
+    const { mailboxSize } = this.#type.services.node.settings;
+    if (queue.waiting < Math.min(mailboxSize, MAX_WAITING)) return new Turn(this, end);
+    if (queue.waiting < MAX_WAITING && this.waiting < mailboxSize) return new Turn(this, end);
+    queue.countRefusal("congested");
+    const waiting =
+      queue.waiting < MAX_WAITING ? `${this.waiting} responses of ${titleOf(this.name)}` : `${queue.waiting} responses`;
+    end.fail(
+      new Refusal("STORE_UNAVAILABLE", `${waiting} wait for ${queue.name}, which is too slow.`, { actor: this.name }),
+    );
+    return null;
+  }
+
+  pass<Value>(value: Value): Value | Promise<Value> {
+    if (this.isOpen()) return value;
+    const held = snapshot(value);
+    return detached(() => this.flush()).then(() => held);
+  }
+
+  protected alarmsChanged(): void {
+    this.#type.alarmsChanged(this);
+  }
+
+  protected drop(): void {
+    this.#type.drop(this);
+  }
+
+  #refuseUnowned(end: CallEnd): null {
+    const { name, permit } = this;
+    const why = "its node cannot renew its tenure, and not all members confirm that the store is unavailable for them";
+    end.fail(
+      new Refusal("STORE_UNAVAILABLE", `${titleOf(name)} handles no calls: ${why}. ${permit.reason}`, { actor: name }),
+    );
+    if (permit.isOver) this.notOwned();
+    return null;
+  }
+}

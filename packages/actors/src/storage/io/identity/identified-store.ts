@@ -1,0 +1,296 @@
+import { DiscoveryError, sleep } from "@rollcall/core";
+import type {
+  DueAlarm,
+  DueQuery,
+  KeysQuery,
+  LoadRequest,
+  RecordId,
+  RecordWrite,
+  Store,
+  StoredRecord,
+  StoreRequest,
+  WriteResult,
+} from "@rollcall/core/store";
+import type { ActorRuntimeContext } from "../../../definition/actor-runtime-context.js";
+import { anyCopy, copyOf, formatIdentity, newId, originalOf, parseIdentity } from "./identity-record.js";
+
+/** Attempts to write the identity while other nodes claim it, and the longest pause after the first. In milliseconds. */
+const ATTEMPTS = 10;
+const RETRY_MS = 10;
+/** For so long after a request that has shown the identity, others need no further check. In milliseconds. */
+const FRESH_MS = 2_000;
+/** A failover holds up commits for at least so long, in milliseconds. */
+const FAILOVER_MS = 50;
+/** While checks fail, only so many writes wait for the next one. */
+const MAX_UNCHECKED = 500;
+
+/** A record that had at least this version. */
+interface Mark extends RecordId {
+  readonly version: number;
+}
+
+export interface IdentityHooks {
+  /** What was read from the store may be wrong: the store has gone back in time, or was another one for a while. */
+  readonly onDoubt: (hasGoneBack: boolean) => void;
+  /** Whether this node waits for the store to have another identity. */
+  readonly isAwaited: (id: string) => boolean;
+}
+
+const idOf = ({ collection, key }: RecordId): RecordId => ({ collection, key });
+
+/**
+ * One store, as long as it is the database that this node has found at first. Each claim includes a copy of the identity,
+ * so nothing is loaded from another one. A commit needs no check: it rests on the version from a claim.
+ */
+export class IdentifiedStore implements Store {
+  readonly name: string;
+  readonly peek?: NonNullable<Store["peek"]>;
+  readonly read?: NonNullable<Store["read"]>;
+  /** Undefined until the store has responded. */
+  id: string | undefined;
+  /** Why it is not used. */
+  refusal: DiscoveryError | undefined;
+  /** How often it has gone back in time, and when last. */
+  rollbacks = 0;
+  wentBackAt = -Infinity;
+  readonly onDoubt: IdentityHooks["onDoubt"];
+  readonly isAwaited: IdentityHooks["isAwaited"];
+  readonly #store: Store;
+  readonly #node: Pick<ActorRuntimeContext, "clock" | "logger" | "random" | "self">;
+  /** The copy that this node uses, and its version after the last claim. */
+  #copy: Mark | undefined;
+  /** The last confirmed writes, for actors and for the tenure. */
+  #written: { actor?: Mark; own?: Mark } = {};
+  /** Of the writes of actors since the last renewal of the tenure: those that a failover may have followed. */
+  #unchecked: Mark[] = [];
+  #actorWrittenAt = -Infinity;
+  #signing: Promise<RecordId> | undefined;
+  /** Whether a request has failed, as in a failover, since the marks were compared. */
+  #isSuspect = false;
+  #shownAt = -Infinity;
+
+  constructor(
+    store: Store,
+    node: Pick<ActorRuntimeContext, "clock" | "logger" | "random" | "self">,
+    hooks: IdentityHooks,
+  ) {
+    const { peek, read } = store;
+    this.onDoubt = hooks.onDoubt;
+    this.isAwaited = hooks.isAwaited;
+    this.name = store.name;
+    this.#store = store;
+    this.#node = node;
+    if (peek !== undefined) this.peek = (ids, request) => this.#watched(peek.call(store, ids, request));
+    if (read === undefined) return;
+    this.read = (ids, request) => this.#withCopy(request, (copy) => read.call(store, [idOf(copy), ...ids], request));
+  }
+
+  async claim(ids: readonly RecordId[], request?: LoadRequest): Promise<readonly StoredRecord[]> {
+    const { rollbacks } = this;
+    return await this.#withCopy(request, async (copy) => {
+      const records = await this.#store.claim([idOf(copy), ...ids], request);
+      const { state, version } = records[0] as StoredRecord;
+      if (rollbacks !== this.rollbacks || parseIdentity(state)?.id !== this.id) return records;
+      if (version <= copy.version) this.wentBack(copy);
+      if (this.#copy?.key === copy.key && version > this.#copy.version) this.#copy = { ...copy, version };
+      return records;
+    });
+  }
+
+  async commit(writes: readonly RecordWrite[], request?: StoreRequest): Promise<readonly WriteResult[]> {
+    if (this.refusal !== undefined) throw this.refusal;
+    const { rollbacks } = this;
+    const isRenewal = writes[0]?.collection.endsWith("/$/tenures") === true;
+    const unchecked = isRenewal ? [...this.#unchecked] : [];
+    const results = await this.#watched(this.#store.commit(writes, request));
+    const write = writes[results.lastIndexOf("ok")];
+    if (results.includes("fenced")) this.#isSuspect = true;
+    if (write === undefined || rollbacks !== this.rollbacks) return results;
+    const { collection, key, version } = write;
+    this.#note({ collection, key, version: version + 1 });
+    if (unchecked.length > 0) void this.#check(unchecked, request);
+    return results;
+  }
+
+  async due(query: DueQuery, request?: StoreRequest): Promise<readonly DueAlarm[]> {
+    const alarms = await this.#watched(this.#store.due(query, request));
+    if (!this.#isFresh) await this.#show(request);
+    return alarms;
+  }
+
+  async keys(query: KeysQuery, request?: StoreRequest): Promise<readonly string[]> {
+    const keys = await this.#watched(this.#store.keys(query, request));
+    await this.#show(request);
+    return keys;
+  }
+
+  /**
+   * Checks the identity, and creates it in a new store. Then writes the id of this node to a copy, where only the nodes
+   * of the same database can see it.
+   *
+   * @returns that copy
+   */
+  sign(request?: StoreRequest): Promise<RecordId> {
+    this.#signing ??= this.#watched(this.#sign(request)).finally(() => {
+      this.#signing = undefined;
+    });
+    return this.#signing;
+  }
+
+  /** The node that has written a copy last. */
+  async signerOf(copy: RecordId, request?: StoreRequest): Promise<string | undefined> {
+    const [state] = (await this.peek?.([copy], request)) ?? [(await this.claim([copy], request))[0]?.state];
+    return parseIdentity(state)?.by;
+  }
+
+  /** Finds out whether the store has gone back behind what it has confirmed. Rejects if it is another one. */
+  async compare(request?: StoreRequest, ...further: readonly Mark[]): Promise<void> {
+    const { rollbacks } = this;
+    const copy = this.#copy;
+    if (copy === undefined || this.#store.read === undefined) return;
+    const all = [copy, ...further, ...Object.values(this.#written)];
+    const marks = [...new Map(all.map((mark) => [`${mark.collection} ${mark.key}`, mark])).values()];
+    const ids = [originalOf(this.#node.self.system), ...marks.map(idOf)];
+    this.#isSuspect = false;
+    const [original, ...records] = await this.#watched(this.#store.read(ids, request));
+    this.#accept(original?.state ?? null);
+    // Other records may have been removed in good order.
+    const lost = marks.find((mark, at) => (records[at]?.version ?? (at === 0 ? 0 : Infinity)) < mark.version);
+    if (lost !== undefined && rollbacks === this.rollbacks && this.#copy !== undefined) this.wentBack(lost);
+  }
+
+  /** @param record one that is older than the store has confirmed */
+  wentBack({ collection, key }: RecordId): void {
+    const what = "the store has gone back in time, so confirmed writes may be lost, and the stored actors restart";
+    const advice = "Look for a restore, or a failover to a replica that lags";
+    this.#node.logger.error({ store: this.name, collection, key }, `${what}. ${advice}`);
+    this.rollbacks++;
+    this.wentBackAt = this.#node.clock.now();
+    this.#copy &&= { ...this.#copy, version: 0 };
+    this.#written = {};
+    this.#unchecked = [];
+    this.onDoubt(true);
+  }
+
+  get #isFresh(): boolean {
+    return this.refusal === undefined && this.#node.clock.now() < this.#shownAt + FRESH_MS;
+  }
+
+  #note(mark: Mark): void {
+    const now = this.#node.clock.now();
+    this.#shownAt = now;
+    if (mark.collection.includes("/$/")) {
+      this.#written.own = mark;
+      return;
+    }
+    this.#written.actor = mark;
+    if (now < this.#actorWrittenAt + FAILOVER_MS) this.#unchecked.pop();
+    if (this.#store.read !== undefined && this.#unchecked.length < MAX_UNCHECKED) this.#unchecked.push(mark);
+    this.#actorWrittenAt = now;
+  }
+
+  /** A loss that includes a renewal fences the next one. This finds the loss of writes between two renewals. */
+  async #check(marks: readonly Mark[], request: StoreRequest | undefined): Promise<void> {
+    try {
+      await this.compare(request, ...marks);
+      this.#unchecked = this.#unchecked.filter((mark) => !marks.includes(mark));
+    } catch {
+      // The marks stay for the next renewal. The next load compares, too, and reports the error.
+    }
+  }
+
+  async #show(request: StoreRequest | undefined): Promise<void> {
+    await (this.read === undefined ? this.claim([], request) : this.read([], request));
+  }
+
+  async #withCopy<Found extends StoredRecord | null>(
+    request: StoreRequest | undefined,
+    load: (copy: Mark) => Promise<readonly Found[]>,
+  ): Promise<readonly Found[]> {
+    // A claim can raise a version above its mark.
+    if (this.#isSuspect || !this.#isFresh) await this.compare(request);
+    if (this.#copy === undefined || this.refusal !== undefined) await this.sign(request);
+    for (let isAgain = false; ; isAgain = true) {
+      const [{ id, rollbacks }, copy] = [this, this.#copy as Mark];
+      const [found, ...records] = await this.#watched(load(copy));
+      if (parseIdentity(found?.state)?.id === this.id) {
+        this.#shownAt = this.#node.clock.now();
+        return records;
+      }
+      if (isAgain) throw this.#error("its responses come from different databases. Check where its address leads");
+      await this.sign(request);
+      // It is the same store, and lacks what this node has written.
+      if (copy.version > 0 && id === this.id && rollbacks === this.rollbacks) this.wentBack(copy);
+    }
+  }
+
+  async #sign(request: StoreRequest | undefined): Promise<RecordId> {
+    const { clock, logger, random, self } = this.#node;
+    const store = this.#store;
+    const write = async (record: RecordId, { version }: StoredRecord, state: string) =>
+      (await store.commit([{ ...record, version, state, alarms: [], shard: 0 }], request))[0] === "ok";
+    const original = originalOf(self.system);
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      if (attempt > 0) await sleep(clock, random() * RETRY_MS * 2 ** attempt, request?.signal);
+      // A claim would fence the node that is creating it, and leave rows in a database that is refused.
+      let [state = null] = (await store.peek?.([original], request)) ?? [];
+      if (this.id === undefined ? parseIdentity(state) === undefined : store.peek === undefined) {
+        const [record] = (await store.claim([original], request)) as [StoredRecord];
+        // A node that starts has nothing to compare it with, so a damaged identity is worth no more than none.
+        const isNew = parseIdentity(record.state) === undefined && this.id === undefined;
+        if (isNew && record.state !== null)
+          logger.warn({ store: this.name, ...original }, "the identity of the store is damaged, and is replaced");
+        state = isNew ? formatIdentity({ id: newId(clock, random) }) : record.state;
+        if (isNew && !(await write(original, record, state as string))) continue;
+      }
+      const id = this.#accept(state);
+      // Another one each time, because a busy node that claims the same copy would fence each write.
+      const copy = copyOf(self.system, anyCopy(random));
+      const [record] = (await store.claim([copy], request)) as [StoredRecord];
+      if (!(await write(copy, record, formatIdentity({ id, by: self.id })))) continue;
+      this.#copy = { ...copy, version: record.version + 1 };
+      this.#shownAt = clock.now();
+      return copy;
+    }
+    throw this.#error("the store fences each commit of this node");
+  }
+
+  /** @returns the id in the state of the original. @throws DiscoveryError unless it is that of this store */
+  #accept(state: string | null): string {
+    const { logger, self } = this.#node;
+    const found = parseIdentity(state)?.id;
+    if (found !== undefined && found !== this.id && (this.id === undefined || this.isAwaited(found))) {
+      this.id = found;
+      this.#copy = undefined;
+      this.#written = {};
+      this.#unchecked = [];
+    }
+    const wasRefused = this.refusal !== undefined;
+    if (found === undefined || found !== this.id) {
+      const back = "Bring the database back; or, if the change is deliberate, stop all nodes and start them again";
+      let why = `it is another database than before: its identity is ${found}, and was ${this.id}. ${back}`;
+      if (state === null) why = `its records have vanished, and its identity ${this.id} with them. ${back}`;
+      else if (found === undefined)
+        why = `the record "id" in ${originalOf(self.system).collection} is damaged. Restore it, or stop all nodes and start them again`;
+      this.refusal = this.#error(why);
+      if (!wasRefused) logger.error({ store: this.name, err: this.refusal }, "this node refuses its store");
+      throw this.refusal;
+    }
+    this.refusal = undefined;
+    if (wasRefused) this.onDoubt(false);
+    return found;
+  }
+
+  async #watched<Result>(request: Promise<Result>): Promise<Result> {
+    try {
+      return await request;
+    } catch (error) {
+      this.#isSuspect = true;
+      throw error;
+    }
+  }
+
+  #error(why: string): DiscoveryError {
+    return new DiscoveryError("UNAVAILABLE", `${this.name}: ${why}.`, { adapter: this.name });
+  }
+}

@@ -1,0 +1,155 @@
+import { DiscoveryError, sleep } from "@rollcall/core";
+import type { SharedStore } from "@rollcall/core/backend";
+import type { RecordId, Store, StoredRecord, StoreRequest } from "@rollcall/core/store";
+import type { ActorRuntimeContext } from "../../../definition/actor-runtime-context.js";
+import { allCopies, parseIdentity } from "./identity-record.js";
+import { formatService, parseService, serviceRecordOf } from "./service-record.js";
+import { hasActed, type TimedListing } from "./signs-of-life.js";
+
+/** Attempts to write the record while other nodes claim it, and the first pause of each backoff in milliseconds. */
+const ATTEMPTS = 10;
+const RETRY_MS = 10;
+/** How long a node waits for its own service to be listed, in milliseconds. */
+const LISTED_MS = 1_000;
+/** For so long, a refusal is repeated without a request. In milliseconds. */
+const REFUSAL_MS = 500;
+/** Time that the owner has to register again after an outage of the database, in milliseconds. */
+const RECOVERY_MS = 30_000;
+
+export interface AdmissionContext {
+  readonly store: Store;
+  readonly shared: SharedStore;
+  readonly node: Pick<ActorRuntimeContext, "clock" | "logger" | "random" | "self">;
+  /** Aborts when the system stops. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Decides whether the service of this node may use the records. They belong to the service that has used them last, for
+ * as long as it has a listed node. An admitted node never asks again, so no other service can make its calls fail. A
+ * refused host asks each second, because it has not read the identity of the store yet.
+ */
+export class ServiceAdmission {
+  isAdmitted = false;
+  readonly #context: AdmissionContext;
+  readonly #request: StoreRequest;
+  readonly #record: RecordId;
+  #deciding: Promise<void> | undefined;
+  #refusal: { readonly error: DiscoveryError; readonly at: number } | undefined;
+  /** The owner, when it was last listed. */
+  #seen: { readonly service: string; readonly listing: TimedListing } | undefined;
+  /** An owner that has run at the same time as this node. If it is not listed, it may only be restarting. */
+  #rival: string | undefined;
+  #failedAt = -Infinity;
+
+  constructor(context: AdmissionContext) {
+    this.#context = context;
+    this.#request = { signal: context.signal, logger: context.node.logger };
+    this.#record = serviceRecordOf(context.node.self.system);
+  }
+
+  /** @throws DiscoveryError `MISCONFIGURED` if another service has the records, or the error of a request */
+  admit(): Promise<void> {
+    this.#deciding ??= this.#decide().finally(() => {
+      this.#deciding = undefined;
+    });
+    return this.#deciding;
+  }
+
+  async #decide(): Promise<void> {
+    const { node, shared, store } = this.#context;
+    if (this.#refusal !== undefined && node.clock.now() < this.#refusal.at + REFUSAL_MS) throw this.#refusal.error;
+    const owner = await this.#acquire().catch((error: unknown) => {
+      this.#failedAt = node.clock.now();
+      throw error;
+    });
+    this.isAdmitted = owner === shared.service;
+    if (this.isAdmitted) return;
+    const advice = `Give "${shared.service}" ${shared.separatedBy}. If the records are those of "${shared.service}", stop "${owner}" and restart this node instead. To rename a service, stop all nodes of both first`;
+    const error = this.#error("MISCONFIGURED", `its records belong to the service "${owner}". ${advice}`);
+    if (this.#refusal === undefined)
+      node.logger.error({ store: store.name, err: error }, "another service has the store, so this node loads nothing");
+    this.#refusal = { error, at: node.clock.now() };
+    throw error;
+  }
+
+  /**
+   * A node is listed before it claims the record, and reads the listing after that. So of two services that start
+   * together, one sees the other or is fenced by it.
+   *
+   * @returns the service that owns the records now
+   */
+  async #acquire(): Promise<string> {
+    const { node, shared, signal, store } = this.#context;
+    const { service } = shared;
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      if (attempt > 0) await sleep(node.clock, node.random() * RETRY_MS * 2 ** attempt, signal);
+      // A node that is refused writes nothing.
+      const [peeked] = await this.#peek([this.#record]);
+      const expected = await this.#ownerBy(parseService(peeked), await this.#listWithOwn());
+      if (expected !== service) return expected;
+      const [{ state, version }] = (await store.claim([this.#record], this.#request)) as [StoredRecord];
+      const recorded = parseService(state);
+      if (recorded === service) return service;
+      const owner = await this.#ownerBy(recorded, await this.#list());
+      if (owner !== service) return owner;
+      const write = { ...this.#record, version, state: formatService(service), alarms: [], shard: 0 };
+      if ((await store.commit([write], this.#request))[0] !== "ok") continue;
+      if (recorded !== undefined)
+        node.logger.warn(
+          { store: store.name, from: recorded, to: service },
+          "this service takes over the records of one that has stopped",
+        );
+      return service;
+    }
+    throw this.#error("UNAVAILABLE", "the store fences each commit of this node");
+  }
+
+  async #ownerBy(recorded: string | undefined, listing: TimedListing): Promise<string> {
+    const own = this.#context.shared.service;
+    const seen = this.#seen;
+    if (seen !== undefined && hasActed(seen.service, seen.listing, listing)) this.#rival = seen.service;
+    const signer = await this.#signerIn(listing);
+    if (signer === own) return own;
+    const isOtherListed = recorded !== own && listing.nodes.some(({ service }) => service === recorded);
+    const running = isOtherListed ? recorded : signer;
+    if (running !== undefined) this.#seen = { service: running, listing };
+    const mayReturn = listing.sentAt < this.#failedAt + RECOVERY_MS;
+    return running ?? this.#rival ?? (mayReturn ? recorded : undefined) ?? own;
+  }
+
+  /** The service of a listed node that has signed the identity. Older nodes do that, and do not record their service. */
+  async #signerIn({ nodes }: TimedListing): Promise<string | undefined> {
+    const { node, shared } = this.#context;
+    if (this.#rival === undefined && nodes.every(({ service }) => service === shared.service)) return undefined;
+    const signers = new Set((await this.#peek(allCopies(node.self.system))).map((state) => parseIdentity(state)?.by));
+    const services = nodes.filter(({ id }) => signers.has(id)).map(({ service }) => service);
+    return services.includes(shared.service) ? shared.service : services[0];
+  }
+
+  /** Gives up waiting, because a node need not announce itself. */
+  async #listWithOwn(): Promise<TimedListing> {
+    const { node, shared, signal } = this.#context;
+    const until = node.clock.now() + LISTED_MS;
+    for (let pauseMs = RETRY_MS; ; pauseMs *= 2) {
+      const listing = await this.#list();
+      if (listing.sentAt >= until || listing.nodes.some(({ service }) => service === shared.service)) return listing;
+      await sleep(node.clock, pauseMs, signal);
+    }
+  }
+
+  async #list(): Promise<TimedListing> {
+    const { node, shared, signal } = this.#context;
+    const sentAt = node.clock.now();
+    return { sentAt, nodes: await shared.nodes(signal), receivedAt: node.clock.now() };
+  }
+
+  async #peek(ids: readonly RecordId[]): Promise<readonly (string | null)[]> {
+    return (await this.#context.store.peek?.(ids, this.#request)) ?? [];
+  }
+
+  #error(code: "MISCONFIGURED" | "UNAVAILABLE", why: string): DiscoveryError {
+    const { name } = this.#context.store;
+    return new DiscoveryError(code, `${name}: ${why}.`, { adapter: name });
+  }
+}

@@ -1,0 +1,257 @@
+import { Alarm, sleep } from "@rollcall/core";
+import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
+
+/** From the first share of the limit on, idle entities are passivated down to the second. So loads rarely wait. */
+const EVICT = { from: 7 / 8, to: 3 / 4 };
+/** Over the limit, calls wait for commits after states have grown by this share of it, and for how long at most. */
+const GROWTH = { share: 1 / 4, holdMs: 2_000 };
+/** So many entities can always start for the calls of others, whatever their size. */
+const MIN_BORROWERS = 8;
+/** The range of the backoff while there is no room, in milliseconds. */
+const POLL_MS = { least: 2, most: 100 };
+/** How long the node counts as crowded after a load had to wait, and the time between two warnings. In milliseconds. */
+const CROWDED_MS = 1_000;
+const WARN_EVERY_MS = 60_000;
+
+/** The stored instance of an entity. */
+export interface SizedInstance {
+  readonly contents: { readonly bytes: number };
+  /** Number of outputs that wait for the store. */
+  readonly waiting: number;
+  readonly cell: { readonly handled: number; readonly isStopping: boolean; release(): void };
+}
+
+export interface Evictable {
+  readonly isIdle: boolean;
+  passivate(): void;
+}
+
+/** An actor that waits for its record. */
+export interface Starter {
+  /** Number of its calls. */
+  readonly waiting: number;
+  readonly hasEnded: boolean;
+}
+
+/** When a load was needed last. */
+export interface Demand {
+  readonly starter: Starter | undefined;
+  calls: number;
+  sequence: number;
+}
+
+export interface WaitingLoad {
+  readonly demand: Demand | undefined;
+  reject(reason: unknown): void;
+}
+
+interface Entry {
+  readonly entity: Evictable;
+  readonly sequence: number;
+  /** Whether it was loaded from the reserve. */
+  readonly isBorrower: boolean;
+  bytes: number;
+  /** Its number of calls at the last sweep that saw it change, and that sweep. */
+  handled: number;
+  usedAt: number;
+}
+
+/**
+ * Bounds the size of the states of the entities that run on one node. Idle entities make room, loads wait for it, and
+ * calls wait for the commits of states that have grown.
+ *
+ * Busy entities may wait for one that has to load. So there is a *reserve* of the size of the limit, for the loads that
+ * they can have caused.
+ */
+export class LiveBytes {
+  bytes = 0;
+  readonly limit: number;
+  readonly #node: Pick<ActorRuntimeContext, "clock" | "logger">;
+  /** Oldest first. */
+  readonly #entries = new Map<SizedInstance, Entry>();
+  readonly #borrowed = { count: 0, bytes: 0 };
+  readonly #sweeping: Alarm;
+  /** The instances whose calls wait, and until when. Undefined while calls may begin. */
+  #hold: { readonly instances: Set<SizedInstance>; readonly until: number } | undefined;
+  #growth = 0;
+  /** Orders demands and loads. */
+  #sequence = 0;
+  #sweeps = 0;
+  #sweepMs = POLL_MS.least;
+  #nextSweepAt = -Infinity;
+  #isBorrowing = false;
+  #crowdedUntil = -Infinity;
+  #warnedAt = -Infinity;
+
+  constructor(node: Pick<ActorRuntimeContext, "clock" | "logger">, limit: number) {
+    this.#node = node;
+    this.limit = limit;
+    this.#sweeping = new Alarm(node.clock, (now) => this.#sweep(now));
+  }
+
+  /** Whether loads have had to wait lately. */
+  get isCrowded(): boolean {
+    return this.#node.clock.now() < this.#crowdedUntil;
+  }
+
+  add(instance: SizedInstance, entity: Evictable): void {
+    const isBorrower = this.#isBorrowing;
+    const entry = { entity, sequence: ++this.#sequence, isBorrower, bytes: 0, handled: -1, usedAt: this.#sweeps };
+    this.#entries.set(instance, entry);
+    if (isBorrower) this.#borrowed.count++;
+    this.#resize(entry, instance.contents.bytes);
+  }
+
+  /** An instance has written. */
+  written(instance: SizedInstance): void {
+    const entry = this.#entries.get(instance);
+    if (entry === undefined || entry.bytes === instance.contents.bytes) return;
+    const growth = instance.contents.bytes - entry.bytes;
+    this.#resize(entry, instance.contents.bytes);
+    this.#growth = this.bytes > this.limit ? this.#growth + growth : 0;
+    if (this.#growth <= GROWTH.share * this.limit) return;
+    this.#hold ??= { instances: new Set(), until: this.#node.clock.now() + GROWTH.holdMs };
+  }
+
+  remove(instance: SizedInstance): void {
+    const entry = this.#entries.get(instance);
+    if (entry === undefined) return;
+    this.#entries.delete(instance);
+    this.#resize(entry, 0);
+    if (entry.isBorrower) this.#borrowed.count--;
+  }
+
+  /** Whether an instance may begin no call now. Its cell is released when it may. */
+  holds(instance: SizedInstance): boolean {
+    if (this.#hold === undefined || !this.#entries.has(instance)) return false;
+    this.#hold.instances.add(instance);
+    return true;
+  }
+
+  demand(starter: Starter | undefined): Demand {
+    return { starter, calls: starter?.waiting ?? 0, sequence: ++this.#sequence };
+  }
+
+  /** Whether the next request has to be admitted. If not, its records are not from the reserve. */
+  isFull(): boolean {
+    this.#isBorrowing &&= this.bytes >= this.limit;
+    return this.bytes >= this.limit;
+  }
+
+  /**
+   * Waits for room. Removes and rejects the loads of actors that end meanwhile.
+   *
+   * @param waiting the sets of loads that are not empty
+   * @returns a load for the reserve, which is removed from its set. Undefined if there is room for any.
+   */
+  async admit<Load extends WaitingLoad>(waiting: () => readonly Set<Load>[]): Promise<Load | undefined> {
+    const { clock } = this.#node;
+    const since = clock.now();
+    for (let sets = waiting(); this.isFull() && sets.length > 0; sets = waiting()) {
+      const waitedMs = clock.now() - since;
+      this.#crowdedUntil = clock.now() + CROWDED_MS;
+      const newest = this.#newestCaused(sets);
+      if (newest !== undefined && this.#mayBorrow(waitedMs)) {
+        this.#isBorrowing = true;
+        for (const loads of sets) loads.delete(newest);
+        return newest;
+      }
+      if (waitedMs >= CROWDED_MS) this.#warn(sets.reduce((sum, { size }) => sum + size, 0));
+      await sleep(clock, Math.min(POLL_MS.least + waitedMs / 8, POLL_MS.most));
+    }
+    return undefined;
+  }
+
+  stop(): void {
+    this.#sweeping.stop();
+    this.#release();
+  }
+
+  /** Only a call that has arrived after a running entity was loaded can be from it. The newest is deepest in its chain. */
+  #newestCaused<Load extends WaitingLoad>(sets: readonly Set<Load>[]): Load | undefined {
+    const [oldest] = this.#entries.values();
+    let newest: Load | undefined;
+    let sequence = oldest?.sequence ?? 0;
+    for (const loads of sets) {
+      for (const load of loads) {
+        const { demand } = load;
+        if (demand === undefined) continue;
+        if (demand.starter?.hasEnded === true) {
+          loads.delete(load);
+          load.reject(new Error("busy entities fill settings.actors.maxLiveBytes"));
+          continue;
+        }
+        const calls = demand.starter?.waiting ?? 0;
+        if (calls > demand.calls) demand.sequence = ++this.#sequence;
+        demand.calls = calls;
+        if (demand.sequence > sequence) [newest, sequence] = [load, demand.sequence];
+      }
+    }
+    return newest;
+  }
+
+  /** The second half of the reserve is lent slowly, so that calls from outside do not take it before those of entities. */
+  #mayBorrow(waitedMs: number): boolean {
+    const { bytes, count } = this.#borrowed;
+    if (bytes < this.limit / 2) return true;
+    return waitedMs >= POLL_MS.most && (bytes < this.limit || count < MIN_BORROWERS);
+  }
+
+  #resize(entry: Entry, bytes: number): void {
+    this.bytes += bytes - entry.bytes;
+    if (entry.isBorrower) this.#borrowed.bytes += bytes - entry.bytes;
+    const hasGrown = bytes > entry.bytes;
+    entry.bytes = bytes;
+    if (!hasGrown || this.bytes <= EVICT.from * this.limit) return;
+    this.#sweepMs = POLL_MS.least;
+    this.#sweeping.ringBy(this.#nextSweepAt);
+  }
+
+  #sweep(now: number): void {
+    const sweep = ++this.#sweeps;
+    const idle: Entry[] = [];
+    let excess = this.bytes - EVICT.to * this.limit;
+    let isCommitting = false;
+    for (const [{ cell, contents, waiting }, entry] of this.#entries) {
+      // A call that has thrown has taken back its writes.
+      this.#resize(entry, contents.bytes);
+      isCommitting ||= waiting > 0;
+      if (cell.handled !== entry.handled) entry.usedAt = sweep;
+      entry.handled = cell.handled;
+      // Small states that are in use would only be loaded again.
+      const isWorthIt = entry.usedAt < sweep ? entry.bytes > 0 : entry.bytes > this.limit / 1_000;
+      if (cell.isStopping) excess -= entry.bytes;
+      else if (isWorthIt && entry.entity.isIdle) idle.push(entry);
+    }
+    const waste = ({ bytes, usedAt }: Entry) => bytes * (1 + sweep - usedAt);
+    for (const { bytes, entity } of idle.sort((one, other) => waste(other) - waste(one))) {
+      if (excess <= 0) break;
+      excess -= bytes;
+      entity.passivate();
+    }
+    if (this.#hold !== undefined && (this.bytes <= this.limit || !isCommitting || now >= this.#hold.until))
+      this.#release();
+    // A sweep reads all entries, so many of them make it rare.
+    this.#nextSweepAt = now + POLL_MS.least + this.#entries.size / 200;
+    this.#sweepMs = Math.min(this.#sweepMs * 1.25, POLL_MS.most);
+    const isOver = this.bytes > EVICT.from * this.limit;
+    this.#sweeping.ringAt(isOver ? Math.max(this.#nextSweepAt, now + this.#sweepMs) : Infinity);
+  }
+
+  #release(): void {
+    const held = this.#hold?.instances ?? [];
+    this.#hold = undefined;
+    this.#growth = 0;
+    for (const { cell } of held) cell.release();
+  }
+
+  #warn(waiting: number): void {
+    const { clock, logger } = this.#node;
+    if (clock.now() < this.#warnedAt + WARN_EVERY_MS) return;
+    this.#warnedAt = clock.now();
+    logger.warn(
+      { liveBytes: this.bytes, maxLiveBytes: this.limit, waiting },
+      "the states of busy entities fill their memory, so others wait to start. Add nodes, or raise settings.actors.maxLiveBytes",
+    );
+  }
+}

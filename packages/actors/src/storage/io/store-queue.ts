@@ -1,0 +1,270 @@
+import { describeThrown } from "@rollcall/core";
+import {
+  defineStore,
+  type KeysQuery,
+  type RecordId,
+  type RecordWrite,
+  type Store,
+  type StoredRecord,
+  type StoreRequest,
+  type WriteResult,
+} from "@rollcall/core/store";
+import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
+import type { StoreExplanation } from "../../definition/actor-storage.js";
+import { CommitQueue, type TakenWrite, unknownOutcome, type Writer } from "./commit-queue.js";
+import { isTimeout, type Judge, judge } from "./failed-requests.js";
+import { IdentifiedStore, type IdentityHooks } from "./identity/identified-store.js";
+import { originalOf } from "./identity/identity-record.js";
+import { forOneService } from "./identity/one-service.js";
+import type { LiveBytes, Starter } from "./live-bytes.js";
+import { LoadQueue } from "./load-queue.js";
+import { repeatingStore } from "./repeating-store.js";
+
+/** Minimum time between two warnings of one kind, in milliseconds. */
+const WARN_EVERY_MS = 60_000;
+/** Writes that are fenced within this time after the store went back are put down to that, in milliseconds. */
+const ROLLBACK_MS = 5_000;
+/** Number of listings at a time for {@link StoreQueue.has}, with a store that cannot read records. */
+const LISTINGS = 8;
+
+export const isEmpty = (record: Omit<StoredRecord, "version"> | null): boolean =>
+  record === null || (record.state === null && record.alarms.length === 0);
+
+/** The requests of one node to one store. */
+export class StoreQueue {
+  /** Number of responses and messages that wait for a commit. */
+  waiting = 0;
+  /** The error of the last request, until one succeeds. */
+  problem: string | undefined;
+  readonly refusals = { fenced: 0, tooLarge: 0, congested: 0, unreadable: 0 };
+  readonly store: IdentifiedStore;
+  readonly #totals = { loads: 0, commits: 0, writes: 0, bytes: 0, commitMs: 0, failures: 0 };
+  readonly #node: Pick<ActorRuntimeContext, "clock" | "logger">;
+  readonly #stopping = new AbortController();
+  readonly #request: StoreRequest;
+  readonly #claims: LoadQueue<StoredRecord>;
+  readonly #reads: LoadQueue<StoredRecord | null> | undefined;
+  readonly #commits: CommitQueue;
+  readonly #listings: Promise<unknown>[] = [];
+  readonly #warnedAt = new Map<string, number>();
+  #hasWarned = false;
+  #workedAt = -Infinity;
+
+  constructor(
+    store: Store,
+    node: Pick<ActorRuntimeContext, "backend" | "clock" | "logger" | "random" | "self">,
+    live: LiveBytes,
+    hooks: IdentityHooks,
+  ) {
+    const { clock, logger } = node;
+    const judge = this.#judge;
+    this.#node = node;
+    this.#request = { signal: this.#stopping.signal, logger };
+    const repeating = { clock, probed: originalOf(node.self.system), stopped: this.stopped };
+    const repeated = repeatingStore(guarded(store, node), repeating);
+    const shared = store === node.backend?.store ? node.backend.sharedStore : undefined;
+    this.store = new IdentifiedStore(
+      shared ? forOneService({ store: repeated, shared, node, signal: this.stopped }) : repeated,
+      node,
+      hooks,
+    );
+    const { read } = this.store;
+    const claim = async (ids: readonly RecordId[], maxBytes: number) => {
+      const records = await this.ask((store, request) => store.claim(ids, { ...request, maxBytes }));
+      this.#totals.loads += records.length;
+      return records;
+    };
+    this.#claims = new LoadQueue({ clock, judge, live, load: claim });
+    this.#reads =
+      read &&
+      new LoadQueue({ clock, judge, load: (ids, maxBytes) => this.ask((_, more) => read(ids, { ...more, maxBytes })) });
+    this.#commits = new CommitQueue({
+      clock,
+      judge,
+      commit: (writes, bytes) => this.#commit(writes, bytes),
+      onFenced: (fenced) => void this.#fenced(fenced),
+    });
+  }
+
+  get name(): string {
+    return this.store.name;
+  }
+
+  get canPeek(): boolean {
+    return this.store.peek !== undefined;
+  }
+
+  /** Aborts when the system stops. */
+  get stopped(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  claim(id: RecordId, starter?: Starter): Promise<StoredRecord> {
+    return this.#claims.load(id, starter);
+  }
+
+  /** Changes nothing. Undefined if the store cannot do that. */
+  read(id: RecordId): Promise<StoredRecord | null> | undefined {
+    return this.#reads?.load(id);
+  }
+
+  /** Whether a record has a state or an alarm. */
+  async has(id: RecordId): Promise<boolean> {
+    if (this.#reads !== undefined) return !isEmpty(await this.#reads.load(id));
+    const query = { collection: id.collection, from: id.key, limit: 1 };
+    // The timeout of a request begins when it is made, so those that have to wait do that here.
+    const before = this.#listings.length < LISTINGS ? undefined : this.#listings.shift();
+    const listing = Promise.resolve(before).then((error) => {
+      if (isTimeout(error) && this.problem !== undefined) throw error;
+      return this.keys(query);
+    });
+    this.#listings.push(listing.catch((error: unknown) => error));
+    return (await listing)[0] === id.key;
+  }
+
+  /** @internal */
+  keys(query: KeysQuery): Promise<readonly string[]> {
+    return this.ask((store, request) => store.keys(query, request));
+  }
+
+  /** @internal */
+  countWaiting(outputs: number): void {
+    this.waiting += outputs;
+  }
+
+  /** @internal */
+  countRefusal(kind: keyof StoreQueue["refusals"]): void {
+    this.refusals[kind]++;
+  }
+
+  /** The writer is asked for its write when the next commit begins. */
+  write(writer: Writer): void {
+    this.#commits.write(writer);
+  }
+
+  /** Makes one request, and notes whether the store works. */
+  async ask<Result>(request: (store: Store, request: StoreRequest) => Promise<Result>): Promise<Result> {
+    const { clock, logger } = this.#node;
+    try {
+      const result = await request(this.store, this.#request);
+      if (this.store.refusal !== undefined) throw this.store.refusal;
+      if (this.#hasWarned) logger.info({ store: this.name }, "the store works again");
+      this.#hasWarned = false;
+      this.#workedAt = clock.now();
+      this.problem = undefined;
+      return result;
+    } catch (err) {
+      if (this.stopped.aborted) throw err;
+      this.#totals.failures++;
+      this.problem = describeThrown(err);
+      if (this.#warn({ err }, "a request to the store failed, so calls that need it fail")) this.#hasWarned = true;
+      throw err;
+    }
+  }
+
+  explain(): StoreExplanation {
+    const { name, problem, refusals, store, waiting } = this;
+    const { id: identity, rollbacks } = store;
+    return { name, ...this.#totals, refusals: { ...refusals }, waiting, problem, identity, rollbacks };
+  }
+
+  stop(): void {
+    const reason = new Error("the system has shut down");
+    this.#stopping.abort(reason);
+    this.#claims.stop(reason);
+    this.#reads?.stop(reason);
+    this.#commits.stop();
+  }
+
+  async #commit(writes: readonly RecordWrite[], bytes: number): Promise<readonly WriteResult[]> {
+    const begunAt = this.#node.clock.now();
+    const results = await this.ask((store, request) => store.commit(writes, request));
+    const totals = this.#totals;
+    totals.commits++;
+    totals.writes += writes.length;
+    totals.bytes += bytes;
+    totals.commitMs += this.#workedAt - begunAt;
+    return results;
+  }
+
+  readonly #judge: Judge = async (err, entries, idOf, begunAt) => {
+    const works = () => {
+      // Another request would make callers wait for a second timeout. The renewals of the tenure tell as much.
+      if (isTimeout(err)) return this.#workedAt > (begunAt + this.#node.clock.now()) / 2;
+      return this.store.claim([], this.#request).then(
+        () => true,
+        () => false,
+      );
+    };
+    const verdict = await judge(err, entries, idOf, works);
+    const [first] = verdict.failed;
+    if (first === undefined || !verdict.areToBlame) return verdict;
+    const { collection, key } = idOf(first);
+    this.#warn({ collection, key, err }, "the store refuses the record of an actor, so its calls fail");
+    return verdict;
+  };
+
+  /** Finds out why, as far as the store can tell. */
+  async #fenced(fenced: readonly TakenWrite[]): Promise<void> {
+    const { store } = this;
+    const { collection, key, version } = (fenced[0] as TakenWrite).write;
+    let cause = store.refusal === undefined ? "" : describeThrown(store.refusal);
+    await store.compare(this.#request, { collection, key, version }).catch((error: unknown) => {
+      if (error === store.refusal) cause = describeThrown(error);
+    });
+    const hasGoneBack = this.#node.clock.now() < store.wentBackAt + ROLLBACK_MS;
+    if (hasGoneBack) cause ||= `${this.name} has gone back in time, and may have lost earlier ones`;
+    const again = await Promise.all(fenced.map((each) => (cause === "" ? this.#reclaim(each) : undefined)));
+    for (const { earlierError, write, writer } of fenced.filter((_, at) => again[at] === undefined)) {
+      if (earlierError !== undefined) writer.notWritten(unknownOutcome(earlierError));
+      else writer.notWritten(cause || this.#blameInstance(write));
+    }
+    const reclaimed = again.filter((each) => each !== undefined);
+    if (reclaimed.length > 0) await this.#commits.send(reclaimed);
+  }
+
+  /** An empty record may have been deleted as litter. The write goes on if the new one is empty, too. */
+  async #reclaim(taken: TakenWrite): Promise<TakenWrite | undefined> {
+    const { isReclaimed, write, writer } = taken;
+    if (isReclaimed || !writer.ownsEmptyRecord) return undefined;
+    // The error has been logged, and the write fails.
+    const record = await this.claim({ collection: write.collection, key: write.key }).catch(() => undefined);
+    if (record === undefined || !isEmpty(record) || !writer.ownsEmptyRecord) return undefined;
+    return { ...taken, write: { ...write, version: record.version }, isReclaimed: true };
+  }
+
+  #blameInstance({ collection, key }: RecordWrite): string {
+    const older = this.store.read === undefined ? ", a restore or a failover" : "";
+    const advice = `Expect this after a correction with SQL${older}, and with older nodes after a partition or a pause`;
+    this.refusals.fenced++;
+    this.#warn(
+      { collection, key },
+      `another instance has loaded the state of an actor, so this one restarts. ${advice}`,
+    );
+    return "another instance has loaded its state, or SQL has changed it. The next call starts it again";
+  }
+
+  /** @returns whether the warning was due */
+  #warn(details: object, message: string): boolean {
+    const now = this.#node.clock.now();
+    if (now < (this.#warnedAt.get(message) ?? -Infinity) + WARN_EVERY_MS) return false;
+    this.#warnedAt.set(message, now);
+    this.#node.logger.warn({ store: this.name, ...details }, message);
+    return true;
+  }
+}
+
+/** The result of `defineStore` has its timeouts and checks already. */
+function guarded(store: Store, { clock }: Pick<ActorRuntimeContext, "clock">): Store {
+  if ("timeoutMs" in store && Object.hasOwn(store, Symbol.asyncDispose)) return store;
+  return defineStore({
+    name: store.name,
+    clock,
+    claim: (ids, request) => store.claim(ids, request),
+    commit: (writes, request) => store.commit(writes, request),
+    due: (query, request) => store.due(query, request),
+    keys: (query, request) => store.keys(query, request),
+    peek: store.peek?.bind(store),
+    read: store.read?.bind(store),
+  });
+}

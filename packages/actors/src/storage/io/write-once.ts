@@ -1,0 +1,30 @@
+import type { RecordWrite } from "@rollcall/core/store";
+import type { Writer } from "./commit-queue.js";
+
+export interface SingleWrite {
+  readonly write: RecordWrite;
+  /** Makes the error for a write that was not confirmed. */
+  readonly failure: (why: string, cause: unknown) => unknown;
+  /** Set if the record has several writers, so that a fenced write is no fault. */
+  readonly expectsConflicts?: boolean;
+  /** If it aborts before the commit begins, nothing is sent. */
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * Commits a write that belongs to no instance, together with the writes of instances: a repair, a list of workers, or
+ * the record of a job.
+ *
+ * @returns false after an expected conflict
+ */
+export function writeOnce(commits: { write(writer: Writer): void }, single: SingleWrite): Promise<boolean> {
+  const { expectsConflicts, failure, signal, write } = single;
+  return new Promise((resolve, reject) => {
+    commits.write({
+      takeWrite: () => (signal?.aborted ? void reject(signal.reason) : write),
+      written: () => resolve(true),
+      notWritten: (why, cause) => reject(failure(why, cause)),
+      ...(expectsConflicts && { fenced: () => resolve(false) }),
+    });
+  });
+}

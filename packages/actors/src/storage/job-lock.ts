@@ -1,0 +1,124 @@
+import { Alarm, type Clock } from "@rollcall/core";
+import type { RecordId, Store, StoredRecord, StoreRequest } from "@rollcall/core/store";
+import type { StoreQueue } from "./io/store-queue.js";
+import { writeOnce } from "./io/write-once.js";
+import { claimShared, placeOf } from "./records/job-collection.js";
+import type { LockOwner } from "./session/slot-lock.js";
+import type { StoreSession } from "./session/store-session.js";
+import type { Term } from "./session/term.js";
+
+const RETURN_EVERY_MS = 1_000;
+
+export interface JobLockContext {
+  readonly name: string;
+  /** Whether work is in progress, for which another cluster should wait a little. */
+  readonly isBusy: () => boolean;
+  /** Whether it can move back to this node without interrupting another one. */
+  readonly mayReturn: () => boolean;
+  readonly standAside: (isAside: boolean) => void;
+}
+
+/** The lock and the record of a scheduled job. A job has one slot. */
+export class JobLock implements LockOwner {
+  readonly name: string;
+  readonly #session: StoreSession;
+  readonly #context: JobLockContext;
+  readonly #return: Alarm;
+  readonly #clock: Clock;
+  readonly #queue: StoreQueue;
+  #place: RecordId | undefined;
+  #entered: Promise<Term> | undefined;
+
+  constructor(session: StoreSession, clock: Clock, context: JobLockContext) {
+    this.#queue = session.requests;
+    this.name = context.name;
+    this.#session = session;
+    this.#context = context;
+    this.#return = new Alarm(clock, (now) => {
+      if (context.mayReturn()) context.standAside(false);
+      else this.#return.ringAt(now + RETURN_EVERY_MS);
+    });
+    this.#clock = clock;
+    session.add(this);
+  }
+
+  /** Its requests have timeouts, and fail if the database is another one. */
+  get store(): Store {
+    return this.#queue.store;
+  }
+
+  /** Claims the record of the job. If an entity has its id, the job gets another one. */
+  async claim(id: RecordId, request: StoreRequest): Promise<StoredRecord & { readonly id: RecordId }> {
+    this.#place ??= await placeOf(this.#queue, id, "job");
+    const claim = async (place: RecordId) => (await this.store.claim([place], request))[0] as StoredRecord;
+    const record = await claimShared(id, this.#place, "job", claim);
+    this.#place &&= record.id;
+    return record;
+  }
+
+  /** Replaces the state of a claimed record. @returns false if another instance has claimed the record since */
+  write(
+    { id, version }: { readonly id: RecordId; readonly version: number },
+    state: string,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const write = { ...id, version, state, alarms: [], shard: 0 };
+    return writeOnce(this.#queue, { write, signal, expectsConflicts: true, failure: (_, cause) => cause });
+  }
+
+  /** Resolves when no other node has the slot, at that moment. @throws Error that says why this node cannot have it */
+  async hold(): Promise<void> {
+    for (;;) {
+      this.#entered ??= this.#session.enter(this, 0);
+      const entered = this.#entered;
+      const permit = await entered.catch((error: unknown) => {
+        if (this.#entered === entered) this.#entered = undefined;
+        throw error;
+      });
+      const isValid = await this.#session.confirm(permit);
+      if (this.#entered !== entered) throw new Error("this node has given the job up");
+      if (isValid) return;
+      this.release();
+    }
+  }
+
+  release(): void {
+    const entered = this.#entered;
+    this.#entered = this.#place = undefined;
+    const leave = () => {
+      this.#session.close(this, 0);
+      if (this.#entered === undefined) this.#session.release(this, 0);
+    };
+    // The caller of `hold` has the error.
+    entered?.then(leave, () => {});
+  }
+
+  demand(): "start" {
+    return "start";
+  }
+
+  standAside(isAside: boolean): void {
+    this.#return.ringAt(isAside ? Infinity : this.#clock.now());
+    if (isAside) this.#context.standAside(true);
+    if (this.#session.isRefused(this)) this.release();
+  }
+
+  lost(): void {
+    this.release();
+  }
+
+  vacate(_slot: number, isUrgent: boolean): void {
+    if (isUrgent || !this.#context.isBusy()) this.release();
+  }
+
+  /** Resolves when the next owner need not wait for this node. */
+  async returned(): Promise<void> {
+    await this.#session.returned();
+  }
+
+  close(): void {
+    this.#return.stop();
+    this.release();
+    this.#session.remove(this);
+  }
+}

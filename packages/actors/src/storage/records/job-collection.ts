@@ -1,0 +1,72 @@
+/**
+ * Scheduled jobs and the entities of a type named `job` share a collection, because released nodes do. If both want one
+ * key, the later one gets that key with a prefix, which no other stored key has.
+ */
+import type { KeysQuery, RecordId, StoredRecord } from "@rollcall/core/store";
+import type { StoreQueue } from "../io/store-queue.js";
+
+export const JOB_TYPE = "job";
+
+export type Sharer = "entity" | "job";
+type Content = Omit<StoredRecord, "version">;
+
+const PREFIXES: Record<Sharer, string> = { entity: "\uffff2", job: "\uffff3" };
+
+const spareOf = ({ collection, key }: RecordId, sharer: Sharer): RecordId => ({
+  collection,
+  key: PREFIXES[sharer] + key,
+});
+
+/** Undefined if the record is empty or damaged. */
+function sharerOf({ alarms, state }: Content): Sharer | undefined {
+  if (state === null) return alarms.length > 0 ? "entity" : undefined;
+  try {
+    const { after, values } = Object(JSON.parse(state)) as Record<string, unknown>;
+    return values !== undefined ? "entity" : after !== undefined ? "job" : undefined;
+  } catch {
+    // The one that loads it reports that.
+    return undefined;
+  }
+}
+
+/** The record to claim. If that turns out to belong to the other one, {@link spareOf} is the right one. */
+export async function placeOf(queue: StoreQueue, id: RecordId, sharer: Sharer): Promise<RecordId> {
+  const spare = spareOf(id, sharer);
+  const [hasSpare, found] = await Promise.all([queue.has(spare), sharerAt(queue, id)]);
+  return hasSpare || (found ?? sharer) !== sharer ? spare : id;
+}
+
+/** Loads the record at a place from {@link placeOf}, or the spare record if the other sharer has that place. */
+export async function claimShared(
+  id: RecordId,
+  place: RecordId,
+  sharer: Sharer,
+  claim: (place: RecordId) => Promise<StoredRecord>,
+): Promise<StoredRecord & { readonly id: RecordId }> {
+  const record = await claim(place);
+  if (place.key !== id.key || (sharerOf(record) ?? sharer) === sharer) return { ...record, id: place };
+  return await claimShared(id, spareOf(id, sharer), sharer, claim);
+}
+
+/** Lists the keys of the entities, without those of jobs. */
+export async function entityKeys(queue: StoreQueue, { collection, from, limit }: KeysQuery): Promise<string[]> {
+  const found: string[] = [];
+  for (let first = from, skipped = 0; ; skipped = 1) {
+    const page = await queue.keys({ collection, from: first, limit });
+    const areEntities = await Promise.all(page.map((key) => hasEntity(queue, { collection, key })));
+    found.push(...page.filter((_, at) => areEntities[at] && at >= skipped));
+    if (page.length < Math.max(limit, 2) || found.length >= limit) return found.slice(0, limit);
+    first = page.at(-1) as string;
+  }
+}
+
+/** Whether an entity with this key is stored. */
+export async function hasEntity(queue: StoreQueue, id: RecordId): Promise<boolean> {
+  return !/^\uffff[23]/.test(id.key) && (await queue.has(await placeOf(queue, id, "entity")));
+}
+
+/** Undefined, too, if the store cannot read without a claim, which would fence the owner. */
+async function sharerAt(queue: StoreQueue, id: RecordId): Promise<Sharer | undefined> {
+  const record = await queue.read(id);
+  return record == null ? undefined : sharerOf(record);
+}

@@ -1,0 +1,38 @@
+import type { SlotAlarms } from "../alarms/slot-alarms.js";
+import type { Commits } from "../gate/output-gate.js";
+import { ALWAYS_VALID } from "../session/permit.js";
+import type { TypeRecords } from "./type-records.js";
+
+/** Without a store, a write counts as durable at once. */
+const IMMEDIATE_COMMITS: Commits = {
+  name: "memory",
+  problem: undefined,
+  countWaiting() {},
+  write(writer) {
+    if (writer.takeWrite() !== undefined) writer.written();
+  },
+};
+
+/** The records of a type without a store. They have only alarms, which move with their slots. */
+export function memoryRecords(collection: string, alarmsOf: (slot: number) => SlotAlarms | undefined): TypeRecords {
+  return {
+    isUnavailable: false,
+    open: async ({ name }, key, shard) => ({
+      id: { collection, key },
+      shard,
+      version: 0,
+      state: null,
+      alarms: alarmsOf(shard)?.of(name) ?? [],
+      permit: ALWAYS_VALID,
+      commits: IMMEDIATE_COMMITS,
+    }),
+    close() {},
+    alarmsChanged: (name, slot, { sealedAlarms }) => alarmsOf(slot)?.set(name, sealedAlarms),
+    has: async () => false,
+    read: async () => undefined,
+    keys: async () => [],
+    release() {},
+    async returned() {},
+    stop() {},
+  };
+}

@@ -1,0 +1,90 @@
+import type { RecordId, StoredRecord } from "@rollcall/core/store";
+import type { OpenRecord } from "../gate/output-gate.js";
+import type { StoreQueue } from "../io/store-queue.js";
+import type { LockOwner } from "../session/slot-lock.js";
+import type { StoreSession } from "../session/store-session.js";
+import { claimShared, entityKeys, hasEntity, JOB_TYPE, placeOf } from "./job-collection.js";
+import type { Opener, TypeRecords } from "./type-records.js";
+
+/** The records of one type in a store. */
+export class StoreRecords implements TypeRecords {
+  readonly #session: StoreSession;
+  readonly #queue: StoreQueue;
+  readonly #owner: LockOwner;
+  readonly #collection: string;
+  /** Whether scheduled jobs have their records in the same collection. */
+  readonly #isShared: boolean;
+
+  constructor(session: StoreSession, owner: LockOwner, collection: string) {
+    this.#session = session;
+    this.#queue = session.requests;
+    this.#owner = owner;
+    this.#collection = collection;
+    this.#isShared = owner.name === JOB_TYPE;
+    session.add(owner);
+  }
+
+  get isUnavailable(): boolean {
+    return this.#session.isUnavailableFor(this.#owner);
+  }
+
+  async open(opener: Opener, key: string, shard: number): Promise<OpenRecord> {
+    const id = this.#idOf(key);
+    const claim = (place: RecordId) => this.#queue.claim(place, opener);
+    const load = this.#isShared
+      ? async () => await claimShared(id, await placeOf(this.#queue, id, "entity"), "entity", claim)
+      : () => claim(id);
+    const { permit, record } = await this.#session.open(this.#owner, shard, load);
+    return { id, ...record, shard, permit, commits: this.#queue };
+  }
+
+  close(slot: number): void {
+    this.#session.close(this.#owner, slot);
+  }
+
+  /** The store has the alarms already. */
+  alarmsChanged(): void {}
+
+  has(key: string): Promise<boolean> {
+    const id = this.#idOf(key);
+    return this.#query((queue) => (this.#isShared ? hasEntity(queue, id) : queue.has(id)));
+  }
+
+  read(key: string): Promise<StoredRecord | null | undefined> {
+    const id = this.#idOf(key);
+    return this.#query(async (queue) => await queue.read(this.#isShared ? await placeOf(queue, id, "entity") : id));
+  }
+
+  keys(from: string, limit: number): Promise<readonly string[]> {
+    const query = { collection: this.#collection, from, limit };
+    return this.#query((queue) => (this.#isShared ? entityKeys(queue, query) : queue.keys(query)));
+  }
+
+  release(slot: number): void {
+    this.#session.release(this.#owner, slot);
+  }
+
+  returned(): Promise<void> {
+    return this.#session.returned();
+  }
+
+  stop(): void {
+    this.#session.remove(this.#owner);
+  }
+
+  #idOf(key: string): RecordId {
+    return { collection: this.#collection, key };
+  }
+
+  /** Makes requests that need no lock, unless the other hosts have another database. */
+  async #query<Result>(request: (queue: StoreQueue) => Promise<Result>): Promise<Result> {
+    try {
+      const mismatch = this.#session.mismatchOf(this.#owner);
+      if (mismatch !== undefined) throw new Error(mismatch);
+      return await request(this.#queue);
+    } catch (error) {
+      this.#session.suspect();
+      throw error;
+    }
+  }
+}

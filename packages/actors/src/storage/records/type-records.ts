@@ -1,0 +1,31 @@
+import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/store";
+import type { OpenRecord } from "../gate/output-gate.js";
+import type { Starter } from "../io/live-bytes.js";
+
+export type RecordChange = Pick<RecordWrite, "alarms" | "isLast" | "state">;
+
+/** An actor whose record is wanted. */
+export interface Opener extends Starter {
+  readonly name: string;
+}
+
+/** The records of one type: in a store, or in the memory of their slots. Keys are in their stored form. */
+export interface TypeRecords {
+  /** Whether the next owner of a slot could not load what runs on this node. */
+  readonly isUnavailable: boolean;
+  /** Loads a record for its only writer. The slot stays locked until {@link close}. */
+  open(opener: Opener, key: string, slot: number): Promise<OpenRecord>;
+  close(slot: number): void;
+  /** A commit has changed the alarms of an actor. */
+  alarmsChanged(name: string, slot: number, contents: { readonly sealedAlarms: StoredAlarm[] }): void;
+  /** Whether a record has a state or an alarm. */
+  has(key: string): Promise<boolean>;
+  /** Reads a record without disturbing its writer. Undefined if the store cannot do that. */
+  read(key: string): Promise<StoredRecord | null | undefined>;
+  keys(from: string, limit: number): Promise<readonly string[]>;
+  /** This node no longer runs a slot. */
+  release(slot: number): void;
+  /** Resolves when the next owners of the released slots need not wait for this node. */
+  returned(): Promise<void>;
+  stop(): void;
+}

@@ -1,0 +1,84 @@
+import { Alarm, detached } from "@rollcall/core";
+import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
+import type { OtherTenures } from "./other-tenures.js";
+import { RENEW_MS } from "./tenure.js";
+import { nodeIdOf } from "./tenure-records.js";
+
+/** The time between two reviews while a node is absent, in milliseconds. Most of them make no request. */
+const REVIEW_MS = 200;
+/** A node that is gone and still renews its tenure after so many attempts to revoke it is left alone. */
+const MAX_ATTEMPTS = 5;
+
+interface Followed {
+  /** When its record is due to be revoked if its node is gone. */
+  dueAt: number;
+  attempts: number;
+}
+
+export interface AbsentTenuresContext {
+  readonly node: Pick<ActorRuntimeContext, "clock" | "guard" | "self" | "standing">;
+  readonly others: OtherTenures;
+}
+
+/**
+ * Follows the tenure of a node from when the node is absent until it is back, or its record is gone. The tenure then
+ * expires while the cluster downs the node, and a next owner that has never seen the node does not wait for it again.
+ */
+export class AbsentTenures {
+  readonly #context: AbsentTenuresContext;
+  readonly #followed = new Map<string, Followed>();
+  readonly #alarm: Alarm;
+  #isBusy = false;
+
+  constructor(context: AbsentTenuresContext) {
+    this.#context = context;
+    this.#alarm = new Alarm(context.node.clock, (now) => void detached(() => this.#review(now)));
+  }
+
+  follow(tenure: string): void {
+    if (!this.#followed.has(tenure)) this.#context.others.unwatch(tenure);
+    this.#followed.set(tenure, this.#followed.get(tenure) ?? { dueAt: -Infinity, attempts: 0 });
+    if (!this.#isBusy) this.#alarm.ringBy(this.#context.node.clock.now());
+  }
+
+  stop(): void {
+    this.#alarm.stop();
+  }
+
+  async #review(now: number): Promise<void> {
+    const { others } = this.#context;
+    const { absent, gone } = this.#sort(now);
+    let nextAt = now + REVIEW_MS;
+    this.#isBusy = true;
+    try {
+      await others.watch(absent, Infinity);
+      const expiries = await others.retire(gone);
+      for (const tenure of gone) {
+        const followed = this.#followed.get(tenure) as Followed;
+        followed.dueAt = expiries.get(tenure) ?? Infinity;
+        if (!expiries.has(tenure) || ++followed.attempts >= MAX_ATTEMPTS) this.#followed.delete(tenure);
+      }
+      for (const { dueAt } of this.#followed.values()) if (dueAt > now) nextAt = Math.min(nextAt, dueAt);
+    } catch {
+      // The requests have logged and counted it.
+      nextAt = now + RENEW_MS;
+    }
+    this.#isBusy = false;
+    if (this.#followed.size > 0) this.#alarm.ringAt(nextAt);
+  }
+
+  /** Drops the nodes that are back, and those that may go on as another cluster. */
+  #sort(now: number): { absent: string[]; gone: string[] } {
+    const { guard, self, standing } = this.#context.node;
+    const absentIds = new Set(guard?.().absent?.());
+    const mayRevoke = guard?.().mayHaveRival !== true && standing(self.id) === "member";
+    const sorted = { absent: [] as string[], gone: [] as string[] };
+    for (const [tenure, { dueAt }] of this.#followed) {
+      const nodeId = nodeIdOf(tenure);
+      if (absentIds.has(nodeId)) sorted.absent.push(tenure);
+      else if (!mayRevoke || standing(nodeId) === "member") this.#followed.delete(tenure);
+      else if (dueAt <= now) sorted.gone.push(tenure);
+    }
+    return sorted;
+  }
+}

@@ -1,0 +1,66 @@
+import type { RecordId } from "@rollcall/core/store";
+import { isLiving } from "@rollcall/membership/internal";
+import type { ActorServices } from "../../../lifecycle/actor-services.js";
+import { originalOf } from "../../io/identity/identity-record.js";
+import type { StoreQueue } from "../../io/store-queue.js";
+
+const TOPIC = "$stores";
+/** How long a node waits for a response, in milliseconds. */
+const RESPONSE_MS = 5_000;
+
+type Message =
+  | { readonly kind: "question"; readonly number: number; readonly tenant: string; readonly key: string }
+  | { readonly kind: "response"; readonly number: number; readonly signer: string };
+
+/** Asks other hosts what they read in their stores, and responds to them. */
+export class IdentityProbes {
+  readonly #services: ActorServices;
+  readonly #storeOf: (tenant: string) => StoreQueue | undefined;
+  readonly #send: (to: string, message: Message) => boolean;
+  readonly #open = new Map<number, { readonly host: string; readonly end: (signer: string | undefined) => void }>();
+  #questions = 0;
+
+  constructor(services: ActorServices, storeOf: (tenant: string) => StoreQueue | undefined) {
+    this.#services = services;
+    this.#storeOf = storeOf;
+    this.#send = services.connect(TOPIC, { receive: (from, message) => this.#receive(from, message as Message) });
+    services.onChange((change) => {
+      if (change.kind !== "membership" || isLiving(change.member)) return;
+      for (const { end, host } of this.#open.values()) if (host === change.member.node.id) end(undefined);
+    });
+    services.onStop(() => {
+      for (const { end } of this.#open.values()) end(undefined);
+    });
+  }
+
+  /** The node that has written a copy of the identity last, in the store of a host. Rejects if that does not say. */
+  signerOf(host: string, tenant: string, { key }: RecordId): Promise<string> {
+    const number = ++this.#questions;
+    return new Promise((resolve, reject) => {
+      const end = (signer: string | undefined) => {
+        timer.cancel();
+        this.#open.delete(number);
+        if (signer === undefined) reject(new Error(`${host} has not responded`));
+        else resolve(signer);
+      };
+      const timer = this.#services.node.clock.schedule(RESPONSE_MS, () => end(undefined));
+      this.#open.set(number, { host, end });
+      if (!this.#send(host, { kind: "question", number, tenant, key })) end(undefined);
+    });
+  }
+
+  #receive(from: string, message: Message): void {
+    const { number } = message;
+    if (message.kind === "response") this.#open.get(number)?.end(message.signer);
+    if (message.kind !== "question") return;
+    const requests = this.#storeOf(message.tenant);
+    const copy = { ...originalOf(this.#services.node.self.system), key: message.key };
+    requests
+      ?.ask((_, request) => requests.store.signerOf(copy, request))
+      .then(
+        (signer = "") => this.#send(from, { kind: "response", number, signer }),
+        // The requests have logged and counted it.
+        () => {},
+      );
+  }
+}

@@ -1,0 +1,212 @@
+import { Alarm, detached } from "@rollcall/core";
+import type { ActorServices } from "../../../lifecycle/actor-services.js";
+import type { StoreQueue } from "../../io/store-queue.js";
+import type { IdentityProbes } from "./identity-probes.js";
+import { choose, formatOffer, type Offer, offersKey, parseOffer, storeIdOf, type Tag, tagOf } from "./store-offers.js";
+
+/** How long the first load waits for other hosts that do not say which store they have, in milliseconds. */
+const WAIT_MS = 2_000;
+/** The time between two attempts: while they fail, and while the store is known not to be the cluster's. In milliseconds. */
+const RETRY_MS = 1_000;
+const PROVE_EVERY_MS = 5_000;
+
+export interface StoreAgreementContext {
+  readonly services: ActorServices;
+  readonly requests: StoreQueue;
+  readonly probes: IdentityProbes;
+  readonly owner: string;
+  /** Called when {@link StoreAgreement.isAside} has changed. */
+  readonly onAside: () => void;
+}
+
+/** Makes sure that this node has the same database for a type, a singleton or a job as its other hosts. */
+export class StoreAgreement {
+  /** Why this node loads nothing. */
+  problem: string | undefined;
+  /** Whether it has a problem, and another host can have its keys. */
+  isAside = false;
+  /** Whether actors may load. */
+  isAgreed = false;
+  readonly #context: StoreAgreementContext;
+  readonly #alarm: Alarm;
+  #own: Tag | undefined;
+  /** The database of the cluster. Once an actor has loaded somewhere, it stays while any host runs. */
+  #expected: Tag | undefined;
+  #isSettled = false;
+  /** Whether a host of the expected database has not seen what this node has written. */
+  #isCopy = false;
+  #lastAttempt: "succeeded" | "running" | "failed" = "succeeded";
+  #nextAttemptAt = -Infinity;
+  #wantedAt = Infinity;
+  #waiting: PromiseWithResolvers<void> | undefined;
+  #advertised: { readonly text: string | undefined; readonly end?: () => void } = { text: undefined };
+  #isStopped = false;
+
+  constructor(context: StoreAgreementContext) {
+    const { services, owner } = context;
+    this.#context = context;
+    this.#alarm = new Alarm(services.node.clock, (now) => this.#review(now));
+    services.onAdvertised(offersKey(owner), () => this.#reviewSoon());
+    this.#advertise({ kind: "asking" });
+    this.#reviewSoon();
+  }
+
+  awaits(storeId: string): boolean {
+    return this.problem !== undefined && this.#expected !== undefined && storeIdOf(this.#expected) === storeId;
+  }
+
+  /** Resolves when actors may load. @throws Error that names the stores */
+  async agree(): Promise<void> {
+    const { requests, services } = this.#context;
+    const { clock } = services.node;
+    if (requests.store.id === undefined) await this.#sign();
+    this.#wantedAt = Math.min(this.#wantedAt, clock.now());
+    this.#waiting ??= Promise.withResolvers();
+    const { promise } = this.#waiting;
+    this.#review(clock.now());
+    await promise;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#alarm.stop();
+    this.#advertise(undefined);
+    this.#endWaiting("this node no longer hosts it");
+  }
+
+  #reviewSoon(): void {
+    this.#alarm.ringBy(this.#context.services.node.clock.now());
+  }
+
+  #review(now: number): void {
+    const { requests, services, owner } = this.#context;
+    const { self } = services.node;
+    const { id } = requests.store;
+    if (this.#isStopped) {
+      this.#endWaiting("this node no longer hosts it");
+      return;
+    }
+    if (id === undefined) {
+      if (this.#lastAttempt === "failed") this.#advertise(undefined);
+      this.#attempt(now, RETRY_MS, () => this.#sign());
+      return;
+    }
+    if (this.#own === undefined || storeIdOf(this.#own) !== id) this.#own = tagOf(id, self.id);
+    const texts = [...services.advertised(offersKey(owner))].filter(([nodeId]) => nodeId !== self.id);
+    const others = new Map(texts.map(([nodeId, text]) => [nodeId, parseOffer(text)]));
+    const own: Offer = this.#isSettled
+      ? { kind: "used", tag: this.#expected as Tag }
+      : { kind: "offered", tag: this.#own };
+    const { isSettled, tag } = choose([own, ...others.values()]) as { tag: Tag; isSettled: boolean };
+    const hasWaited = now >= this.#wantedAt + WAIT_MS;
+    const isComplete = hasWaited || ![...others.values()].some(({ kind }) => kind === "asking");
+    this.#expected = tag;
+    this.#isSettled = isSettled || (isComplete && this.#wantedAt <= now);
+    const users = [...others].filter(([, offer]) => "tag" in offer && offer.tag === tag && offer.kind !== "refused");
+    const user = users[Math.floor(services.node.random() * users.length)]?.[0];
+    const isSameId = storeIdOf(tag) === id;
+    if (isSameId && user === undefined && !this.#isCopy) this.#own = tag;
+    if (this.#own === tag) this.#isCopy = false;
+    else if (!isSameId) this.#attempt(now, PROVE_EVERY_MS, () => this.#sign());
+    else if (user !== undefined)
+      this.#attempt(now, this.#isCopy ? PROVE_EVERY_MS : RETRY_MS, () => this.#prove(user, tag));
+    this.#noteProblem(isSameId && !this.#isCopy ? undefined : this.#describe(tag, user), user !== undefined);
+    this.isAgreed = this.#isSettled && this.problem === undefined && (this.#own === tag || hasWaited);
+    if (this.problem !== undefined) this.#advertise(this.#isSettled ? { kind: "refused", tag } : undefined);
+    else this.#advertise({ kind: this.#isSettled && this.#own === tag ? "used" : "offered", tag: this.#own });
+    if (this.isAgreed || this.problem !== undefined) this.#endWaiting(this.problem);
+    else if (!hasWaited) this.#alarm.ringBy(this.#wantedAt + WAIT_MS);
+  }
+
+  #attempt(now: number, everyMs: number, attempt: () => Promise<unknown>): void {
+    if (this.#lastAttempt === "running") return;
+    if (now < this.#nextAttemptAt) {
+      this.#alarm.ringBy(this.#nextAttemptAt);
+      return;
+    }
+    this.#lastAttempt = "running";
+    const end = (hasFailed: boolean) => {
+      const isDone = !hasFailed && this.problem === undefined;
+      this.#lastAttempt = hasFailed ? "failed" : "succeeded";
+      this.#nextAttemptAt = isDone ? now : now + everyMs;
+      this.#reviewSoon();
+    };
+    // The requests have logged and counted the error.
+    detached(attempt).then(
+      () => end(false),
+      () => end(true),
+    );
+  }
+
+  #sign() {
+    const { requests } = this.#context;
+    return requests.ask((_, request) => requests.store.sign(request));
+  }
+
+  /** Writes to the store, and asks a host whether it reads that in its own. Rejects if that stays unknown. */
+  async #prove(host: string, tag: Tag): Promise<void> {
+    const { requests, services, probes, owner } = this.#context;
+    const { id } = services.node.self;
+    const copy = await this.#sign();
+    if ((await probes.signerOf(host, owner, copy)) === id) this.#own = tag;
+    // Another node may have written the same copy meanwhile.
+    else if ((await requests.ask((_, request) => requests.store.signerOf(copy, request))) === id) this.#isCopy = true;
+  }
+
+  #describe(tag: Tag, host: string | undefined): string {
+    const { requests, services, owner } = this.#context;
+    const other = `${(host !== undefined && services.node.member(host)?.node) || "the cluster"}`;
+    const why =
+      storeIdOf(tag) === requests.store.id
+        ? "one is a copy of the other"
+        : `its identity is ${requests.store.id}, and that one's ${storeIdOf(tag)}`;
+    const advice = "Give all hosts the same one. To change it, stop all of them first";
+    return `${requests.name} is another database than the one that ${other} uses for ${owner}: ${why}. ${advice}`;
+  }
+
+  #noteProblem(problem: string | undefined, hasOtherHost: boolean): void {
+    const { onAside, requests, services, owner } = this.#context;
+    const details = { store: requests.name, type: owner };
+    if (problem !== undefined && this.problem === undefined) {
+      const what = "this node has another database than the other hosts of a type, so it takes no keys";
+      services.node.logger.error({ ...details, err: new Error(`${problem}.`) }, what);
+    } else if (problem === undefined && this.problem !== undefined) {
+      services.node.logger.info(details, "this node has the same database as the other hosts again");
+    }
+    this.problem = problem;
+    // Without another host, callers would wait in vain, and not learn why.
+    const isAside = problem !== undefined && hasOtherHost;
+    if (isAside === this.isAside) return;
+    this.isAside = isAside;
+    onAside();
+  }
+
+  #endWaiting(problem: string | undefined): void {
+    if (problem === undefined) this.#waiting?.resolve();
+    else this.#waiting?.reject(new Error(problem));
+    this.#waiting = undefined;
+  }
+
+  #advertise(offer: Offer | undefined): void {
+    const { services, owner } = this.#context;
+    const text = offer && formatOffer(offer);
+    const before = this.#advertised;
+    if (text === before.text) return;
+    this.#advertised = text === undefined ? { text } : { text, end: services.advertise(offersKey(owner), text) };
+    before.end?.();
+  }
+}
+
+/** For a type without a store, which is allowed while a rolling restart adds or removes one. */
+export function warnOfStoredHosts(services: ActorServices, owner: string, isHosted: () => boolean): void {
+  let hasWarned = false;
+  const check = () => {
+    if (hasWarned || !isHosted() || services.advertised(offersKey(owner)).size === 0) return;
+    hasWarned = true;
+    const what =
+      "other hosts of a type have a store and this node has none, so its actors miss their values and alarms";
+    services.node.logger.warn({ type: owner }, `${what}. Give all hosts the same store`);
+  };
+  services.onAdvertised(offersKey(owner), check);
+  check();
+}

@@ -1,0 +1,211 @@
+import type { StoredRecord } from "@rollcall/core/store";
+import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
+import { RENEW_MS, TRUST_MS } from "./tenure.js";
+import { type Holder, nodeIdOf, type Records, type TenureRecord } from "./tenure-records.js";
+
+/** Waits are this much longer than the trust, because the clocks of two nodes may each be off by 1 %, or a little more. */
+const DRIFT = 1.04;
+/** A member, or a node that was seen to renew, is more likely to be busy than dead. It gets this long, in milliseconds. */
+const BUSY_MS = 5_000;
+const REMEMBERED = 2_000;
+/** Maximum number of slots that one record asks for. */
+const MAX_ASKED = 5_000;
+
+/** What this node has seen of the record of another one. */
+interface Sighting {
+  readonly record: TenureRecord;
+  /** Its last renewal was sent before this time of this node's clock. */
+  readonly since: number;
+  readonly readAt: number;
+  /** Whether it was read for a slot while its node was no member, and whether it was renewed after that. */
+  readonly isForeign: boolean;
+  readonly isRival: boolean;
+}
+
+/** The holder of a slot. */
+export type Standing =
+  | { readonly kind: "over" }
+  /** It may be dead, or about to give the slot back. */
+  | { readonly kind: "unknown"; readonly node: string; readonly expiresAt: number }
+  /** It is in another cluster, and renews its tenure. */
+  | { readonly kind: "rival"; readonly node: string; readonly side: number };
+
+export interface OtherTenuresContext {
+  readonly node: Pick<ActorRuntimeContext, "clock" | "standing">;
+  readonly records: Records<TenureRecord>;
+  /** When this node last let a member go on without a renewal. */
+  readonly promisedAt: (nodeId: string, owner: string) => number;
+  readonly onRival: (node: string) => void;
+}
+
+/** The tenures of other nodes in one store. This node revokes one only after it has seen it unchanged for its whole time. */
+export class OtherTenures {
+  readonly #context: OtherTenuresContext;
+  readonly #sightings = new Map<string, Sighting>();
+  readonly #watchedAt = new Map<string, number>();
+
+  constructor(context: OtherTenuresContext) {
+    this.#context = context;
+  }
+
+  /** Begins to count the time of nodes whose slots may soon be needed. Rejects if the request fails. */
+  async watch(tenures: readonly string[], atMostEveryMs: number): Promise<void> {
+    const due = tenures.filter((tenure) => this.#now - (this.#watchedAt.get(tenure) ?? -Infinity) >= atMostEveryMs);
+    if (this.#watchedAt.size >= REMEMBERED) this.#watchedAt.clear();
+    for (const tenure of due) this.#watchedAt.set(tenure, this.#now);
+    try {
+      await this.#look(due);
+    } catch (error) {
+      for (const tenure of due) this.unwatch(tenure);
+      throw error;
+    }
+  }
+
+  /** The next {@link watch} reads the record again. */
+  unwatch(tenure: string): void {
+    this.#watchedAt.delete(tenure);
+  }
+
+  /**
+   * Revokes the expired tenures of nodes that are gone, before a slot of them is needed. If that is fenced, another node
+   * is doing the same.
+   *
+   * @returns when the other tenures expire, except for those of another cluster
+   */
+  async retire(tenures: readonly string[]): Promise<Map<string, number>> {
+    const seen = await this.#look(tenures.filter((tenure) => this.#sightings.get(tenure)?.isRival !== true));
+    const expiries = new Map<string, number>();
+    for (const [tenure, sighting] of seen) {
+      const expiresAt = expiryOf({ ...sighting, isForeign: true });
+      if (expiresAt > this.#now) expiries.set(tenure, expiresAt);
+    }
+    await this.#revoke(seen.filter(([tenure]) => !expiries.has(tenure)));
+    return expiries;
+  }
+
+  /** After a failed request. The other nodes may not have been able to renew either, so each gets its time again. */
+  forget(): void {
+    this.#sightings.clear();
+    this.#watchedAt.clear();
+  }
+
+  /**
+   * Reads the records of the holders, and revokes those that have expired. The holders come from slots that were read before.
+   *
+   * @returns a function that throws if the record of a holder cannot be read
+   */
+  async judge(holders: readonly Holder[]): Promise<(holder: Holder, owner: string) => Standing> {
+    const { records } = this.#context;
+    const seen = new Map<string, Sighting>();
+    const due = new Set<string>();
+    for (const { tenure, term } of holders) {
+      const sighting = this.#sightings.get(tenure);
+      if (sighting?.record.term === term && this.#now < this.#nextReadAt(sighting)) seen.set(tenure, sighting);
+      else due.add(tenure);
+    }
+    const keys = [...due];
+    for (const key of keys) seen.delete(key);
+    const states = keys.length === 0 ? [] : await records.read(keys);
+    const errors = new Map<string, unknown>();
+    for (const [at, key] of keys.entries()) {
+      try {
+        const sighting = this.#see(key, records.parse(key, states[at] ?? null), !this.#isMember(key));
+        if (sighting !== undefined) seen.set(key, sighting);
+      } catch (error) {
+        errors.set(key, error);
+      }
+    }
+    const expired = [...seen].filter(([, sighting]) => expiryOf(sighting) <= this.#now);
+    for (const key of await this.#revoke(expired)) seen.delete(key);
+    return ({ tenure, term }, owner) => {
+      if (errors.has(tenure)) throw errors.get(tenure);
+      const sighting = seen.get(tenure);
+      return this.#standingOf(tenure, owner, sighting?.record.term === term ? sighting : undefined);
+    };
+  }
+
+  /** Asks a node of another cluster to give slots back. It learns that with its next renewal. */
+  async ask({ tenure, term }: Holder, slots: readonly string[]): Promise<void> {
+    const { records } = this.#context;
+    const [{ state, version }] = (await records.claim([tenure])) as [StoredRecord];
+    const record = records.parse(tenure, state);
+    if (record !== undefined && record.term !== term) return;
+    const asked = [...new Set([...(record?.asked ?? []), ...slots])].slice(0, MAX_ASKED);
+    await records.commit([{ key: tenure, version, state: record ? records.format({ ...record, asked }) : null }]);
+  }
+
+  get #now(): number {
+    return this.#context.node.clock.now();
+  }
+
+  #isMember(tenure: string): boolean {
+    return this.#context.node.standing(nodeIdOf(tenure)) === "member";
+  }
+
+  /** A read without `peek` fences the next renewal, so the node must get the time for two requests in between. */
+  #nextReadAt({ isRival, readAt, record }: Sighting): number {
+    return this.#context.records.canPeek ? -Infinity : readAt + (isRival ? BUSY_MS : DRIFT * record.trustMs);
+  }
+
+  async #look(tenures: readonly string[]): Promise<(readonly [string, Sighting])[]> {
+    const { records } = this.#context;
+    const states = tenures.length === 0 ? [] : await records.read(tenures);
+    return tenures.flatMap((tenure, at) => {
+      try {
+        const isForeign = this.#sightings.get(tenure)?.isForeign === true && !this.#isMember(tenure);
+        const sighting = this.#see(tenure, records.parse(tenure, states[at] ?? null), isForeign);
+        return sighting === undefined ? [] : [[tenure, sighting] as const];
+      } catch {
+        // The node that needs a slot of it reads the record again, and reports the error.
+        return [];
+      }
+    });
+  }
+
+  #see(tenure: string, record: TenureRecord | undefined, isForeign: boolean): Sighting | undefined {
+    const before = this.#sightings.get(tenure);
+    this.#sightings.delete(tenure);
+    if (record === undefined) return undefined;
+    const isSame = before !== undefined && isSameRenewal(before.record, record);
+    const isRival = isForeign && before?.isForeign === true && (before.isRival || !isSame);
+    const sighting = { record, since: isSame ? before.since : this.#now, readAt: this.#now, isForeign, isRival };
+    if (isRival && !isSame) this.#context.onRival(record.node);
+    if (this.#sightings.size >= REMEMBERED) this.#sightings.delete(this.#sightings.keys().next().value as string);
+    this.#sightings.set(tenure, sighting);
+    return sighting;
+  }
+
+  #standingOf(tenure: string, owner: string, sighting: Sighting | undefined): Standing {
+    if (sighting === undefined) {
+      // A member that cannot reach the store does not know that its record is gone.
+      const expiresAt = this.#context.promisedAt(nodeIdOf(tenure), owner) + DRIFT * TRUST_MS.least;
+      return expiresAt <= this.#now ? { kind: "over" } : { kind: "unknown", node: nodeIdOf(tenure), expiresAt };
+    }
+    const { node, side, trustMs } = sighting.record;
+    if (sighting.isRival && sighting.readAt < sighting.since + trustMs + RENEW_MS) return { kind: "rival", node, side };
+    return { kind: "unknown", node, expiresAt: expiryOf(sighting) };
+  }
+
+  /** Removes the records unless they were renewed meanwhile, so that no later renewal succeeds. @returns those that are gone */
+  async #revoke(expired: readonly (readonly [string, Sighting])[]): Promise<string[]> {
+    if (expired.length === 0) return [];
+    const { records } = this.#context;
+    const claimed = await records.claim(expired.map(([key]) => key));
+    const removals = expired.flatMap(([key, sighting], at) => {
+      const { state, version } = claimed[at] as StoredRecord;
+      const record = records.parse(key, state);
+      const isExpired = record === undefined || isSameRenewal(record, sighting.record);
+      return isExpired ? { key, version, state: null, wasGone: record === undefined } : [];
+    });
+    const areRemoved = await records.commit(removals);
+    return removals.filter(({ wasGone }, at) => wasGone || areRemoved[at]).map(({ key }) => key);
+  }
+}
+
+function isSameRenewal(one: TenureRecord, other: TenureRecord): boolean {
+  return one.term === other.term && one.beat === other.beat;
+}
+
+function expiryOf({ isForeign, isRival, record, since }: Sighting): number {
+  return since + Math.max(DRIFT * record.trustMs, isRival || !isForeign ? BUSY_MS : 0);
+}

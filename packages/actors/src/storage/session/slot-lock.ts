@@ -1,0 +1,221 @@
+import type { Clock, Timer } from "@rollcall/core";
+import type { Term } from "./term.js";
+
+/** How long actors wait for a slot, which is less than a call does by default. In milliseconds. */
+const WAIT_MS = 4_000;
+/** How often another cluster is asked for a slot, and how long its refusal counts. In milliseconds. */
+const ASK_EVERY_MS = 1_000;
+/** How long actors may take to stop for another cluster, and how long that then has to take the slot. In milliseconds. */
+const VACATE_MS = 5_000;
+const ABSTAIN_MS = 3_000;
+/** A slot without actors is given back after one to two times this, in milliseconds. */
+export const UNUSED_MS = 30_000;
+
+/** A type of entities, a singleton or a job with a store, on one node. */
+export interface LockOwner {
+  /** Its collection without the system: `cart`, `singleton/billing` or `job/report`. */
+  readonly name: string;
+  /** What waits for a slot: a call, a singleton or a job that starts by itself, or only alarms. */
+  demand(slot: number): "call" | "start" | "alarm";
+  /** The term under which the slot was held has ended. Its actors can send nothing any more. */
+  lost(slot: number): void;
+  /** Another cluster gets the slot when its actors have stopped. @param isUrgent whether they have had their time */
+  vacate(slot: number, isUrgent: boolean): void;
+  /** This node ceases or begins again to host it, because only other hosts reach the store. */
+  standAside(isAside: boolean): void;
+}
+
+/** A node of another cluster holds the slot, and goes on renewing its tenure. */
+export class KeptElsewhere extends Error {}
+
+/** Actors that wait for a slot. */
+interface PendingAcquire extends PromiseWithResolvers<Term> {
+  readonly since: number;
+  attempts: number;
+  /** The node that had the slot at the last attempt. */
+  holder?: string | undefined;
+}
+
+/** The lock of one slot, as this node knows it. `SlotLocks` makes the requests, and reports their results here. */
+export class SlotLock {
+  readonly key: string;
+  readonly #slot: number;
+  readonly #clock: Clock;
+  /** Asks for the record of the lock to be read or written soon. */
+  readonly #onDue: (lock: SlotLock) => void;
+  #owner: LockOwner;
+  /** Number of actors that run or load, and since when there are none. */
+  #users = 0;
+  #unusedSince = 0;
+  /** Set while the record names this node, and actors may load. */
+  #term: Term | undefined;
+  /** Whether the record may name the present term, and its version if this node has written it last. */
+  #mayBeStored = false;
+  #version: number | undefined;
+  /** Whether the slot is given back as soon as no actor uses it. */
+  #isUnwanted = false;
+  #pending: PendingAcquire | undefined;
+  /** When this node last asked another cluster for the slot. */
+  #askedAt = -Infinity;
+  /** Set while the actors stop for another cluster. */
+  #vacating: Timer | undefined;
+  /** Why no actor can load, and until when. */
+  #refusal: { readonly error: Error; readonly until: number } | undefined;
+
+  constructor(owner: LockOwner, slot: number, clock: Clock, onDue: (lock: SlotLock) => void) {
+    this.key = keyOf(owner, slot);
+    this.#owner = owner;
+    this.#slot = slot;
+    this.#clock = clock;
+    this.#onDue = onDue;
+  }
+
+  get ownerName(): string {
+    return this.#owner.name;
+  }
+
+  /** `releasing`: the record has to be removed. */
+  get phase(): "free" | "acquiring" | "held" | "releasing" {
+    if (this.#pending !== undefined) return "acquiring";
+    if (this.#isUnwanted && this.#users === 0 && this.#mayBeStored) return "releasing";
+    return this.#term === undefined ? "free" : "held";
+  }
+
+  /** Whether this node has lately asked another cluster for the slot. */
+  get wasAskedFor(): boolean {
+    return this.#clock.now() - this.#askedAt < UNUSED_MS;
+  }
+
+  /** Counts a user, unless it throws. @param owner may be another object than before, if the type was hosted again */
+  enter(owner: LockOwner): Term | Promise<Term> {
+    const now = this.#clock.now();
+    this.#owner = owner;
+    if (this.#refusal !== undefined && now < this.#refusal.until) throw this.#refusal.error;
+    this.#isUnwanted = false;
+    this.#users++;
+    if (this.#term !== undefined) return this.#term;
+    if (this.#pending === undefined) this.#onDue(this);
+    this.#pending ??= { ...Promise.withResolvers<Term>(), since: now, attempts: 0 };
+    return this.#pending.promise;
+  }
+
+  leave(): void {
+    if (--this.#users > 0) return;
+    this.#unusedSince = this.#clock.now();
+    if (this.#isUnwanted || this.#term === undefined) this.#giveBack();
+  }
+
+  release(): void {
+    if (!this.#isUnwanted) this.#giveBack();
+  }
+
+  releaseIfUnused(now: number): void {
+    if (this.#users === 0 && now - this.#unusedSince >= UNUSED_MS) this.#giveBack();
+  }
+
+  /** Another cluster has asked for the slot. */
+  vacate(): void {
+    if (this.#term === undefined || this.#vacating !== undefined) return;
+    const error = new KeptElsewhere("its key moves to another cluster that uses the same store");
+    this.#refusal = { error, until: Infinity };
+    this.#vacating = this.#clock.schedule(VACATE_MS, () => this.#owner.vacate(this.#slot, true));
+    this.#giveBack();
+    this.#owner.vacate(this.#slot, false);
+  }
+
+  /** A request is about to change the record. @returns its version, if that is known */
+  beginRequest(): number | undefined {
+    const version = this.#version;
+    this.#version = this.#term = undefined;
+    return version;
+  }
+
+  /** A commit that names this node is being sent. */
+  writing(): void {
+    this.#mayBeStored = true;
+  }
+
+  acquired(term: Term, version: number): void {
+    this.#term = term;
+    this.#version = version;
+    this.#askedAt = -Infinity;
+    this.#pending?.resolve(term);
+    this.#pending = undefined;
+  }
+
+  /** The record no longer names this node. */
+  released(): void {
+    this.#mayBeStored = false;
+    this.#version = undefined;
+    if (this.#vacating === undefined) return;
+    this.#vacating.cancel();
+    this.#vacating = undefined;
+    this.#refusal &&= { ...this.#refusal, until: this.#clock.now() + ABSTAIN_MS };
+  }
+
+  termEnded(): void {
+    const wasHeld = this.#term !== undefined;
+    this.#term = undefined;
+    this.released();
+    if (wasHeld && this.#users > 0) this.#owner.lost(this.#slot);
+  }
+
+  foundHolder(node: string | undefined): void {
+    if (this.#pending !== undefined) this.#pending.holder = node;
+  }
+
+  /**
+   * Decides whether to ask another cluster for the slot, and fails the waiting actors if that cluster keeps it. The
+   * larger cluster gets a slot. Between equal clusters, a slot changes sides only once, and only for a call. An alarm is
+   * no reason to ask, because the holder fires it.
+   *
+   * @param lead the number of members by which this cluster is larger
+   * @param isTaken whether the slot has changed sides already
+   */
+  contest(holder: string, lead: number, isTaken: boolean): boolean {
+    const now = this.#clock.now();
+    const demand = this.#owner.demand(this.#slot);
+    const isOutranked = lead < 0 || (lead === 0 && (isTaken || demand === "start"));
+    if (isOutranked || demand === "alarm") {
+      const advice = "Expect this in a partition; otherwise, look for a second cluster of the same name";
+      const error = new KeptElsewhere(`${holder} keeps its key, and is no member of this cluster. ${advice}`);
+      if (isOutranked) this.#refusal = { error, until: now + ASK_EVERY_MS };
+      this.fail(error);
+      return false;
+    }
+    if (now < this.#askedAt + ASK_EVERY_MS) return false;
+    this.#askedAt = now;
+    return true;
+  }
+
+  /** Fails actors that have waited for too long. @returns the number of earlier attempts; undefined if no actor waits */
+  attemptEnded(): number | undefined {
+    if (this.#pending === undefined) return undefined;
+    const { holder = "another node", since } = this.#pending;
+    if (this.#clock.now() - since < WAIT_MS) return this.#pending.attempts++;
+    this.fail(new Error(`${holder} had its key last, has not given it back, and may still be running`));
+    return undefined;
+  }
+
+  /** Fails the actors that wait. */
+  fail(error: unknown): void {
+    this.#pending?.reject(error);
+    this.#pending = undefined;
+  }
+
+  stop(): void {
+    this.#vacating?.cancel();
+    if (this.#pending !== undefined) this.fail(new Error("the system has shut down"));
+  }
+
+  #giveBack(): void {
+    this.#isUnwanted = true;
+    if (this.#users > 0) return;
+    this.#term = undefined;
+    if (this.#mayBeStored) this.#onDue(this);
+  }
+}
+
+export function keyOf(owner: LockOwner, slot: number): string {
+  return `${owner.name}/${slot}`;
+}

@@ -1,0 +1,285 @@
+import type { Store } from "@rollcall/core/store";
+import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
+import type { StoreExplanation } from "../../definition/actor-storage.js";
+import type { LiveBytes } from "../io/live-bytes.js";
+import { StoreQueue } from "../io/store-queue.js";
+import { AbsentTenures } from "./absent-tenures.js";
+import { StoreAgreement, type StoreAgreementContext } from "./identity/store-agreement.js";
+import { OtherTenures } from "./other-tenures.js";
+import type { Permit } from "./permit.js";
+import type { LockOwner } from "./slot-lock.js";
+import { SlotLocks } from "./slot-locks.js";
+import { RENEW_MS, Tenure } from "./tenure.js";
+import { Records } from "./tenure-records.js";
+import type { Term } from "./term.js";
+
+/** A cluster that was seen in the store counts as running for this long, in milliseconds. */
+export const RIVAL_MS = 600_000;
+/** The least time between two warnings of another cluster, in milliseconds. */
+const WARN_EVERY_MS = 60_000;
+/** How long a node that leaves waits for the store to take its slots back, in milliseconds. */
+const RETURN_MS = 1_000;
+/** The time between two polls for alarms, in milliseconds. The first one is a little less than a type's own interval. */
+const POLL_MS = { inUse: 4_900, idle: 3_600_000 };
+
+/** The part of {@link Witnesses} that a session uses. */
+export interface SessionWitnesses {
+  promisedAt(nodeId: string, owner: string): number;
+  /** A store has become unavailable. */
+  begin(): void;
+}
+
+export interface StoreSessionContext extends Pick<StoreAgreementContext, "services" | "probes"> {
+  readonly store: Store;
+  /** 0 for the first store object of a node. Two objects may be the same database. */
+  readonly place: number;
+  readonly live: LiveBytes;
+  readonly witnesses: SessionWitnesses;
+  /** The store may have other alarms than it has listed. */
+  readonly onStaleListings: () => void;
+}
+
+/**
+ * One node in one store. The session gives out permits: it makes sure that all hosts have this database, renews the
+ * tenure of the node, and locks slots under that tenure.
+ */
+export class StoreSession {
+  readonly requests: StoreQueue;
+  readonly tenure: Tenure;
+  readonly holds: SlotLocks;
+  readonly tenants = new Set<LockOwner>();
+  /** The lock owners whose keys this node has left to other hosts. */
+  readonly aside = new Set<LockOwner>();
+  /** When a node of another cluster was last seen to use the store. */
+  rivalAt = -Infinity;
+  readonly #node: ActorRuntimeContext;
+  readonly #others: OtherTenures;
+  readonly #absent: AbsentTenures;
+  readonly #agreements = new Map<LockOwner, StoreAgreement>();
+  readonly #context: StoreSessionContext;
+  readonly #suffix: string;
+  #warnedAt = -Infinity;
+  #polledAt = -Infinity;
+  /** When another cluster may last have stored an alarm. */
+  #sharedAt = -Infinity;
+
+  constructor(context: StoreSessionContext) {
+    const { live, place, services, store, witnesses } = context;
+    const { node } = services;
+    const requests = new StoreQueue(store, node, live, {
+      isAwaited: (id) => [...this.#agreements.values()].every((agreement) => agreement.awaits(id)),
+      onDoubt: (hasGoneBack) => {
+        if (hasGoneBack) this.tenure.restart();
+        context.onStaleListings();
+      },
+    });
+    this.#context = context;
+    const { logger, self } = node;
+    const records = Records.tenures(requests, self.system);
+    this.requests = requests;
+    this.#node = node;
+    this.#suffix = place === 0 ? "" : `/${place}`;
+    this.#others = new OtherTenures({
+      node,
+      records,
+      promisedAt: (nodeId, owner) => witnesses.promisedAt(nodeId, owner),
+      onRival: (other) => this.#noteRival(other),
+    });
+    this.#absent = new AbsentTenures({ node, others: this.#others });
+    this.tenure = new Tenure({
+      node,
+      records,
+      key: self.id + this.#suffix,
+      isNeeded: () =>
+        this.holds.users > 0 || this.aside.size > 0 || (this.tenure.isUnavailable && this.tenants.size > 0),
+      onEnd: (isLost) => {
+        const why = "this node did not renew its tenure in time, so its stored actors restart. Look for a pause";
+        if (isLost && this.holds.users > 0) logger.warn({ store: requests.name }, why);
+        this.holds.ended();
+      },
+      onAsked: (slots) => {
+        this.#noteRival(undefined);
+        this.holds.vacate(slots);
+      },
+      onUnavailable: () => {
+        this.#others.forget();
+        witnesses.begin();
+      },
+    });
+    const slots = Records.slots(requests, self.system);
+    this.holds = new SlotLocks({ node, records: slots, tenure: this.tenure, others: this.#others });
+    node.guard?.().onChange(() => this.#watchAbsent());
+  }
+
+  /** The tenure of a member can then expire before its slots are needed, such as while the cluster downs it. */
+  watch(nodeId: string, atMostEveryMs = 0): void {
+    // The requests have logged and counted the error.
+    if (this.tenants.size > 0) this.#others.watch([nodeId + this.#suffix], atMostEveryMs).catch(() => {});
+  }
+
+  /** For a node that is absent, or down without having left. */
+  follow(nodeId: string): void {
+    if (this.tenants.size > 0) this.#absent.follow(nodeId + this.#suffix);
+  }
+
+  /** An absent node can go down without ever being unreachable. */
+  #watchAbsent(): void {
+    for (const nodeId of this.#node.guard?.().absent?.() ?? []) this.follow(nodeId);
+  }
+
+  /**
+   * Whether a type should look for alarms that another cluster or a person has stored. The types take turns, and a node
+   * without stored actors hardly looks at all, so that a database can fall asleep.
+   */
+  isPollDue(askedAt: number): boolean {
+    const { clock, guard } = this.#node;
+    const now = clock.now();
+    if (guard?.().mayHaveRival === true || now < this.rivalAt + RIVAL_MS) this.#sharedAt = now;
+    // Each type looks once more after the other cluster has ended.
+    const isInUse = this.holds.users > 0 || askedAt < this.#sharedAt + POLL_MS.inUse;
+    const everyMs = isInUse ? POLL_MS.inUse * this.tenants.size : POLL_MS.idle;
+    if (now < askedAt + everyMs || now < this.#polledAt + POLL_MS.inUse) return false;
+    this.#polledAt = now;
+    return true;
+  }
+
+  /** After a request has failed. The node may have no tenure, whose renewals would show whether it has lost the store. */
+  suspect(): void {
+    this.tenure.probe(RENEW_MS);
+  }
+
+  add(owner: LockOwner): void {
+    const { probes, services } = this.#context;
+    const onAside = () => owner.standAside(agreement.isAside || this.aside.has(owner));
+    const agreement = new StoreAgreement({ services, probes, requests: this.requests, owner: owner.name, onAside });
+    this.tenants.add(owner);
+    this.#agreements.set(owner, agreement);
+    this.#watchAbsent();
+  }
+
+  /** Like {@link SlotLocks.enter}, once the store is known to be that of the other hosts. */
+  async enter(owner: LockOwner, slot: number): Promise<Term> {
+    const agreement = this.#agreements.get(owner);
+    if (agreement?.isAgreed === false) await agreement.agree();
+    return await this.holds.enter(owner, slot);
+  }
+
+  /**
+   * @internal
+   * Locks a slot, and loads a record in it. The slot stays locked until {@link close}.
+   *
+   * @throws Error that says why this node cannot have the record
+   */
+  async open<Found>(
+    owner: LockOwner,
+    slot: number,
+    load: () => Promise<Found>,
+  ): Promise<{ record: Found; permit: Permit }> {
+    const { self, standing } = this.#node;
+    if (standing(self.id) !== "member") throw new Error(`${self} is down, and another node owns it`);
+    for (;;) {
+      const permit = await this.enter(owner, slot);
+      try {
+        // A load without a valid permit would fence the true owner, and so would a hook that writes.
+        if (await this.confirm(permit)) {
+          const record = await load();
+          if (await this.confirm(permit)) return { record, permit };
+        }
+      } catch (error) {
+        this.close(owner, slot);
+        throw error;
+      }
+      this.close(owner, slot);
+    }
+  }
+
+  /**
+   * @internal
+   * @returns true when a permit is valid, and false if its slot has to be locked again
+   * @throws Error if the store does not confirm the permit in time
+   */
+  async confirm(permit: Term): Promise<boolean> {
+    if (permit.isTrusted() || (await permit.settled())) return true;
+    if (!permit.isOver || this.requests.stopped.aborted) throw new Error(permit.reason);
+    return false;
+  }
+
+  /** @internal The writer of a record can send nothing any more. */
+  close(owner: LockOwner, slot: number): void {
+    this.holds.leave(owner, slot);
+  }
+
+  /** @internal Unlocks a slot as soon as its records are closed. */
+  release(owner: LockOwner, slot: number): void {
+    this.holds.release(owner, slot);
+  }
+
+  /** @internal Leaves the keys of a lock owner to other hosts, or takes a share of them again. */
+  cordon(owner: LockOwner, isCordoned: boolean): void {
+    if (isCordoned) this.aside.add(owner);
+    else this.aside.delete(owner);
+    owner.standAside(isCordoned);
+  }
+
+  /** @internal Whether the store does not respond, and no other host is known to reach it. */
+  isUnavailableFor(owner: LockOwner): boolean {
+    return this.tenure.isUnavailable && !this.aside.has(owner);
+  }
+
+  /** Why the store is not that of the other hosts of a lock owner. */
+  mismatchOf(owner: LockOwner): string | undefined {
+    return this.#agreements.get(owner)?.problem;
+  }
+
+  isRefused(owner: LockOwner): boolean {
+    return this.mismatchOf(owner) !== undefined;
+  }
+
+  remove(owner: LockOwner): void {
+    this.#agreements.get(owner)?.stop();
+    this.#agreements.delete(owner);
+    this.tenants.delete(owner);
+    this.aside.delete(owner);
+  }
+
+  /** Resolves when the slots that were released are free for their next owners, or after a time. */
+  returned(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#node.clock.schedule(RETURN_MS, resolve);
+      const end = () => resolve(timer.cancel());
+      if (this.tenure.term === undefined || this.tenure.isUnavailable) end();
+      else void this.holds.settled().then(() => this.tenure.endIfUnused().then(end));
+    });
+  }
+
+  explain(): StoreExplanation {
+    const { isUnavailable, term } = this.tenure;
+    const trusted = isUnavailable ? "vouched" : "held";
+    const mismatches = Array.from(this.#agreements.values(), ({ problem }) => problem);
+    return {
+      ...this.requests.explain(),
+      mismatch: this.requests.store.refusal?.message ?? mismatches.find((problem) => problem !== undefined),
+      tenure: term === undefined ? "none" : term.isTrusted() ? trusted : "late",
+      hasOtherCluster: this.#node.clock.now() < this.rivalAt + WARN_EVERY_MS,
+      leftToOthers: Array.from(this.aside, ({ name }) => name),
+    };
+  }
+
+  stop(): void {
+    this.requests.stop();
+    for (const agreement of this.#agreements.values()) agreement.stop();
+    this.#absent.stop();
+    this.holds.stop();
+    this.tenure.stop();
+  }
+
+  #noteRival(other: string | undefined): void {
+    const { clock, logger } = this.#node;
+    this.rivalAt = clock.now();
+    if (this.rivalAt < this.#warnedAt + WARN_EVERY_MS) return;
+    this.#warnedAt = this.rivalAt;
+    const advice = "Expect this in a partition; otherwise, look for a second cluster of the same name";
+    const details = { store: this.requests.name, ...(other !== undefined && { other }) };
+    logger.warn(details, `a node that is no member uses the same keys, and only one side can have each. ${advice}`);
+  }
+}

@@ -1,0 +1,222 @@
+import { Alarm } from "@rollcall/core";
+import type { ClusterChange } from "@rollcall/membership";
+import { isLiving } from "@rollcall/membership/internal";
+import type { ActorServices } from "../../lifecycle/actor-services.js";
+import { CordonTimer } from "./cordon-timer.js";
+import type { LockOwner } from "./slot-lock.js";
+import { RIVAL_MS, type StoreSession } from "./store-session.js";
+import { RENEW_MS, TRUST_MS } from "./tenure.js";
+
+const TOPIC = "$tenure";
+/** The time between two questions to a member, in milliseconds. */
+const ASK_EVERY_MS = 250;
+/** A response says how things stand for this long, in milliseconds. */
+const FRESH_MS = 2_000;
+/** How often this node reads the record of a member that cannot renew it, in milliseconds. */
+const WATCH_EVERY_MS = 4_000;
+/** A member whose process has ended is down within this time of its last response, in milliseconds. */
+const LAST_WORD_MS = 5_000;
+
+/** Whether a member reaches the store of a lock owner. It does not list those that it does not host. */
+type Reach = "works" | "unavailable" | "unknown";
+
+type Message =
+  | { readonly kind: "question"; readonly tenants: readonly string[] }
+  | {
+      readonly kind: "response";
+      readonly reach: readonly (readonly [string, Reach])[];
+      readonly mayHaveRival: boolean;
+    };
+
+/** A member, as this node has asked it. */
+interface Witness {
+  /** When the question was sent that has no response yet, and the tenants in it. */
+  open: { readonly at: number; readonly tenants: ReadonlySet<string> } | undefined;
+  reach: ReadonlyMap<string, Reach>;
+  /** When the question to which that is the response was sent. */
+  askedAt: number;
+  /** By store, when the last question was sent to which it has said that it cannot take anything there. */
+  readonly vouchedAt: Map<StoreSession, number>;
+}
+
+/**
+ * What the members tell a node whose store is unavailable.
+ *
+ * - If none of them reaches the store either, none can take a slot. Each response then extends the trust of the node, as
+ *   a renewal does: the member promises to wait for that long before it takes a slot of the node.
+ * - If other hosts reach it for a while, the node leaves its keys to them.
+ */
+export class Witnesses {
+  readonly #services: ActorServices;
+  readonly #sessions: () => Iterable<StoreSession>;
+  readonly #send: (to: string, message: Message) => boolean;
+  readonly #alarm: Alarm;
+  readonly #witnesses = new Map<string, Witness>();
+  readonly #cordonTimers = new WeakMap<LockOwner, CordonTimer>();
+  /** By member and owner, when this node last said that it cannot take a slot. */
+  readonly #promisedAt = new Map<string, Map<string, number>>();
+  /** When a member last went down that may have taken slots. Only a renewal shows that it has not. */
+  #lostAt = -Infinity;
+
+  constructor(services: ActorServices, sessions: () => Iterable<StoreSession>) {
+    this.#services = services;
+    this.#sessions = sessions;
+    this.#alarm = new Alarm(services.node.clock, (now) => this.#tick(now));
+    this.#send = services.connect(TOPIC, {
+      receive: (from, message) => this.#receive(from, message as Message),
+      // It has no store.
+      absent: (from) => this.#receive(from, { kind: "response", reach: [], mayHaveRival: false }),
+    });
+    services.onChange((change) => this.#changed(change));
+    services.onStop(() => this.#alarm.stop());
+  }
+
+  promisedAt(nodeId: string, owner: string): number {
+    return this.#promisedAt.get(nodeId)?.get(owner) ?? -Infinity;
+  }
+
+  begin(): void {
+    this.#alarm.ringBy(this.#now);
+  }
+
+  get #now(): number {
+    return this.#services.node.clock.now();
+  }
+
+  /** Whether a node that is no member may be running, and would not ask before it takes a slot. */
+  get #mayHaveRival(): boolean {
+    const isSeen = [...this.#sessions()].some(({ rivalAt }) => this.#now < rivalAt + RIVAL_MS);
+    return isSeen || this.#services.node.guard?.().mayHaveRival === true;
+  }
+
+  #changed(change: ClusterChange): void {
+    if (change.kind !== "membership" || isLiving(change.member)) return;
+    const { id } = change.member.node;
+    const now = this.#now;
+    if (change.from !== "down" && this.#mayHaveTaken(id)) this.#lostAt = now;
+    this.#witnesses.delete(id);
+    for (const [nodeId, times] of this.#promisedAt) {
+      if (now - Math.max(...times.values()) > TRUST_MS.most) this.#promisedAt.delete(nodeId);
+    }
+  }
+
+  /** Whether a member that is down may have downed this node instead, and reached the store. */
+  #mayHaveTaken(nodeId: string): boolean {
+    const { guard, hasLeft } = this.#services.node;
+    const { keepsOneSide = false, mayHaveRival = true, rivalUntil = Infinity } = guard?.() ?? {};
+    if (hasLeft(nodeId) || (keepsOneSide && rivalUntil < this.#now)) return false;
+    // A firewall can make a member look dead, but hardly one that has just been without the store, too.
+    const vouchedAt = Math.max(...(this.#witnesses.get(nodeId)?.vouchedAt.values() ?? []));
+    return mayHaveRival || vouchedAt < this.#now - LAST_WORD_MS;
+  }
+
+  #tick(now: number): void {
+    const { members, self } = this.#services.node;
+    const troubled = [...this.#sessions()].filter(({ aside, tenants, tenure }) => {
+      return aside.size > 0 || (tenure.isUnavailable && tenants.size > 0);
+    });
+    if (troubled.length === 0) return;
+    const tenants = new Set(troubled.flatMap((session) => [...session.tenants].map(({ name }) => name)));
+    for (const { node } of [...members()].filter(isLiving)) {
+      const witness = node.id === self.id ? undefined : this.#witnessOf(node.id);
+      // One question at a time, so that a response belongs to a known one.
+      if (witness === undefined || witness.open !== undefined) continue;
+      if (this.#send(node.id, { kind: "question", tenants: [...tenants] })) witness.open = { at: now, tenants };
+    }
+    for (const session of troubled) {
+      this.#extendTrust(session);
+      for (const owner of session.tenants) if (!session.isRefused(owner)) this.#review(session, owner, now);
+    }
+    this.#alarm.ringAt(now + ASK_EVERY_MS);
+  }
+
+  #witnessOf(nodeId: string): Witness {
+    const known = this.#witnesses.get(nodeId);
+    const witness = known ?? { open: undefined, reach: new Map(), askedAt: -Infinity, vouchedAt: new Map() };
+    this.#witnesses.set(nodeId, witness);
+    return witness;
+  }
+
+  #receive(from: string, message: Message): void {
+    if (message.kind === "question") this.#respond(from, new Set(message.tenants));
+    const witness = this.#witnesses.get(from);
+    if (message.kind !== "response" || witness?.open === undefined) return;
+    const { at, tenants } = witness.open;
+    const reach = new Map(message.reach);
+    witness.open = undefined;
+    witness.reach = reach;
+    witness.askedAt = at;
+    const isPromised = ({ name }: LockOwner) => tenants.has(name) && cannotTake(reach, name);
+    for (const session of this.#sessions()) {
+      if (message.mayHaveRival || ![...session.tenants].every(isPromised)) continue;
+      witness.vouchedAt.set(session, at);
+      // The next tick is early enough for a term that is trusted, and this takes time in a large cluster.
+      if (session.tenure.term?.isTrusted() === false) this.#extendTrust(session);
+    }
+  }
+
+  #respond(to: string, asked: ReadonlySet<string>): void {
+    const { self, standing } = this.#services.node;
+    if (standing(to) !== "member" || standing(self.id) !== "member") return;
+    const reach: [string, Reach][] = [];
+    for (const session of this.#sessions()) {
+      const { aside, tenants, tenure } = session;
+      const works = tenure.worksSince < Infinity && this.#now < tenure.workedAt + TRUST_MS.least + RENEW_MS;
+      // Its tenure has then expired when it gives its keys up.
+      if (works) session.watch(to, WATCH_EVERY_MS);
+      for (const owner of [...tenants].filter((each) => asked.has(each.name) && !session.isRefused(each))) {
+        tenure.probe(2 * RENEW_MS);
+        if (!tenure.isUnavailable) reach.push([owner.name, works && !aside.has(owner) ? "works" : "unknown"]);
+        else if (!aside.has(owner)) reach.push([owner.name, "unavailable"]);
+      }
+    }
+    const promised = this.#promisedAt.get(to) ?? new Map<string, number>();
+    const said = new Map(reach);
+    for (const name of asked) if (cannotTake(said, name)) promised.set(name, this.#now);
+    this.#promisedAt.set(to, promised);
+    this.#send(to, { kind: "response", reach, mayHaveRival: this.#mayHaveRival });
+  }
+
+  #extendTrust(session: StoreSession): void {
+    const { members, self } = this.#services.node;
+    const { isUnavailable, term, workedAt } = session.tenure;
+    if (!isUnavailable || term === undefined || this.#lostAt > workedAt || this.#mayHaveRival) return;
+    let vouchedAt = this.#now;
+    for (const member of members()) {
+      const { id } = member.node;
+      // This node may know of a downing before its listeners do.
+      if (!isLiving(member) && (id === self.id || this.#witnesses.has(id))) return;
+      if (id === self.id || !isLiving(member)) continue;
+      vouchedAt = Math.min(vouchedAt, this.#witnesses.get(id)?.vouchedAt.get(session) ?? -Infinity);
+      if (vouchedAt + TRUST_MS.least <= this.#now) return;
+    }
+    term.trustUntil(vouchedAt + TRUST_MS.least);
+  }
+
+  #review(session: StoreSession, owner: LockOwner, now: number): void {
+    const { aside, requests, tenure } = session;
+    const { logger } = this.#services.node;
+    const { name } = owner;
+    const details = { store: requests.name, type: name };
+    const witnesses = [...this.#witnesses.values()];
+    const timer = this.#cordonTimers.get(owner) ?? new CordonTimer();
+    this.#cordonTimers.set(owner, timer);
+    if (aside.has(owner)) {
+      const hasOtherHost = witnesses.some(({ reach }) => reach.has(name));
+      if (hasOtherHost && now < tenure.worksSince + timer.backAfterMs) return;
+      timer.returned(now);
+      logger.info(details, "this node takes its share of the keys again");
+      session.cordon(owner, false);
+    } else if (tenure.isUnavailable) {
+      const isAlone = witnesses.some(({ askedAt, reach }) => reach.get(name) === "works" && now < askedAt + FRESH_MS);
+      if (!isAlone || !timer.add(ASK_EVERY_MS, now)) return;
+      const advice = "Check its network and its credentials";
+      logger.warn(details, `this node cannot use the store and other nodes can, so it gives them its keys. ${advice}`);
+      session.cordon(owner, true);
+    }
+  }
+}
+
+function cannotTake(reach: ReadonlyMap<string, Reach>, owner: string): boolean {
+  return (reach.get(owner) ?? "unavailable") === "unavailable";
+}

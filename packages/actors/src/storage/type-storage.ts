@@ -1,0 +1,223 @@
+import { type Clock, describeThrown, detached } from "@rollcall/core";
+import { Ranking } from "@rollcall/core/internal";
+import type { StoredRecord } from "@rollcall/core/store";
+import { Refusal } from "../actor-error.js";
+import { titleOf } from "../actor-title.js";
+import type { WireContext } from "../definition/wire-types.js";
+import type { ActorCell } from "../lifecycle/actor-cell.js";
+import type { ActorServices } from "../lifecycle/actor-services.js";
+import type { AttemptRules } from "./alarms/alarm-attempts.js";
+import type { AlarmHook } from "./alarms/instance-alarms.js";
+import { TypeAlarms } from "./alarms/type-alarms.js";
+import type { HostedGroup, HostedSlot, HostedType } from "./hosted-type.js";
+import type { StoredInstance, StoredType } from "./instance/stored-instance.js";
+import { InstanceLoader } from "./instance-loader.js";
+import type { LiveBytes } from "./io/live-bytes.js";
+import type { StoreQueue } from "./io/store-queue.js";
+import { writeOnce } from "./io/write-once.js";
+import { NodeStorage } from "./node-storage.js";
+import { memoryRecords } from "./records/memory-records.js";
+import { StoreRecords } from "./records/store-records.js";
+import { fromStoredKey, rosterKey, toStoredKey } from "./records/stored-key.js";
+import type { RecordChange, TypeRecords } from "./records/type-records.js";
+import { TypeLocks } from "./type-locks.js";
+
+/** Default of `maxStorageBytes`. */
+const MAX_STORAGE_BYTES = 1024 * 1024;
+
+/** Receives a record, and returns the write. Undefined writes nothing. */
+type Rewrite = (record: StoredRecord) => RecordChange | undefined;
+
+/**
+ * The storage of one type on one node, as ownership and entities use it. It connects the type's records, locks, loader
+ * and alarms. A type without a store gets one with its first alarm.
+ */
+export class TypeStorage implements StoredType {
+  readonly name: string;
+  readonly services: ActorServices;
+  readonly node: NodeStorage;
+  readonly live: LiveBytes;
+  readonly queue: StoreQueue | undefined;
+  readonly clock: Clock;
+  readonly wire: WireContext;
+  readonly maxDepth: number;
+  readonly maxBytes: number;
+  readonly migrations: StoredType["migrations"];
+  readonly readsUpToMigration: number | undefined;
+  readonly alarms: TypeAlarms;
+  readonly attemptRules: AttemptRules;
+  /** The sizes of the largest states that were loaded, by actor. More than are shown, because some move away. */
+  readonly largest = new Ranking(30);
+  readonly #group: HostedGroup;
+  readonly #collection: string;
+  readonly #records: TypeRecords;
+  readonly #locks: TypeLocks;
+  readonly #loader: InstanceLoader;
+
+  constructor(group: HostedGroup) {
+    const { services, slots, troubles, type } = group;
+    const { maxStorageBytes = MAX_STORAGE_BYTES, migrations = [], readsUpToMigration, store } = type.storage ?? {};
+    const { clock, self, settings } = services.node;
+    const node = NodeStorage.of(services);
+    const session = store && node.sessionOf(store);
+    this.name = collectionOf(type);
+    this.services = services;
+    this.node = node;
+    this.live = node.live;
+    this.queue = session?.requests;
+    this.clock = clock;
+    this.wire = services.wire;
+    this.maxDepth = settings.maxDepth;
+    this.maxBytes = maxStorageBytes;
+    this.migrations = [...migrations];
+    this.readsUpToMigration = readsUpToMigration;
+
+    const collection = `${self.system}/${this.name}`;
+    const nameOf = (key: string) => type.storage?.nameOf(fromStoredKey(key)) as string;
+    this.#group = group;
+    this.#collection = collection;
+    this.#locks = new TypeLocks(this.name, group, (name) => this.alarms.isWaking(name));
+    this.#records = session
+      ? new StoreRecords(session, this.#locks, collection)
+      : memoryRecords(collection, (slot) => slots[slot]?.states.alarms);
+    this.alarms = new TypeAlarms({ services, troubles, type, slots, nameOf, node, session, collection });
+    this.attemptRules = this.alarms.rules;
+    this.#loader = new InstanceLoader({ group, shared: this, records: this.#records, alarms: this.alarms });
+    node.alarms.add(this.alarms);
+  }
+
+  /** Why the last instance could not load its state. */
+  get problem(): string | undefined {
+    return this.#loader.problem;
+  }
+
+  /** Whether slots should stay for now, because their next owners could not load what runs here. */
+  get isUnavailable(): boolean {
+    return this.#records.isUnavailable;
+  }
+
+  /** Opens the record of an instance that starts, and migrates it. @throws ActorError `STORE_UNAVAILABLE` or `UNDECODABLE` */
+  load(cell: ActorCell, actor: AlarmHook): Promise<StoredInstance> {
+    return this.#loader.load(cell, actor);
+  }
+
+  /** Whether the store has a state or an alarm for a key. @throws ActorError `STORE_UNAVAILABLE` */
+  has(key: string): Promise<boolean> {
+    return this.#explained(this.#records.has(toStoredKey(key)));
+  }
+
+  /**
+   * Reads the record of an actor without disturbing the actor. Undefined if the store cannot do that.
+   *
+   * @throws ActorError `STORE_UNAVAILABLE`
+   */
+  read(key: string): Promise<StoredRecord | null | undefined> {
+    return this.#explained(this.#records.read(toStoredKey(key)), `The record of ${JSON.stringify(key)} cannot be read`);
+  }
+
+  /** The stored keys from one on, in the store's order. @throws ActorError `STORE_UNAVAILABLE` */
+  async keys(from: string, limit: number): Promise<readonly string[]> {
+    return (await this.#explained(this.#records.keys(toStoredKey(from), limit))).map(fromStoredKey);
+  }
+
+  /**
+   * Changes the record of an actor that is kept from running, whether or not its state can be read.
+   *
+   * @throws ActorError `STORE_UNAVAILABLE` or `NOT_CONFIRMED`
+   */
+  async rewrite(name: string, change: (record: StoredRecord) => RecordChange): Promise<void> {
+    const [key, slot] = [this.#loader.keyOf(name), this.#group.type.slotOf(name)];
+    const written = await this.#rewrite(name, key, slot, `The repair of ${titleOf(name)}`, change);
+    if (written?.state === null) this.largest.set(name, 0);
+  }
+
+  /** Changes the list of the wanted workers of a slot. No earlier owner can write after `change` was called. */
+  async rewriteRoster(slot: number, change: Rewrite): Promise<void> {
+    const { name } = this.#group.type;
+    try {
+      await this.#rewrite(`a worker of ${name}`, rosterKey(slot), slot, `A change of the keys of ${name}`, change);
+    } finally {
+      // A slot waits for its actors before it moves, and not for this write.
+      if (this.#group.slots[slot]?.runs === false) this.#records.release(slot);
+    }
+  }
+
+  /** Reads the list of the wanted workers of a slot without locking the slot. Undefined if the store cannot do that. */
+  readRoster(slot: number): Promise<StoredRecord | null> | undefined {
+    return this.queue?.read({ collection: this.#collection, key: rosterKey(slot) });
+  }
+
+  /** A slot may have started or stopped. */
+  settled(slot: HostedSlot): void {
+    this.alarms.settled(slot);
+    if (!slot.runs) this.#records.release(slot.number);
+  }
+
+  /** Resolves when the next owners of the slots that have stopped need not wait for this node. */
+  returned(): Promise<void> {
+    return this.#records.returned();
+  }
+
+  stop(): void {
+    this.alarms.stop();
+    this.node.alarms.delete(this.alarms);
+    this.#locks.stop();
+    this.#records.stop();
+    if (this.queue === undefined) return;
+    for (const { residents } of this.#group.slots) for (const { stored } of residents.values()) stored?.end();
+  }
+
+  alarmsChanged(instance: StoredInstance): void {
+    this.#records.alarmsChanged(instance.name, instance.shard, instance.contents);
+    this.alarms.changed(instance);
+  }
+
+  drop({ cell, failure, name, shard }: StoredInstance): void {
+    this.#group.troubles.failed(name, "commit", failure);
+    // The last commit of the instance may have stored an alarm.
+    this.alarms.doubt();
+    this.#group.slots[shard]?.residents.get(name)?.passivate();
+    // A cell that was draining must not handle the calls that wait.
+    detached(() => void cell.stop());
+  }
+
+  ended({ shard }: { readonly shard: number }): void {
+    this.#records.close(shard);
+  }
+
+  /** @deprecated Only the session calls it, on `TypeLocks`. */
+  readonly demand: TypeLocks["demand"] = (slot) => this.#locks.demand(slot);
+  /** @deprecated Like {@link demand}. */
+  readonly lost: TypeLocks["lost"] = (slot) => this.#locks.lost(slot);
+  /** @deprecated Like {@link demand}. */
+  readonly vacate: TypeLocks["vacate"] = (slot, isUrgent) => this.#locks.vacate(slot, isUrgent);
+  /** @deprecated Like {@link demand}. */
+  readonly standAside: TypeLocks["standAside"] = (isAside) => this.#locks.standAside(isAside);
+
+  async #rewrite(name: string, key: string, shard: number, what: string, change: Rewrite) {
+    const record = await this.#loader.open({ name, waiting: 1, hasEnded: false }, key, shard);
+    try {
+      const changed = change(record);
+      if (changed === undefined) return undefined;
+      await writeOnce(record.commits, {
+        write: { ...record.id, version: record.version, shard, ...changed },
+        failure: (why) => new Refusal("NOT_CONFIRMED", `${what} was not confirmed; ${why}.`),
+      });
+      return changed;
+    } finally {
+      this.#records.close(shard);
+    }
+  }
+
+  #explained<Result>(request: Promise<Result>, what = `The keys of ${this.#group.type.name} cannot be listed`) {
+    return request.catch((cause: unknown) => {
+      throw new Refusal("STORE_UNAVAILABLE", `${what}: ${describeThrown(cause)}`, { cause });
+    });
+  }
+}
+
+/** The collection of a type, without the system. */
+export function collectionOf({ name, single, workers }: HostedType): string {
+  if (workers !== undefined) return `workers/${name}`;
+  return single === undefined ? name : `singleton/${name}`;
+}

@@ -1,0 +1,202 @@
+import { DistributedActor, Refusal } from "@rollcall/cluster/extension";
+import {
+  alarmOf,
+  type EntityInspection,
+  type InspectedAlarm,
+  parseState,
+  type Repair,
+  type SetAlarm,
+  type Slot,
+  type SlotGroup,
+  titleOf,
+} from "@rollcall/cluster/internal";
+import { describeThrown, wallTime } from "@rollcall/core";
+import type { StoredAlarm, StoredRecord } from "@rollcall/core/store";
+import { keyOf } from "./shards/entity-name.js";
+
+/** The part of an inspection that depends on what is stored. */
+type Holdings = Pick<EntityInspection, "alarms" | "bytes" | "problem" | "values"> & { readonly exists?: boolean };
+
+export interface DeskContext {
+  readonly group: SlotGroup;
+  readonly slot: Slot;
+  /** The name under which the shard is called. */
+  readonly shard: string;
+  /** The node that asks. */
+  readonly from: string;
+  readonly exposesValues: boolean;
+  readonly onRepaired?: ((name: string) => void) | undefined;
+}
+
+/** Serves `EntityOperations` on the owner of a shard. It is called like an actor, and is never spawned. */
+export class EntityAdmin extends DistributedActor.with("inspect", "restart", "fireAlarm", "deleteAlarm", "erase") {
+  readonly #context: DeskContext;
+
+  constructor(context: DeskContext) {
+    super();
+    this.#context = context;
+  }
+
+  async inspect(name: string, withValues: boolean): Promise<EntityInspection> {
+    const { exposesValues, group, slot } = this.#context;
+    const type = group.type.name;
+    if (withValues && !exposesValues) {
+      throw new Refusal("INVALID_OPTION", `The values of ${type} are not shown. Host it with exposeValues: true.`);
+    }
+    slot.states.expire(slot.residents);
+    const { exists, values, ...holdings } = this.#inMemory(name) ?? (await this.#inStore(name));
+    const resident = slot.residents.get(name);
+    const { cell } = resident ?? {};
+    const resting = exists || slot.states.has(name) ? "passivated" : exists === undefined ? "unknown" : "absent";
+    const isStarting = cell?.current === "onStart" && cell.runningMs !== undefined;
+    return {
+      type,
+      key: keyOf(type, name),
+      owner: group.services.node.self.toString(),
+      status: cell === undefined ? resting : cell.isStopping ? "stopping" : isStarting ? "starting" : "running",
+      waitingCalls: (cell?.waiting ?? 0) + slot.calls.waitingFor(name),
+      call: cell?.runningMs === undefined ? undefined : { method: `${resident?.work}`, runningMs: cell.runningMs },
+      openStreams: cell?.streams ?? 0,
+      lastError: group.troubles.lastErrorOf(name),
+      ...holdings,
+      ...(withValues && { values }),
+    };
+  }
+
+  restart(name: string, force: boolean): Promise<boolean> {
+    return this.#repair("restart", name, force, {}, async (hasRun) => {
+      this.#context.group.storage?.alarms.repaired(name);
+      return hasRun;
+    });
+  }
+
+  fireAlarm(name: string, force: boolean, alarm: string): Promise<boolean> {
+    const now = () => Math.floor(wallTime(this.#context.group.services.node.clock));
+    return this.#repair("fireAlarm", name, force, { alarm }, () => this.#setAlarm(name, alarm, now()));
+  }
+
+  deleteAlarm(name: string, force: boolean, alarm: string): Promise<boolean> {
+    return this.#repair("deleteAlarm", name, force, { alarm }, () => this.#setAlarm(name, alarm, null));
+  }
+
+  erase(name: string, force: boolean): Promise<boolean> {
+    const { group, slot } = this.#context;
+    return this.#repair("erase", name, force, {}, async (hasRun) => {
+      let hasExisted = hasRun || slot.states.has(name) || slot.states.alarms.of(name) !== undefined;
+      // First, because the slot may move while the store works.
+      slot.states.delete(name);
+      if (group.storage === undefined || !this.#hasStore) slot.states.alarms.set(name, []);
+      else {
+        await group.storage.rewrite(name, ({ alarms, state }) => {
+          hasExisted ||= state !== null || alarms.length > 0;
+          return { state: null, alarms: alarms.map((alarm) => ({ name: alarm.name, at: null })), isLast: true };
+        });
+      }
+      group.storage?.alarms.repaired(name, []);
+      group.troubles.forget(name);
+      return hasExisted;
+    });
+  }
+
+  #repair(repair: Repair, name: string, force: boolean, more: object, work: (hasRun: boolean) => Promise<boolean>) {
+    const { from, group, shard, slot } = this.#context;
+    return slot.repair(name, force, async (hasRun) => {
+      // The caller repeats it at the next owner.
+      if (!slot.isOpen) throw new Refusal("ACTOR_STOPPED", `${titleOf(name)} is moving.`, { actor: shard });
+      const hasApplied = await work(hasRun);
+      if (hasApplied || repair === "restart") group.troubles.end(name);
+      this.#context.onRepaired?.(name);
+      const details = { ...group.type.about(name), repair, ...more, hasApplied, from };
+      group.services.node.logger.warn(details, "an entity is repaired by request");
+      return hasApplied;
+    });
+  }
+
+  /** @param at null deletes the alarm. @returns whether it was there */
+  async #setAlarm(name: string, alarm: string, at: number | null): Promise<boolean> {
+    const { group, slot } = this.#context;
+    let isFound = false;
+    let after: StoredAlarm[] = [];
+    const change = (alarms: readonly StoredAlarm[]) => {
+      after = alarms.filter((each) => each.name !== alarm);
+      isFound = after.length < alarms.length;
+      if (isFound && at !== null) after.push({ name: alarm, at });
+    };
+    if (group.storage === undefined || !this.#hasStore) {
+      change(slot.states.alarms.of(name) ?? []);
+      slot.states.alarms.set(name, after);
+    } else {
+      await group.storage.rewrite(name, ({ alarms, state }) => {
+        change(alarms);
+        const isLast = after.length === 0 && hasNoValues(state);
+        return { state: isLast ? null : undefined, alarms: isFound ? [{ name: alarm, at }] : [], isLast };
+      });
+    }
+    group.storage?.alarms.repaired(name, after);
+    return isFound;
+  }
+
+  get #hasStore(): boolean {
+    return this.#context.group.type.storage?.store !== undefined;
+  }
+
+  /** Undefined if the store has to be asked. */
+  #inMemory(name: string): Holdings | undefined {
+    const { slot } = this.#context;
+    const hasStore = this.#hasStore;
+    const contents = slot.residents.get(name)?.stored?.contents;
+    if (contents !== undefined) {
+      const values = Object.fromEntries(Array.from(contents.values, ([field, { stored }]) => [field, stored]));
+      return { alarms: listAlarms(contents.alarms), bytes: hasStore ? contents.bytes : undefined, values };
+    }
+    // A read would wait behind that load.
+    if (slot.residents.get(name)?.work === "loading") return { alarms: [], problem: "It waits for its store." };
+    if (hasStore) return undefined;
+    const alarms = slot.states.alarms.of(name) ?? [];
+    return { exists: alarms.length > 0, alarms: listStored(alarms, undefined), values: {} };
+  }
+
+  async #inStore(name: string): Promise<Holdings> {
+    const { storage, type } = this.#context.group;
+    let record: StoredRecord | null | undefined;
+    try {
+      record = await storage?.read(keyOf(type.name, name));
+    } catch (error) {
+      return { alarms: [], problem: describeThrown(error) };
+    }
+    if (record === undefined) return { alarms: [], problem: `${type.storage?.store?.name} has no method read.` };
+    const { alarms, state } = record ?? { alarms: [], state: null };
+    if (state === null)
+      return { exists: alarms.length > 0, alarms: listStored(alarms, undefined), bytes: 0, values: {} };
+    try {
+      const { attempts, migrations, values } = parseState(state);
+      const sizes = Object.entries(values).map(([field, value]) => Buffer.byteLength(field + JSON.stringify(value)));
+      const bytes = sizes.reduce((sum, size) => sum + size, 0);
+      const known = Math.max(storage?.migrations.length ?? 0, storage?.readsUpToMigration ?? 0);
+      const later = `A later release has put its state through migration ${migrations}, and this one reads up to ${known}.`;
+      const problem = migrations > known && (sizes.length > 0 || alarms.length > 0) ? later : undefined;
+      return { exists: true, alarms: listStored(alarms, attempts), bytes, values, problem };
+    } catch (error) {
+      const problem = `Its state cannot be read: ${describeThrown(error)}.`;
+      return { exists: true, alarms: listStored(alarms, undefined), bytes: Buffer.byteLength(state), problem };
+    }
+  }
+}
+
+function listStored(alarms: readonly StoredAlarm[], attempts: unknown): InspectedAlarm[] {
+  return listAlarms(alarms.map((alarm) => [alarm.name, alarmOf(alarm, attempts)]));
+}
+
+function listAlarms(alarms: Iterable<readonly [string, SetAlarm]>): InspectedAlarm[] {
+  const listed = Array.from(alarms, ([name, { at, failures, nextAt }]) => ({ name, at, attempts: failures, nextAt }));
+  return listed.sort((one, other) => one.nextAt - other.nextAt);
+}
+
+function hasNoValues(state: string | null): boolean {
+  try {
+    return state === null || Object.keys(parseState(state).values).length === 0;
+  } catch {
+    // A state that cannot be read stays.
+    return false;
+  }
+}
