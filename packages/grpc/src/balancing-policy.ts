@@ -1,5 +1,5 @@
 import { type Endpoint, formatEndpoint, type ServiceInstance, systemClock, type Timer } from "@rollcall/core";
-import { Backends, type Outcome, type PickRules, preferred } from "@rollcall/core/traffic/internal";
+import { type Outcome, type PickRules, preferred, Upstreams } from "@rollcall/core/traffic/internal";
 import type { GrpcModule } from "./grpc-module.js";
 import type { Balancing, ChildPolicy, Helper, Picker, PickResult } from "./policy-api.js";
 
@@ -69,7 +69,7 @@ class BalancingPolicy {
   readonly #others: readonly unknown[];
   readonly #children = new Map<string, Child>();
   #listed: readonly ListedEndpoint[] = [];
-  #backends: Backends | undefined;
+  #upstreams: Upstreams | undefined;
   #isUpdating = false;
   /** Until the first calls have gone out. */
   #isPatient = true;
@@ -87,8 +87,8 @@ class BalancingPolicy {
     const listed = "ok" in given ? (given.value ?? []) : given;
     if (listed[0] === undefined) return true;
     this.#listed = listed;
-    this.#backends ??= new Backends(listed[0].rules, (address) => this.#children.get(address)?.state === READY);
-    this.#backends.set(listed.map(({ instance }) => instance));
+    this.#upstreams ??= new Upstreams(listed[0].rules, (address) => this.#children.get(address)?.state === READY);
+    this.#upstreams.set(listed.map(({ instance }) => instance));
     const gone = new Map(this.#children);
     const config = this.#api.parseLoadBalancingConfig({ round_robin: {} });
     this.#isUpdating = true;
@@ -130,7 +130,7 @@ class BalancingPolicy {
       updateState: (state, picker, message) => {
         if (this.#children.get(address) !== child) return;
         Object.assign(child, { state, picker, message });
-        this.#backends?.connectionChanged(address);
+        this.#upstreams?.connectionChanged(address);
         if (!this.#isUpdating) this.#publish();
       },
     });
@@ -170,24 +170,24 @@ class BalancingPolicy {
   }
 
   #picker(): Picker {
-    const backends = this.#backends as Backends;
+    const upstreams = this.#upstreams as Upstreams;
     return {
       pick: (args): PickResult => {
         const isRetry = args.metadata.get(RETRY_HEADER).length > 0;
-        const other = isRetry ? backends.pick(({ health }) => health.failures === 0) : undefined;
-        const backend = other ?? backends.pick();
-        const picker = backend && this.#children.get(backend.address)?.picker;
+        const other = isRetry ? upstreams.pick(({ health }) => health.failures === 0) : undefined;
+        const upstream = other ?? upstreams.pick();
+        const picker = upstream && this.#children.get(upstream.address)?.picker;
         // The last connection has ended, and another picker follows.
-        if (backend === undefined || picker === undefined) return new this.#api.QueuePicker(this).pick(args);
+        if (upstream === undefined || picker === undefined) return new this.#api.QueuePicker(this).pick(args);
         const result = picker.pick(args);
         // The end of a connection, as after `max_connection_age`, fails several calls of a healthy server.
-        const isStillConnected = () => this.#children.get(backend.address)?.picker === picker;
+        const isStillConnected = () => this.#children.get(upstream.address)?.picker === picker;
         let end: ((outcome: Outcome) => void) | undefined;
         return {
           ...result,
           // grpc-js drops a result without a word if the connection has just ended.
           onCallStarted() {
-            end = backends.begin(backend);
+            end = upstreams.begin(upstream);
             result.onCallStarted?.();
           },
           onCallEnded(code, ...details) {

@@ -3,11 +3,11 @@ import type { ServiceDiscovery } from "../contract/service-discovery.js";
 import { checkOptionNames, readOptions } from "../options/options.js";
 import { abortable } from "../runtime/abort.js";
 import { systemClock } from "../runtime/clock.js";
-import type { Backend, InstanceStatus } from "./backend.js";
-import { Backends } from "./backends.js";
 import { CLIENT_DEFAULTS, CLIENT_RULES, type ClientOptions, reporter } from "./client-options.js";
 import { type CallOptions, repeatedCall, type Target, targetOf } from "./repeated-call.js";
 import { ServiceWatch } from "./service-watch.js";
+import type { InstanceStatus, Upstream } from "./upstream.js";
+import { Upstreams } from "./upstreams.js";
 
 export type BalancerOptions = ClientOptions;
 
@@ -60,14 +60,14 @@ export function balancer(discovery: ServiceDiscovery, options: BalancerOptions =
   const { graceMs, timeoutMs } = checked as typeof CLIENT_DEFAULTS;
   const report = reporter(OWNER, checked.report);
   const watch = new ServiceWatch(discovery, { clock, graceMs, timeoutMs, report });
-  const backends = new Backends({ ...checked, clock, report, name: discovery.name });
+  const upstreams = new Upstreams({ ...checked, clock, report, name: discovery.name });
   const known = Promise.withResolvers<void>();
   let unfollow: (() => void) | undefined;
   let isDisposed = false;
 
   const changed = () => {
     const { resolution } = watch;
-    backends.set(resolution && "ready" in resolution ? resolution.ready : []);
+    upstreams.set(resolution && "ready" in resolution ? resolution.ready : []);
     known.resolve();
   };
   const firstListing = (signal: AbortSignal | undefined) => {
@@ -93,21 +93,21 @@ export function balancer(discovery: ServiceDiscovery, options: BalancerOptions =
       requireOption(OWNER, "the first argument of call", typeof work === "function", "a function");
       if (watch.resolution === undefined) await firstListing(given?.signal);
       check(given?.signal);
-      return await repeatedCall(backends, work, given ?? {});
+      return await repeatedCall(upstreams, work, given ?? {});
     },
     async pick({ signal } = {}) {
       if (watch.resolution === undefined) await firstListing(signal);
       check(signal);
-      const backend = backends.pick() as Backend;
-      const end = backends.begin(backend);
+      const upstream = upstreams.pick() as Upstream;
+      const end = upstreams.begin(upstream);
       return {
-        ...targetOf(backend),
+        ...targetOf(upstream),
         succeeded: () => end("ok"),
         failed: () => end("failed"),
         [Symbol.dispose]: () => end(undefined),
       };
     },
-    explain: () => backends.explain(),
+    explain: () => upstreams.explain(),
     [Symbol.dispose]: dispose,
     [Symbol.asyncDispose]: async () => dispose(),
   };

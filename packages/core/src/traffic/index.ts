@@ -4,7 +4,6 @@
  * @packageDocumentation
  */
 export { isReady } from "../contract/listing.js";
-export type { InstanceStatus } from "./backend.js";
 export {
   BALANCER_DEFAULTS,
   type Balancer,
@@ -16,3 +15,4 @@ export {
 export { type DoubtOptions, doubtLosses } from "./doubt-losses.js";
 export { type PreferOptions, prefer } from "./prefer.js";
 export type { CallOptions, Target } from "./repeated-call.js";
+export type { InstanceStatus } from "./upstream.js";

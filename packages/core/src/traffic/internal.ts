@@ -3,7 +3,8 @@
  *
  * @packageDocumentation
  */
-export { Backends, type PickRules } from "./backends.js";
+
+export { Backends } from "./backends.js";
 export { Chooser } from "./choice/chooser.js";
 export type { Outcome } from "./choice/health.js";
 export { Level } from "./choice/level.js";
@@ -11,3 +12,4 @@ export { Candidate } from "./choice/rotation.js";
 export { CLIENT_DEFAULTS, CLIENT_RULES, type ClientOptions, reporter } from "./client-options.js";
 export { preferred } from "./prefer.js";
 export { type Resolution, ServiceWatch } from "./service-watch.js";
+export { type PickRules, Upstreams } from "./upstreams.js";

@@ -1,6 +1,6 @@
 import type { ServiceInstance } from "../contract/service-discovery.js";
-import type { Backend } from "./backend.js";
-import type { Backends } from "./backends.js";
+import type { Upstream } from "./upstream.js";
+import type { Upstreams } from "./upstreams.js";
 
 /** The instance that gets a call. */
 export interface Target extends ServiceInstance {
@@ -22,33 +22,33 @@ export interface CallOptions {
 const UNCONNECTED = new Set<unknown>(["UND_ERR_CONNECT_TIMEOUT", "ECONNREFUSED", "connect", "getaddrinfo"]);
 const MAX_DEPTH = 5;
 
-/** @param backends must have an instance */
+/** @param upstreams must have an instance */
 export async function repeatedCall<Result>(
-  backends: Backends,
+  upstreams: Upstreams,
   work: (target: Target) => Result | PromiseLike<Result>,
   { attempts = 1, signal }: CallOptions,
 ): Promise<Result> {
-  const tried = new Set<Backend>();
-  let backend = backends.pick() as Backend;
+  const tried = new Set<Upstream>();
+  let upstream = upstreams.pick() as Upstream;
   for (let left = attempts; ; ) {
-    const end = backends.begin(backend);
+    const end = upstreams.begin(upstream);
     try {
-      const result = await work(targetOf(backend));
+      const result = await work(targetOf(upstream));
       end("ok");
       return result;
     } catch (error) {
       // A caller that has lost interest says nothing about the instance. `AbortSignal.timeout` does.
       end(signal?.aborted && Object(signal.reason).name !== "TimeoutError" ? undefined : "failed");
       if (signal?.aborted || (!wasNotSent(error) && --left === 0)) throw error;
-      tried.add(backend);
-      const other = backends.pick((each) => !tried.has(each));
+      tried.add(upstream);
+      const other = upstreams.pick((each) => !tried.has(each));
       if (other === undefined) throw error;
-      backend = other;
+      upstream = other;
     }
   }
 }
 
-export function targetOf({ address, instance }: Backend): Target {
+export function targetOf({ address, instance }: Upstream): Target {
   return { ...instance, address };
 }
 

@@ -1,40 +1,40 @@
 /** The limits are those of Envoy's pages on outlier detection, priority levels and zone aware routing, and of gRFC A50. */
 import { describe, expect, it, vi } from "vitest";
 import { type ServiceInstance, systemClock } from "../../src/index.js";
-import { Backends } from "../../src/traffic/backends.js";
 import type { Outcome } from "../../src/traffic/choice/health.js";
+import { Upstreams } from "../../src/traffic/upstreams.js";
 
 /** @param zones a letter for each instance. The ports count from 0 */
 function service(zones: string, zone?: string) {
   let now = 0;
   const report = vi.fn();
-  const backends = new Backends({ name: "orders", clock: { ...systemClock, now: () => now }, report, zone });
+  const upstreams = new Upstreams({ name: "orders", clock: { ...systemClock, now: () => now }, report, zone });
   const listing = [...zones].map((each, port) => ({ host: "server", port, metadata: { zone: each } }));
-  backends.set(listing);
+  upstreams.set(listing);
   const ends = new Map<number, (() => void)[]>();
   /** Makes a call each millisecond. @returns the calls of each instance */
   const run = (calls: number, respond: (port: number, nth: number) => [Outcome, ms: number] = () => ["ok", 1]) => {
     const counts = listing.map(() => 0);
     for (let call = 0; call < calls; call++) {
-      const backend = backends.pick() ?? expect.unreachable();
-      const { port } = backend.instance;
+      const upstream = upstreams.pick() ?? expect.unreachable();
+      const { port } = upstream.instance;
       counts[port] = (counts[port] ?? 0) + 1;
       const [outcome, ms] = respond(port, counts[port]);
-      const end = backends.begin(backend);
+      const end = upstreams.begin(upstream);
       ends.set(now + ms, [...(ends.get(now + ms) ?? []), () => end(outcome)]);
       for (const due of ends.get(++now) ?? []) due();
     }
     return counts;
   };
-  return { backends, listing, report, run };
+  return { upstreams, listing, report, run };
 }
 
 describe("the choice of an instance", () => {
   it("gives a new instance at most twice its share beside open streams, and its share after 2 s", () => {
-    const { backends, listing, run } = service("aaaa");
-    backends.set(listing.slice(0, 3));
+    const { upstreams, listing, run } = service("aaaa");
+    upstreams.set(listing.slice(0, 3));
     run(30, () => ["ok", Infinity]);
-    backends.set(listing);
+    upstreams.set(listing);
     expect(run(2_000)[3]).toBeLessThan(1_010);
     expect(run(400)).toEqual([100, 100, 100, 100]);
   });
@@ -57,10 +57,10 @@ describe("the choice of an instance", () => {
   });
 
   it("reports an ejected instance once, and explains it", () => {
-    const { backends, report, run } = service("aa");
+    const { upstreams, report, run } = service("aa");
     run(5_000, (port) => [port === 0 ? "ok" : "failed", 1]);
     expect(report.mock.calls).toMatchObject([[{ message: expect.stringContaining("server:1 is ejected") }]]);
-    expect(backends.explain().filter(({ ejectedForMs }) => ejectedForMs > 0)).toMatchObject([
+    expect(upstreams.explain().filter(({ ejectedForMs }) => ejectedForMs > 0)).toMatchObject([
       { address: "server:1", failures: 5 },
     ]);
   });
@@ -90,19 +90,19 @@ describe("the choice of an instance", () => {
     [600, 10],
   ])("if calls take 600 ms in its zone and %i ms elsewhere, keeps %i of 10 rare calls there", (farMs, kept) => {
     let now = 0;
-    const backends = new Backends({
+    const upstreams = new Upstreams({
       name: "orders",
       clock: { ...systemClock, now: () => now },
       report() {},
       zone: "a",
     });
-    backends.set(service("ab").listing);
+    upstreams.set(service("ab").listing);
     const areNear = Array.from({ length: 60 }, () => {
-      const backend = backends.pick() ?? expect.unreachable();
-      const end = backends.begin(backend);
-      now += backend.instance.port === 0 ? 600 : farMs;
+      const upstream = upstreams.pick() ?? expect.unreachable();
+      const end = upstreams.begin(upstream);
+      now += upstream.instance.port === 0 ? 600 : farMs;
       end("ok");
-      return backend.instance.port === 0;
+      return upstream.instance.port === 0;
     });
     expect(areNear.slice(-10).filter(Boolean)).toHaveLength(kept);
   });
@@ -125,15 +125,15 @@ describe("the choice of an instance", () => {
   });
 
   it("looks at one of 10,000 instances for a pick, and reads no unchanged instance again", () => {
-    const { backends, listing } = service("a".repeat(10_000));
+    const { upstreams, listing } = service("a".repeat(10_000));
     const isAllowed = vi.fn(() => true);
-    backends.pick(isAllowed);
+    upstreams.pick(isAllowed);
     expect(isAllowed).toHaveBeenCalledOnce();
     const get = vi.fn(Reflect.get);
     const watched = new Proxy<ServiceInstance>({ host: "watched", port: 1 }, { get });
-    backends.set([watched, ...listing]);
+    upstreams.set([watched, ...listing]);
     get.mockClear();
-    backends.set([watched, ...listing.slice(1)]);
+    upstreams.set([watched, ...listing.slice(1)]);
     expect(get).not.toHaveBeenCalled();
   });
 });

@@ -17,7 +17,7 @@ export interface InstanceStatus {
 }
 
 /** One address, with what its latest listing says. */
-export class Backend extends Candidate {
+export class Upstream extends Candidate {
   readonly address: string;
   instance: ServiceInstance;
   listedWeight = 1;

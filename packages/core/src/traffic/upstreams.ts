@@ -1,0 +1,151 @@
+import { type DiscoveryError, failure } from "../contract/discovery-error.js";
+import { formatEndpoint } from "../contract/endpoint.js";
+import type { Listing, ServiceInstance } from "../contract/service-discovery.js";
+import type { Clock } from "../runtime/clock.js";
+import { type Random, systemRandom } from "../runtime/random.js";
+import { Chooser } from "./choice/chooser.js";
+import type { Outcome } from "./choice/health.js";
+import { Level } from "./choice/level.js";
+import { RecentCalls } from "./choice/recent-calls.js";
+import type { LoadRules } from "./choice/rotation.js";
+import type { PreferOptions } from "./prefer.js";
+import { type InstanceStatus, Upstream } from "./upstream.js";
+
+/** Twice its share is the most that an instance gets from least request with two choices, in Envoy and gRPC. */
+const LOAD_RULES: LoadRules = { overload: 1.25, maxShare: 2, prefersIdle: false };
+/** Keeps the time between two turns finite. */
+const MIN_WEIGHT = 1e-12;
+const REPORT_INTERVAL_MS = 60_000;
+
+export interface PickRules extends PreferOptions {
+  /** The name of the discovery. */
+  readonly name?: string | undefined;
+  readonly clock: Clock;
+  readonly random?: Random | undefined;
+  /** Must not throw. */
+  readonly report?: ((problem: DiscoveryError) => void) | undefined;
+}
+
+/** The instances of a service, ranked by their metadata for a {@link Chooser}. */
+export class Upstreams {
+  readonly #rules: PickRules;
+  readonly #random: Random;
+  readonly #isConnected: (address: string) => boolean;
+  readonly #chooser: Chooser<Upstream>;
+  readonly #recent = new RecentCalls();
+  readonly #byAddress = new Map<string, Upstream>();
+  /** Saves reading an instance again that has not changed. */
+  readonly #byInstance = new Map<ServiceInstance, Upstream>();
+  #priorities = new Map<number, { readonly weighted: Level; readonly spare: Level }>();
+  #listings = 0;
+
+  constructor(rules: PickRules, isConnected: (address: string) => boolean = () => true) {
+    const { clock, minReady = 1, random = systemRandom } = rules;
+    this.#rules = rules;
+    this.#random = random;
+    this.#isConnected = isConnected;
+    this.#chooser = new Chooser({ ...LOAD_RULES, clock, minReady, random, onEjected: (each) => this.#report(each) });
+  }
+
+  set(ready: Listing): void {
+    const listing = ++this.#listings;
+    const upstreams = ready.map((instance) => this.#byInstance.get(instance) ?? this.#read(instance));
+    for (const upstream of upstreams) upstream.listing = listing;
+    for (const upstream of this.#byAddress.values()) if (upstream.listing !== listing) this.#remove(upstream);
+    const groups = [...Map.groupBy(upstreams, ({ priority }) => priority)].sort(([a], [b]) => a - b);
+    this.#priorities = new Map(groups.map(([priority, group]) => [priority, this.#rank(priority, group)]));
+    const levels = [...this.#priorities.values()];
+    this.#chooser.levels = [...levels.map(({ weighted }) => weighted), ...levels.map(({ spare }) => spare)];
+  }
+
+  /** Must be called when `isConnected` may have another result. */
+  connectionChanged(address: string): void {
+    const upstream = this.#byAddress.get(address);
+    if (upstream !== undefined) this.#place(upstream);
+  }
+
+  /** @param isAllowed for a further attempt of a call @returns undefined if no connected instance is allowed */
+  pick(isAllowed?: (upstream: Upstream) => boolean): Upstream | undefined {
+    this.#recent.expire(this.#rules.clock.now());
+    return this.#chooser.pick(true, isAllowed);
+  }
+
+  /** Counts a call. @returns the function that ends it. Only its first call counts */
+  begin(upstream: Upstream): (outcome: Outcome) => void {
+    const ticket = this.#chooser.began(upstream);
+    const release = this.#recent.begin(upstream);
+    const { clock, zone } = this.#rules;
+    const begunAt = zone ? clock.now() : 0;
+    let hasEnded = false;
+    return (outcome) => {
+      if (hasEnded) return;
+      hasEnded = true;
+      release();
+      this.#chooser.ended(upstream, ticket, outcome);
+      if (zone && outcome === "ok") this.#chooser.took(upstream, clock.now() - begunAt);
+    };
+  }
+
+  explain(): InstanceStatus[] {
+    this.#recent.expire(this.#rules.clock.now());
+    const listed = [...this.#byAddress.values()].filter(({ locality }) => locality !== undefined);
+    return listed.map((upstream) => {
+      const { address, health, load } = upstream;
+      const ejectedForMs = Math.ceil(this.#chooser.ejectedForMs(upstream));
+      return { address, load, failures: health.failures, isDoubted: health.isDoubted, ejectedForMs };
+    });
+  }
+
+  #read(instance: ServiceInstance): Upstream {
+    const address = formatEndpoint(instance);
+    const upstream = this.#byAddress.get(address) ?? new Upstream(address, instance);
+    this.#byInstance.delete(upstream.instance);
+    this.#byInstance.set(instance, upstream);
+    this.#byAddress.set(address, upstream);
+    if (upstream.listed(instance)) this.#chooser.pardon(upstream);
+    return upstream;
+  }
+
+  #remove(upstream: Upstream): void {
+    upstream.locality = undefined;
+    this.#place(upstream);
+    // An instance may return while its calls are still in flight.
+    if (upstream.load > 0) return;
+    this.#byAddress.delete(upstream.address);
+    this.#byInstance.delete(upstream.instance);
+  }
+
+  #rank(priority: number, upstreams: readonly Upstream[]) {
+    const { zone } = this.#rules;
+    const levels = this.#priorities.get(priority) ?? {
+      weighted: new Level(false, this.#random()),
+      spare: new Level(true, this.#random()),
+    };
+    // In SRV records, a priority whose weights are all 0 has equal ones.
+    const hasWeights = upstreams.some(({ listedWeight }) => listedWeight > 0);
+    const zones = new Set<string | undefined>();
+    for (const upstream of upstreams) {
+      const level = hasWeights && upstream.listedWeight === 0 ? levels.spare : levels.weighted;
+      if (zone && !level.isSpare) zones.add(upstream.zone);
+      upstream.locality = zone && upstream.zone === zone ? level.near : level.far;
+      this.#place(upstream);
+    }
+    levels.weighted.zones = zones.size;
+    return levels;
+  }
+
+  #place(upstream: Upstream): void {
+    const place = this.#isConnected(upstream.address) ? upstream.locality : undefined;
+    this.#chooser.place(upstream, place, Math.max(MIN_WEIGHT, upstream.listedWeight || 1));
+  }
+
+  #report(upstream: Upstream): void {
+    const { clock, name = "balancer", report } = this.#rules;
+    const { address, health, locality } = upstream;
+    // The loss of a doubted instance has been reported.
+    if (health.isDoubted || locality === undefined || clock.now() < upstream.reportedAt + REPORT_INTERVAL_MS) return;
+    upstream.reportedAt = clock.now();
+    const what = `${address} is ejected, because ${health.failures} calls in a row have failed`;
+    report?.(failure(name, "UNAVAILABLE", `${what}. It is tried again in ${health.outMs} ms. Look at its log.`));
+  }
+}
