@@ -9,6 +9,7 @@ import { after, type Clock } from "../runtime/clock.js";
 import { detached } from "../runtime/detached.js";
 import { LossDoubt } from "./loss-doubt.js";
 import { metadataProblems } from "./metadata.js";
+import { oncePerOutage } from "./outage-reports.js";
 import { byReadiness } from "./readiness.js";
 
 /** The instances that can get calls, at least one; or why there is none. */
@@ -67,6 +68,7 @@ export class ServiceWatch {
     const { clock, graceMs, timeoutMs, report } = this.#settings;
     const { signal, close } = openScope();
     const doubt = new LossDoubt({ name, clock, graceMs, report, publish: (listing) => this.#listed(listing) });
+    const reportOnce = oncePerOutage(discovery, { signal, report }, clock);
     let isFailing = false;
 
     /** The last listing counts at any age, also one from an earlier subscription. */
@@ -79,7 +81,7 @@ export class ServiceWatch {
     const stopWaiting = after(clock, timeoutMs, () =>
       fallBack(failure(name, "TIMED_OUT", `no listing within ${timeoutMs} ms.`)),
     );
-    follow(discovery, { signal, report }, ({ failures, lastError, listing, state }) => {
+    follow(discovery, { signal, report: reportOnce }, ({ failures, lastError, listing, state }) => {
       if (state === "live" && listing) {
         stopWaiting();
         isFailing = false;
@@ -87,7 +89,7 @@ export class ServiceWatch {
       } else if (failures > 0 && lastError) {
         stopWaiting();
         fallBack(lastError);
-        if (!isFailing) report(lastError);
+        if (!isFailing) reportOnce(lastError);
         isFailing = true;
       }
     });

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { type DiscoveryError, sleep } from "../../src/index.js";
+import { type DiscoveryError, defineDiscovery, merge, sleep } from "../../src/index.js";
 import { type BalancerOptions, balancer, type Target } from "../../src/traffic/index.js";
 import { world } from "../support/world.js";
 
@@ -162,6 +162,35 @@ describe("a balancer", () => {
     await attempts(1);
     source.outage = new Error("refused");
     expect([await attempts(10, 60_000), reports.length]).toEqual([{ a: 10 }, 1]);
+  });
+
+  it.each(["alone", "merged"])("reports each outage once if each attempt to reconnect reports it (%s)", async (how) => {
+    const { a: other, clock } = world();
+    let isDown = false;
+    const check = () => {
+      if (isDown) throw new Error(`refused at ${clock.now()}`);
+    };
+    const registry = defineDiscovery({
+      name: "registry",
+      clock,
+      async lookup() {
+        await sleep(clock, 1);
+        check();
+        return ["a:9"];
+      },
+      async *changes({ signal }) {
+        for (; !signal.aborted; await sleep(clock, 1_000, signal)) yield check();
+      },
+    });
+    const reports: DiscoveryError[] = [];
+    const discovery = how === "alone" ? registry : merge([registry, other], { clock });
+    using orders = balancer(discovery, { clock, report: (problem) => void reports.push(problem) });
+    await clock.settle(orders.call(() => {}));
+    for (isDown of [true, true, false, true]) {
+      other.set([`b:${9 + reports.length}`]);
+      await clock.advance(60_000);
+    }
+    expect(reports).toHaveLength(2);
   });
 
   it("reports a weight that is no number, and counts it as 1", async () => {
