@@ -49,6 +49,11 @@ export const TARGETS: Readonly<Record<string, TargetFacts>> = {
     covers: ["packages/actors/src/", "node_modules/msgpackr/"],
   },
   batches: { about: "messages on topics", covers: ["packages/actors/src/values/value-batch.ts"] },
+  pools: { about: "polls and recalls of pools, and their effects", covers: ["packages/actors/src/pools/mailboxes.ts"] },
+  views: {
+    about: "views of the cluster that servers send to clients",
+    covers: [`${MEMBERSHIP}/clients/`, `${MEMBERSHIP}/gossip/gossip-codec.ts`, `${MEMBERSHIP}/members/node.ts`],
+  },
   dns: {
     about: "responses of name servers, compared with a second decoder",
     covers: ["adapters/dns/src/wire/", "adapters/dns/src/resolve/reply.ts"],
