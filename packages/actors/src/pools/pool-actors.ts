@@ -118,6 +118,11 @@ export class PoolActors {
     this.#chooser.ended(actor, ticket, outcome);
   }
 
+  /** Notes the time of a successful attempt, which shows a slow zone. */
+  took(actor: PooledActor, { affinity, preferZone }: Preference, sentAt: number): void {
+    if (preferZone && affinity === undefined) this.#chooser.took(actor, this.#runtime.turnTime - sentAt);
+  }
+
   /** Whether the actor works, and has no call of this node. */
   mayBeIdle(actor: PooledActor): boolean {
     return actor.load === 0 && actor.isStaying && this.#chooser.ejectedForMs(actor) === 0;

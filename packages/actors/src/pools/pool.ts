@@ -70,7 +70,7 @@ export class Pool {
     if (actor === undefined) return tallied(this.#persist(call, begunAt), tally, this.id.name, call.options);
     const ticket = this.actors.began(actor);
     return this.#send(call, actor, call.options, tally?.ofAttempt).then(
-      (value) => this.#succeeded(actor, ticket, value),
+      (value) => this.#succeeded(call, actor, ticket, begunAt, value),
       (error: unknown) =>
         tallied(this.#persist(call, begunAt, { actor, ticket, error }), tally, this.id.name, call.options),
     );
@@ -100,8 +100,9 @@ export class Pool {
     return (isIdempotent ? targets.idempotent : targets.once).call(method, args, options, intercepted, tally);
   }
 
-  #succeeded(actor: PooledActor, ticket: number, value: unknown): unknown {
+  #succeeded(call: PoolCall, actor: PooledActor, ticket: number, sentAt: number, value: unknown): unknown {
     this.actors.ended(actor, ticket, "ok");
+    this.actors.took(actor, call.preference, sentAt);
     this.stealing.offer(actor);
     return value;
   }
@@ -135,12 +136,13 @@ export class Pool {
           if (declined !== undefined) throw declined;
           if (await this.#change(call, until)) continue;
         }
-        const timeoutMs = until - clock.now();
+        const sentAt = clock.now();
+        const timeoutMs = until - sentAt;
         if (actor === undefined || timeoutMs <= 0) throw this.#timedOut(call, wholeMs, actor, doubtful > 0);
         const ticket = this.actors.began(actor);
         try {
           const rest: RepeatedCallOptions = { ...options, timeoutMs, wholeMs };
-          return this.#succeeded(actor, ticket, await this.#send(call, actor, rest));
+          return this.#succeeded(call, actor, ticket, sentAt, await this.#send(call, actor, rest));
         } catch (error) {
           failure = { actor, ticket, error };
         }

@@ -40,6 +40,25 @@ describe("a pool", () => {
 });
 
 describe("a pool with preferZone", () => {
+  it("uses all zones while its own is slow, although no calls pile up", async () => {
+    await using simulation = new Simulation();
+    const { clock } = simulation;
+    const start = (zone: string) => simulation.start({ configure: ({ node }) => void Object.assign(node, { zone }) });
+    const [east, west] = [await start("east"), await start("west")];
+    await simulation.join([west], east);
+    await simulation.united([east, west]);
+    const { desk } = hire(east, "near");
+    hire(west, "far");
+    await clock.advance(1_000);
+    const run = () => clock.settle(outcomes(20, () => east.pool(WORKERS, { preferZone: true }).work()));
+    desk.workMs = 600;
+    expect((await run()).far).toBeGreaterThanOrEqual(9);
+    desk.workMs = 0;
+    await run().then(run);
+    await clock.advance(11_000);
+    expect(await run()).toEqual({ near: 20 });
+  });
+
   it("stays in its zone until the actor there keeps failing, or is gone", async () => {
     await using simulation = new Simulation();
     const { clock } = simulation;

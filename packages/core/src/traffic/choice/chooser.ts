@@ -9,8 +9,6 @@ import { type Candidate, type Filter, type LoadRules, pickFrom, Rotation, takeTu
 const FIRST_TURNS = 200;
 /** Its multiples are spread evenly between whole numbers. */
 const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
-/** How long a failing or slow zone is not preferred, in milliseconds. Its trouble may end only because it gets fewer calls. */
-const ZONE_PAUSE_MS = 10_000;
 /** After this time, an ejection ends early if a working candidate fails. In milliseconds. */
 const EARLY_RETURN_MS = 2_000;
 
@@ -42,7 +40,6 @@ export class Chooser<Member extends Candidate> {
   /** Ejected while they were doubted. They have probably stopped, and get calls only if no other candidate can. */
   readonly #gone = new Rotation();
   #haveAllFailed = false;
-  #zonePausedUntil: number | undefined;
   #skippedTurns: number;
   /** From 0 to 1. Divides the calls among the levels. */
   #point: number;
@@ -80,9 +77,7 @@ export class Chooser<Member extends Candidate> {
     const rules = this.#rules;
     const isAllowed = filter as Filter | undefined;
     if (this.#ejections.size > 0) this.#readmit(rules.clock.now());
-    if (this.#zonePausedUntil !== undefined && rules.clock.now() >= this.#zonePausedUntil)
-      this.#zonePausedUntil = undefined;
-    const group = this.#nextGroup(prefersZone && this.#zonePausedUntil === undefined, filter !== undefined);
+    const group = this.#nextGroup(prefersZone, filter !== undefined);
     for (; this.#skippedTurns > 0; this.#skippedTurns--) takeTurn(group);
     let chosen = pickFrom(group, rules, isAllowed);
     if (chosen !== undefined) return chosen as Member;
@@ -106,7 +101,10 @@ export class Chooser<Member extends Candidate> {
     const { health } = member;
     if (outcome === undefined || Math.abs(ticket) !== health.period) return;
     const wasWorking = health.outMs === 0 && !health.isDoubted;
-    if (wasWorking) this.#places.get(member)?.noteOutcome(outcome === "failed");
+    const place = this.#places.get(member);
+    if (wasWorking && place?.level.hasOtherZones) {
+      place.level.preference.ended(place === place.level.near, outcome === "failed", this.#rules.clock);
+    }
     if (outcome === "failed") {
       if (wasWorking) this.#seekRelief();
       if (ticket < 0 || !health.failed(this.#usual)) return;
@@ -116,6 +114,7 @@ export class Chooser<Member extends Candidate> {
     }
     if (health.outMs > 0) this.#eject(member, undefined);
     health.responded(outcome === "ok", this.#usual);
+    health.isCovering = this.#ejected.size > 0;
     // They had a common cause, which has ended. The first to recover must not get all calls.
     if (this.#haveAllFailed) this.#readmit(Infinity);
     this.#haveAllFailed = false;
@@ -123,16 +122,14 @@ export class Chooser<Member extends Candidate> {
 
   /** A call has succeeded after so many milliseconds. Rare calls never pile up, so only their time shows a slow zone. */
   took(member: Member, ms: number): void {
-    this.#places.get(member)?.noteDuration(ms);
-    if (this.levels.some(({ isZoneSlow }) => isZoneSlow))
-      this.#zonePausedUntil = this.#rules.clock.now() + ZONE_PAUSE_MS;
+    const place = this.#places.get(member);
+    if (place?.level.hasOtherZones) place.level.preference.took(place === place.level.near, ms, this.#rules.clock);
   }
 
-  /** A working candidate has failed, perhaps because it gets the calls of other zones or of ejected candidates. */
+  /** A working candidate has failed, perhaps because it gets the calls of ejected candidates. */
   #seekRelief(): void {
-    const now = this.#rules.clock.now();
-    if (this.levels.some(({ isZoneFailing }) => isZoneFailing)) this.#zonePausedUntil = now + ZONE_PAUSE_MS;
     if (this.#ejected.size === 0) return;
+    const now = this.#rules.clock.now();
     for (const { member, since } of this.#ejections.values()) {
       if (member.rotation !== this.#ejected) continue;
       if (now >= since + EARLY_RETURN_MS) this.#eject(member, undefined);
@@ -142,7 +139,7 @@ export class Chooser<Member extends Candidate> {
 
   /** Each level takes the part of the calls for which it has the capacity, as priority levels do in Envoy. */
   #nextGroup(prefersZone: boolean, mustWork: boolean): readonly Rotation[] {
-    const { minReady } = this.#rules;
+    const { clock, minReady } = this.#rules;
     this.#point = (this.#point + GOLDEN_RATIO) % 1;
     const point = mustWork ? 0 : this.#point;
     let capacity = 0;
@@ -151,7 +148,8 @@ export class Chooser<Member extends Candidate> {
       capacity += level.capacity;
       if (capacity <= point) continue;
       if (level.size < minReady) return this.#widened();
-      return prefersZone && level.near.size >= minReady ? level.nextLocality().alone : level.both;
+      const isZonal = prefersZone && level.near.size >= minReady && !level.preference.isPaused(clock);
+      return isZonal ? level.nextLocality().alone : level.both;
     }
     return capacity > 0 ? [this.#ejected] : [];
   }

@@ -1,28 +1,20 @@
 import { Rotation } from "./rotation.js";
+import { ZonePreference } from "./zone-preference.js";
 
 /** Envoy's overprovisioning factor: working instances take over calls of ejected ones up to this many times their share. */
 const OVERPROVISIONING = 2;
 /** A zone is overloaded if its instances have `times` as many calls in flight as the others, and `plus` more. */
 const SPILL = { times: 2, plus: 8 };
-/** A zone fails if more than `rate` of about its last `calls` have failed, and `times` as many as elsewhere. */
-const FAILING = { rate: 0.05, calls: 100, times: 2 };
-/** A zone is slow if about its last `calls` have taken `times` as long as those elsewhere, and `plusMs` more. */
-const SLOW = { calls: 8, times: 2, plusMs: 100 };
 
 /** The candidates of one priority, in the client's zone or outside it. Only those that work take turns. */
 export class Locality extends Rotation {
   readonly alone: readonly Rotation[] = [this];
   ejected = 0;
-  failureRate = 0;
-  /** 0 until it has had calls, so a client with long calls tries the other zones once. */
-  meanMs = 0;
+  readonly level: Level;
 
-  noteDuration(ms: number): void {
-    this.meanMs += (ms - this.meanMs) / SLOW.calls;
-  }
-
-  noteOutcome(hasFailed: boolean): void {
-    this.failureRate += (Number(hasFailed) - this.failureRate) / FAILING.calls;
+  constructor(level: Level) {
+    super();
+    this.level = level;
   }
 
   /** The part of its calls that it can take. */
@@ -33,8 +25,9 @@ export class Locality extends Rotation {
 
 /** The candidates of one priority. */
 export class Level {
-  readonly near = new Locality();
-  readonly far = new Locality();
+  readonly near: Locality = new Locality(this);
+  readonly far: Locality = new Locality(this);
+  readonly preference = new ZonePreference();
   readonly both: readonly Rotation[] = [this.near, this.far];
   /** Whether it gets calls only if no earlier level can. */
   readonly isSpare: boolean;
@@ -57,12 +50,8 @@ export class Level {
     return Math.min(1, this.near.capacity + this.far.capacity);
   }
 
-  get isZoneSlow(): boolean {
-    return this.near.size > 0 && this.far.size > 0 && this.near.meanMs > SLOW.times * this.far.meanMs + SLOW.plusMs;
-  }
-
-  get isZoneFailing(): boolean {
-    return this.near.failureRate > Math.max(FAILING.rate, FAILING.times * this.far.failureRate);
+  get hasOtherZones(): boolean {
+    return this.near.size > 0 && this.far.size > 0;
   }
 
   /** Where the next call of a client that prefers its zone goes. */

@@ -118,8 +118,7 @@ export function pickFrom(group: readonly Rotation[], rules: LoadRules, isAllowed
   }
   if (isAllowed) for (const { turns } of group) best ??= turns.entries.find(isAllowed);
   if (best === undefined) return undefined;
-  // A candidate that fails at once looks idle, so it must not take over the turns of others.
-  charge(best, best.health.hasRecentError ? 1 : rules.maxShare);
+  charge(best, Math.min(best.health.maxShare, rules.maxShare));
   for (const rotation of group) rotation.served += 1 / weights;
   return best;
 }
