@@ -53,6 +53,21 @@ it.each(["consul://h", "etcd://h", "k8s:shop", "postgres://h/shop", "mysql://h/s
   },
 );
 
+it.each([
+  "consul://h",
+  "etcd://h",
+  "k8s:shop",
+  "postgres://h/shop",
+  "mysql://h/shop",
+  "mongodb://h/shop",
+  "sqlite:a.db",
+])("backendFromUrl refuses a wrong option of %s at once", (url) => {
+  expect(() => backendFromUrl(`${url}?timeoutMs=-1`, adapters)).toThrow("timeoutMs");
+  // Unknown parameters belong to the driver of MongoDB, which is loaded with the first request.
+  if (url.startsWith("mongodb")) return;
+  expect(() => backendFromUrl(`${url}?timeotMs=1000`, adapters)).toThrow("timeotMs");
+});
+
 it("backendFromUrl names the schemes that have a backend", () => {
   expect(() => backendFromUrl("mdns:orders", adapters)).toThrow(/mdns has no backend.*consul, etcd/);
 });

@@ -1,6 +1,7 @@
 import type { Backend } from "../backend/backend.js";
 import { requireOption } from "../contract/discovery-error.js";
 import type { ServiceDiscovery } from "../contract/service-discovery.js";
+import { ignore } from "../runtime/async-iteration.js";
 import { nearestNames } from "../text/nearest-names.js";
 import { looksSecret } from "../text/secrets.js";
 import { type AdapterDescription, type AdapterUrl, isAdapterDescription } from "./adapter-description.js";
@@ -21,12 +22,17 @@ export function discoveryFromUrl(url: string | undefined, adapters: readonly Ada
  * Like {@link discoveryFromUrl}, for `settings.backend`. The service defaults to the name of the system.
  *
  * @throws DiscoveryError `INVALID_OPTION` or `INVALID_ENDPOINT` if the URL is missing or wrong, or its adapter has no
- * backend. Some backends check their options when the system starts
+ * backend. MongoDB's driver checks its own parameters at the first request
  */
 export function backendFromUrl(url: string | undefined, adapters: readonly AdapterDescription[]): Backend {
   const adapter = choose("backendFromUrl", url, adapters);
   const parsed = parseUrl(String(url), adapter);
-  if (adapter.backend) return adapter.backend(parsed);
+  if (adapter.backend) {
+    const backend = adapter.backend(parsed);
+    // The parts check their options when they are created, and connect only when they are used.
+    void ignore(backend.open({ system: "system" })[Symbol.asyncDispose]());
+    return backend;
+  }
   const others = adapters.flatMap(({ backend, schemes }) => (backend ? schemes : []));
   const advice = others.length === 0 ? "" : `, or a URL of ${others.join(", ")}`;
   throw invalidUrl(`backendFromUrl: ${parsed.scheme} has no backend. Use discoveryFromUrl${advice}.`);
