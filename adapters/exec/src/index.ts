@@ -15,7 +15,7 @@ import {
   describeThrown,
   type InstanceLike,
 } from "@rollcall/core";
-import { entriesOf } from "@rollcall/core/adapter";
+import { type EntryCheck, entriesOf, spellingCheck } from "@rollcall/core/adapter";
 import { describeAdapter } from "./description.js";
 import { type CompleteOptions, type ExecDiscoveryOptions, readExecOptions } from "./options.js";
 import { parseOutput, USAGE } from "./output.js";
@@ -47,11 +47,16 @@ export function execDiscovery(given: ExecDiscoveryOptions): DefinedDiscovery {
     ...(defaultPort && { defaultPort }),
     ...(clock && { clock }),
     ...(random && { random }),
-    lookup: ({ signal }) => list(name, options, signal),
+    lookup: ({ signal, report }) => list(name, options, signal, spellingCheck(name, report)),
   });
 }
 
-async function list(name: string, options: CompleteOptions, signal: AbortSignal): Promise<InstanceLike[]> {
+async function list(
+  name: string,
+  options: CompleteOptions,
+  signal: AbortSignal,
+  check: EntryCheck,
+): Promise<InstanceLike[]> {
   const { command, cwd, defaultPort, env, maxBytes, parse, timeoutMs } = options;
   const variables = Object.entries({ ...process.env, ...env }).map((entry) => entry.join("="));
   const secrets = [command.join("\n"), ...variables].flatMap((text) => [...text.matchAll(SECRET)]);
@@ -93,7 +98,7 @@ async function list(name: string, options: CompleteOptions, signal: AbortSignal)
 
   let instances: InstanceLike[];
   try {
-    instances = entriesOf(parse === undefined ? parseOutput(output, options) : await parse(output), defaultPort);
+    instances = entriesOf(parse === undefined ? parseOutput(output, options) : await parse(output), defaultPort, check);
   } catch (error) {
     if (usage !== undefined) throw misused(usage);
     const why = describeThrown(error).replace(/\.$/, "");

@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 import { type AdapterDescription, type DefinedDiscovery, defineDiscovery } from "@rollcall/core";
-import { shownUrl } from "@rollcall/core/adapter";
+import { shownUrl, spellingCheck } from "@rollcall/core/adapter";
 import { describeAdapter } from "./description.js";
 import { ListReader } from "./list-reader.js";
 import { type HttpDiscoveryOptions, readHttpOptions } from "./options.js";
@@ -33,7 +33,7 @@ export function httpDiscovery(given: HttpDiscoveryOptions): DefinedDiscovery {
     ...(defaultPort && { defaultPort }),
     ...(clock && { clock }),
     ...(random && { random }),
-    lookup: ({ signal }) => reader.read(signal),
+    lookup: ({ signal, report }) => reader.read(signal, spellingCheck(name, report)),
     addressHints: () => (socketPath === undefined ? { registryHosts: [(proxy?.url ?? url).host] } : {}),
   });
 }

@@ -9,7 +9,7 @@ import {
   systemClock,
   wallTime,
 } from "@rollcall/core";
-import { entriesOf } from "@rollcall/core/adapter";
+import { type EntryCheck, entriesOf } from "@rollcall/core/adapter";
 import { Failures } from "./failures.js";
 import { get, type Reply } from "./get.js";
 import type { CompleteOptions } from "./options.js";
@@ -44,7 +44,7 @@ export class ListReader {
     this.#clock = options.clock ?? systemClock;
   }
 
-  async read(signal: AbortSignal): Promise<InstanceLike[]> {
+  async read(signal: AbortSignal, check: EntryCheck): Promise<InstanceLike[]> {
     const { maxBytes, url: first } = this.#options;
     const { failures, request } = await this.#prepare(signal);
     const pages: InstanceLike[][] = [];
@@ -63,7 +63,7 @@ export class ListReader {
         if (reply.status !== 200) throw failures.status(reply);
         left -= reply.body.length;
         if (left < 0) throw failures.error("INVALID_RESPONSE", `the listing is larger than maxBytes (${maxBytes}).`);
-        pages.push(await this.#parse(reply.body, failures));
+        pages.push(await this.#parse(reply.body, failures, check));
       }
       const next = isRedirect ? reply.headers.location : NEXT_PAGE.exec(String(reply.headers.link))?.[1];
       if (next === undefined) return pages.flat();
@@ -160,12 +160,12 @@ export class ListReader {
     return reply;
   }
 
-  async #parse(body: Buffer, failures: Failures): Promise<InstanceLike[]> {
+  async #parse(body: Buffer, failures: Failures, check: EntryCheck): Promise<InstanceLike[]> {
     const { defaultPort, parse } = this.#options;
     try {
       const text = decodeText(body);
       // Go writes an empty list as null.
-      return entriesOf(parse === undefined ? (JSON.parse(text) ?? []) : await parse(text), defaultPort);
+      return entriesOf(parse === undefined ? (JSON.parse(text) ?? []) : await parse(text), defaultPort, check);
     } catch (error) {
       const why = describeThrown(error);
       const what =

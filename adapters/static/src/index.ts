@@ -14,7 +14,7 @@ import {
   type SessionRequest,
   systemClock,
 } from "@rollcall/core";
-import { withTrafficFields } from "@rollcall/core/adapter";
+import { spellingCheck, withTrafficFields } from "@rollcall/core/adapter";
 import { describeAdapter } from "./description.js";
 import { FilePattern } from "./file-pattern.js";
 import { looksCutOff, parseFile } from "./list-file.js";
@@ -58,10 +58,14 @@ function fromList(written: readonly InstanceLike[], options: StaticListOptions):
     throw new DiscoveryError("INVALID_ENDPOINT", message, { cause });
   });
   const name = `static(${summary(instances)})`;
+  const read = (report: SessionRequest["report"]) => {
+    written.forEach(spellingCheck(name, report));
+    return instances;
+  };
   return defineDiscovery({
     name,
-    lookup: async () => instances,
-    subscribe: ({ signal }) => once(instances, signal),
+    lookup: async ({ report }) => read(report),
+    subscribe: ({ signal, report }) => once(read(report), signal),
   });
 }
 
@@ -74,7 +78,8 @@ function fromEnv({ env, ...options }: StaticEnvOptions): DefinedDiscovery {
       throw new DiscoveryError("MISCONFIGURED", message, { adapter: name });
     }
     try {
-      return someReadable(parseWords(text, options.defaultPort), { ...options, name }, report);
+      const entries = parseWords(text, options.defaultPort, spellingCheck(name, report));
+      return someReadable(entries, { ...options, name }, report);
     } catch (cause) {
       const message = `${name}: the environment variable is not usable: ${(cause as Error).message}`;
       throw new DiscoveryError("MISCONFIGURED", message, { adapter: name, cause });

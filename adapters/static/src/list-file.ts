@@ -1,4 +1,5 @@
 import { DiscoveryError, type InstanceLike, type SessionRequest } from "@rollcall/core";
+import { spellingCheck } from "@rollcall/core/adapter";
 import { entriesIn, looksLikeJson, parseJson, parseLines, readJson, someReadable } from "./node-list.js";
 import type { StaticFileOptions } from "./options.js";
 import { looksLikeYaml, readYaml } from "./yaml-list.js";
@@ -17,9 +18,14 @@ export async function parseFile(
 ): Promise<InstanceLike[]> {
   const { defaultPort, file, name } = options;
   try {
+    const check = spellingCheck(name, report);
     const format = formatOf(text, options);
-    if (format === "yaml") return someReadable(entriesIn(await readYaml(text), defaultPort), options, report);
-    return someReadable(format === "json" ? parseJson(text, defaultPort) : parseLines(text), options, report);
+    if (format === "yaml") return someReadable(entriesIn(await readYaml(text), defaultPort, check), options, report);
+    return someReadable(
+      format === "json" ? parseJson(text, defaultPort, check) : parseLines(text, check),
+      options,
+      report,
+    );
   } catch (cause) {
     const message = `${name}: ${file} is not usable: ${(cause as Error).message}`;
     throw new DiscoveryError("MISCONFIGURED", message, { adapter: name, retryable: true, cause });

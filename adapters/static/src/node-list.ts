@@ -1,5 +1,5 @@
 import { DiscoveryError, type InstanceLike, isIPv6, normalizeListing } from "@rollcall/core";
-import { entryReader } from "@rollcall/core/adapter";
+import { type EntryCheck, entryReader } from "@rollcall/core/adapter";
 import { parseTable } from "./table.js";
 import { clean, type WrittenEntry } from "./written-entry.js";
 import { looksLikeYaml } from "./yaml-list.js";
@@ -8,11 +8,11 @@ import { looksLikeYaml } from "./yaml-list.js";
  * Parses `host:port` texts, one per line or separated by commas or semicolons, or a table with a header row. `#` starts
  * a comment.
  */
-export function parseLines(text: string): WrittenEntry[] {
+export function parseLines(text: string, check?: EntryCheck): WrittenEntry[] {
   if (looksLikeYaml(text)) throw new TypeError('it is YAML; set format to "yaml"');
   const lines = text.split(/\r\n|\n|\r/);
   return (
-    parseTable(lines) ??
+    parseTable(lines, check) ??
     lines.flatMap((line, index) => {
       const parts = cleaned(line.replace(/#.*/, "").split(/[,;]/));
       // Split at blanks only if each word is an endpoint, so that a sentence is reported as one invalid entry.
@@ -25,9 +25,9 @@ export function parseLines(text: string): WrittenEntry[] {
 }
 
 /** Parses texts separated by commas, semicolons or white space; or JSON, see {@link parseJson}. */
-export function parseWords(text: string, defaultPort?: number): WrittenEntry[] {
+export function parseWords(text: string, defaultPort?: number, check?: EntryCheck): WrittenEntry[] {
   const [bare = ""] = cleaned([text]);
-  if (looksLikeJson(bare)) return parseJson(bare, defaultPort);
+  if (looksLikeJson(bare)) return parseJson(bare, defaultPort, check);
   if (looksLikeYaml(bare)) throw new TypeError("it is YAML, which can be read only from a file");
   return withPorts(cleaned(bare.split(/[\s,;]+/))).map((entry, index) => ({ entry, where: `entry ${index + 1}` }));
 }
@@ -54,19 +54,19 @@ function withPorts(words: readonly string[]): InstanceLike[] {
  * @throws SyntaxError if the text is not JSON, TypeError if it has no such array; the message completes "is not
  * usable: "
  */
-export function parseJson(text: string, defaultPort?: number): WrittenEntry[] {
-  return entriesIn(readJson(text), defaultPort);
+export function parseJson(text: string, defaultPort?: number, check?: EntryCheck): WrittenEntry[] {
+  return entriesIn(readJson(text), defaultPort, check);
 }
 
 /** As {@link parseJson}, for a value that was read from JSON or YAML. */
-export function entriesIn(value: unknown, defaultPort?: number): WrittenEntry[] {
+export function entriesIn(value: unknown, defaultPort?: number, check?: EntryCheck): WrittenEntry[] {
   // Go writes an empty list as null.
   if (value === null) return [];
   const entries: unknown = Array.isArray(value) ? value : Object(value).instances;
   if (!Array.isArray(entries)) {
     throw new TypeError('it must be an array of instances, or an object with such an array under "instances"');
   }
-  const read = entryReader(defaultPort);
+  const read = entryReader(defaultPort, check);
   return entries.flatMap((group, index) => read(group).map((entry) => ({ entry, where: `instances[${index}]` })));
 }
 

@@ -1,5 +1,5 @@
 import { unreadable } from "@rollcall/core";
-import { TRAFFIC_FIELDS } from "@rollcall/core/adapter";
+import { type EntryCheck, TRAFFIC_FIELDS } from "@rollcall/core/adapter";
 import { clean, type WrittenEntry } from "./written-entry.js";
 
 /** Names of the column with the host. The first that a table has counts. */
@@ -19,13 +19,14 @@ interface Row {
  * @throws TypeError if the header has no column for the host, or a cell has a line break;
  * the message completes "is not usable: "
  */
-export function parseTable(lines: readonly string[]): WrittenEntry[] | undefined {
+export function parseTable(lines: readonly string[], check?: EntryCheck): WrittenEntry[] | undefined {
   const rows = lines
     .map((line, index) => ({ cells: cellsOf(line), where: `line ${index + 1}` }))
     .filter(({ cells }) => cells.some(Boolean));
   const at = rows.findIndex(isHeader);
   const names = rows[at]?.cells.map(nameOf);
   if (names === undefined) return withUnknownHeader(rows);
+  check?.(Object.fromEntries(names.map((name) => [name, ""])));
   const open = lines.findIndex((line) => /(^|[,;\t]) *"/.test(line.replace(/"[^"]*"|#.*/g, "_")));
   if (open >= 0) throw new TypeError(`line ${open + 1} has a quotation mark that is not closed in that line`);
   const port = names.indexOf("port");

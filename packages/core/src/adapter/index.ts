@@ -10,6 +10,7 @@ export { type ApplicationUrl, applicationUrl, partsOf, serviceMissing } from "..
 export { invalidUrl } from "../url/parse-url.js";
 export { endpointsOf, serversOf, urlsOf, withServers } from "../url/servers.js";
 export { aliasedDefaults, readAliasedOptions } from "./aliases.js";
+export { type EntryCheck, spellingCheck } from "./misspelt-fields.js";
 export * from "./shared-options.js";
 export { entriesOf, entryReader } from "./target-groups.js";
 export { TRAFFIC_FIELDS, withTrafficFields } from "./traffic-fields.js";

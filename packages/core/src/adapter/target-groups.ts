@@ -1,6 +1,7 @@
 import { toDiscoveryError } from "../contract/discovery-error.js";
 import { parseEndpoint } from "../contract/endpoint.js";
 import { type InstanceLike, isList, isReady, unreadable } from "../contract/listing.js";
+import type { EntryCheck } from "./misspelt-fields.js";
 import { trafficFieldsOf, withTrafficFields } from "./traffic-fields.js";
 
 /**
@@ -8,12 +9,13 @@ import { trafficFieldsOf, withTrafficFields } from "./traffic-fields.js";
  * metadata. A listing has each id and each address once, so an entry that contradicts an earlier one is unreadable.
  * The reader throws a TypeError if the list has both target groups and null, which Prometheus refuses as a whole.
  */
-export function entryReader(defaultPort?: number): (entry: unknown) => InstanceLike[] {
+export function entryReader(defaultPort?: number, check?: EntryCheck): (entry: unknown) => InstanceLike[] {
   const seen = new Map<string, string>();
   const agrees = (key: string, value: string) => value === (seen.get(key) ?? seen.set(key, value).get(key));
   let hasGroup = false;
   let hasNull = false;
   return (entry) => {
+    check?.(entry);
     const { host, id, port } = Object(entry);
     const group = groupOf(entry);
     hasGroup ||= group !== undefined;
@@ -53,7 +55,7 @@ function groupOf(entry: unknown): { readonly targets: unknown; readonly labels: 
 }
 
 /** Reads all entries with an {@link entryReader}. @throws TypeError if it is not a list */
-export function entriesOf(list: unknown, defaultPort?: number): InstanceLike[] {
+export function entriesOf(list: unknown, defaultPort?: number, check?: EntryCheck): InstanceLike[] {
   if (!isList(list)) throw new TypeError("it is not a list");
-  return [...list].flatMap(entryReader(defaultPort));
+  return [...list].flatMap(entryReader(defaultPort, check));
 }
