@@ -1,14 +1,28 @@
+import { join } from "node:path";
 import { consulDiscovery } from "@rollcall/consul";
 import type { Announcer, DefinedDiscovery } from "@rollcall/core";
 import { doubtLosses, isReady } from "@rollcall/core/traffic";
 import { etcdDiscovery } from "@rollcall/etcd";
 import { mdnsDiscovery } from "@rollcall/mdns";
+import { sqliteBackend } from "@rollcall/sqlite";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { temporaryFolder } from "../harness/cleanup.ts";
+import type { Registry } from "../harness/registries/registry.ts";
 import { ConsulServer } from "../harness/servers/consul.ts";
 import { EtcdServer } from "../harness/servers/etcd.ts";
 import type { Program } from "../harness/servers/find-program.ts";
 import { consul } from "./consul/program.ts";
 import { etcdNew } from "./etcd/versions.ts";
+import { mongodb } from "./mongodb/programs.ts";
+import { mongodbRegistry } from "./mongodb/registry.ts";
+import { mariadb } from "./mysql/programs.ts";
+import { mysqlRegistry } from "./mysql/registry.ts";
+import { natsRegistry } from "./nats/registry.ts";
+import { newNats } from "./nats/versions.ts";
+import { postgres } from "./postgres/programs.ts";
+import { postgresRegistry } from "./postgres/registry.ts";
+import { redisRegistry } from "./redis/registry.ts";
+import { redis } from "./redis/versions.ts";
 
 const etcd = (await etcdNew()).program;
 const [host, service] = ["127.0.0.1", "orders"];
@@ -33,31 +47,84 @@ function follow(discovery: DefinedDiscovery) {
   return (expected: string) => expect.poll(() => ports.sort().join(""), PATIENCE).toBe(expected);
 }
 
-const REGISTRIES: [string, unknown, () => Promise<DefinedDiscovery & Announcer>][] = [
-  ["a Consul agent", consul, async () => consulDiscovery({ service, url: await start(ConsulServer, consul) })],
-  [
-    "Consul's catalog",
-    consul,
-    async () => consulDiscovery({ service, url: await start(ConsulServer, consul), register: "catalog" }),
-  ],
-  ["etcd", etcd, async () => etcdDiscovery({ service, url: await start(EtcdServer, etcd) })],
-  ["mDNS", true, async () => mdnsDiscovery({ service: `gone-${process.pid}`, interfaces: [host] })],
-];
+type Discovery = DefinedDiscovery & Announcer;
 
-for (const [name, isInstalled, create] of REGISTRIES) {
-  it.skipIf(!isInstalled)(`with ${name}, a change of ready counts, and withdrawals are not doubted`, async () => {
+/** No renewal comes in time to repair a record. */
+const ttlMs = 300_000;
+
+const on =
+  (registry: Registry, more = {}) =>
+  async () => {
+    const server = await registry.start({});
+    onTestFinished(() => server[Symbol.asyncDispose]());
+    return registry.create({
+      ...server.options(service, { port: server.port }),
+      ttlMs,
+      timeoutMs: 10_000,
+      ...more,
+    }) as Discovery;
+  };
+
+async function onSqlite(): Promise<Discovery> {
+  const path = join(temporaryFolder("removals", onTestFinished), "orders.db");
+  const parts = sqliteBackend({ path }).open({ system: service });
+  onTestFinished(async () => await parts[Symbol.asyncDispose]());
+  return parts.discovery as Discovery;
+}
+
+const REGISTRIES: Record<string, (() => Promise<Discovery>) | undefined> = {
+  "a Consul agent": consul && (async () => consulDiscovery({ service, url: await start(ConsulServer, consul) })),
+  "Consul's catalog":
+    consul && (async () => consulDiscovery({ service, url: await start(ConsulServer, consul), register: "catalog" })),
+  etcd: etcd && (async () => etcdDiscovery({ service, url: await start(EtcdServer, etcd) })),
+  NATS: newNats.program && on(natsRegistry("NATS", newNats.program), { answerTimeoutMs: undefined }),
+  Redis: redis.program && on(redisRegistry("Redis", redis.program)),
+  PostgreSQL: postgres && on(postgresRegistry(postgres)),
+  MariaDB: mariadb && on(mysqlRegistry(mariadb), { pollMs: 50 }),
+  MongoDB: mongodb && on(mongodbRegistry(mongodb), { pollMs: 50 }),
+  SQLite: onSqlite,
+};
+
+async function expectChangesToCount(discovery: Discovery): Promise<void> {
+  const until = follow(discovery);
+  const [first, second] = await Promise.all([1, 2, 3].map((port) => discovery.announce({ host, port })));
+  await until("123");
+  await first?.setReady?.(false);
+  await until("23");
+  await first?.setReady?.(true);
+  await until("123");
+  await Promise.all([first, second].map((each) => each?.[Symbol.asyncDispose]()));
+  await until("3");
+}
+
+async function expectReplacementsToStay(discovery: Discovery): Promise<void> {
+  const readiness = async () => (await discovery.lookup()).map(isReady);
+  for (const ids of [[], ["old", "new"], ["same", "same"]]) {
+    const announce = (id?: string) => discovery.announce({ host, port: 1, ...(id && { id }) });
+    const old = await announce(ids[0]);
+    const replacement = await announce(ids[1]);
+    await old.setReady?.(false);
+    expect.soft(await readiness(), `after setReady, with the ids [${ids}]`).toEqual([true]);
+    await old[Symbol.asyncDispose]();
+    expect.soft(await readiness(), `after the withdrawal, with the ids [${ids}]`).toEqual([true]);
+    await replacement[Symbol.asyncDispose]();
+    expect(await readiness()).toEqual([]);
+  }
+}
+
+for (const [name, create] of Object.entries(REGISTRIES)) {
+  it(`with ${name}, setReady and withdrawals count at once, and spare a replacement at the same address`, async ({
+    skip,
+  }) => {
+    if (!create) return skip();
     const discovery = await create();
-    const until = follow(discovery);
-    const [first, second] = await Promise.all([1, 2, 3].map((port) => discovery.announce({ host, port })));
-    await until("123");
-    await first?.setReady?.(false);
-    await until("23");
-    await first?.setReady?.(true);
-    await until("123");
-    await Promise.all([first, second].map((each) => each?.[Symbol.asyncDispose]()));
-    await until("3");
+    await expectReplacementsToStay(discovery);
+    await expectChangesToCount(discovery);
   });
 }
+
+it("with mDNS, setReady and withdrawals count at once", () =>
+  expectChangesToCount(mdnsDiscovery({ service: `gone-${process.pid}`, interfaces: [host] })));
 
 describe.skipIf(!consul)("with Consul", () => {
   const put = async (url: string, body = {}) =>

@@ -81,6 +81,7 @@ it("an announcement registers a passing check and resolves when the servers list
     check: {
       checkid: "service:orders:node-1",
       name: "Rollcall node node-1",
+      notes: expect.stringMatching(/^Announcement /),
       status: "passing",
       ttl: "15000ms",
       deregistercriticalserviceafter: "60000ms",

@@ -35,8 +35,12 @@ export function etcdRegistration(
    * revocation a delayed write cannot restore the key.
    */
   let lease = 0;
+  /** The leases of one registration are consecutive, so that it recognizes its key after a restore. */
+  const firstLease = randomInt(1, LEASE_LIMIT);
+  let nextLease = firstLease;
+  let hasWritten = false;
   let ttlMs = options.ttlMs;
-  let connected: Connected<number> | undefined;
+  let connected: Connected<number | undefined> | undefined;
 
   const connect = <T>(signal: AbortSignal, ask: ConnectRequest<T>["ask"]) =>
     connectToEtcd({ name, options, permission: "readwrite", signal: AbortSignal.any([signal, disposed]), ask });
@@ -47,8 +51,18 @@ export function etcdRegistration(
     etcd?.close();
   };
 
-  /** Writes the key with the current lease, or with a new one if that has expired. Returns the revision. */
-  const put = async (etcd: EtcdApi, instance: ServiceInstance): Promise<number> => {
+  /** Whether another announcer with the same key has written it since. */
+  const isReplaced = async (etcd: EtcdApi): Promise<boolean> => {
+    const holder = hasWritten ? (await etcd.get(key))?.lease : undefined;
+    return !!holder && (holder < firstLease || holder >= nextLease);
+  };
+
+  /**
+   * Writes the key with the current lease, or with a new one if that has expired. Returns the revision, or undefined if
+   * the key belongs to a replacement.
+   */
+  const put = async (etcd: EtcdApi, instance: ServiceInstance): Promise<number | undefined> => {
+    if (await isReplaced(etcd)) return undefined;
     if (lease !== 0) {
       try {
         return await etcd.put(key, recordOf(instance), lease);
@@ -56,7 +70,7 @@ export function etcdRegistration(
         if (!isNotFound(error)) throw error;
       }
     }
-    lease = randomInt(1, LEASE_LIMIT);
+    lease = nextLease++;
     ttlMs = 1000 * (await etcd.grant(lease, options.ttlMs / 1000));
     return etcd.put(key, recordOf(instance), lease);
   };
@@ -95,6 +109,8 @@ export function etcdRegistration(
       const { etcd, first, failure } = current;
       connected = current;
       disposed.addEventListener("abort", disconnect);
+      hasWritten = true;
+      if (first === undefined) return;
       const failed = (error: unknown) => {
         if (connected !== current) return;
         disconnect();
@@ -114,8 +130,9 @@ export function etcdRegistration(
     async renew() {
       // A lost connection was reported by the watch.
       if (!connected) return false;
-      const { etcd, failure } = connected;
+      const { etcd, first, failure } = connected;
       try {
+        if (first === undefined) return await isReplaced(etcd);
         return (await etcd.renew(lease)) > 0;
       } catch (error) {
         disconnect();

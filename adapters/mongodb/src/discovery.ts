@@ -1,12 +1,13 @@
+import { randomUUID } from "node:crypto";
 import {
   type Announcer,
   type DefinedDiscovery,
   defineDiscovery,
-  type InstanceLike,
   type OptionRules,
+  type RegistrationDefinition,
   type ServiceInstance,
 } from "@rollcall/core";
-import { millisecondsRule } from "@rollcall/core/adapter";
+import { millisecondsRule, removed } from "@rollcall/core/adapter";
 import type { ListedNode } from "@rollcall/core/backend";
 import { Collection, successorOf } from "./client/collection.js";
 import { type Connection, connectionOf } from "./client/connection.js";
@@ -49,6 +50,10 @@ const RULES: OptionRules<MongodbDiscoveryOptions> = {
 /** Only cleans up. The server runs it once a minute, so lookups compare the time themselves. */
 const EXPIRY = { name: "expiry", key: { expiresAt: 1 }, expireAfterSeconds: 3_600 };
 const IS_ALIVE = { $expr: { $gt: ["$expiresAt", "$$NOW"] } };
+const KEPT_MS = 1000 * EXPIRY.expireAfterSeconds;
+/** A withdrawn document is backdated, so that the index removes it after a minute. */
+const TOMBSTONE = { withdrawn: true, expiresAt: { $subtract: ["$$NOW", KEPT_MS - 60_000] } };
+const IS_TOMBSTONE = { withdrawn: true, $expr: { $gt: ["$expiresAt", { $subtract: ["$$NOW", KEPT_MS] }] } };
 
 /**
  * Finds and announces instances of a service in a collection of MongoDB.
@@ -75,8 +80,40 @@ export function discoveryOn(
     timeoutMs,
     clock,
   });
-  const idOf = ({ host, port }: ServiceInstance) => ({ service, host, port });
   const ofService = { _id: { $gt: { service }, $lt: { service: successorOf(service) } } };
+
+  /** The registration of one instance. It leaves the document alone while another announcer has replaced it. */
+  function registration({ host, port, id }: ServiceInstance): RegistrationDefinition {
+    const _id = { service, host, port };
+    const writer = randomUUID();
+    const renewal = { $set: { expiresAt: { $add: ["$$NOW", Math.ceil(ttlMs)] } } };
+    const rewrite = ({ metadata }: ServiceInstance) => [
+      { $replaceWith: { $literal: { _id, id, metadata, writer } } },
+      renewal,
+    ];
+    /** Changes the document if it is this writer's. Resolves with whether any writer has a live one at the address. */
+    const refresh = (signal: AbortSignal, u: object[]) =>
+      instances.ask(signal, async (requests) => {
+        if ((await requests.update({ q: { _id, writer, ...IS_ALIVE }, u })) === 1) return true;
+        return (await requests.aggregate([{ $match: { _id, ...IS_ALIVE } }])).length > 0;
+      });
+    return {
+      renewMs: ttlMs / 3,
+      async register(self, { signal }) {
+        await instances.askPrepared(signal, (requests) =>
+          requests.update({ q: { _id }, u: rewrite(self), upsert: true }),
+        );
+      },
+      async update(self, request) {
+        if (!(await refresh(request.signal, rewrite(self)))) await this.register(self, request);
+      },
+      renew: (_, { signal }) => refresh(signal, [renewal]),
+      unregister: (_, { signal }) =>
+        instances.ask(signal, (requests) =>
+          requests.update({ q: { _id, writer }, u: [{ $project: { _id: 1 } }, { $set: TOMBSTONE }] }),
+        ),
+    };
+  }
 
   const discovery = defineDiscovery({
     name,
@@ -88,27 +125,12 @@ export function discoveryOn(
     addressHints: () => ({ registryHosts: connection.hosts }),
     lookup: ({ signal }) =>
       instances.ask(signal, async (requests) => {
-        const fields = { _id: 0, host: "$_id.host", port: "$_id.port", id: 1, metadata: 1 };
-        const found = await requests.aggregate([{ $match: { ...ofService, ...IS_ALIVE } }, { $project: fields }]);
-        return found as InstanceLike[];
+        const fields = { _id: 0, host: "$_id.host", port: "$_id.port", id: 1, metadata: 1, isAlive: IS_ALIVE.$expr };
+        const stages = [{ $match: { ...ofService, $or: [IS_ALIVE, IS_TOMBSTONE] } }, { $project: fields }];
+        const found = (await requests.aggregate(stages)) as (ServiceInstance & { isAlive: boolean })[];
+        return found.map((instance) => (instance.isAlive ? instance : removed(instance)));
       }),
-    registration: {
-      renewMs: ttlMs / 3,
-      async register(self, { signal }) {
-        const given = { $literal: { _id: idOf(self), id: self.id, metadata: self.metadata } };
-        const u = [{ $replaceWith: given }, { $set: { expiresAt: { $add: ["$$NOW", Math.ceil(ttlMs)] } } }];
-        await instances.askPrepared(signal, (requests) => requests.update({ q: { _id: idOf(self) }, u, upsert: true }));
-      },
-      async renew(self, { signal }) {
-        const u = [{ $set: { expiresAt: { $add: ["$$NOW", Math.ceil(ttlMs)] } } }];
-        const q = { _id: idOf(self), ...IS_ALIVE };
-        return (await instances.ask(signal, (requests) => requests.update({ q, u }))) === 1;
-      },
-      async unregister(self, { signal }) {
-        const deletes = [{ q: { _id: idOf(self) }, limit: 1 }];
-        await instances.ask(signal, (requests) => requests.write("delete", { deletes }));
-      },
-    },
+    registration,
     dispose: () => connection.close(),
   });
 

@@ -1,15 +1,18 @@
+import { randomUUID } from "node:crypto";
 import {
   type Announcer,
   type DefinedDiscovery,
   defineDiscovery,
   type InstanceLike,
   type OptionRules,
+  type RegistrationDefinition,
   readOptions,
+  type ServiceInstance,
   systemClock,
   systemRandom,
   unreadable,
 } from "@rollcall/core";
-import { millisecondsRule } from "@rollcall/core/adapter";
+import { millisecondsRule, removed } from "@rollcall/core/adapter";
 import type { ListedNode } from "@rollcall/core/backend";
 import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "./server/options.js";
 import type { Pool } from "./server/pools.js";
@@ -34,6 +37,13 @@ export interface MysqlDiscoveryOptions extends MysqlServerOptions {
 
 /** What is used for options that are not given; durations in milliseconds. */
 export const MYSQL_DEFAULTS = Object.freeze({ ...SERVER_DEFAULTS, ttlMs: 15_000, pollMs: 2_000, timeoutMs: 3_000 });
+
+/**
+ * The table has no columns for the writer of a row and for its withdrawal. Both are keys of the metadata with the value
+ * null, which listings leave out.
+ */
+const WRITER = "rollcall-writer:";
+const WITHDRAWN = '{"rollcall-withdrawn":null}';
 
 const RULES: OptionRules<MysqlDiscoveryOptions> = {
   service: { ...NAME_RULE, isRequired: true },
@@ -70,7 +80,46 @@ export function discoveryOn(
       return await session.change(sql, [service, ...values]);
     });
   const expiry = `UTC_TIMESTAMP(6) + INTERVAL ${Math.ceil(1000 * ttlMs)} MICROSECOND`;
-  const own = "service = ? AND host = ? AND port = ?";
+  const atAddress = "service = ? AND host = ? AND port = ?";
+  const isAlive = "expires_at > UTC_TIMESTAMP(6)";
+
+  /** The registration of one instance. It leaves the row alone while another announcer has replaced it. */
+  function registration({ host, port, id }: ServiceInstance): RegistrationDefinition {
+    const writer = WRITER + randomUUID();
+    const metadataOf = ({ metadata }: ServiceInstance) => JSON.stringify({ ...metadata, [writer]: null });
+    /** Changes the row if it is this writer's. Resolves with whether any writer has a live row at the address. */
+    const refresh = (signal: AbortSignal, metadata: string | null) =>
+      run(signal, async (session) => {
+        await session.requirePrimary();
+        const sql = `UPDATE ${table} SET metadata = COALESCE(?, metadata), expires_at = ${expiry}
+        WHERE ${atAddress} AND INSTR(metadata, ?) > 0 AND ${isAlive}`;
+        if ((await session.change(sql, [metadata, service, host, port, writer])) > 0) return true;
+        const replacement = `SELECT port FROM ${table} WHERE ${atAddress} AND ${isAlive}`;
+        return (await session.rows(replacement, [service, host, port])).length > 0;
+      });
+    return {
+      renewMs: ttlMs / 3,
+      async register(self, { signal }) {
+        const sql = `INSERT INTO ${table} (service, host, port, id, metadata, expires_at) VALUES (?, ?, ?, ?, ?, ${expiry})
+          ON DUPLICATE KEY UPDATE id = VALUES(id), metadata = VALUES(metadata), expires_at = VALUES(expires_at)`;
+        await change(signal, sql, host, port, id ?? null, metadataOf(self));
+        await change(
+          signal,
+          `DELETE FROM ${table} WHERE service = ? AND expires_at < UTC_TIMESTAMP() - INTERVAL 1 HOUR`,
+        );
+      },
+      async update(self, request) {
+        if (!(await refresh(request.signal, metadataOf(self)))) await this.register(self, request);
+      },
+      renew: (_, { signal }) => refresh(signal, null),
+      async unregister(_, { signal }) {
+        // Rows are kept for an hour after their expiry, so this tombstone lasts a minute.
+        const sql = `UPDATE ${table} SET metadata = '${WITHDRAWN}', expires_at = UTC_TIMESTAMP() - INTERVAL 59 MINUTE
+          WHERE ${atAddress} AND INSTR(metadata, ?) > 0`;
+        await change(signal, sql, host, port, writer);
+      },
+    };
+  }
 
   const discovery = defineDiscovery({
     name,
@@ -82,7 +131,8 @@ export function discoveryOn(
     addressHints: () => ({ registryHosts: [pool.host] }),
     async lookup({ signal }) {
       const sql = `SELECT host, port, id, metadata FROM ${table}
-        WHERE service = ? AND expires_at > UTC_TIMESTAMP(6) AND ${IS_PRIMARY}`;
+        WHERE service = ? AND ${IS_PRIMARY}
+        AND (${isAlive} OR metadata = '${WITHDRAWN}' AND expires_at > UTC_TIMESTAMP() - INTERVAL 1 HOUR)`;
       const rows = await run(signal, async (session) => {
         const found = await session.rows(sql, [service]);
         // On a replica that lags, rows seem to have expired.
@@ -91,25 +141,7 @@ export function discoveryOn(
       });
       return rows.map(instanceOf);
     },
-    registration: {
-      renewMs: ttlMs / 3,
-      async register({ host, port, id, metadata }, { signal }) {
-        const sql = `INSERT INTO ${table} (service, host, port, id, metadata, expires_at) VALUES (?, ?, ?, ?, ?, ${expiry})
-          ON DUPLICATE KEY UPDATE id = VALUES(id), metadata = VALUES(metadata), expires_at = VALUES(expires_at)`;
-        await change(signal, sql, host, port, id ?? null, metadata ? JSON.stringify(metadata) : null);
-        await change(
-          signal,
-          `DELETE FROM ${table} WHERE service = ? AND expires_at < UTC_TIMESTAMP() - INTERVAL 1 HOUR`,
-        );
-      },
-      async renew({ host, port }, { signal }) {
-        const sql = `UPDATE ${table} SET expires_at = ${expiry} WHERE ${own} AND expires_at > UTC_TIMESTAMP(6)`;
-        return (await change(signal, sql, host, port)) > 0;
-      },
-      async unregister({ host, port }, { signal }) {
-        await change(signal, `DELETE FROM ${table} WHERE ${own}`, host, port);
-      },
-    },
+    registration,
     dispose: async () => pool.close(),
   });
 
@@ -132,12 +164,16 @@ export function discoveryOn(
 }
 
 function instanceOf([host, port, id, metadata]: Row): InstanceLike {
+  const address = { host: String(host), port: Number(port) };
+  if (String(metadata) === WITHDRAWN) return removed(address);
   try {
+    const fields = Object.entries<string>(JSON.parse(String(metadata)) ?? {}).filter(
+      ([key]) => !key.startsWith(WRITER),
+    );
     return {
-      host: String(host),
-      port: Number(port),
+      ...address,
       ...(id !== null && { id: String(id) }),
-      ...(metadata !== null && { metadata: JSON.parse(String(metadata)) }),
+      ...(fields.length > 0 && { metadata: Object.fromEntries(fields) }),
     };
   } catch {
     return unreadable(`the metadata of ${host}:${port} is not JSON`);

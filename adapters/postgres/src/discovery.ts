@@ -1,4 +1,5 @@
 import { type Announcer, type DefinedDiscovery, defineDiscovery, type InstanceLike, sleep } from "@rollcall/core";
+import { removed } from "@rollcall/core/adapter";
 import type { ListedNode } from "@rollcall/core/backend";
 import { sessionsOf } from "./connections/borrowed.js";
 import { type Connections, sessionsTo } from "./connections/pool.js";
@@ -6,7 +7,8 @@ import { endSessions } from "./connections/sessions.js";
 import { toPostgresError } from "./failures.js";
 import { notifications } from "./notifications.js";
 import { checkOptions, type PostgresDiscoveryOptions } from "./options.js";
-import { statementsOn, type Value } from "./statements.js";
+import { postgresRegistration, WITHDRAWN } from "./registration.js";
+import { statementsOn } from "./statements.js";
 
 /**
  * Finds and announces instances of a service in a table of PostgreSQL.
@@ -30,9 +32,6 @@ export function discoveryOn(
   const sessions = client ? sessionsOf(client, checked) : sessionsTo(checked, 2, shared);
   const listening = client ? sessions : sessionsTo(checked, Number.POSITIVE_INFINITY);
   const run = statementsOn(sessions, checked);
-  /** Runs a change, and notifies the subscribers if it has found a row. */
-  const change = (signal: AbortSignal, text: string, ...values: Value[]) =>
-    run(signal, `WITH changed AS (${text} RETURNING 1) SELECT pg_notify($2, $1) FROM changed`, channel, ...values);
 
   const discovery = defineDiscovery({
     name,
@@ -45,11 +44,15 @@ export function discoveryOn(
       registryHosts: destination?.hosts.map((each) => each.hostaddr ?? each.host) ?? hostsOf(client),
     }),
     async lookup({ signal }) {
-      const fields = "'host', host, 'port', port, 'id', id, 'metadata', metadata";
-      const text = `SELECT json_strip_nulls(json_build_object(${fields}))::text AS instance
-        FROM ${table} WHERE service = $1 AND expires_at > now()`;
+      const fields = "'host', host, 'port', port, 'id', id, 'metadata', nullif(jsonb_strip_nulls(metadata), '{}')";
+      const text = `SELECT json_strip_nulls(json_build_object(${fields}))::text AS instance, (expires_at > now())::text AS alive
+        FROM ${table} WHERE service = $1
+        AND (expires_at > now() OR metadata = '${WITHDRAWN}' AND expires_at > now() - interval '1 hour')`;
       // As text, because the application may have replaced the parser of `pg` for JSON.
-      return (await run(signal, text)).map(({ instance }) => JSON.parse(String(instance)) as InstanceLike);
+      return (await run(signal, text)).map(({ instance, alive }) => {
+        const entry = JSON.parse(String(instance)) as InstanceLike;
+        return alive === "true" ? entry : removed(entry);
+      });
     },
     async *changes({ signal }) {
       try {
@@ -60,29 +63,7 @@ export function discoveryOn(
       // Through a pooler, or from a standby.
       for (; !signal.aborted; await sleep(clock, renewMs, signal)) yield;
     },
-    registration: {
-      renewMs,
-      async register({ host, port, id, metadata }, { signal }) {
-        const text = `INSERT INTO ${table} (service, host, port, id, metadata, expires_at)
-          VALUES ($1, $3, $4::integer, $5, $6::jsonb, now() + make_interval(secs => $7::float8)) ON CONFLICT (service, host, port)
-          DO UPDATE SET id = excluded.id, metadata = excluded.metadata, expires_at = excluded.expires_at`;
-        await change(signal, text, host, port, id, metadata && JSON.stringify(metadata), ttlMs / 1000);
-        await run(signal, `DELETE FROM ${table} WHERE service = $1 AND expires_at < now() - interval '1 hour'`);
-      },
-      async renew({ host, port }, { signal }) {
-        const text = `UPDATE ${table} SET expires_at = now() + make_interval(secs => $4::float8)
-          WHERE service = $1 AND host = $2 AND port = $3::integer AND expires_at > now() RETURNING port`;
-        return (await run(signal, text, host, port, ttlMs / 1000)).length > 0;
-      },
-      async unregister({ host, port }, { signal }) {
-        await change(
-          signal,
-          `DELETE FROM ${table} WHERE service = $1 AND host = $3 AND port = $4::integer`,
-          host,
-          port,
-        );
-      },
-    },
+    registration: (self) => postgresRegistration(self, run, { table, channel, ttlMs }),
     async dispose() {
       await Promise.all([...new Set([sessions, listening])].map(endSessions));
     },

@@ -1,5 +1,6 @@
-import { randomInt } from "node:crypto";
-import { defineDiscovery, type InstanceLike, type ServiceInstance } from "@rollcall/core";
+import { randomInt, randomUUID } from "node:crypto";
+import { defineDiscovery, type InstanceLike, type RegistrationDefinition, type ServiceInstance } from "@rollcall/core";
+import { removed } from "@rollcall/core/adapter";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { defineLease, LEASE_DEFAULTS, nextToken, type ValuesDefinition } from "@rollcall/core/lease";
 import type { Database } from "./database.js";
@@ -21,6 +22,8 @@ const TABLES: readonly Step[] = [
 /** Read in the transaction, because a request may have waited for a lock. */
 const NOW = "CAST(unixepoch('subsec') * 1000 AS INTEGER)";
 const INSTANCE_MS = 15_000;
+/** A withdrawn row has expired, and tells subscribers for this long that it was not lost. */
+const TOMBSTONE_MS = 60_000;
 const POLL_MS = 500;
 
 type Run = (mode: Request["mode"], sql: string, values?: Values) => Promise<Values[]>;
@@ -60,40 +63,44 @@ function statementsOn(database: Database, service: string): Run {
 }
 
 function discoveryOn(run: Run, name: string, timeoutMs: number) {
-  const addressOf = ({ host, port }: ServiceInstance) => `${host} ${port}`;
   return defineDiscovery({
     name,
     timeoutMs,
     pollMs: POLL_MS,
     async lookup() {
-      const rows = await run(
-        "read",
-        `SELECT instance FROM rollcall_instances WHERE service = :service AND ends > ${NOW}`,
-      );
-      return rows.map(({ instance }) => JSON.parse(String(instance)) as InstanceLike);
+      const sql = `SELECT instance, instance ->> 'withdrawn' AS withdrawn FROM rollcall_instances
+        WHERE service = :service AND (ends > ${NOW} OR instance ->> 'withdrawn' > ${NOW} - ${TOMBSTONE_MS})`;
+      return (await run("read", sql)).map(({ instance, withdrawn }) => {
+        const entry = JSON.parse(String(instance)) as InstanceLike;
+        return withdrawn ? removed(entry) : entry;
+      });
     },
-    registration: {
-      renewMs: INSTANCE_MS / 3,
-      register: (self) =>
-        run(
-          "write",
-          `REPLACE INTO rollcall_instances VALUES (:service, :address, :instance, ${NOW} + ${INSTANCE_MS})`,
-          {
-            address: addressOf(self),
-            instance: JSON.stringify(self),
-          },
-        ),
-      // Also those of processes that have crashed.
-      unregister: (self) =>
-        run(
-          "write",
-          `DELETE FROM rollcall_instances WHERE service = :service AND (address = :address OR ends < ${NOW})`,
-          {
-            address: addressOf(self),
-          },
-        ),
-    },
+    registration: (self) => registrationOn(run, self),
   });
+}
+
+/** The registration of one instance. It leaves the row alone while another announcer has replaced it. */
+function registrationOn(run: Run, { host, port }: ServiceInstance): RegistrationDefinition {
+  const own = { address: `${host} ${port}`, writer: randomUUID() };
+  const upsert = `INSERT INTO rollcall_instances
+    VALUES (:service, :address, json_set(:instance, '$.writer', :writer), ${NOW} + ${INSTANCE_MS})
+    ON CONFLICT (service, address) DO UPDATE SET instance = excluded.instance, ends = excluded.ends`;
+  const withdraw = `UPDATE rollcall_instances SET ends = 0, instance = json_set(instance, '$.withdrawn', ${NOW})
+    WHERE service = :service AND address = :address AND instance ->> 'writer' = :writer`;
+  const removeExpired = `DELETE FROM rollcall_instances
+    WHERE service = :service AND coalesce((instance ->> 'withdrawn') + ${TOMBSTONE_MS}, ends) < ${NOW}`;
+  const write = (self: ServiceInstance, sql: string) => run("write", sql, { ...own, instance: JSON.stringify(self) });
+  const refresh = async (self: ServiceInstance) => {
+    await write(self, `${upsert} WHERE ends <= ${NOW} OR instance ->> 'writer' = :writer`);
+    return true;
+  };
+  return {
+    renewMs: INSTANCE_MS / 3,
+    register: (self) => write(self, upsert),
+    update: refresh,
+    renew: refresh,
+    unregister: () => Promise.all([run("write", withdraw, own), run("write", removeExpired)]),
+  };
 }
 
 /** Requests keep their order in the thread, so none overtakes a later one of its owner. */

@@ -63,10 +63,17 @@ describe.skipIf(!postgres)("row security in PostgreSQL", async () => {
     expect(await discovery.lookup()).toMatchObject([SELF]);
   });
 
-  it("is named as the cause if it keeps a withdrawal from deleting the row", async () => {
+  it("lets a withdrawal delete the row if it forbids expired rows", async () => {
+    const discovery = discoveryWith(await secured(createTableSql, ["USING (expires_at > now())"]));
+    await (await discovery.announce(SELF))[Symbol.asyncDispose]();
+    expect(await discovery.lookup()).toEqual([]);
+  });
+
+  it("is named as the cause if it keeps a withdrawal from changing and deleting the row", async () => {
     const options = await secured(createTableSql, ["USING (true)"]);
     const announcement = await discoveryWith(options).announce(SELF);
     await admin.query(`CREATE POLICY kept ON ${options.table} AS RESTRICTIVE FOR DELETE USING (false)`);
+    await admin.query(`CREATE POLICY fixed ON ${options.table} AS RESTRICTIVE FOR UPDATE USING (false)`);
     expect(await outcome(Promise.resolve(announcement[Symbol.asyncDispose]()))).toMatch(/^FORBIDDEN: .*allows DELETE/);
   });
 });

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import {
   DiscoveryError,
   isDiscoveryError,
@@ -33,6 +34,8 @@ export function agentRegistration(
   let listed: ServiceInstance | undefined;
   /** The agent's node in the catalog. Unknown if the token may not read it. */
   let node: CatalogNode | undefined;
+  /** In the notes of the check, which listings do not show. */
+  const writer = `Announcement ${randomUUID()}`;
   let losses = 0;
   let isMissing = false;
   let isLooking = false;
@@ -41,9 +44,26 @@ export function agentRegistration(
   const write = async (instance: ServiceInstance, signal: AbortSignal) => {
     const { body } = serviceRecord(instance, name, options);
     // The agent sends the servers only what has changed. A changed check takes its service along.
-    const notes = losses > 0 && { notes: `Registered again after the servers had lost it (${losses})` };
-    await calls.register({ ...body, check: { ...body.check, ...notes } }, signal);
+    const notes = losses > 0 ? `${writer}, registered again after the servers had lost it (${losses})` : writer;
+    const noted = { ...body.check, notes };
+    await calls.register({ ...body, check: noted }, signal);
     token = calls.token;
+  };
+
+  /** Whether another announcer has registered the same id since. The agent has no conditional writes. */
+  const isReplaced = async (signal: AbortSignal): Promise<boolean> => {
+    const asked = {
+      what: "the query of its own check",
+      needs: "service:read",
+      query: { filter: `CheckID == ${JSON.stringify(checkId)}` },
+    };
+    // If the agent fails, the write that follows reports it.
+    const response = await calls.ask("/agent/checks", asked, signal).catch(() => undefined);
+    const found = Object(response?.body)[checkId];
+    return found !== undefined && !String(found?.Notes).startsWith(writer);
+  };
+  const rewrite = async (instance: ServiceInstance, signal: AbortSignal) => {
+    if (!(await isReplaced(signal))) await write(instance, signal);
   };
 
   /** Waits until the servers list the instance or no longer do. Resolves with its node. */
@@ -101,7 +121,7 @@ export function agentRegistration(
     // Each request has its own time-out, whose error names the agent.
     timeoutMs: 3 * timeoutMs,
     async register(instance, { signal }) {
-      await write(instance, signal);
+      await (listed ? rewrite : write)(instance, signal);
       if (!listed) {
         node = await synced(signal, true);
         const host = node?.Address;
@@ -109,10 +129,10 @@ export function agentRegistration(
       }
       return listed;
     },
-    update: (instance, { signal }) => write(instance, signal),
+    update: (instance, { signal }) => rewrite(instance, signal),
     async renew(instance, { signal, lost }) {
       const isKnown = await (check === "ttl" ? calls.pass(checkId, signal) : calls.knows(id, signal));
-      if (isKnown && calls.token !== token) await write(instance, signal);
+      if (isKnown && calls.token !== token) await rewrite(instance, signal);
       if (isMissing) {
         isMissing = false;
         losses++;
@@ -123,6 +143,7 @@ export function agentRegistration(
       return isKnown;
     },
     async unregister(_, { signal }) {
+      if (await isReplaced(signal)) return;
       await calls.deregister(id, signal);
       await synced(signal, false);
     },

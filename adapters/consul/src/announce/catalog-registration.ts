@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import {
   DiscoveryError,
   isDiscoveryError,
@@ -13,6 +14,8 @@ import { serviceRecord } from "./service-record.js";
 
 /** Requests of one renewal that also removes crashed instances. */
 const MOST_REQUESTS = 6;
+/** Key in the metadata of the Consul node: the announcement that has written it. */
+const WRITER_KEY = "rollcall-writer";
 
 /**
  * The registration of one instance in the servers' catalog, for machines without an agent. The instance is a node of its
@@ -36,8 +39,9 @@ export function catalogRegistration(
   }
   const open = connect();
   const calls = new ConsulCalls(name, open, options);
+  const writer = randomUUID();
   const recordOf = (instance: ServiceInstance) => ({
-    NodeMeta: { [SESSION_KEY]: session },
+    NodeMeta: { [SESSION_KEY]: session, [WRITER_KEY]: writer },
     Service: {
       ID: id,
       Service: service,
@@ -78,10 +82,17 @@ export function catalogRegistration(
     const renewing = put("/session/renew/{session}", "the heartbeat", "session:write", { params }, signal);
     return (await renewing.catch(unlessUnknown)) !== undefined;
   };
-  const isListed = async (signal: AbortSignal) => {
+  const read = async (signal: AbortSignal) => {
     const asked = { what: "the query of its own record", needs: "node:read", params: { id } };
     const { body } = await calls.ask("/catalog/node-services/{id}", asked, signal);
-    return Object(body).Services?.length > 0;
+    return Object(body) as { Node?: { Meta?: Record<string, unknown> }; Services?: unknown[] };
+  };
+  const isListed = async (signal: AbortSignal) => Boolean((await read(signal)).Services?.length);
+  /** Whether another announcer has registered the same id since. */
+  const isReplaced = async (signal: AbortSignal) => {
+    // If the servers fail, the write that follows reports it.
+    const meta = (await read(signal).catch(() => undefined))?.Node?.Meta;
+    return meta?.[SESSION_KEY] !== undefined && meta[WRITER_KEY] !== writer;
   };
 
   return {
@@ -99,7 +110,9 @@ export function catalogRegistration(
         throw error;
       }
     },
-    update: (instance, { signal }) => write(recordOf(instance), signal),
+    async update(instance, { signal }) {
+      if (!(await isReplaced(signal))) await write(recordOf(instance), signal);
+    },
     async renew(_, { signal, report }) {
       if (!(await renewSession(signal)) || !(await isListed(signal))) return false;
       // On average one instance of the service does this in each interval, however many there are.
@@ -116,7 +129,7 @@ export function catalogRegistration(
       return true;
     },
     async unregister(_, { signal }) {
-      await remove(signal);
+      if (!(await isReplaced(signal))) await remove(signal);
     },
     close: async () => open.close(),
   };

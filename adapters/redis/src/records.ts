@@ -1,0 +1,110 @@
+import { randomUUID } from "node:crypto";
+import {
+  formatEndpoint,
+  type InstanceLike,
+  type RegistrationDefinition,
+  type ServiceInstance,
+  unreadable,
+} from "@rollcall/core";
+import { removed } from "@rollcall/core/adapter";
+import type { Argument, Command } from "./client.js";
+
+type Send = (command: Command, ...values: Argument[]) => Promise<unknown>;
+
+/** How long a withdrawal can be told from a loss, in milliseconds. */
+const TOMBSTONE_MS = 60_000;
+
+/**
+ * Reads and writes the records of a service.
+ *
+ * @param key of the set with the addresses of the instances, and the beginning of the other keys
+ */
+export function recordsOn(
+  send: Send,
+  key: string,
+  channel: string,
+  ttlMs: number,
+): {
+  lookup(): Promise<InstanceLike[]>;
+  registration(self: ServiceInstance): RegistrationDefinition;
+} {
+  const recordOf = (address: string) => `${key}:${address}`;
+  const tombstoneOf = (address: string) => `${key}#withdrawn:${address}`;
+  const get = async (keys: string[]) => (keys.length > 0 ? ((await send("MGET", keys)) as unknown[]) : []);
+  /** The addresses that had a record or a tombstone at the last lookup. */
+  const known = new Set<string>();
+
+  /** The addresses with their records, which are null if they have expired. */
+  const read = async () => {
+    const addresses = ((await send("SMEMBERS", key)) as unknown[]).map(String);
+    const records = await get(addresses.map(recordOf));
+    return addresses.map((address, index) => ({ address, record: records[index] }));
+  };
+  const removeExpired = async () => {
+    const expired = (await read()).filter(({ record }) => record === null).map(({ address }) => address);
+    // An instance that comes back at this moment adds its address again when it renews.
+    if (expired.length > 0) await send("SREM", key, expired);
+  };
+
+  async function lookup(): Promise<InstanceLike[]> {
+    const found = (await read()).filter(({ record }) => record !== null);
+    const entries = found.map(({ address, record }) => instanceOf(recordOf(address), record));
+    const listed = new Set(found.map(({ address }) => address));
+    const missing = [...known].filter((address) => !listed.has(address));
+    const tombstones = await get(missing.map(tombstoneOf));
+    for (const [index, address] of missing.entries()) {
+      if (tombstones[index] === null) known.delete(address);
+      else entries.push(removed(address));
+    }
+    for (const address of listed) known.add(address);
+    return entries;
+  }
+
+  /** The registration of one instance. It leaves the record alone while another announcer has replaced it. */
+  function registration(first: ServiceInstance): RegistrationDefinition {
+    const address = formatEndpoint(first);
+    const writer = randomUUID();
+    // A request of its own, because the documented ACL allows neither scripts nor transactions.
+    const isReplaced = async () => {
+      const [record] = await get([recordOf(address)]);
+      return record !== null && !String(record).includes(writer);
+    };
+    return {
+      renewMs: ttlMs / 3,
+      async register(self) {
+        const record = JSON.stringify({ ...self, writer });
+        await Promise.all([send("PSETEX", recordOf(address), ttlMs, record), send("SADD", key, address)]);
+        await Promise.all([send("DEL", tombstoneOf(address)), send("PUBLISH", channel, address), removeExpired()]);
+      },
+      async update(self, request) {
+        if (!(await isReplaced())) await this.register(self, request);
+      },
+      async renew() {
+        if (await isReplaced()) return true;
+        const changes = await Promise.all([send("PEXPIRE", recordOf(address), ttlMs), send("SADD", key, address)]);
+        // The record was there, and its address, too.
+        return changes.map(Number).join() === "1,0";
+      },
+      async unregister() {
+        if (await isReplaced()) return;
+        await Promise.all([
+          // A server without free memory refuses only the tombstone. The instance is withdrawn all the same.
+          send("PSETEX", tombstoneOf(address), TOMBSTONE_MS, "1").catch(() => {}),
+          send("DEL", recordOf(address)),
+          send("SREM", key, address),
+        ]);
+        await send("PUBLISH", channel, address);
+      },
+    };
+  }
+
+  return { lookup, registration };
+}
+
+function instanceOf(key: string, record: unknown): InstanceLike {
+  try {
+    return JSON.parse(String(record)) as ServiceInstance;
+  } catch {
+    return unreadable(`The value of the key ${key} is not JSON.`);
+  }
+}
