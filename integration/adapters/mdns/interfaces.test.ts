@@ -50,17 +50,24 @@ describe.skipIf(namespaces === undefined)("mdns between machines", () => {
 
   it("a killed process is listed until its records expire", async () => {
     const network = await ethernet();
-    const options = { hostTtlMs: 3000 };
+    const options = { hostTtlMs: 5000 };
     const announcer = new MdnsProcess(await network.addHost("10.1.0.1/24"), { host: "0.0.0.0", port: 7001 }, options);
-    const browser = new MdnsProcess(await network.addHost("10.1.0.2/24"));
+    const browsing = await network.addHost("10.1.0.2/24");
+    await announcer.announced();
+    // The browser receives all records after this time, so a slow machine cannot make them expire too early.
+    const startedAt = performance.now();
+    const browser = new MdnsProcess(browsing);
     await browser.lists(1);
     await announcer.kill("SIGKILL");
     await browser.lists(0, 10_000);
+    expect(performance.now() - startedAt).toBeGreaterThanOrEqual(options.hostTtlMs);
   });
 
-  it("a process that ends gracefully is removed from the listing within a second", async () => {
+  // The adapter's own tests check in virtual time that this takes one second.
+  it("a process that ends gracefully is removed from the listing long before its records expire", async () => {
     const network = await ethernet();
-    const announcer = new MdnsProcess(await network.addHost("10.1.0.1/24"), { host: "0.0.0.0", port: 7001 });
+    const options = { hostTtlMs: 120_000 };
+    const announcer = new MdnsProcess(await network.addHost("10.1.0.1/24"), { host: "0.0.0.0", port: 7001 }, options);
     const browser = new MdnsProcess(await network.addHost("10.1.0.2/24"));
     await browser.lists(1);
     await announcer.announced();
