@@ -1,5 +1,4 @@
 import type { KnipConfig } from "knip";
-import { INSTALLS } from "./scripts/lib/installs.ts";
 import { type Manifest, readJson } from "./scripts/lib/workspace.ts";
 
 const namesIn = (folder: string, field: "dependencies" | "devDependencies") =>
@@ -12,9 +11,9 @@ export default {
     "@rollcall/.+",
     "msgpackr",
     ...namesIn(".", "dependencies"),
-    ...Object.values(INSTALLS).flatMap((folder) => namesIn(folder, "devDependencies")),
+    ...namesIn("docs", "devDependencies"),
   ],
-  ignoreBinaries: ["biome", "changeset", "knip", "pgrep", "ss", "vitest"],
+  ignoreBinaries: ["pgrep", "ss"],
   workspaces: {
     ".": {
       entry: [

@@ -1,36 +1,26 @@
 import { availableParallelism } from "node:os";
 import { transform } from "esbuild";
 import { defineConfig } from "vitest/config";
-import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { results } from "./scripts/lib/results-reporter.ts";
 import { WITHOUT_VARIABLE } from "./scripts/lib/server-report.ts";
 import {
   LONE_TESTS,
   NIGHTLY_TESTS,
   PACKED_TESTS,
-  patternOf,
+  SCAFFOLDED_TESTS,
   SERVER_TESTS,
+  SUITE_TESTS,
   WITHOUT_NIGHTLY_VARIABLE,
 } from "./scripts/lib/test-groups.ts";
+import { TestOrder } from "./scripts/lib/test-order.ts";
 import { entryPoints, REPOSITORY, workspacePackages } from "./scripts/lib/workspace.ts";
 
 /** Tests of one process that leave nothing behind. Conformance looks at what a process keeps open, and has its own. */
 const UNITS = ["packages/!(conformance)/test/**/*.test.ts", "adapters/*/test/**/!(conformance).test.ts"];
-const SERVERS = Object.keys(SERVER_TESTS).map(patternOf);
-const LEFT_OUT = ["**/node_modules/**", ...(process.env[WITHOUT_NIGHTLY_VARIABLE] ? NIGHTLY_TESTS.map(patternOf) : [])];
+const NOT_HERE = ["**/{node_modules,dist,.cache}/**", SCAFFOLDED_TESTS, PACKED_TESTS];
+const LEFT_OUT = [...NOT_HERE, ...(process.env[WITHOUT_NIGHTLY_VARIABLE] ? NIGHTLY_TESTS : [])];
 /** More than there are processors, as many tests wait for time to pass, or for processes that they have started. */
 const WORKERS = availableParallelism() + 3;
-
-/** The longest file begins first in its project. Otherwise it would run alone at the end. */
-class LongestFirst extends BaseSequencer {
-  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const sorted = await super.sort(files);
-    const longest = sorted.find(({ moduleId }) => moduleId.endsWith("simulate/mutants.test.ts"));
-    if (longest === undefined) return sorted;
-    const first = sorted.findIndex(({ project }) => project === longest.project);
-    return sorted.filter((file) => file !== longest).toSpliced(first, 0, longest);
-  }
-}
 
 // Tests start hundreds of processes, which would each strip the types of the same files and compile them.
 process.env.NODE_COMPILE_CACHE ??= `${REPOSITORY}/node_modules/.cache/compiled`;
@@ -57,7 +47,7 @@ export default defineConfig({
     ),
   },
   test: {
-    sequence: { sequencer: LongestFirst },
+    sequence: { sequencer: TestOrder },
     // Against what never comes: on a crowded machine everything takes ten times as long as it does otherwise.
     testTimeout: 120_000,
     hookTimeout: 120_000,
@@ -69,15 +59,20 @@ export default defineConfig({
       ...results("tests"),
     ],
     setupFiles: [`${REPOSITORY}/scripts/lib/test-output.ts`],
-    // `npm test` runs all but the last two, which `npm run test:servers` runs. They begin in the order of their names.
+    // Processes that tests start are not measured.
+    coverage: {
+      include: ["{packages,adapters}/*/src/**/*.ts"],
+      reporter: ["text-summary", "html", "json"],
+      reportOnFailure: true,
+    },
+    // `npm test` runs the first two, which begin in the order of their names. `npm run test:servers` runs the others.
     projects: [
       {
         extends: true,
         test: {
           name: "processes",
           include: ["**/*.test.ts"],
-          // The files of `with-backend` are complete only in a project that the scaffolder has made.
-          exclude: ["**/{node_modules,dist,.cache,with-backend}/**", patternOf(PACKED_TESTS), ...SERVERS, ...UNITS],
+          exclude: [...NOT_HERE, ...SERVER_TESTS, ...UNITS],
           env: { [WITHOUT_VARIABLE]: "1" },
           maxWorkers: WORKERS,
         },
@@ -87,7 +82,7 @@ export default defineConfig({
         test: {
           name: "units",
           include: UNITS,
-          exclude: SERVERS,
+          exclude: SERVER_TESTS,
           env: { [WITHOUT_VARIABLE]: "1" },
           maxWorkers: WORKERS,
           // Starting a process for each file would take half of the time.
@@ -99,12 +94,23 @@ export default defineConfig({
       {
         extends: true,
         test: {
-          name: "servers",
-          include: SERVERS,
+          name: "servers-adapters",
+          include: [SUITE_TESTS],
           exclude: [...LEFT_OUT, ...LONE_TESTS],
           sequence: { groupOrder: 1 },
           // Most of the time they wait for servers that are away.
-          maxWorkers: 4,
+          maxWorkers: 3,
+          maxConcurrency: 8,
+        },
+      },
+      {
+        extends: true,
+        test: {
+          name: "servers-system",
+          include: SERVER_TESTS,
+          exclude: [...LEFT_OUT, ...LONE_TESTS, SUITE_TESTS],
+          sequence: { groupOrder: 2 },
+          maxWorkers: Math.min(availableParallelism(), 4),
           maxConcurrency: 8,
         },
       },
@@ -112,9 +118,9 @@ export default defineConfig({
         extends: true,
         test: {
           name: "servers-alone",
-          include: [...LONE_TESTS],
+          include: LONE_TESTS,
           exclude: LEFT_OUT,
-          sequence: { groupOrder: 2 },
+          sequence: { groupOrder: 3 },
           maxWorkers: 1,
         },
       },

@@ -2,14 +2,14 @@
  * `npm run check:supply-chain`: checks the dependencies. No dependency of a published package may have an install
  * script, and every package in the lock files has to be signed by its registry. If the signatures are not available,
  * the check is skipped. With ROLLCALL_REQUIRE=signatures, which the release sets, it fails instead.
+ * npm checks only installed packages, so run `npm ci` in each project first.
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { installScripts, readLockFile } from "./lib/install-scripts.ts";
-import { INSTALLS } from "./lib/installs.ts";
 import { requiredServers } from "./lib/server-report.ts";
 import { signatureVerdict } from "./lib/signatures.ts";
-import { REPOSITORY, workspacePackages } from "./lib/workspace.ts";
+import { OTHER_PROJECTS, REPOSITORY, workspacePackages } from "./lib/workspace.ts";
 
 const lockFile = readLockFile(join(REPOSITORY, "package-lock.json"));
 const packages = workspacePackages();
@@ -23,7 +23,7 @@ for (const { folder } of packages) {
 if (failed === 0) console.log(`No dependency of the ${packages.length} packages has an install script.`);
 
 const args = ["audit", "signatures", "--json", "--fetch-retries=0", "--fetch-timeout=15000"];
-for (const folder of [".", ...Object.values(INSTALLS)]) {
+for (const folder of [".", ...OTHER_PROJECTS]) {
   const { status, stdout } = spawnSync("npm", args, {
     cwd: join(REPOSITORY, folder),
     encoding: "utf8",

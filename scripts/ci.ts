@@ -17,30 +17,40 @@ import {
 } from "./lib/results.ts";
 import { REPORT_VARIABLE, requiredServers } from "./lib/server-report.ts";
 import { allPassed, runSteps, type Step, summary } from "./lib/steps.ts";
-import { isNightly, WITHOUT_NIGHTLY_VARIABLE } from "./lib/test-groups.ts";
+import { isIn, NIGHTLY_TESTS, SUITE_TESTS, SUITES, WITHOUT_NIGHTLY_VARIABLE } from "./lib/test-groups.ts";
 import { runAgain } from "./lib/unsteady.ts";
-import { REPOSITORY } from "./lib/workspace.ts";
+import { OTHER_PROJECTS, REPOSITORY } from "./lib/workspace.ts";
 
 const PARTS = ["checks", "simulations", "tests", "servers", "packages"] as const;
+/** The pieces of the part "servers", with their arguments for vitest. */
+const PIECES = new Map([
+  ...Object.keys(SUITES).map((name): [string, string] => [name, `integration/adapters/${name}/`]),
+  ["system", `--exclude=${SUITE_TESTS}`],
+]);
 const HELP = `npm run ci -- [options]
 
   --only PART   runs one of these: ${PARTS.join(", ")}
+                or the whole suite of one server, with its nightly tests: ${Object.keys(SUITES).join(", ")}
+                or the rest of "servers": system
   --nightly     adds the checks that take long and rarely fail`;
 
 const { help, nightly, only } = parseArgs({
   options: { help: { type: "boolean" }, nightly: { type: "boolean" }, only: { type: "string" } },
 }).values;
-if (help || (only !== undefined && !PARTS.some((part) => part === only))) {
+const piece = PIECES.get(only ?? "");
+const chosen = piece === undefined ? only : "servers";
+const isSuite = Object.hasOwn(SUITES, only ?? "");
+if (help || (chosen !== undefined && !PARTS.some((part) => part === chosen))) {
   console.log(HELP);
   process.exit(help ? 0 : 2);
 }
-const part = (name: (typeof PARTS)[number], ...steps: Step[]) => (only === undefined || only === name ? steps : []);
+const part = (name: (typeof PARTS)[number], ...steps: Step[]) => (chosen === undefined || chosen === name ? steps : []);
 const folder = join(REPOSITORY, ".cache/results");
 const again = join(folder, "again");
 const env = {
   [RESULTS_VARIABLE]: folder,
   [REPORT_VARIABLE]: join(folder, "servers.jsonl"),
-  [WITHOUT_NIGHTLY_VARIABLE]: nightly ? "" : "1",
+  [WITHOUT_NIGHTLY_VARIABLE]: nightly || isSuite ? "" : "1",
 };
 const run = (...command: string[]): Step["command"] => ["npm", "run", "--silent", ...command];
 
@@ -116,11 +126,18 @@ const startedAt = performance.now();
 const results = await runSteps([{ name: "build", command: run("build") }]);
 if (allPassed(results)) {
   results.push(...(await runSteps(part("tests", { name: "npm test", command: ["npm", "test", "--silent"], env }))));
-  // Only now, so that npm test has shown that it installs all that it needs.
-  if (only !== "tests") results.push(...(await runSteps([{ name: "other installs", command: run("install:all") }])));
+  // Only now, so that npm test has shown that it needs none of them.
+  const installs = OTHER_PROJECTS.map(
+    (project): Step => ({ name: `install ${project}`, command: ["npm", "ci", "--prefix", project] }),
+  );
+  results.push(...(await runSteps(part("checks", ...installs))));
   const beside = runSteps(background, only === undefined);
   const steps = await runSteps([
-    ...part("servers", { name: "servers", command: run("test:servers"), env }),
+    ...part("servers", {
+      name: "servers",
+      command: run("test:servers", ...(piece === undefined ? [] : ["--", piece])),
+      env,
+    }),
     // After the servers, because it needs Consul.
     ...part("packages", { name: "packages", command: run("check:packages"), env }),
   ]);
@@ -130,13 +147,12 @@ if (allPassed(results)) {
     name: "benchmark of calls",
     command: run("bench", "--", "calls", "--quick", "--check"),
   });
-  results.push(...(await runSteps([...calls, ...(nightly ? nightlySteps : [])])));
+  results.push(...(await runSteps([...calls, ...(nightly && !isSuite ? nightlySteps : [])])));
 }
 fetching?.kill();
 
 // Tests that a busy machine has failed may run once more, alone. They are reported even if they pass then.
 const judged = await runAgain(results, readRuns(folder), async (step, files) => {
-  // The run of "servers" shares the report of the first one, so it fails again if a required server was not used.
   const command = ["vitest", "run", `--project=${step === "servers" ? "" : "!"}servers*`, ...files] as const;
   const second = { ...env, [RESULTS_VARIABLE]: again };
   return await runSteps([{ name: `${step}: unsteady tests, alone`, command, env: second }]);
@@ -146,7 +162,7 @@ if (judged.unsteady.length > 0) {
   console.log(`\nUnsteady tests: they failed among the others and passed alone\n${failureLines(judged.unsteady)}`);
 }
 if (judged.failed.length > 0) console.log(`\nFailed tests\n${failureLines(judged.failed)}`);
-const astray = notRunOnce(folder).filter(([file, times]) => nightly || times > 0 || !isNightly(file));
+const astray = notRunOnce(folder).filter(([file, times]) => nightly || times > 0 || !isIn(NIGHTLY_TESTS, file));
 if (only === undefined && astray.length > 0) {
   results.push({ name: "every test file runs once", outcome: "failed", seconds: 0 });
   const lines = astray.map(([file, times]) => `  ${file}: ${times === 0 ? "not run" : `run ${times} times`}`);

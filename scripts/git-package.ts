@@ -3,12 +3,10 @@
  * docs/decisions/0021-one-package-from-git.md.
  */
 import { spawnSync } from "node:child_process";
-import { install } from "./lib/installs.ts";
 import { composePackage } from "./lib/one-package.ts";
 import { REPOSITORY, workspacePackages } from "./lib/workspace.ts";
 
 const packages = workspacePackages().filter(({ manifest }) => manifest.private !== true);
-install(["peers"]);
 run("node_modules/typescript/bin/tsc", "-b", "tsconfig.packages.json");
 run("scripts/bundle.ts");
 run("scripts/commonjs.ts");

@@ -19,7 +19,7 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 // Tests build beforehand: a build during the tests would change the files that they use.
 if (process.env.ROLLCALL_BUILT === undefined) {
-  // Checking types takes three times as long, and needs the AWS SDK.
+  // Checking types takes three times as long.
   await run("tsc", "-b", "--noCheck", "packages/cli");
   await run(process.execPath, "scripts/bundle.ts");
 }

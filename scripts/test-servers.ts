@@ -2,17 +2,19 @@
  * `npm run test:servers`: builds, fetches the servers that the tests need, and runs the tests that `npm test` skips.
  * Arguments and exit codes are the same.
  */
+import { rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { chosenTests } from "./lib/chosen-tests.ts";
+import { printReport, REPORT_VARIABLE, requiredServers } from "./lib/server-report.ts";
 import { allPassed, runSteps, summary } from "./lib/steps.ts";
-import { SERVER_TESTS, serversOf } from "./lib/test-groups.ts";
+import { isIn, LONE_TESTS, SERVER_TESTS, serversOf, suiteOf } from "./lib/test-groups.ts";
 import { ONLY_TESTS_FAILED } from "./lib/unsteady.ts";
 
 const HELP = `npm run test:servers -- [part of a path …] [options of vitest]
 
 Runs the tests that npm test skips:
-${Object.entries(SERVER_TESTS)
-  .map(([place, servers]) => `  ${place.padEnd(44)}${servers.join(", ") || "no server"}`)
-  .join("\n")}
+${SERVER_TESTS.map((pattern) => `  ${pattern}`).join("\n")}
 
 Servers that are not installed are unpacked from Debian packages, without root, or built from Go modules if there is
 Go 1.24. The first time takes half an hour; with micromamba, Kubernetes comes from conda-forge and it takes ten minutes.
@@ -33,15 +35,39 @@ async function main(): Promise<number> {
     console.error(`npm run test:servers has no tests in ${args.join(" ")}${advice}.`);
     return 1;
   }
-  const servers = serversOf(chosen.servers);
-  const results = await runSteps([
+  // Without names, all servers are fetched.
+  const fetchesAll = chosen.filters.length === 0;
+  const servers = fetchesAll ? [] : serversOf(chosen.servers);
+  const fetch = { name: "servers", command: ["node", "integration/harness/servers/fetch.ts", ...servers] } as const;
+  const before = await runSteps([
     { name: "build", command: ["npm", "run", "--silent", "build"], essential: true },
-    ...(servers.length > 0
-      ? [{ name: "servers", command: ["node", "integration/harness/servers/fetch.ts", ...servers] as const }]
-      : []),
-    { name: "tests", command: ["vitest", "run", "--project=servers*", ...args] },
+    ...(fetchesAll || servers.length > 0 ? [fetch] : []),
   ]);
-  console.log(summary(results));
-  const others = results.filter(({ name }) => name !== "tests");
-  return allPassed(results) ? 0 : allPassed(others) ? ONLY_TESTS_FAILED : 1;
+  if (!allPassed(before)) {
+    console.log(summary(before));
+    return 1;
+  }
+
+  const report = join(tmpdir(), `rollcall-servers-${process.pid}.jsonl`);
+  rmSync(report, { force: true });
+  const projects = new Set(chosen.servers.map(projectOf));
+  const run = async (name: string) => {
+    const command = ["vitest", "run", `--project=${name}`, ...args] as const;
+    return projects.has(name) ? await runSteps([{ name, command, env: { [REPORT_VARIABLE]: report } }]) : [];
+  };
+  // The suites of adapters mostly wait, and the other tests mostly compute. In one pool of workers, the processors would
+  // be overloaded at some times and idle at others.
+  const together = await Promise.all([run("servers-adapters"), run("servers-system")]);
+  const tests = [...together.flat(), ...(await run("servers-alone"))];
+  // A part of the tests uses only a part of the servers. A test still fails if its required server is missing.
+  const usedAll = printReport(report, args.length === 0 ? requiredServers() : []);
+  rmSync(report, { force: true });
+  console.log(summary([...before, ...tests]));
+  if (!usedAll) return 1;
+  return allPassed(tests) ? 0 : ONLY_TESTS_FAILED;
+}
+
+function projectOf(file: string): string {
+  if (isIn(LONE_TESTS, file)) return "servers-alone";
+  return suiteOf(file) === undefined ? "servers-system" : "servers-adapters";
 }

@@ -46,7 +46,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [servers, packages]
+        # The job of a server runs its whole suite, with the nightly tests.
+        part: [system, packages, consul, dns, etcd, http, kubernetes, mdns, mongodb, mysql, nats, postgres, redis]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
@@ -60,11 +61,15 @@ jobs:
           node-version: 20
           cache: npm
           cache-dependency-path: "**/package-lock.json"
-      # Consul, CoreDNS and a Kubernetes API server are built from source.
+      # Consul, CoreDNS and the newest etcd and NATS are built from source.
       - uses: actions/setup-go@d35c59abb061a4a6fb18e82ac0862c26744d6ab5 # v5.5.0
         with:
           go-version: "1.24"
           cache: false
+      - name: Install micromamba, which fetches MongoDB, MySQL, Nomad and Kubernetes
+        run: |
+          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba
+          sudo ln -s "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/micromamba
       - uses: actions/cache@5a3ec84eff668545956fd18022155c47e93e2684 # v4.2.3
         with:
           path: .cache/servers

@@ -38,6 +38,8 @@ jobs:
       - name: No change waits for a version
         run: test -z "$(find .changeset -name '*.md' ! -name README.md)"
       - run: npm ci --ignore-scripts
+      - run: npm ci --prefix docs
+      - run: npm ci --prefix integration/toolchains
       - run: npm run check:supply-chain
         env:
           ROLLCALL_REQUIRE: signatures

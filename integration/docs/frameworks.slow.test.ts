@@ -9,7 +9,8 @@ import { startProgram } from "../harness/processes/start-program.ts";
 import { exampleModule } from "./support/example-module.ts";
 
 const AUCTIONS = Array.from({ length: 24 }, (_, at) => encodeURIComponent(`花瓶 ${at}`));
-const NEXT = join(REPOSITORY, "node_modules/next/dist/bin/next");
+const TOOLCHAINS = join(REPOSITORY, "integration/toolchains");
+const NEXT = join(TOOLCHAINS, "node_modules/next/dist/bin/next");
 
 /** Runs a program in two processes, and stops the first one. @returns its output */
 async function servesAuctions(
@@ -72,14 +73,18 @@ it.each(["fastify", "hono"])("the program for %s gives one status on all nodes, 
 it("the application of the page on Next.js has one node in each process, ends after(), and hands over", {
   timeout: 300_000,
 }, async () => {
-  const folder = join(REPOSITORY, ".cache/guide/nextjs");
+  const folder = join(TOOLCHAINS, ".cache/nextjs");
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const page = readFileSync(join(REPOSITORY, "docs/guide/nextjs.md"), "utf8");
   const files = [...page.matchAll(/`([\w/[\]]+\.ts)`[^`]*(?:`next build`:)?\n\n```ts.*\n([\s\S]*?)```/g)];
   expect(files).toHaveLength(4);
   // The TypeScript of this repository has no compiler API, which Next.js needs to check types.
   // Without `agentUpgrade`, the build does not ask for newer versions.
-  const settings = { typescript: { ignoreBuildErrors: true }, experimental: { agentUpgrade: false } };
+  const settings = {
+    outputFileTracingRoot: REPOSITORY,
+    typescript: { ignoreBuildErrors: true },
+    experimental: { agentUpgrade: false },
+  };
   const config = ["", "next.config.mjs", `export default ${JSON.stringify(settings)};`];
   for (const [, name = "", code = ""] of [...files, config, ["", "app/receipts/route.ts", AFTER_ROUTE]]) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });

@@ -14,7 +14,7 @@ const env = environmentOf(inject("home"));
 describe.each(["--announce", "--no-announce"])("a project made with %s", (kind) => {
   const folder = join(root, "project", kind);
 
-  it("compiles, lints, and passes the conformance suite", async () => {
+  it("compiles, lints, and passes the conformance suites", async () => {
     // One kind takes the packages from the registry, the other from tarballs.
     const args = [
       "My Registry",
@@ -25,7 +25,7 @@ describe.each(["--announce", "--no-announce"])("a project made with %s", (kind) 
     ];
     await run(root, "npm", ["create", "@rollcall/discovery", "--", ...args], env);
     await install(folder, env);
-    const { stdout } = await run(folder, "npm", ["test", "--", "conformance"]);
+    const { stdout } = await run(folder, "npm", ["test"]);
     expect(stdout).toMatch(/Tests .*\d+ passed/);
   });
 

@@ -26,6 +26,7 @@ describe("notRunOnce", () => {
     const files = ["packages/a/test/one.test.ts", "integration/two.test.ts", "docs/three.test.ts"] as const;
     using fixture = new Fixture({
       ...Object.fromEntries(files.map((file) => [file, ""])),
+      "packages/create-discovery/with-backend/test/lease.test.ts": "",
       "node_modules/x.test.ts": "",
     });
     const ran = (...names: string[]) => run({ files: names.map((name) => join(fixture.root, name)) });

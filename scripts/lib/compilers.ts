@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { REPOSITORY } from "./workspace.ts";
 
-/** The `tsc` of each major version of TypeScript that programs can use. The older ones are in `installs/checks`. */
+/** The `tsc` of each major version of TypeScript that programs can use. */
 export const COMPILERS = {
-  5: join(REPOSITORY, "node_modules/typescript-5/bin/tsc"),
-  6: join(REPOSITORY, "node_modules/typescript-6/bin/tsc"),
+  5: join(REPOSITORY, "integration/toolchains/node_modules/typescript-5/bin/tsc"),
+  6: join(REPOSITORY, "integration/toolchains/node_modules/typescript-6/bin/tsc"),
   7: join(REPOSITORY, "node_modules/.bin/tsc"),
 } as const;

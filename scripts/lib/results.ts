@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
+import { isIn, SCAFFOLDED_TESTS } from "./test-groups.ts";
 import { filesOf, REPOSITORY, readJson } from "./workspace.ts";
 
 /** The variable that names the folder for the results of test runs; see {@link readResults}. */
@@ -62,6 +63,7 @@ export function readRuns(folder: string): TestRun[] {
 export function notRunOnce(folder: string, root = REPOSITORY): [file: string, times: number][] {
   const ran = readRuns(folder).flatMap(({ files }) => files.map((file) => relative(root, file)));
   return filesOf(root, "**/*.test.ts")
+    .filter((file) => !isIn([SCAFFOLDED_TESTS], file))
     .map((file): [string, number] => [file, ran.filter((each) => each === file).length])
     .filter(([, times]) => times !== 1);
 }

@@ -32,7 +32,7 @@ export interface Found {
  */
 export async function findServer<T extends Found>(name: string, find: () => Promise<T>): Promise<T | undefined> {
   if (process.env[WITHOUT_VARIABLE]) {
-    throw new Error(`npm test starts no ${name}. Add this file to SERVER_TESTS in scripts/lib/test-groups.ts.`);
+    throw new Error(`npm test starts no ${name}. End the name of this file with .slow.test.ts.`);
   }
   try {
     const found = await find();
@@ -59,6 +59,19 @@ export function readReport(file: string): ServerReport[] {
     if (reports.get(report.name)?.skipped === undefined) reports.set(report.name, report);
   }
   return [...reports.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Prints which servers the tests used. @returns whether they used all of `required` */
+export function printReport(file: string, required: readonly string[]): boolean {
+  const reports = readReport(file);
+  if (reports.length > 0) console.log("\nServers used by the tests:");
+  for (const { name, real, skipped } of reports) {
+    console.log(`  ${name}: ${skipped === undefined ? `real (${real})` : `skipped: ${skipped}`}`);
+  }
+  const used = reports.filter(({ skipped }) => skipped === undefined).map(({ name }) => name);
+  const unused = required.filter((name) => !used.includes(name));
+  for (const name of unused) console.error(`${REQUIRE_VARIABLE} requires ${name}, but no test used it.`);
+  return unused.length === 0;
 }
 
 function leaveWord(report: ServerReport): void {

@@ -1,0 +1,27 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { readLockFile } from "../../scripts/lib/install-scripts.ts";
+import { filesOf, OTHER_PROJECTS, REPOSITORY, readJson, workspacePackages } from "../../scripts/lib/workspace.ts";
+
+const read = (file: string) => readFileSync(join(REPOSITORY, file), "utf8");
+
+it.for([".", ...OTHER_PROJECTS])("the lock file in %s names no registry", (folder) => {
+  expect(read(`${folder}/package-lock.json`)).not.toMatch(/"resolved": "https?:/);
+});
+
+it.for(["vitest", "@nestjs/common", "@nestjs/core", "@grpc/grpc-js", "socket.io"])(
+  "there is one copy of %s",
+  (name) => {
+    const paths = Object.keys(readLockFile(join(REPOSITORY, "package-lock.json")).packages);
+    expect(paths.filter((path) => path.endsWith(`node_modules/${name}`))).toEqual([`node_modules/${name}`]);
+  },
+);
+
+it("a package that imports the internals of another one shares its version", () => {
+  const group = readJson<{ fixed: string[][] }>(join(REPOSITORY, ".changeset/config.json")).fixed.flat();
+  const outside = workspacePackages()
+    .filter(({ manifest }) => !group.includes(manifest.name))
+    .flatMap(({ folder }) => filesOf(REPOSITORY, `${folder}/src/**/*.ts`));
+  expect(outside.filter((file) => /"@rollcall\/[^"]+\/internal"/.test(read(file)))).toEqual([]);
+});
