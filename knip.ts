@@ -10,9 +10,21 @@ export default {
   ignoreDependencies: [
     "@rollcall/.+",
     "msgpackr",
+    // Tests start these as programs, or run examples of the documentation that import them.
+    "@arethetypeswrong/cli",
+    "@grpc/proto-loader",
+    "lib0",
+    "mocha",
+    "qified",
+    "y-protocols",
+    // Optional peers.
+    "@aws-sdk/.+",
+    "@nestjs/platform-socket.io",
     ...namesIn(".", "dependencies"),
     ...namesIn("docs", "devDependencies"),
   ],
+  // These are complete only in the projects that tests make of them.
+  ignore: ["integration/packaging/nestjs/**", "packages/create-discovery/with-backend/**"],
   ignoreBinaries: ["pgrep", "ss"],
   workspaces: {
     ".": {

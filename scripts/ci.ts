@@ -17,15 +17,15 @@ import {
 } from "./lib/results.ts";
 import { REPORT_VARIABLE, requiredServers } from "./lib/server-report.ts";
 import { allPassed, runSteps, type Step, summary } from "./lib/steps.ts";
-import { isIn, NIGHTLY_TESTS, SUITE_TESTS, SUITES, WITHOUT_NIGHTLY_VARIABLE } from "./lib/test-groups.ts";
+import { isIn, NIGHTLY_TESTS, SUITES, WITHOUT_NIGHTLY_VARIABLE } from "./lib/test-groups.ts";
 import { runAgain } from "./lib/unsteady.ts";
 import { OTHER_PROJECTS, REPOSITORY } from "./lib/workspace.ts";
 
 const PARTS = ["checks", "simulations", "tests", "servers", "packages"] as const;
-/** The pieces of the part "servers", with their arguments for vitest. */
+/** The pieces of the part "servers", with their arguments for `test:servers`. */
 const PIECES = new Map([
   ...Object.keys(SUITES).map((name): [string, string] => [name, `integration/adapters/${name}/`]),
-  ["system", `--exclude=${SUITE_TESTS}`],
+  ["system", "--without-suites"],
 ]);
 const HELP = `npm run ci -- [options]
 

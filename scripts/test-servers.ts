@@ -16,6 +16,8 @@ const HELP = `npm run test:servers -- [part of a path …] [options of vitest]
 Runs the tests that npm test skips:
 ${SERVER_TESTS.map((pattern) => `  ${pattern}`).join("\n")}
 
+--without-suites leaves out the suites of servers in integration/adapters.
+
 Servers that are not installed are unpacked from Debian packages, without root, or built from Go modules if there is
 Go 1.24. The first time takes half an hour; with micromamba, Kubernetes comes from conda-forge and it takes ten minutes.
 The servers are kept in .cache/servers, or in ROLLCALL_SERVER_CACHE. Network namespaces need root, and the packages
@@ -24,7 +26,8 @@ ROLLCALL_REQUIRE=avahi,etcd-new makes that a failure.
 
 Exit codes: 0 if all passed, 2 if only tests failed, 1 if another step failed.`;
 
-const args = process.argv.slice(2);
+const given = process.argv.slice(2);
+const args = given.filter((arg) => arg !== "--without-suites");
 if (args.includes("--help")) console.log(HELP);
 else process.exitCode = await main();
 
@@ -51,6 +54,7 @@ async function main(): Promise<number> {
   const report = join(tmpdir(), `rollcall-servers-${process.pid}.jsonl`);
   rmSync(report, { force: true });
   const projects = new Set(chosen.servers.map(projectOf));
+  if (given.includes("--without-suites")) projects.delete("servers-adapters");
   const run = async (name: string) => {
     const command = ["vitest", "run", `--project=${name}`, ...args] as const;
     return projects.has(name) ? await runSteps([{ name, command, env: { [REPORT_VARIABLE]: report } }]) : [];
@@ -60,7 +64,7 @@ async function main(): Promise<number> {
   const together = await Promise.all([run("servers-adapters"), run("servers-system")]);
   const tests = [...together.flat(), ...(await run("servers-alone"))];
   // A part of the tests uses only a part of the servers. A test still fails if its required server is missing.
-  const usedAll = printReport(report, args.length === 0 ? requiredServers() : []);
+  const usedAll = printReport(report, given.length === 0 ? requiredServers() : []);
   rmSync(report, { force: true });
   console.log(summary([...before, ...tests]));
   if (!usedAll) return 1;
