@@ -142,3 +142,14 @@ describe("the workflows", () => {
     },
   );
 });
+
+it.each([
+  [false, 1],
+  [true, 0],
+])("a peer with an install script and optional: %s is reported %i times", (optional, times) => {
+  const packages = {
+    "packages/a": { peerDependencies: { b: "1" }, peerDependenciesMeta: { b: { optional } } },
+    "node_modules/b": { hasInstallScript: true },
+  };
+  expect(installScripts("packages/a", { packages })).toHaveLength(times);
+});

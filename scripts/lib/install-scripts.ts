@@ -2,6 +2,7 @@ import { type Manifest, readJson } from "./workspace.ts";
 
 /** The parts of an entry of package-lock.json that are used here. */
 interface LockedPackage extends Pick<Manifest, "dependencies" | "optionalDependencies" | "peerDependencies"> {
+  readonly peerDependenciesMeta?: Readonly<Record<string, { readonly optional?: boolean }>>;
   readonly link?: boolean;
   readonly resolved?: string;
   /** Set by npm if the package has an install script. */
@@ -35,8 +36,10 @@ export function installScripts(folder: string, { packages }: LockFile): InstallS
     const entry = packages[path];
     if (entry === undefined) throw new Error(`package-lock.json has no ${path}; run npm install.`);
     if (entry.hasInstallScript === true) found.push(next);
-    const { dependencies, optionalDependencies, peerDependencies } = entry;
-    for (const name of Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })) {
+    const { dependencies, optionalDependencies, peerDependencies = {}, peerDependenciesMeta } = entry;
+    // npm installs no optional peers for users. The lock file has those that tests need.
+    const peers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta?.[name]?.optional);
+    for (const name of [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers]) {
       const place = placeOf(name, path, packages);
       // Optional and peer dependencies may be missing.
       if (place !== undefined) waiting.push({ path: place, chain: [...chain, name] });
