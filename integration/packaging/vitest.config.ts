@@ -1,5 +1,6 @@
 import { defineConfig } from "vitest/config";
 import { results } from "../../scripts/lib/results-reporter.ts";
+import { TestOrder } from "../../scripts/lib/test-order.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
 // No test may ask the metadata service of the machine that it runs on.
@@ -9,6 +10,7 @@ process.env.AWS_EC2_METADATA_DISABLED = "true";
 export default defineConfig({
   test: {
     include: ["integration/packaging/**/*.test.ts"],
+    sequence: { sequencer: TestOrder },
     globalSetup: [`${import.meta.dirname}/global-setup.ts`],
     // Installations wait for the network and the disk about as long as they compute.
     maxWorkers: 3,

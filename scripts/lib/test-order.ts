@@ -4,7 +4,7 @@ import { suiteOf } from "./test-groups.ts";
 import { REPOSITORY } from "./workspace.ts";
 
 /** Short files that run a long series of cases. In a fresh clone, vitest takes the size of a file for its duration. */
-const LONG = /(conformance|leases|mutants|deployments)[^/]*$/;
+const LONG = /(conformance|leases|mutants|deployments|create-discovery)[^/]*$/;
 
 /** Orders test files suite by suite. Long files begin first, because they would otherwise run alone at the end. */
 export function compareTests(a: string, b: string): number {
