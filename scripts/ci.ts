@@ -128,7 +128,10 @@ if (allPassed(results)) {
   results.push(...(await runSteps(part("tests", { name: "npm test", command: ["npm", "test", "--silent"], env }))));
   // Only now, so that npm test has shown that it needs none of them.
   const installs = OTHER_PROJECTS.map(
-    (project): Step => ({ name: `install ${project}`, command: ["npm", "ci", "--prefix", project] }),
+    (project): Step => ({
+      name: `install ${project}`,
+      command: ["npm", "ci", "--prefer-offline", "--prefix", project],
+    }),
   );
   results.push(...(await runSteps(part("checks", ...installs))));
   const beside = runSteps(background, only === undefined);
