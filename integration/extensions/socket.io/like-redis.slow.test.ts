@@ -106,9 +106,10 @@ for (const [name, startAdapters] of Object.entries(ADAPTERS)) {
       for (const [what, value] of Object.entries(VALUES)) {
         for (const [where, path] of Object.entries(PATHS)) {
           const title = `${what} in ${where}`;
-          it.skipIf(name === "Redis" && NOT_WITH_REDIS.test(title))(`carries ${title}`, async () => {
-            expect(JSON.stringify(await path(here, there, value))).toBe(JSON.stringify(value));
-          });
+          if (name !== "Redis" || !NOT_WITH_REDIS.test(title))
+            it(`carries ${title}`, async () => {
+              expect(JSON.stringify(await path(here, there, value))).toBe(JSON.stringify(value));
+            });
         }
       }
 

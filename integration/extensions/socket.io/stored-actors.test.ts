@@ -187,16 +187,17 @@ describe.each(VERSIONS)("an actor with a storage, and Socket.IO $version", ({ Se
     });
   });
 
-  it.skipIf(version === "4.5.0")("numbers events for recovery when they leave, and holds socket.emit()", async () => {
-    const { database, drained, got, io, near, stalled } = await start({ connectionStateRecovery: {} });
-    const { result } = await stalled(() => void near.socket.emit("held"));
-    io.emit("passing");
-    database.recover();
-    await result;
-    await drained();
-    expect(got[0]).toEqual([
-      ["passing", expect.stringMatching(/\.2$/)],
-      ["held", expect.stringMatching(/\.3$/)],
-    ]);
-  });
+  if (version !== "4.5.0")
+    it("numbers events for recovery when they leave, and holds socket.emit()", async () => {
+      const { database, drained, got, io, near, stalled } = await start({ connectionStateRecovery: {} });
+      const { result } = await stalled(() => void near.socket.emit("held"));
+      io.emit("passing");
+      database.recover();
+      await result;
+      await drained();
+      expect(got[0]).toEqual([
+        ["passing", expect.stringMatching(/\.2$/)],
+        ["held", expect.stringMatching(/\.3$/)],
+      ]);
+    });
 });

@@ -13,7 +13,7 @@ export interface ConformanceRunner {
 export interface ConformanceIt {
   /** Only vitest uses `timeoutMs`. */
   (name: string, body: () => Promise<void>, timeoutMs?: number): unknown;
-  /** If present, the runner also reports skipped cases. */
+  /** Not called: the suite defines no test for a case that does not apply. */
   skip?(name: string, body: () => Promise<void>): unknown;
 }
 
@@ -84,23 +84,26 @@ export function defineSuite<Need extends string, Context>(
   { kind, harness, groups, timeoutMs, print, run }: Suite<Need, Context>,
 ): readonly Skipped<Need>[] {
   const skipped: Skipped<Need>[] = [];
+  const applies = ({ name, needs }: Case<Need, Context>) => {
+    const capability = needs.find((need) => harness.without?.[need] !== undefined);
+    if (capability !== undefined) skipped.push({ name, capability, reason: harness.without?.[capability] as string });
+    return capability === undefined;
+  };
   const define = (one: Case<Need, Context>) => {
     const { name } = one;
-    const lacking = one.needs.find((need) => harness.without?.[need] !== undefined);
-    if (lacking === undefined) {
-      const body = (skip: (reason: string) => void) =>
-        run(one, (capability, reason) => {
-          skipped.push({ name, capability, reason });
-          skip(reason);
-        });
-      register(runner, name, body, timeoutMs);
-    } else {
-      skipped.push({ name, capability: lacking, reason: harness.without?.[lacking] as string });
-      runner.it.skip?.(name, async () => {});
-    }
+    const body = (skip: (reason: string) => void) =>
+      run(one, (capability, reason) => {
+        skipped.push({ name, capability, reason });
+        skip(reason);
+      });
+    register(runner, name, body, timeoutMs);
   };
   runner.describe(`${harness.name}: ${kind} conformance`, () => {
-    for (const { name, cases } of groups) runner.describe(name, () => cases.forEach(define));
+    for (const { name, cases } of groups) {
+      const applicable = cases.filter(applies);
+      // vitest fails a group without tests.
+      if (applicable.length > 0) runner.describe(name, () => applicable.forEach(define));
+    }
     const afterLast = runner.after ?? runner.afterAll;
     afterLast?.(async () => {
       for (const { name, capability, reason } of skipped) {

@@ -48,7 +48,7 @@ describe("a case with a missing capability", () => {
     expect(printed).toHaveLength(skipped.length);
   });
 
-  it("is reported to it.skip if the runner has that", () => {
+  it("is not defined as a test, not even as a skipped one", () => {
     const skipped: string[] = [];
     const run: string[] = [];
     const runner: ConformanceRunner = {
@@ -57,7 +57,8 @@ describe("a case with a missing capability", () => {
       afterAll: () => {},
     };
     const returned = discoveryConformance(runner, registryHarness(undefined, { without }));
-    expect(skipped).toEqual(returned.map(({ name }) => name));
+    expect(skipped).toEqual([]);
+    expect(returned.map(({ name }) => name)).toContain("listings contain the registered ids");
     expect(run).not.toContain("listings contain the registered ids");
   });
 

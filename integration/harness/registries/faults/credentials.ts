@@ -24,9 +24,10 @@ function inAll(error: unknown): string {
 export function credentials(registry: Registry): void {
   const { without = {} } = registry;
 
-  it.skipIf(without.accounts !== undefined)(
-    "uses rotated credentials without losing an instance, and the old ones are refused",
-    async ({ onTestFinished }) => {
+  if (without.accounts === undefined)
+    it("uses rotated credentials without losing an instance, and the old ones are refused", async ({
+      onTestFinished,
+    }) => {
       const fixture = await RegistryFixture.begin(registry, onTestFinished, { accounts: true });
       const old = fixture.server.accounts().full;
       await fixture.put([1, 2]);
@@ -43,12 +44,10 @@ export function credentials(registry: Registry): void {
       const refusal = await failureOf(fixture.lookup({ account: old }));
       expect([refusal.code, refusal.retryable]).toEqual(["UNAUTHENTICATED", false]);
       expect(inAll(refusal)).not.toContain(old.secret);
-    },
-  );
+    });
 
-  it.skipIf(without.accounts !== undefined)(
-    "accepts a secret from a file with a byte order mark and a line end",
-    async ({ onTestFinished }) => {
+  if (without.accounts === undefined)
+    it("accepts a secret from a file with a byte order mark and a line end", async ({ onTestFinished }) => {
       const fixture = await RegistryFixture.begin(registry, onTestFinished, { accounts: true });
       await fixture.put([1]);
       const { full } = fixture.server.accounts();
@@ -56,12 +55,10 @@ export function credentials(registry: Registry): void {
       for (const access of [{ account }, { account: () => account }]) {
         expect(await fixture.lookup(access)).toMatchObject([{ id: idOf(1) }]);
       }
-    },
-  );
+    });
 
-  it.skipIf(without.accounts !== undefined)(
-    "reports missing and wrong credentials without exposing a secret",
-    async ({ onTestFinished }) => {
+  if (without.accounts === undefined)
+    it("reports missing and wrong credentials without exposing a secret", async ({ onTestFinished }) => {
       const fixture = await RegistryFixture.begin(registry, onTestFinished, { accounts: true });
       const { full } = fixture.server.accounts();
       const wrong = { ...full, secret: "sesame-open-4711" };
@@ -74,29 +71,28 @@ export function credentials(registry: Registry): void {
           expect(inAll(error)).not.toContain(wrong.secret);
         }
       }
-    },
-  );
+    });
 
-  it.skipIf(without.accounts !== undefined)("names a missing permission in the error", async ({ onTestFinished }) => {
-    const fixture = await RegistryFixture.begin(registry, onTestFinished, { accounts: true });
-    const { powerless } = fixture.server.accounts();
-    const reading = await failureOf(fixture.lookup({ account: powerless }));
-    expect(reading.code).toBe("FORBIDDEN");
-    expect(reading.message).toMatch(registry.permissions.lookup);
-    expect(inAll(reading)).not.toContain(powerless.secret);
-    if (without.announce === undefined) {
-      const writing = await failureOf(fixture.announce(1, { account: powerless }));
-      expect(writing.code).toBe("FORBIDDEN");
-      expect(writing.message).toMatch(registry.permissions.announce);
-      expect(inAll(writing)).not.toContain(powerless.secret);
-    }
-    const subscriber = fixture.follow({ account: powerless });
-    expect((await subscriber.noticesTrouble()).code).toBe("FORBIDDEN");
-  });
+  if (without.accounts === undefined)
+    it("names a missing permission in the error", async ({ onTestFinished }) => {
+      const fixture = await RegistryFixture.begin(registry, onTestFinished, { accounts: true });
+      const { powerless } = fixture.server.accounts();
+      const reading = await failureOf(fixture.lookup({ account: powerless }));
+      expect(reading.code).toBe("FORBIDDEN");
+      expect(reading.message).toMatch(registry.permissions.lookup);
+      expect(inAll(reading)).not.toContain(powerless.secret);
+      if (without.announce === undefined) {
+        const writing = await failureOf(fixture.announce(1, { account: powerless }));
+        expect(writing.code).toBe("FORBIDDEN");
+        expect(writing.message).toMatch(registry.permissions.announce);
+        expect(inAll(writing)).not.toContain(powerless.secret);
+      }
+      const subscriber = fixture.follow({ account: powerless });
+      expect((await subscriber.noticesTrouble()).code).toBe("FORBIDDEN");
+    });
 
-  it.skipIf(without.tls !== undefined)(
-    "reports a certificate of an untrusted authority with advice",
-    async ({ onTestFinished }) => {
+  if (without.tls === undefined)
+    it("reports a certificate of an untrusted authority with advice", async ({ onTestFinished }) => {
       const [ours, other] = [await Authority.create(onTestFinished), await Authority.create(onTestFinished)];
       const { certificateFile, keyFile } = await ours.issue("server");
       const tls = { ca: ours.certificateFile, certificate: certificateFile, key: keyFile };
@@ -108,6 +104,5 @@ export function credentials(registry: Registry): void {
       expect([code, retryable]).toEqual(["MISCONFIGURED", false]);
       expect(message).toMatch(/certificate.*\bca\b/s);
       expect(await fixture.lookup({ ca: ours.certificate })).toMatchObject([{ id: idOf(1) }]);
-    },
-  );
+    });
 }

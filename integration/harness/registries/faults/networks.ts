@@ -73,9 +73,8 @@ export function networks(registry: Registry): void {
     await expect(fixture.lookup({ host: "[::1]" })).rejects.toMatchObject(refusal);
   });
 
-  it.skipIf(registry.without?.tls !== undefined)(
-    "survives repeated connection resets, even during TLS handshakes, and recovers",
-    async ({ onTestFinished }) => {
+  if (registry.without?.tls === undefined)
+    it("survives repeated connection resets, even during TLS handshakes, and recovers", async ({ onTestFinished }) => {
       const authority = await Authority.create(onTestFinished);
       const { certificateFile, keyFile } = await authority.issue("server");
       const tls = { ca: authority.certificateFile, certificate: certificateFile, key: keyFile };
@@ -97,8 +96,7 @@ export function networks(registry: Registry): void {
       // An error that names a setting would delay the next attempt.
       const codes = client.events("trouble").map(({ code }) => code);
       expect([...new Set(codes)].filter((code) => code !== "UNAVAILABLE" && code !== "TIMED_OUT")).toEqual([]);
-    },
-  );
+    });
 
   it.skipIf(!namespaces)(
     "fails without a route to the registry, and recovers when there is one",

@@ -37,9 +37,10 @@ export function processes(registry: Registry): void {
     expect(subscriber.dropped([1])).toEqual([]);
   });
 
-  it.skipIf(registry.without?.announce !== undefined)(
-    "lists a process again that paused for longer than the lifetime of its registration",
-    async ({ onTestFinished }) => {
+  if (registry.without?.announce === undefined)
+    it("lists a process again that paused for longer than the lifetime of its registration", async ({
+      onTestFinished,
+    }) => {
       const fixture = await RegistryFixture.begin(registry, onTestFinished);
       const client = await fixture.visit(1);
       const subscriber = fixture.follow();
@@ -52,6 +53,5 @@ export function processes(registry: Registry): void {
 
       await subscriber.lists([1, 2]);
       await client.lists([idOf(1), idOf(2)]);
-    },
-  );
+    });
 }

@@ -128,36 +128,38 @@ describe.each([
     expect(world.logged.map(({ message }) => message)).toEqual([expect.stringContaining("gone back in time")]);
   });
 
-  it.skipIf(isMinimal).each([0, 1])("that loses one write, followed by %i more, is reported", async (more) => {
-    await using world = new StoredWorld();
-    const main = address();
-    const node = await world.add(main.connect());
-    await distinct(world, node, 1);
-    await world.clock.advance(2_000);
-    const lost = { collection: "simulated/box", key: "k1" };
-    const before = structuredClone(main.database.in(lost.collection).find(({ key }) => key === lost.key));
-    await world.outcome(node.boxes.get("k1").add(1));
-    Object.assign(main.database.in(lost.collection).find(({ key }) => key === lost.key) as object, before);
-    await world.clock.advance(100);
-    if (more > 0) await world.outcome(node.boxes.get("k2").add(1));
-    await world.clock.advance(1_500);
-    expect([await world.outcome(node.boxes.get("k1").add(0)), storeOf(node).rollbacks]).toEqual([1, 1]);
-  });
+  if (!isMinimal)
+    it.each([0, 1])("that loses one write, followed by %i more, is reported", async (more) => {
+      await using world = new StoredWorld();
+      const main = address();
+      const node = await world.add(main.connect());
+      await distinct(world, node, 1);
+      await world.clock.advance(2_000);
+      const lost = { collection: "simulated/box", key: "k1" };
+      const before = structuredClone(main.database.in(lost.collection).find(({ key }) => key === lost.key));
+      await world.outcome(node.boxes.get("k1").add(1));
+      Object.assign(main.database.in(lost.collection).find(({ key }) => key === lost.key) as object, before);
+      await world.clock.advance(100);
+      if (more > 0) await world.outcome(node.boxes.get("k2").add(1));
+      await world.clock.advance(1_500);
+      expect([await world.outcome(node.boxes.get("k1").add(0)), storeOf(node).rollbacks]).toEqual([1, 1]);
+    });
 
-  it.skipIf(isMinimal)("whose larger reads keep failing is asked for a bounded number of the last writes", async () => {
-    await using world = new StoredWorld();
-    const { store } = address().connect();
-    let most = 0;
-    const read: typeof store.read = async (ids) => {
-      most = Math.max(most, ids.length);
-      if (ids.length > 4) throw new Error("statement timeout");
-      return (await store.read?.(ids)) ?? [];
-    };
-    const { boxes } = await world.add({ store: { ...store, read } });
-    for (const key of keysUpTo(800)) await world.outcome(boxes.get(key).add()).then(() => world.clock.advance(100));
-    expect(most).toBeGreaterThan(400);
-    expect(most).toBeLessThan(600);
-  });
+  if (!isMinimal)
+    it("whose larger reads keep failing is asked for a bounded number of the last writes", async () => {
+      await using world = new StoredWorld();
+      const { store } = address().connect();
+      let most = 0;
+      const read: typeof store.read = async (ids) => {
+        most = Math.max(most, ids.length);
+        if (ids.length > 4) throw new Error("statement timeout");
+        return (await store.read?.(ids)) ?? [];
+      };
+      const { boxes } = await world.add({ store: { ...store, read } });
+      for (const key of keysUpTo(800)) await world.outcome(boxes.get(key).add()).then(() => world.clock.advance(100));
+      expect(most).toBeGreaterThan(400);
+      expect(most).toBeLessThan(600);
+    });
 
   it("whose identity SQL has overwritten works after a restart, with a warning", async () => {
     await using world = new StoredWorld();
