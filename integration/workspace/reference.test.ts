@@ -13,7 +13,7 @@ import { POSTGRES_DEFAULTS, POSTGRES_LEASE_DEFAULTS } from "@rollcall/postgres";
 import { REDIS_DEFAULTS } from "@rollcall/redis";
 import { SQLITE_STORE_DEFAULTS } from "@rollcall/sqlite";
 import { STATIC_DEFAULTS } from "@rollcall/static";
-import { describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { type Adapter, settingsPage, withOptions } from "../../scripts/lib/settings-page.ts";
 import { type SettingsObject, SettingsReader } from "../../scripts/lib/settings-reader.ts";
 import { publicModules, writeSourceProject } from "../../scripts/lib/source-project.ts";
@@ -133,15 +133,17 @@ describe("the options in the README of an adapter", () => {
 describe("the defaults in docstrings", () => {
   const modules = publicModules(workspacePackages());
   const fileOf = (specifier: string) => modules.find((each) => each.specifier === specifier)?.file ?? "";
-  const openReader = () => new SettingsReader(writeSourceProject(join(REPOSITORY, ".cache/reference-test"), modules));
+  let reader: SettingsReader;
+  beforeAll(() => {
+    reader = new SettingsReader(writeSourceProject(join(REPOSITORY, ".cache/reference-test"), modules));
+    return () => reader[Symbol.dispose]();
+  });
 
   it("are those of the settings of a cluster", () => {
-    using reader = openReader();
     expect(differences(reader.settings(fileOf("@rollcall/cluster"), "ClusterSettings"), defaultSettings())).toEqual([]);
   });
 
   it("are those of the adapters", () => {
-    using reader = openReader();
     const defaults = {
       ...{ consul: CONSUL_DEFAULTS, dns: DNS_DEFAULTS, etcd: ETCD_DEFAULTS, kubernetes: KUBERNETES_DEFAULTS },
       ...{
@@ -169,13 +171,11 @@ describe("the defaults in docstrings", () => {
     ["kubernetes", KUBERNETES_LEASE_DEFAULTS],
     ["postgres", POSTGRES_LEASE_DEFAULTS],
   ])("are those of the lease of %s", (name, values) => {
-    using reader = openReader();
     const options = reader.functions(fileOf(`@rollcall/${name}`), /Lease$/).flatMap((each) => each.options);
     expect(options.map((each) => differences(each, values))).toEqual([[]]);
   });
 
   it.each([["sqlite", SQLITE_STORE_DEFAULTS]])("are those of the store of %s", (name, values) => {
-    using reader = openReader();
     const options = reader.functions(fileOf(`@rollcall/${name}`), /Store$/).flatMap((each) => each.options);
     expect(options.map((each) => differences(each, values))).toEqual([[]]);
   });

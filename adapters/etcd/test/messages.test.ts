@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { anyCharacter } from "../../../packages/core/test/support/any-character.js";
 import { prefixEnd } from "../src/api/messages.js";
 
 function isInRange(key: string, start: string): boolean {
@@ -21,7 +22,7 @@ describe("key ranges", () => {
   });
 
   it("the range of a prefix contains every key with it", () => {
-    const [prefix, rest] = [fc.string({ unit: "binary", minLength: 1 }), fc.string({ unit: "binary" })];
+    const [prefix, rest] = [fc.string({ unit: anyCharacter, minLength: 1 }), fc.string({ unit: anyCharacter })];
     fc.assert(fc.property(prefix, rest, (start, more) => isInRange(start + more, start)));
   });
 

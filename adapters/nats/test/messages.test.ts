@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { anyCharacter } from "../../../packages/core/test/support/any-character.js";
 import { decodeAlive, decodeBye, encodeAlive, encodeBye, MAX_MESSAGE_BYTES } from "../src/wire/messages.js";
 
 const bytes = (message: unknown) =>
@@ -51,7 +52,7 @@ describe("messages", () => {
   });
 
   it("any valid instance is restored from its message", () => {
-    const text = fc.string({ unit: "binary", minLength: 1, maxLength: 60 });
+    const text = fc.string({ unit: anyCharacter, minLength: 1, maxLength: 60 });
     const lease = fc.record({
       lease: text,
       ttlMs: fc.integer({ min: 1, max: 86_400_000 }),

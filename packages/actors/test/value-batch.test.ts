@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { anyCharacter } from "../../core/test/support/any-character.js";
 import { type WireContext, WireTypes } from "../src/definition/wire-types.js";
 import { RecordReader, RecordWriter } from "../src/values/bytes.js";
 import { QuickReader, UNREAD } from "../src/values/quick-reader.js";
@@ -39,7 +40,7 @@ const leaf = fc.oneof(
   fc.constantFrom(...LIMITS, true, false, null, undefined, "\ufeffa", "\ufffd", "é".repeat(16), "x".repeat(256)),
   fc.double(),
   fc.string({ maxLength: 70, size: "max" }),
-  fc.string({ unit: "binary" }),
+  fc.string({ unit: anyCharacter }),
 );
 const plain = fc.oneof(
   fc.array(leaf, { maxLength: 17, size: "max" }).filter((array) => JSON.stringify(array).length < 1_000),
