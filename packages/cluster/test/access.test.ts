@@ -5,6 +5,7 @@ import { type ClusterSettings, type ClusterSystem, leaseMajority } from "@rollca
 import { defineBackend } from "@rollcall/core/backend";
 import { SimulatedCluster, SimulatedLeases, SimulatedRegistry } from "@rollcall/testkit";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { seeds } from "../../membership/test/support/seeds.js";
 
 const KEY = "simulated/$access";
 const OLD = "k3Jx9vQ2mW7pL5tZ8cR1nB6y";
@@ -88,7 +89,7 @@ describe("a backend with a store and no secret", () => {
     expect([await admits(next, { secret: earlier }), await admits(next, { secret: secret() })]).toEqual([false, true]);
   });
 
-  it.for([1, 2, 3])(
+  it.for(seeds(3))(
     "forms one cluster of 20 nodes that start together, twice, without a warning (seed %i)",
     async (seed) => {
       const { clock, start, warnings, world } = setUp(seed);
@@ -249,7 +250,7 @@ describe("a process that the cluster has refused", () => {
   it.for(["the record", "leases"])(
     "forms no second cluster right after the holder has left, if %s decide",
     async (by) => {
-      for (let seed = 1; seed <= 8; seed++) {
+      for (const seed of seeds(8)) {
         const { clock, start, up } = setUp(seed);
         const more = by === "leases" ? { downing: leaseMajority() } : {};
         const [oldest] = [await up(more), await up(more), await up(more)];

@@ -6,6 +6,7 @@ import { type BackendParts, defineBackend } from "@rollcall/core/backend";
 import { inMemoryLease } from "@rollcall/core/lease";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { seeds } from "../../membership/test/support/seeds.js";
 import { thisMachine } from "../src/address/machine.js";
 
 class Counter extends DistributedActor.with("add") {
@@ -144,7 +145,7 @@ describe("a backend", () => {
 
 describe.each([2, 3, 5, 12])("%i nodes with a backend", (size) => {
   const hostOf = ({ cluster }: ClusterSystem) => cluster.self.host;
-  const SEEDS = [1, 2, 3, 4, 5, 6];
+  const SEEDS = seeds(6);
   async function form(seed: number) {
     const world = new SimulatedCluster({ backend: true, seed });
     const nodes: ClusterSystem[] = [];

@@ -1,6 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
+import { seeds } from "../../membership/test/support/seeds.js";
 import { eachSecond } from "./support/job-world.js";
 import { hostOf, StoredJobWorld } from "./support/stored-job-world.js";
 
@@ -12,7 +13,7 @@ function expectEachOnce({ times }: StoredJobWorld, until: string, step = 1): voi
 }
 
 describe("a job with a store", () => {
-  it.each([1, 2])("runs each time once, on one of two sides that go on (seed %i)", async (seed) => {
+  it.each(seeds(2))("runs each time once, on one of two sides that go on (seed %i)", async (seed) => {
     await using world = new StoredJobWorld("* * * * * *", {}, seed);
     const nodes = await world.startHosts(4);
     await world.advanceTo("08:00:10");
@@ -84,7 +85,7 @@ describe("a job with a store", () => {
     expect(world.said).toContain(LOST);
   });
 
-  it.each([1, 2])("runs each time once or reports it, while the store loses responses (seed %i)", async (seed) => {
+  it.each(seeds(2))("runs each time once or reports it, while the store loses responses (seed %i)", async (seed) => {
     await using world = new StoredJobWorld("*/2 * * * * *", {}, seed);
     const nodes = await world.startHosts(4);
     world.split(nodes);

@@ -1,16 +1,16 @@
 import { describe, expect, it, vi } from "vitest";
+import { seeds } from "../../membership/test/support/seeds.js";
 import { EventQueue } from "../src/event-queue.js";
 import { checkAccounts } from "./support/accounts.js";
 
-/** Set the variable to search further. */
-const SEEDS = Number(process.env.ROLLCALL_SEEDS ?? 12);
+const SEEDS = seeds(12);
 
 describe("published = received + told as gaps", () => {
-  it(`holds through splits, lost connections, crashes and restarts, for ${SEEDS} seeds`, {
-    timeout: 120_000 + SEEDS * 5_000,
+  it(`holds through splits, lost connections, crashes and restarts, for ${SEEDS.length} seeds`, {
+    timeout: 120_000 + SEEDS.length * 5_000,
   }, async () => {
     let told = 0;
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of SEEDS) {
       told += await checkAccounts(seed).catch((error) => {
         throw new Error(`seed ${seed}: ${error.message}`, { cause: error });
       });
@@ -22,7 +22,8 @@ describe("published = received + told as gaps", () => {
     const miss = vi.spyOn(EventQueue.prototype, "miss").mockImplementation(() => {});
     try {
       const failures: unknown[] = [];
-      for (let seed = 1; seed <= 5; seed++) await checkAccounts(seed).catch((error) => failures.push(error));
+      for (let seed = 1; seed <= 5 && failures.length === 0; seed++)
+        await checkAccounts(seed).catch((error) => failures.push(error));
       expect(failures.length).toBeGreaterThan(0);
     } finally {
       miss.mockRestore();

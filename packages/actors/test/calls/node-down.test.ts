@@ -1,6 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
 import { errorOf } from "../../../membership/test/support/error-of.js";
+import { seeds } from "../../../membership/test/support/seeds.js";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
 import { type ActorTermination, DistributedActor } from "../../src/index.js";
 import { Greeter } from "../support/greeter.js";
@@ -62,8 +63,8 @@ describe("broken connections", () => {
     expect(await world.settle(call)).toBe("me");
   });
 
-  it("every call is handled once, in order, and answered, for 100 seeds of breaking connections", async () => {
-    for (let seed = 0; seed < 100; seed++) {
+  it("every call is handled once, in order, and answered, for up to 100 seeds of breaking connections", async () => {
+    for (const seed of seeds(100, 0)) {
       await using simulation = new Simulation({ seed, latencyMs: [0.2, 3] });
       const [a, b] = await simulation.form(2);
       const handled: unknown[] = [];

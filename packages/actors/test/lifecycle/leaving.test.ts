@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { ClusterSystem } from "../../../cluster/src/index.js";
+import { seeds } from "../../../membership/test/support/seeds.js";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
 import { type ActorTermination, DistributedActor } from "../../src/index.js";
 import { Greeter } from "../support/greeter.js";
@@ -18,8 +19,8 @@ function isLiving(observer: ClusterSystem, { cluster }: ClusterSystem): boolean 
 }
 
 describe("a node with actors that leaves", () => {
-  it("calls that a leaving node did not handle are refused with SHUT_DOWN, for 50 seeds", async () => {
-    for (let seed = 0; seed < 50; seed++) {
+  it("calls that a leaving node did not handle are refused with SHUT_DOWN, for up to 50 seeds", async () => {
+    for (const seed of seeds(50, 0)) {
       await using simulation = new Simulation({ seed, latencyMs: [0.2, 5] });
       const [a, b, c] = await simulation.form(3);
       const actor = new Counter();
@@ -86,8 +87,8 @@ describe("a node with actors that leaves", () => {
     expect(handled).toBe(called);
   });
 
-  it("watchers receive `stopped` for the actors of a leaving node, for 50 seeds", async () => {
-    for (let seed = 0; seed < 50; seed++) {
+  it("watchers receive `stopped` for the actors of a leaving node, for up to 50 seeds", async () => {
+    for (const seed of seeds(50, 0)) {
       await using simulation = new Simulation({ seed, latencyMs: [0.2, 5] });
       const [a, b, c] = await simulation.form(3);
       const local = c.spawn(Greeter);

@@ -1,5 +1,6 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
+import { seeds } from "../../../membership/test/support/seeds.js";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
 import type { ActorRef, ActorTermination, Watch } from "../../src/index.js";
 import { Greeter } from "../support/greeter.js";
@@ -145,8 +146,8 @@ describe("watches", () => {
     expect(reported).toEqual(["stopped", "unknown"]);
   });
 
-  it("a watch fires once even if connections keep breaking, for 60 seeds", async () => {
-    for (let seed = 0; seed < 60; seed++) {
+  it("a watch fires once even if connections keep breaking, for up to 60 seeds", async () => {
+    for (const seed of seeds(60, 0)) {
       await using world = await watched(2, seed);
       const { network, random } = world.simulation;
       const shake = async (times: number) => {

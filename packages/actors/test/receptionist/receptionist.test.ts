@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { ClusterSystem } from "../../../cluster/src/index.js";
+import { seeds } from "../../../membership/test/support/seeds.js";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
 import { type ActorRef, DistributedActor, type ReceptionKey, receptionKey, stopActor } from "../../src/index.js";
 
@@ -204,8 +205,8 @@ describe("a node without actors", () => {
 });
 
 describe("registrations at the time of joining", () => {
-  it("a node that has joined knows the earlier registrations, for 40 seeds", async () => {
-    for (let seed = 0; seed < 40; seed++) {
+  it("a node that has joined knows the earlier registrations, for up to 40 seeds", async () => {
+    for (const seed of seeds(40, 0)) {
       await using simulation = new Simulation({ seed, latencyMs: [0.2, 8] });
       const systems = await simulation.form(3);
       const keys = Array.from({ length: 40 }, (_, at) => receptionKey<Greeter>(`greeters ${at}`));

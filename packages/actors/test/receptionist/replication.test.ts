@@ -1,5 +1,6 @@
 import { seededRandom } from "@rollcall/testkit";
 import { expect, test } from "vitest";
+import { seeds } from "../../../membership/test/support/seeds.js";
 import { ReplicationNetwork } from "./support/replication-network.js";
 
 const names = (count: number) => Array.from({ length: count }, (_, at) => `a${String(at).padStart(4, "0")}`);
@@ -66,7 +67,7 @@ test("a node that joins late learns all registrations from the first node that i
   expect(new Set(parts.map(({ from }) => from)).size).toBe(1);
 });
 
-test.each([1, 2, 3, 4, 5])("a comparison restores lost messages (seed %i)", async (seed) => {
+test.each(seeds(5))("a comparison restores lost messages (seed %i)", async (seed) => {
   const network = new ReplicationNetwork(5, { seed });
   network.loses = ({ message }) => message.kind === "parts";
   network.register(network.node(1), "a");

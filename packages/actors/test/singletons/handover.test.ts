@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { ClusterSettings, ClusterSystem, Logger } from "../../../cluster/src/index.js";
+import { seeds } from "../../../membership/test/support/seeds.js";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
 import { DistributedActor, type SingletonAllocation, wireType } from "../../src/index.js";
 
@@ -275,7 +276,7 @@ describe("custom allocations", () => {
 });
 
 describe("the order of calls to a singleton", () => {
-  it("calls of one node reach a singleton in order while it moves, for 30 seeds", async () => {
+  it("calls of one node reach a singleton in order while it moves, for up to 30 seeds", async () => {
     const seen: number[] = [];
     class Order extends DistributedActor.with("note") {
       async note(number: number): Promise<void> {
@@ -283,7 +284,7 @@ describe("the order of calls to a singleton", () => {
         seen.push(number);
       }
     }
-    for (let seed = 0; seed < 30; seed++) {
+    for (const seed of seeds(30, 0)) {
       seen.length = 0;
       await using simulation = new Simulation({ seed, latencyMs: [0.2, 8] });
       const systems = await simulation.form(3);

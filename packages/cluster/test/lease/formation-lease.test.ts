@@ -1,5 +1,6 @@
 import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
+import { seeds } from "../../../membership/test/support/seeds.js";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
 
 /** Nodes that form a cluster alone. */
@@ -79,26 +80,23 @@ describe("the lease for the first formation", () => {
     expect(world.leases.store.ownerOf("simulated/$first")).toBeDefined();
   });
 
-  it.each([1, 2, 3, 4, 5, 6])(
-    "a node that waits does not take the lease of a crashed founder (seed %i)",
-    async (seed) => {
-      await using world = new Simulation({ discovery: true, leases: true, configure: withLease, seed });
-      const members = await world.startMany(3);
-      await world.united(members, 30_000);
-      world.registry.lie(() => []);
-      const waiting = await world.start();
-      await world.clock.advance(5_000);
-      world.kill(founders(members)[0] as ClusterSystem);
-      await world.clock.advance(60_000);
-      expect(founders([waiting])).toEqual([]);
-      // All leases expire, and the next owner is the first one that asks.
-      world.leases.fail();
-      await world.clock.advance(60_000);
-      world.leases.recover();
-      await world.clock.advance(60_000);
-      expect(founders([waiting])).toEqual([]);
-    },
-  );
+  it.each(seeds(6))("a node that waits does not take the lease of a crashed founder (seed %i)", async (seed) => {
+    await using world = new Simulation({ discovery: true, leases: true, configure: withLease, seed });
+    const members = await world.startMany(3);
+    await world.united(members, 30_000);
+    world.registry.lie(() => []);
+    const waiting = await world.start();
+    await world.clock.advance(5_000);
+    world.kill(founders(members)[0] as ClusterSystem);
+    await world.clock.advance(60_000);
+    expect(founders([waiting])).toEqual([]);
+    // All leases expire, and the next owner is the first one that asks.
+    world.leases.fail();
+    await world.clock.advance(60_000);
+    world.leases.recover();
+    await world.clock.advance(60_000);
+    expect(founders([waiting])).toEqual([]);
+  });
 
   it("a node that waits forms the next cluster when the first one has ended", async () => {
     await using world = new Simulation({ discovery: true, leases: true, configure: withLease });

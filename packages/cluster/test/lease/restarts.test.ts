@@ -9,6 +9,7 @@ import {
   timeoutDowning,
 } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
+import { seeds } from "../../../membership/test/support/seeds.js";
 import { areUnited, Simulation, statusOf } from "../../../testkit/test/support/simulation.js";
 
 const hosts = (...numbers: number[]) => numbers.map((number) => `10.0.0.${number}`);
@@ -35,7 +36,7 @@ describe("leaseMajority without further settings", () => {
     { losers: [1, 2], delayMs: 3_000 },
     { losers: [1, 2], delayMs: 0 },
   ])("restarted losers $losers wait for the other side (onDown after $delayMs ms)", async ({ losers, delayMs }) => {
-    for (const seed of [1, 2, 3]) {
+    for (const seed of seeds(3)) {
       await using world = safeWorld(seed, ({ onDown }) => void Object.assign(onDown, { delayMs }));
       const systems = await started(world, 5);
       const winners = systems.filter((_, at) => !losers.includes(at + 1));
@@ -75,7 +76,7 @@ describe("leaseMajority without further settings", () => {
   });
 
   it("nodes that start together do not wait for the lease of one that led for a moment", async () => {
-    for (let seed = 1; seed <= 25; seed++) {
+    for (const seed of seeds(25)) {
       await using world = safeWorld(seed);
       await world.united(await world.startMany(3), 3_000);
     }
@@ -142,7 +143,7 @@ describe("the crash of a node that holds the lease for an earlier crash", () => 
   });
 });
 
-it.each([1, 2, 3, 4])(
+it.each(seeds(4))(
   "two of three nodes outlive crashes whose nodes restart just as they are downed (seed %d)",
   async (seed) => {
     await using world = safeWorld(seed);

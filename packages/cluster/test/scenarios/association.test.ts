@@ -22,7 +22,7 @@ describe("nodes that join", () => {
     expect(world.network.connections).toBe(1);
   });
 
-  it("six nodes that join each other at once form one cluster with one connection per pair, for 50 seeds", async () => {
+  it("six nodes that join each other at once form one cluster with one connection per pair, for up to 50 seeds", async () => {
     await forEachSeed(50, async (seed) => {
       await using world = new Simulation({ seed, latencyMs: [0.1, 10] });
       const systems = await world.startMany(6);
@@ -40,7 +40,7 @@ describe("nodes that join", () => {
     });
   });
 
-  it("two nodes that join each other at once, repeatedly, end with one connection, for 50 seeds", async () => {
+  it("two nodes that join each other at once, repeatedly, end with one connection, for up to 50 seeds", async () => {
     await forEachSeed(50, async (seed) => {
       await using world = new Simulation({ seed, latencyMs: [0.1, 10] });
       const [a, b] = await world.startMany(2);

@@ -8,7 +8,7 @@ import {
 } from "@rollcall/core";
 import { seededRandom } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
-import { forEachSeed } from "../../../membership/test/support/seeds.js";
+import { forAllSeeds, forEachSeed } from "../../../membership/test/support/seeds.js";
 import { record, Simulation, seen } from "../../../testkit/test/support/simulation.js";
 
 const NODES = 5;
@@ -69,7 +69,7 @@ describe("five nodes that start at once with late and partial listings", () => {
 
   it("they sometimes form two clusters if two members are enough, and these merge", async () => {
     const clusters: number[] = [];
-    await forEachSeed(30, async (seed) => {
+    await forAllSeeds(30, async (seed) => {
       clusters.push((await startWithPartialListings(seed, 1)).size);
     });
     expect(Math.max(...clusters)).toBeGreaterThan(1);
@@ -111,7 +111,7 @@ async function startAndSplit(seed: number): Promise<{ firsts: Set<string>; wentO
 describe("five nodes that start at once and are split before they have formed a cluster", () => {
   it("they form one cluster, which continues on the side of the majority", async () => {
     let wentOn = 0;
-    await forEachSeed(60, async (seed) => {
+    await forAllSeeds(60, async (seed) => {
       const outcome = await startAndSplit(seed);
       expect(outcome.firsts.size).toBeLessThanOrEqual(1);
       if (outcome.wentOn) wentOn++;

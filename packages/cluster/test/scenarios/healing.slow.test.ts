@@ -1,6 +1,6 @@
 import { type ClusterSystem, noDowning, timeoutDowning } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
-import { forEachSeed } from "../../../membership/test/support/seeds.js";
+import { forAllSeeds, forEachSeed } from "../../../membership/test/support/seeds.js";
 import { areUnited, inShort, record, Simulation, seen, statusOf } from "../../../testkit/test/support/simulation.js";
 
 /** Longer than two sides take to remove each other. */
@@ -68,7 +68,7 @@ describe("a network that heals while its sides remove each other", () => {
     // From before the first member is downed until after the last one is removed, while connections to them are still
     // open.
     for (let lengthMs = 2_000; lengthMs < 6_000; lengthMs += 250) {
-      await forEachSeed(2, async (seed) => {
+      await forAllSeeds(2, async (seed) => {
         const options = { seed: seed * 10_000 + lengthMs, discovery: true, retransmits: seed % 2 === 0 };
         await using world = new Simulation(options);
         const systems = await formed(world, 5);

@@ -78,7 +78,7 @@ describe("two clusters that formed separately", () => {
     return { left, right, threes, twos };
   }
 
-  it("two clusters merge when a discovery lists one to the other, for 20 seeds", async () => {
+  it("two clusters merge when a discovery lists one to the other, for up to 20 seeds", async () => {
     await forEachSeed(20, async (seed) => {
       await using world = new Simulation({ seed });
       const { left, threes, twos } = await islands(world);

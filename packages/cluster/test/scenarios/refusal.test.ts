@@ -149,7 +149,7 @@ describe("two nodes that advertise the same address, like containers with 127.0.
 });
 
 describe("two nodes with one id that join through different members at once", () => {
-  it("both are removed, and the cluster continues, for 20 seeds", async () => {
+  it("both are removed, and the cluster continues, for up to 20 seeds", async () => {
     await forEachSeed(20, async (seed) => {
       await using world = new Simulation({ seed, latencyMs: [1, 5] });
       const [a, b, c] = await world.form(3);

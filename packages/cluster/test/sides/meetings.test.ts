@@ -7,6 +7,7 @@ import {
 } from "@rollcall/cluster";
 import { staticDiscovery } from "@rollcall/static";
 import { describe, expect, it } from "vitest";
+import { seeds } from "../../../membership/test/support/seeds.js";
 import { areUnited } from "../../../testkit/test/support/simulation.js";
 import { cutOff, formed, hostsOf, isUp, worldWith } from "./support.js";
 
@@ -34,7 +35,7 @@ describe("two clusters that a partition has left", () => {
     { restarted: [0, 1], on: "the smaller side" },
     { restarted: [0, 1, 4], on: "both sides" },
   ])("the larger one stays with all its nodes after restarts on $on", async ({ restarted }) => {
-    for (const seed of [1, 2, 3]) {
+    for (const seed of seeds(3)) {
       await using world = worldWith(timeoutDowning(), { seed });
       const systems = await formed(world, 5);
       const heal = cutOff(world, systems.slice(0, 2));

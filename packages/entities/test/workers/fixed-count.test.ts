@@ -1,6 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { describe, expect, it } from "vitest";
+import { seeds } from "../../../membership/test/support/seeds.js";
 import { entities, workers } from "../../src/index.js";
 import { numbered, Pump, type Three, type WorkerNode, WorkerWorld } from "../support/worker-world.js";
 
@@ -117,7 +118,7 @@ describe("a fixed number of workers", () => {
     expect(world.overlaps).toEqual([]);
   });
 
-  it.for([1, 2, 3])("move once if each old node stops as soon as a new one has joined (seed %i)", async (seed) => {
+  it.for(seeds(3))("move once if each old node stops as soon as a new one has joined (seed %i)", async (seed) => {
     await using world = new WorkerWorld({ count: 16 }, { seed });
     const old = await world.add(4, {}, "1");
     world.runs.length = 0;

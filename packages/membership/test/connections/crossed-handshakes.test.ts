@@ -3,7 +3,7 @@ import { forEachSeed } from "../support/seeds.js";
 import { BOTH_ASSOCIATED, count, EIGHT_WORDS, heardFrom, NOTHING_LEFT, Talkers } from "../support/talkers.js";
 
 describe("two nodes that dial each other at the same time", () => {
-  it("two crossed dials end with one connection and ordered frames, for 200 seeds and any latency", async () => {
+  it("two crossed dials end with one connection and ordered frames, for up to 200 seeds and any latency", async () => {
     await forEachSeed(200, async (seed) => {
       const talkers = new Talkers(seed, [0.1, 50]);
       const [a, b] = await talkers.pair();
@@ -14,7 +14,7 @@ describe("two nodes that dial each other at the same time", () => {
     });
   });
 
-  it("repeatedly crossed dials end with one connection and no duplicate frames, for 200 seeds", async () => {
+  it("repeatedly crossed dials end with one connection and no duplicate frames, for up to 200 seeds", async () => {
     await forEachSeed(200, async (seed) => {
       const talkers = new Talkers(seed, [0.1, 20]);
       const { clock, network, random } = talkers;
@@ -38,7 +38,7 @@ describe("two nodes that dial each other at the same time", () => {
     });
   });
 
-  it("crossed dials over breaking connections end with one connection and ordered frames, for 200 seeds", async () => {
+  it("crossed dials over breaking connections end with one connection and ordered frames, for up to 200 seeds", async () => {
     await forEachSeed(200, async (seed) => {
       const talkers = new Talkers(seed, [0.1, 20]);
       const { clock, network, random } = talkers;
@@ -64,7 +64,7 @@ describe("two nodes that dial each other at the same time", () => {
   });
 });
 
-it("two nodes with slow admission hooks that dial each other end with one connection, for 200 seeds", async () => {
+it("two nodes with slow admission hooks that dial each other end with one connection, for up to 200 seeds", async () => {
   await forEachSeed(200, async (seed) => {
     const talkers = new Talkers(seed, [0.1, 50]);
     const { clock, random } = talkers;

@@ -39,7 +39,7 @@ describe("a connection that its transport wants to replace", () => {
     ["on one side", ["a"]],
     ["on both sides at about the same time", ["a", "b"]],
   ] as const)(
-    "replacing a connection %s keeps all frames in order without loss or duplicates, for 200 seeds",
+    "replacing a connection %s keeps all frames in order without loss or duplicates, for up to 200 seeds",
     async (_, sides) => {
       await forEachSeed(200, async (seed) => {
         const { talkers, a, b, renew, used } = await pairWithRenewal(seed);

@@ -75,7 +75,7 @@ const ONLY_UNAUTHENTICATED = [
 ];
 
 describe("two nodes with the same secret", () => {
-  it("two nodes with the same secret that dial each other end with one connection, for 100 seeds", async () => {
+  it("two nodes with the same secret that dial each other end with one connection, for up to 100 seeds", async () => {
     await forEachSeed(100, async (seed) => {
       const talkers = new Talkers(seed, [0.1, 50]);
       talkers.authentication = authentication(SECRET, seed);

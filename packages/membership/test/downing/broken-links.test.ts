@@ -12,6 +12,7 @@ import {
 } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
 import { areUnited, Simulation, statusOf } from "../../../testkit/test/support/simulation.js";
+import { seeds } from "../support/seeds.js";
 
 /** As the page on failure detection states it, from the first probe or call that fails. */
 const RESOLVED_MS = 20_000;
@@ -118,7 +119,7 @@ describe("a link that stays broken while other members reach both ends", () => {
   });
 });
 
-it.each([1, 2, 3])("a link that breaks for ten seconds, again and again, costs no member (seed %i)", async (seed) => {
+it.each(seeds(3))("a link that breaks for ten seconds, again and again, costs no member (seed %i)", async (seed) => {
   await using world = worldWith(timeoutDowning(), seed);
   const systems = await formInOrder(world, 4);
   for (const direction of ["both", "one-way", "both", "one-way"] as const) {

@@ -10,7 +10,7 @@ import { forEachSeed } from "../support/seeds.js";
 const OPTIONS = { minimumMembers: 3, keepBelowMinimum: false };
 
 describe("the incremental election", () => {
-  it("the incremental election has the same result as a full one after any changes, for 100 seeds", async () => {
+  it("the incremental election has the same result as a full one after any changes, for up to 100 seeds", async () => {
     await forEachSeed(100, async (seed) => {
       const random = seededRandom(seed);
       const oneOf = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)] as T;

@@ -3,7 +3,7 @@ import { seededRandom } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
 import type { BallotMessage, VoteMessage } from "../../src/gossip/gossip-codec.js";
 import { ASK_AGAIN_MS, FormationVote } from "../../src/leadership/formation-vote.js";
-import { forEachSeed } from "../support/seeds.js";
+import { forAllSeeds } from "../support/seeds.js";
 
 const vote = (number: number, earlier: readonly string[] = [], lastUpNumber = 0): VoteMessage => {
   return { kind: "vote", number, granted: true, earlier, lastUpNumber };
@@ -159,7 +159,7 @@ describe("ballots over an unreliable network", () => {
   it("at most one of five members starts with the first number, for a thousand seeds", async () => {
     let begun = 0;
     let again = 0;
-    await forEachSeed(1_000, async (seed) => {
+    await forAllSeeds(1_000, async (seed) => {
       const voters = new SimulatedVoters(5, seededRandom(seed));
       for (let at = 1; at <= 400; at++) voters.step(at);
       const first = [...voters.begun.values()].filter((number) => number === 1);

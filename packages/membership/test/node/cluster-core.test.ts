@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { sameDigest } from "../../src/members/digest.js";
 import { CoreNetwork } from "../support/core-network.js";
 import { node } from "../support/nodes.js";
+import { seeds } from "../support/seeds.js";
 
 const statuses = (network: CoreNetwork, at: number) =>
   [...network.node(at).core.table.snapshot].map(({ status }) => status).join();
@@ -92,8 +93,8 @@ describe("a lost push in a cluster of five", () => {
     ["another one", 3, 130],
     ["another one", 4, 130],
     ["the last one", 5, 130],
-  ])("a lost push to %s (%d) is repaired within %d ms, for 20 seeds", async (_, deprived, withinMs) => {
-    for (let seed = 1; seed <= 20; seed++) {
+  ])("a lost push to %s (%d) is repaired within %d ms, for up to 20 seeds", async (_, deprived, withinMs) => {
+    for (const seed of seeds(20)) {
       const network = await new CoreNetwork(5, { seed }).form();
       await network.clock.advance(20_000);
       let lost = 0;
