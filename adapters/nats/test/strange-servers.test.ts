@@ -9,10 +9,12 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { natsDiscovery } from "../src/index.js";
 
 const SELF = { host: "10.0.0.7", port: 7337 };
+/** For tests that expect another error than a timeout. */
+const NO_TIMEOUT_MS = 60_000;
 const INFO = `INFO ${JSON.stringify({ server_id: "x", version: "2.9.0", headers: true, max_payload: 1_000_000 })}\r\n`;
 
 /** A server in place of NATS, with a discovery that connects to it. */
-async function strange(onConnection: (socket: Socket) => void) {
+async function strange(onConnection: (socket: Socket) => void, answerTimeoutMs = 200) {
   const open = new Set<Socket>();
   let accepted = 0;
   const server = createServer((socket) => {
@@ -29,7 +31,7 @@ async function strange(onConnection: (socket: Socket) => void) {
     server.close();
   });
   const servers = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const discovery = natsDiscovery({ service: "orders", servers, answerTimeoutMs: 200 });
+  const discovery = natsDiscovery({ service: "orders", servers, answerTimeoutMs });
   onTestFinished(() => discovery[Symbol.asyncDispose]());
   return { discovery, open, servers, accepted: () => accepted };
 }
@@ -78,14 +80,14 @@ describe("wrong servers", () => {
     ["speaks HTTP", "HTTP/1.1 400 Bad Request\r\n\r\n"],
     ["greets with nonsense", "INFO {nonsense\r\n"],
   ])("a server that %s is INVALID_RESPONSE, with the option to correct", async (_, banner) => {
-    const { discovery, open } = await strange((socket) => socket.write(banner));
+    const { discovery, open } = await strange((socket) => socket.write(banner), NO_TIMEOUT_MS);
     const trouble = { code: "INVALID_RESPONSE", message: expect.stringContaining("option url") };
     await expect(discovery.lookup()).rejects.toMatchObject(trouble);
     await expect.poll(() => open.size).toBe(0);
   });
 
   it("a server that closes the connection is UNAVAILABLE", async () => {
-    const { discovery } = await strange((socket) => socket.destroy());
+    const { discovery } = await strange((socket) => socket.destroy(), NO_TIMEOUT_MS);
     await expect(discovery.lookup()).rejects.toMatchObject({ code: "UNAVAILABLE", retryable: true });
   });
 
