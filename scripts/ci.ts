@@ -48,6 +48,7 @@ const part = (name: (typeof PARTS)[number], ...steps: Step[]) => (chosen === und
 const folder = join(REPOSITORY, ".cache/results");
 const again = join(folder, "again");
 const env = {
+  ROLLCALL_SEEDS: process.env.ROLLCALL_SEEDS ?? "all",
   [RESULTS_VARIABLE]: folder,
   [REPORT_VARIABLE]: join(folder, "servers.jsonl"),
   [WITHOUT_NIGHTLY_VARIABLE]: nightly || isSuite ? "" : "1",

@@ -7,7 +7,7 @@ import { findRelease, TODAY } from "./support/released-packages.ts";
 const release = (await findRelease(FOURTH_RELEASE)) ?? TODAY;
 
 /** Set `ROLLCALL_SEEDS` for a longer series. */
-const SEEDS = numbersTo(Number(process.env.ROLLCALL_SEEDS ?? 1));
+const SEEDS = numbersTo(Number(process.env.ROLLCALL_SEEDS) || 1);
 /** Longer than a decision by leases and the minute for which its winner keeps the lease, in virtual milliseconds. */
 const SETTLED_MS = 150_000;
 /** Moments before, during and after a change of the arbiter, in virtual milliseconds. */

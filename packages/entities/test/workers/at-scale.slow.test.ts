@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
+import { seeds } from "../../../membership/test/support/seeds.js";
 import { numbered, type Three, type WorkerNode, WorkerWorld } from "../support/worker-world.js";
 
-const SEEDS = Array.from({ length: Number(process.env.ROLLCALL_SEEDS ?? 6) }, (_, at) => at + 1);
+const SEEDS = seeds(6);
 
 // A seed with 20 nodes needs 20 s of a processor.
 describe("workers under faults", { timeout: 400_000 }, () => {
