@@ -15,8 +15,19 @@ import {
 import { TestOrder } from "./scripts/lib/test-order.ts";
 import { entryPoints, REPOSITORY, workspacePackages } from "./scripts/lib/workspace.ts";
 
-/** Tests of one process that leave nothing behind. Conformance looks at what a process keeps open, and has its own. */
-const UNITS = ["packages/!(conformance)/test/**/*.test.ts", "adapters/*/test/**/!(conformance).test.ts"];
+/**
+ * Tests that leave nothing behind, and share a process and its modules. A file gets a process of its own if it mocks
+ * a module, or looks at what the process keeps open, as conformance does.
+ */
+const UNITS = [
+  "packages/!(conformance)/test/**/!(*.mocked).test.ts",
+  "adapters/*/test/**/!(conformance|*.mocked).test.ts",
+];
+/** The units that run with the actors loaded. */
+const ACTOR_UNITS = [
+  "packages/{actors,entities,management,opentelemetry,schedule,socket.io,topics}/test/**/!(*.mocked).test.ts",
+  "packages/cli/test/store/**/!(*.mocked).test.ts",
+];
 const NOT_HERE = ["**/{node_modules,dist,.cache}/**", SCAFFOLDED_TESTS, PACKED_TESTS];
 const LEFT_OUT = [...NOT_HERE, ...(process.env[WITHOUT_NIGHTLY_VARIABLE] ? NIGHTLY_TESTS : [])];
 /** More than there are processors, as many tests wait for time to pass, or for processes that they have started. */
@@ -65,7 +76,7 @@ export default defineConfig({
       reporter: ["text-summary", "html", "json"],
       reportOnFailure: true,
     },
-    // `npm test` runs the first two, which begin in the order of their names. `npm run test:servers` runs the others.
+    // `npm test` runs the first three, in the order of their names. `npm run test:servers` runs the others.
     projects: [
       {
         extends: true,
@@ -82,13 +93,28 @@ export default defineConfig({
         test: {
           name: "units",
           include: UNITS,
-          exclude: SERVER_TESTS,
+          exclude: [...SERVER_TESTS, ...ACTOR_UNITS],
           env: { [WITHOUT_VARIABLE]: "1" },
           maxWorkers: WORKERS,
           // Starting a process for each file would take half of the time.
           isolate: false,
           unstubEnvs: true,
-          setupFiles: [`${REPOSITORY}/scripts/lib/fresh-modules.ts`],
+          setupFiles: [`${REPOSITORY}/scripts/lib/without-actors.ts`],
+        },
+      },
+      {
+        extends: true,
+        test: {
+          name: "units-actors",
+          include: ACTOR_UNITS,
+          exclude: SERVER_TESTS,
+          env: { [WITHOUT_VARIABLE]: "1" },
+          sequence: { groupOrder: 1 },
+          // These tests rarely wait, and each further process has to optimise the same code again.
+          maxWorkers: availableParallelism(),
+          isolate: false,
+          unstubEnvs: true,
+          setupFiles: [`${REPOSITORY}/packages/actors/test/support/with-actors.ts`],
         },
       },
       {
@@ -97,7 +123,7 @@ export default defineConfig({
           name: "servers-adapters",
           include: [SUITE_TESTS],
           exclude: [...LEFT_OUT, ...LONE_TESTS],
-          sequence: { groupOrder: 1 },
+          sequence: { groupOrder: 2 },
           // Most of the time they wait for servers that are away.
           maxWorkers: 3,
           maxConcurrency: 8,
@@ -109,7 +135,7 @@ export default defineConfig({
           name: "servers-system",
           include: SERVER_TESTS,
           exclude: [...LEFT_OUT, ...LONE_TESTS, SUITE_TESTS],
-          sequence: { groupOrder: 2 },
+          sequence: { groupOrder: 3 },
           maxWorkers: Math.min(availableParallelism(), 4),
           maxConcurrency: 8,
         },
@@ -120,7 +146,7 @@ export default defineConfig({
           name: "servers-alone",
           include: LONE_TESTS,
           exclude: LEFT_OUT,
-          sequence: { groupOrder: 3 },
+          sequence: { groupOrder: 4 },
           maxWorkers: 1,
         },
       },
