@@ -101,7 +101,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: OUTAGE_RULES.healthyJob,
     fault: "a job with a store asks all members",
     file: "packages/schedule/src/node-schedule.ts",
-    edits: [["if (this.#tenant !== undefined) return", "if (false) return"]],
+    edits: [["if (this.#lock !== undefined) return", "if (false) return"]],
   },
   {
     invariant: OUTAGE_RULES.healthyKeys,
