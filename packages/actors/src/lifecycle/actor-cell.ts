@@ -1,15 +1,16 @@
 import type { Clock } from "@rollcall/core";
 import type { TurnScheduler, Work } from "@rollcall/core/internal";
 import { callSafely } from "@rollcall/core/internal";
-import { Refusal } from "../actor-error.js";
-import { titleOf } from "../actor-title.js";
+import type { Refusal } from "../actor-error.js";
 import type { CallEnd, CellStorage, Delivery, TerminationListener } from "../calls/delivery.js";
 import type { AnyActor } from "../definition/distributed-actor.js";
 import type { Behaviour } from "../definition/distributed-methods.js";
 import { isGenerator } from "../definition/stream-part.js";
 import type { ActorGroup, CallObserver } from "./actor-group.js";
-import { hasWaitedLong, LoadShedder } from "./load-shedder.js";
-import { Mailbox } from "./mailbox.js";
+import { admissionOf } from "./admission.js";
+import { actorStopped, explainDelay, mailboxFull } from "./cell-diagnosis.js";
+import { CellStop } from "./cell-stop.js";
+import { Intake, type Limit } from "./intake.js";
 import type { OpenStreams } from "./open-streams.js";
 import type { WaitingBytes } from "./waiting-bytes.js";
 
@@ -33,21 +34,7 @@ export interface CellOwner {
   readonly passOn: (cell: ActorCell, waiting: readonly Delivery[]) => readonly Delivery[];
 }
 
-/** Why a call cannot wait: the number of waiting calls, their size, or the time that they will take. */
-type Limit = "calls" | "bytes" | "time";
-
-/** A stop that was requested. */
-interface Stopping extends PromiseWithResolvers<void> {
-  hasCalledOnStop?: boolean;
-  hasEnded?: boolean;
-}
-
-/** Maximum size of the calls that wait although the actor is not busy, in bytes. The rest stays with its sender. */
-const MAX_WAITING_BYTES = 16 * 1024 * 1024;
-
-const LESS_LOAD = "Call it less often, spread its work over more actors, or make it reentrant if it waits for I/O.";
-
-/** An actor on this node, with its mailbox. */
+/** Runs the calls and hooks of an actor on this node. Its {@link Intake} keeps the calls that wait. */
 export class ActorCell implements Work {
   readonly name: string;
   readonly group: ActorGroup;
@@ -56,11 +43,7 @@ export class ActorCell implements Work {
   readonly #mailboxSize: number;
   readonly #owner: CellOwner;
   /** Created when a call has to wait. Most actors never need it. */
-  #mailbox: Mailbox | undefined;
-  /** Exists while calls wait long. */
-  #shedder: LoadShedder | undefined;
-  /** Number of calls that wait for room for their answers. They count as in progress. */
-  #delayed = 0;
+  #intake: Intake | undefined;
   /** Number of calls in progress: at most one, unless the actor is reentrant. */
   #active = 0;
   /** Number of calls that the actor has begun to handle. */
@@ -84,7 +67,7 @@ export class ActorCell implements Work {
   /** Whether a hook runs. Nothing else runs at the same time, even if the actor is reentrant. */
   #isHookRunning = false;
   #isScheduled = false;
-  #stopping: Stopping | undefined;
+  #stopping: CellStop | undefined;
   #cause: unknown;
   #watchers: Set<TerminationListener> | undefined;
 
@@ -111,7 +94,7 @@ export class ActorCell implements Work {
 
   /** Whether no call is in progress or waits, and no stream is open. */
   get isIdle(): boolean {
-    return this.#active === 0 && !this.#isHookRunning && this.#mailbox === undefined && this.streams === 0;
+    return this.#active === 0 && !this.#isHookRunning && !this.#hasCalls() && this.streams === 0;
   }
 
   /** Whether a call is in progress. */
@@ -155,16 +138,7 @@ export class ActorCell implements Work {
 
   /** What has kept a call waiting for so long, as a sentence. Undefined if the actor is not busy. */
   whyDelayed(waitedMs: number): string | undefined {
-    if (this.group.guard?.mayBegin() === false) return "Its node may be cut off, and begins no calls.";
-    if (this.storage?.holdsCalls() === true) return "Its node waits for its store to confirm that it is the owner.";
-    if (!this.#isBusy()) return undefined;
-    const others = this.waiting === 1 ? "1 call waits" : `${this.waiting} calls wait`;
-    const line = this.waiting === 0 ? "" : `, and ${others} for it`;
-    const isCrowded = this.isOverloaded && (this.runningMs ?? 0) < waitedMs / 2;
-    if (isCrowded) return `The actor gets more calls than it can handle${line}. ${LESS_LOAD}`;
-    if (this.#isHookRunning) return `The actor is still ${this.isStopping ? "stopping" : "starting"}.`;
-    const advice = "If that waits for this actor, or for one that waits for it, make one of them reentrant.";
-    return `The actor is still handling ${this.current}${line}. ${advice}`;
+    return explainDelay(this, this.#isHookRunning, waitedMs);
   }
 
   /** Since when the latest call or the hook runs. Undefined if none does, or if that is unknown. */
@@ -181,18 +155,17 @@ export class ActorCell implements Work {
 
   /** Number of calls in the mailbox. */
   get waiting(): number {
-    return this.#mailbox === undefined ? 0 : this.#mailbox.length;
+    return this.#intake?.waiting ?? 0;
   }
 
   /** @internal Whether a further call would not have to wait. */
   get isFree(): boolean {
-    return this.#stopping === undefined && this.#mailbox === undefined && !this.#isBusy();
+    return this.#stopping === undefined && !this.#hasCalls() && !this.isBusy();
   }
 
   /** @internal Whether a call is in the mailbox. @param nodeId of its caller; undefined for this node */
   hasWaiting(nodeId: string | undefined, number: number): boolean {
-    for (const call of this.#mailbox ?? []) if (call.number === number && call.from?.id === nodeId) return true;
-    return false;
+    return this.#intake?.has(nodeId, number) === true;
   }
 
   start(onFailure: (error: unknown) => void): void {
@@ -206,7 +179,7 @@ export class ActorCell implements Work {
   /** Handles or queues a call. @returns false if only the process is busy, not the actor: try again in the next turn */
   deliver(delivery: Delivery): boolean {
     if (this.#stopping !== undefined) {
-      this.#observed(delivery).fail(this.#hasStopped());
+      this.#observed(delivery).fail(actorStopped(this.name, this.#cause));
     } else if (this.#canRun()) {
       this.#run(delivery);
       this.#proceed();
@@ -224,14 +197,14 @@ export class ActorCell implements Work {
   /** The caller of a call to this actor has given up. The call leaves the mailbox, at the latest when that is full. */
   noteGivenUp(isAborted = false): void {
     if (!isAborted) this.#keptWaiting();
-    this.#mailbox?.noteGivenUp();
-    this.#dropEmptyMailbox();
+    this.#intake?.noteGivenUp();
+    this.#dropUnusedIntake();
   }
 
   /** Removes all calls that were given up from the mailbox. */
   dropGivenUp(): void {
-    this.#mailbox?.sweep();
-    this.#dropEmptyMailbox();
+    this.#intake?.sweep();
+    this.#dropUnusedIntake();
   }
 
   /** Handles waiting calls until the actor is busy or `steps` are used up. */
@@ -246,10 +219,10 @@ export class ActorCell implements Work {
 
   /** Refuses new calls, handles those that wait, ends the streams, and stops. Resolves like {@link stop}. */
   drain(): Promise<void> {
-    this.#stopping ??= Promise.withResolvers<void>();
-    const { promise } = this.#stopping;
+    this.#stopping ??= new CellStop();
+    const { over } = this.#stopping;
     this.#proceed();
-    return promise;
+    return over;
   }
 
   /**
@@ -259,10 +232,9 @@ export class ActorCell implements Work {
    * @param cause why the actor stops
    * @param refusal the error for a waiting call
    */
-  stop(cause?: unknown, refusal = () => this.#hasStopped()): Promise<void> {
+  stop(cause?: unknown, refusal = () => actorStopped(this.name, this.#cause)): Promise<void> {
     this.#cause ??= cause;
-    const waiting = this.#mailbox?.drain() ?? [];
-    this.#mailbox = undefined;
+    const waiting = this.#intake?.drain() ?? [];
     const stopped = this.drain();
     const refused = this.#owner.passOn(this, waiting);
     this.#owner.turns.each(refused, (delivery) => this.#observed(delivery).fail(refusal()));
@@ -271,7 +243,7 @@ export class ActorCell implements Work {
 
   /** Takes a stop back. Only for `onStop`, which the next stop calls again. */
   resume(): void {
-    this.#stopping?.resolve();
+    this.#stopping?.cancel();
     this.#stopping = undefined;
   }
 
@@ -292,14 +264,14 @@ export class ActorCell implements Work {
 
   /** Calls `onStop` of an actor that was abandoned, without waiting for its call or `onStart` to end. */
   forceOnStop(onError: (error: unknown) => void): void {
-    if (this.#stopping === undefined || this.#stopping.hasCalledOnStop) return;
-    this.#stopping.hasCalledOnStop = true;
+    if (this.#stopping?.isHookDue !== true) return;
+    this.#stopping.beginHook();
     callSafely(() => this.#actor.onStop?.(), onError);
   }
 
   /** Goes on with the calls that the guard of the group, or the storage, has held. */
   release(): void {
-    if (this.#mailbox === undefined || this.#isScheduled || !this.#isReady()) return;
+    if (!this.#hasCalls() || this.#isScheduled || !this.#isReady()) return;
     this.#isScheduled = true;
     this.#owner.turns.act(this);
   }
@@ -308,70 +280,67 @@ export class ActorCell implements Work {
     this.#finishIfIdle();
   }
 
+  /** @internal Whether a hook, a call or the admission keeps the next call from starting. */
+  isBusy(): boolean {
+    return this.#isHookRunning || (this.#active > 0 && !this.#reentrant) || admissionOf(this) !== "open";
+  }
+
+  /** @internal Fails a call that cannot wait. */
+  refuse(delivery: Delivery, limit: Limit): void {
+    const { current, name } = this;
+    if (limit === "time") this.group.watcher?.keptWaiting({ name, current, isOverloaded: true });
+    else this.#keptWaiting();
+    const calls = this.waiting + (this.#intake?.delayed ?? 0);
+    this.#dropUnusedIntake();
+    this.#observed(delivery).fail(mailboxFull(name, limit, calls, this.#owner.waitingBytes));
+  }
+
   #inProgress(): Iterable<Delivery> {
     return this.#calls ?? (this.call === undefined ? [] : [this.call]);
   }
 
   // These are methods, because V8 reads a private getter through its runtime.
 
-  #isBusy(): boolean {
-    if (this.#isHookRunning || (this.#active > 0 && !this.#reentrant)) return true;
-    return this.group.guard?.mayBegin() === false || this.storage?.holdsCalls() === true;
+  #hasCalls(): boolean {
+    return this.#intake?.hasCalls === true;
   }
 
   /** Whether a call can start without waiting for others. */
   #canRun(): boolean {
-    return this.#mailbox === undefined && !this.#isBusy() && this.#owner.turns.isFree;
+    return !this.#hasCalls() && !this.isBusy() && this.#owner.turns.isFree;
   }
 
   /** Whether a waiting call can start now. */
   #isReady(): boolean {
-    return this.#mailbox !== undefined && !this.#isBusy();
+    return this.#hasCalls() && !this.isBusy();
   }
 
   /** Queues or refuses a call that cannot start now. @returns like {@link deliver} */
   #enqueue(delivery: Delivery): boolean {
-    const { time, turns } = this.#owner;
-    if (this.#mailbox?.hasGivenUp === true && this.#limitFor(delivery) !== undefined) this.dropGivenUp();
-    const limit = this.#limitFor(delivery);
-    if (limit !== undefined || (this.#mailbox?.bytes ?? 0) > MAX_WAITING_BYTES) {
-      // A call that started in this turn may end before the next one.
-      if (!this.#isBusy() || this.#startedInTurn === turns.turn) return false;
-    }
-    if (limit !== undefined) this.#refuse(delivery, limit);
-    else if (this.#shedder?.admits(delivery, time) === false) this.#refuse(delivery, "time");
-    else {
-      delivery.waitsSince ??= time;
-      this.#wait(delivery);
-    }
-    return true;
-  }
-
-  /** The limit that keeps a call out of the mailbox. */
-  #limitFor(delivery: Delivery): Limit | undefined {
-    if (this.waiting >= this.#mailboxSize && this.#isBusy()) return "calls";
-    if (this.#owner.waitingBytes.admits(this.#mailbox, delivery)) return undefined;
-    return this.#mailbox === undefined && !this.#isBusy() ? undefined : "bytes";
+    const decision = this.#openIntake().decide(delivery, this.#startedInTurn);
+    if (decision === "wait") this.#wait(delivery);
+    else if (decision === "nextTurn") this.#dropUnusedIntake();
+    else this.refuse(delivery, decision);
+    return decision !== "nextTurn";
   }
 
   #run(delivery: Delivery): void {
-    if (delivery.mustWait !== true) this.#start(delivery);
-    else if (this.#delayed >= this.#mailboxSize) this.#refuse(delivery, "calls");
-    else if (this.#owner.waitingBytes.admits(undefined, delivery)) this.#delay(delivery);
-    else this.#refuse(delivery, "bytes");
+    if (delivery.mustWait === true) this.#delay(delivery);
+    else this.#start(delivery);
   }
 
-  /** The call counts as in progress, so that no later one overtakes it. */
+  /** A call that waits for room for its response counts as in progress, so that no later one overtakes it. */
   #delay(delivery: Delivery): void {
-    this.#delayed++;
-    this.#owner.waitingBytes.add(delivery.bytes);
+    const limit = this.#openIntake().limitOfDelay(delivery);
+    if (limit !== undefined) {
+      this.refuse(delivery, limit);
+      return;
+    }
     this.#active++;
     this.current = delivery.method;
     if (this.#reentrant) this.#track(delivery);
     else this.call = delivery;
-    delivery.wait?.(() => {
-      this.#delayed--;
-      this.#owner.waitingBytes.add(-delivery.bytes);
+    this.#openIntake().delay(delivery, () => {
       this.#ended(delivery);
       if (delivery.isGivenUp !== true) this.#start(delivery);
       this.#proceed();
@@ -401,7 +370,7 @@ export class ActorCell implements Work {
       return;
     }
     if (this.#reentrant) this.#track(delivery);
-    this.#hasStartedInCrowd = this.#mailbox !== undefined;
+    this.#hasStartedInCrowd = this.#hasCalls();
     const isTimed = this.#hasStartedInCrowd || this.group.watcher !== undefined;
     this.#startedAt = isTimed ? Math.round(this.#owner.time) : undefined;
     (result as PromiseLike<unknown>).then(
@@ -459,42 +428,32 @@ export class ActorCell implements Work {
   }
 
   #wait(delivery: Delivery): void {
-    this.#mailbox ??= new Mailbox(this.group, this.#owner.waitingBytes);
-    this.#mailbox.push(delivery);
-    if (!this.#isBusy()) this.#proceed();
+    this.#openIntake().push(delivery);
+    if (!this.isBusy()) this.#proceed();
   }
 
   #runNext(): void {
-    if (this.#shedder !== undefined) this.#shed(this.#shedder, this.#mailbox as Mailbox);
-    const delivery = this.#mailbox?.shift();
-    this.#dropEmptyMailbox();
-    if (delivery === undefined || delivery.isGivenUp === true) return;
-    if (hasWaitedLong(delivery, this.#owner.time)) this.#shedder ??= new LoadShedder();
-    this.#shedder?.began(delivery, this.#owner.clock.now());
-    this.#run(delivery);
+    const delivery = this.#intake?.next();
+    if (delivery !== undefined) this.#run(delivery);
   }
 
-  #shed(shedder: LoadShedder, mailbox: Mailbox): void {
-    const refused = shedder.review(mailbox, this.#owner.clock.now());
-    if (refused.size === 0) return;
-    mailbox.sweep(refused);
-    this.#dropEmptyMailbox();
-    // Later, because the scheduler may run other work at once, and no call must overtake the next one.
-    queueMicrotask(() => this.#owner.turns.each([...refused], (delivery) => this.#refuse(delivery, "time")));
+  #openIntake(): Intake {
+    this.#intake ??= new Intake(this, this.#owner, this.#mailboxSize);
+    return this.#intake;
   }
 
-  #dropEmptyMailbox(): void {
-    if (this.#mailbox?.length === 0) this.#mailbox = undefined;
+  #dropUnusedIntake(): void {
+    if (this.#intake?.isUnused === true) this.#intake = undefined;
   }
 
   /** Starts the next call, or stops the actor if that was requested. */
   #proceed(): void {
     if (this.#isScheduled) return;
-    if (this.#mailbox === undefined) {
+    if (!this.#hasCalls()) {
       this.#finishIfIdle();
       return;
     }
-    if (this.#isBusy()) return;
+    if (this.isBusy()) return;
     if (this.#owner.turns.isFree && this.#owner.turns.hasTime()) this.#runNext();
     if (this.#isReady()) {
       this.#isScheduled = true;
@@ -506,17 +465,16 @@ export class ActorCell implements Work {
 
   /** Ends an overload and completes a stop, unless the actor still has something to do. */
   #finishIfIdle(): void {
-    if (this.#shedder !== undefined && this.#mailbox === undefined && !this.#isBusy()) {
-      if (!this.#shedder.rest(this.#owner.clock.now())) this.#shedder = undefined;
-    }
-    if (this.#stopping === undefined || this.#stopping.hasCalledOnStop) return;
-    if (this.#mailbox !== undefined || this.#active > 0 || this.#isHookRunning) return;
+    this.#intake?.rest();
+    this.#dropUnusedIntake();
+    if (this.#stopping?.isHookDue !== true) return;
+    if (this.#hasCalls() || this.#active > 0 || this.#isHookRunning) return;
     if (this.streams > 0) {
       // Only now, so that their readers get what the last calls have caused.
       this.#owner.streams.interrupt(this);
       return;
     }
-    this.#stopping.hasCalledOnStop = true;
+    this.#stopping.beginHook();
     if (this.#actor.onStop === undefined) this.#finish();
     else {
       const stopping = this.#stopping;
@@ -528,12 +486,10 @@ export class ActorCell implements Work {
   }
 
   #finish(error?: unknown): void {
-    const stopping = this.#stopping;
-    if (stopping === undefined || stopping.hasEnded) return;
-    stopping.hasEnded = true;
-    this.#owner.onStopped(this, error);
-    this.#owner.turns.each([...(this.#watchers ?? [])], (watcher) => watcher("stopped"));
-    stopping.resolve();
+    this.#stopping?.end(() => {
+      this.#owner.onStopped(this, error);
+      this.#owner.turns.each([...(this.#watchers ?? [])], (watcher) => watcher("stopped"));
+    });
   }
 
   /** @param onError is called before any call can begin */
@@ -550,25 +506,5 @@ export class ActorCell implements Work {
       this.#isHookRunning = false;
       this.#owner.hooks.ended(this);
     }
-  }
-
-  #hasStopped(): Refusal {
-    const message = `${titleOf(this.name)} has stopped and did not handle the call.`;
-    return new Refusal("ACTOR_STOPPED", message, { actor: this.name, cause: this.#cause });
-  }
-
-  #refuse(delivery: Delivery, limit: Limit): void {
-    const { current, name } = this;
-    if (limit === "time") this.group.watcher?.keptWaiting({ name, current, isOverloaded: true });
-    else this.#keptWaiting();
-    this.#observed(delivery).fail(new Refusal("MAILBOX_FULL", this.#whyRefused(limit), { actor: name }));
-  }
-
-  #whyRefused(limit: Limit): string {
-    const title = titleOf(this.name);
-    if (limit === "bytes") return this.#owner.waitingBytes.whyFull(title);
-    if (limit === "time") return `${title} gets more calls than it can handle within their timeouts. ${LESS_LOAD}`;
-    const advice = `${LESS_LOAD} For bursts, raise settings.actors.mailboxSize.`;
-    return `${this.waiting + this.#delayed} calls wait for ${title}. ${advice}`;
   }
 }
