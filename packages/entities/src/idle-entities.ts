@@ -1,4 +1,4 @@
-import type { Resident, SlotGroup } from "@rollcall/cluster/internal";
+import { noteUse, type Resident, type SlotGroup } from "@rollcall/cluster/internal";
 
 /** How often entities are checked in the time after which they are passivated. */
 const CHECKS = 4;
@@ -25,7 +25,7 @@ export class IdleEntities {
 
   /** An entity starts. */
   starts(resident: Resident): void {
-    resident.seenAt = this.#check;
+    noteUse(resident, this.#check, 0);
     // A search that finds no idle entity reads all of them, so it is not repeated for each start.
     if (this.#group.running >= this.#maxLive && !this.#isTrimDue && !this.#passivateOldest()) this.#trimLater();
   }
@@ -75,9 +75,7 @@ export class IdleEntities {
 
   #passivateIfIdle(resident: Resident): void {
     const handled = resident.isIdle ? resident.cell.handled : -1;
-    if (handled < 0 || handled !== resident.handled) {
-      resident.handled = handled;
-      resident.seenAt = this.#check;
-    } else if (this.#check - resident.seenAt >= CHECKS) resident.passivate();
+    if (handled < 0 || handled !== resident.handled) noteUse(resident, this.#check, handled);
+    else if (this.#check - resident.seenAt >= CHECKS) resident.passivate();
   }
 }

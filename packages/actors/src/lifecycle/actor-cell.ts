@@ -168,6 +168,21 @@ export class ActorCell implements Work {
     return this.#intake?.has(nodeId, number) === true;
   }
 
+  /** @internal From now on, calls and their outputs pass the storage. */
+  attachStorage(storage: CellStorage): void {
+    this.storage = storage;
+  }
+
+  /** @internal The actor keeps the first fence that it gets. */
+  pinFence(fence: number | undefined): void {
+    this.fence ??= fence;
+  }
+
+  /** @internal Lets the actor read the new fence of its slot. */
+  unpinFence(): void {
+    this.fence = undefined;
+  }
+
   start(onFailure: (error: unknown) => void): void {
     if (this.#actor.onStart === undefined) return;
     void this.#hook("onStart", (error) => {
@@ -239,6 +254,12 @@ export class ActorCell implements Work {
     const refused = this.#owner.passOn(this, waiting);
     this.#owner.turns.each(refused, (delivery) => this.#observed(delivery).fail(refusal()));
     return stopped;
+  }
+
+  /** @internal Like {@link stop}, at the request of the actor. */
+  stopItself(): Promise<void> {
+    this.hasStoppedItself = true;
+    return this.stop();
   }
 
   /** Takes a stop back. Only for `onStop`, which the next stop calls again. */

@@ -48,6 +48,22 @@ export class ActorGroup {
     this.table = table;
   }
 
+  /** @internal @param change negative for actors that have stopped */
+  countActors(change: number): void {
+    this.size += change;
+  }
+
+  /** @internal @param change negative for calls that have left a mailbox */
+  countWaiting(change: number): void {
+    this.waiting += change;
+  }
+
+  /** @internal The actors are singletons or entities. @param guard undefined if their node is never suspended */
+  supervise(watcher: GroupWatcher, guard: ActorGroup["guard"]): void {
+    this.watcher = watcher;
+    this.guard = guard ?? this.guard;
+  }
+
   /** Returns an end that reports to the observer, too. Call it when the call starts. */
   observed(call: CallEnd & { readonly method: string }, observer: CallObserver, actor?: string): CallEnd {
     if (this.#observer !== observer) {

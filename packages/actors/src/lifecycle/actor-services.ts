@@ -66,6 +66,31 @@ class HandoverTally {
   /** Number of singletons and entities that run. */
   instances = 0;
 
+  /** @internal */
+  begin(): void {
+    this.hasBegun = true;
+  }
+
+  /** @internal */
+  endBy(deadline: number): void {
+    this.deadline = deadline;
+  }
+
+  /** @internal */
+  allowHooks(timeoutMs: number): void {
+    this.longestHookMs = Math.max(this.longestHookMs, timeoutMs);
+  }
+
+  /** @internal */
+  countPending(change: 1 | -1): void {
+    this.pending += change;
+  }
+
+  /** @internal */
+  countInstances(change: 1 | -1): void {
+    this.instances += change;
+  }
+
   cut(): void {
     if (this.hasBegun) this.cutActors++;
   }
@@ -406,7 +431,7 @@ export abstract class ActorServices {
   /** @internal Resolves when all hooks have. @param onProgress see {@link progressed} */
   protected async prepareToLeave(onProgress: () => void): Promise<void> {
     this.#onProgress = onProgress;
-    this.handover.hasBegun = true;
+    this.handover.begin();
     const run = async (hook: () => Promise<void>) => {
       try {
         await hook();

@@ -108,7 +108,7 @@ export class LocalActors implements CalledActors, CellOwner {
     const cell = new ActorCell(name, actor, group, { mailboxSize, reentrant }, this);
     this.#cells.set(name, cell);
     this.#groups.set(table, group);
-    group.size++;
+    group.countActors(1);
     actor[CONTEXT] = new SpawnedContext(this.#runtime, cell);
     cell.start((err) => {
       // A store that is away is logged once, and not for each actor.
@@ -199,7 +199,8 @@ export class LocalActors implements CalledActors, CellOwner {
   onStopped({ group, isWorking, name }: ActorCell, error: unknown): void {
     if (error !== undefined || isWorking) this.#runtime.handover.cut();
     this.#cells.delete(name);
-    if (--group.size === 0) this.#groups.delete(group.table);
+    group.countActors(-1);
+    if (group.size === 0) this.#groups.delete(group.table);
     const { logger } = this.#runtime.node;
     if (error !== undefined) logger.error({ actor: name, err: error }, "an actor failed while it stopped");
     this.#runtime.virtual(name)?.stopped?.(name);
@@ -280,7 +281,7 @@ class SpawnedContext implements TimedActorContext {
     const owner = this.#runtime.virtual(name)?.fence;
     if (owner === undefined) throw new ActorError("NO_FENCE", `${name} is neither a singleton nor an entity.`);
     if (node.fences === undefined) throw new ActorError("NO_FENCE", "Fences need settings.lease on each node.");
-    if (!this.#cell.hasEnded) this.#cell.fence ??= owner(name);
+    if (!this.#cell.hasEnded && this.#cell.fence === undefined) this.#cell.pinFence(owner(name));
     if (this.#cell.fence !== undefined) return this.#cell.fence;
     const why = "the registry of settings.lease has not responded since members went down or this node started";
     throw new ActorError("NO_FENCE", `${titleOf(name)} has no fence yet: ${why}. Try again.`);
@@ -313,7 +314,6 @@ class SpawnedContext implements TimedActorContext {
   }
 
   stop(): Promise<void> {
-    this.#cell.hasStoppedItself = true;
-    return detached(() => this.#cell.stop());
+    return detached(() => this.#cell.stopItself());
   }
 }

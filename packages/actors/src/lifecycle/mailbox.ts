@@ -1,5 +1,6 @@
 import { Queue } from "@rollcall/core/internal";
 import type { Delivery } from "../calls/delivery.js";
+import type { ActorGroup } from "./actor-group.js";
 import type { WaitingBytes } from "./waiting-bytes.js";
 
 /** The calls that wait for one actor, in order. */
@@ -10,13 +11,13 @@ export class Mailbox {
   readonly #memory: WaitingBytes;
   readonly #calls = new Queue<Delivery>();
   /** Counts the calls in the mailboxes of all actors of a class. */
-  readonly #total: { waiting: number };
+  readonly #group: ActorGroup;
   /** Number of calls that were given up behind the first one. Too high if some were in progress already. */
   #givenUp = 0;
 
-  constructor(total: { waiting: number }, memory: WaitingBytes) {
+  constructor(group: ActorGroup, memory: WaitingBytes) {
     this.#memory = memory;
-    this.#total = total;
+    this.#group = group;
   }
 
   get length(): number {
@@ -33,7 +34,7 @@ export class Mailbox {
 
   push(call: Delivery): void {
     this.#calls.push(call);
-    this.#total.waiting++;
+    this.#group.countWaiting(1);
     this.bytes += call.bytes;
     this.#hold(call.heldBytes ?? 0);
   }
@@ -41,7 +42,7 @@ export class Mailbox {
   /** The mailbox must not be empty. */
   shift(): Delivery {
     const call = this.#calls.shift() as Delivery;
-    this.#total.waiting--;
+    this.#group.countWaiting(-1);
     this.bytes -= call.bytes;
     this.#hold(0 - (call.heldBytes ?? 0));
     return call;
@@ -49,7 +50,7 @@ export class Mailbox {
 
   /** Removes all calls. @returns those that were not given up */
   drain(): Delivery[] {
-    this.#total.waiting -= this.length;
+    this.#group.countWaiting(0 - this.length);
     this.bytes = 0;
     this.#hold(0 - this.heldBytes);
     this.#givenUp = 0;

@@ -87,7 +87,7 @@ export class Clearance {
     if (trial?.number === claim && trial.awaited.delete(from) && trial.awaited.size === 0) this.review();
   }
 
-  /** Must be called when the members or the guard may have changed. */
+  /** Derives the clearance from the present members and the guard. */
   review(): void {
     const { grantors, node, onChange } = this.#context;
     const now = node.clock.now();

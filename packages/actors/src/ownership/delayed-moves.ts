@@ -67,7 +67,7 @@ export class DelayedMoves {
     move.delayFor(isDelayed ? state : undefined);
   }
 
-  /** Must be called when the clearance has changed. */
+  /** Applies a new clearance to the moves of the slots. */
   review(): void {
     if (this.#outgoing.size > 0) this.#group.reviewSlots([...this.#outgoing]);
   }

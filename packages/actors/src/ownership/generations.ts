@@ -41,6 +41,11 @@ export class Generations {
     return floor === undefined ? undefined : Math.max(floor, this.highest) + this.#unreported;
   }
 
+  /** @internal */
+  continueFrom(generation: number): void {
+    this.highest = generation;
+  }
+
   inherit(floor: number): void {
     this.#lastFloor = Math.max(this.#lastFloor, floor);
     this.#lastFloorAt = this.#context.downs?.();

@@ -11,7 +11,7 @@ export type OwnershipPhase = "idle" | "claiming" | "starting" | "active" | "stop
 export interface OwnershipMachineContext {
   readonly selfId: string;
   readonly name: string;
-  /** The states on this node. `pulled` must be called when one has been fetched. */
+  /** The states on this node. The result of a `pull` reaches the machine through `pulled`. */
   readonly states: Pick<HandoverStates, "generation" | "isArriving" | "moves" | "pull">;
   /** Whether another node has priority if both run the instance, or claim it. */
   readonly precedes: (nodeId: string) => boolean;

@@ -122,7 +122,7 @@ export class MovingCalls {
       });
   }
 
-  /** Must be called when the actors may have moved. */
+  /** Sends the waiting calls if their actors have a place now. */
   flush(): void {
     if (this.#guard.isDown) this.stop();
     while (this.#waiting.length > 0 && this.#canSend()) {

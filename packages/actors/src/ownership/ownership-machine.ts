@@ -23,7 +23,7 @@ export class OwnershipMachine {
   phase: OwnershipPhase = "idle";
   /** The generation of the instance on this node, which exceeds that of every earlier one. Undefined without a floor. */
   fence: number | undefined;
-  /** Time at which {@link wake} must be called. */
+  /** When {@link wake} is due. */
   nextAt = Number.POSITIVE_INFINITY;
   readonly #context: OwnershipMachineContext;
   readonly #generations: Generations;
@@ -63,7 +63,7 @@ export class OwnershipMachine {
   }
 
   set generation(generation: number) {
-    this.#generations.highest = generation;
+    this.#generations.continueFrom(generation);
   }
 
   /** Whether the instance must stop even if its state is lost. */
@@ -94,7 +94,7 @@ export class OwnershipMachine {
   }
 
   /**
-   * Must be called when the members or the choice may have changed.
+   * Takes the present members and the chosen owner, and claims or gives up the slot accordingly.
    *
    * @param chosen id of the node that should run the instance
    * @param others all other members that are not down; another set whenever they have changed

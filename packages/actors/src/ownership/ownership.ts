@@ -99,7 +99,7 @@ export class Ownership {
     this.#services.node.fences?.renew();
     const group = new SlotGroup(this.#services, this.#protocol, this.states, type, this.#claimants, this.#clearance);
     const { handover } = this.#services;
-    handover.longestHookMs = Math.max(handover.longestHookMs, group.hookTimeoutMs);
+    handover.allowHooks(group.hookTimeoutMs);
     this.#groups.set(type.name, group);
     return group;
   }
@@ -113,7 +113,7 @@ export class Ownership {
     this.#groups.delete(type);
   }
 
-  /** Must be called when the members that grant claims, or the choices of owners, may have changed. */
+  /** Applies the present members and choices of owners to all types. */
   review(): void {
     for (const group of this.#groups.values()) group.review();
     this.#clearance.review();
@@ -179,11 +179,11 @@ export class Ownership {
 
   async #leave(): Promise<void> {
     this.#phase = "leaving";
-    this.#services.handover.pending++;
+    this.#services.handover.countPending(1);
     await Promise.all([...this.#groups.values()].map((group) => group.leave()));
     // No member accepts a state from a node that is down.
     if (!this.#guard.isDown) await this.states.handOver((name) => this.#recipients(name));
-    this.#services.handover.pending--;
+    this.#services.handover.countPending(-1);
     if (this.#phase === "leaving") this.#phase = "handed-over";
   }
 

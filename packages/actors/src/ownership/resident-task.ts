@@ -4,6 +4,10 @@ import { detached } from "@rollcall/core";
 interface TaskOwner {
   task: ResidentTask | undefined;
   readonly stored: { runTimer(callback: () => unknown): void } | undefined;
+  /** @internal */
+  taskBegan(task: ResidentTask): void;
+  /** @internal */
+  taskEnded(): void;
 }
 
 /** How a task has ended. */
@@ -25,7 +29,7 @@ export class ResidentTask {
   constructor(resident: TaskOwner, work: (signal: AbortSignal) => unknown, onEnd: (end: TaskEnd) => void) {
     this.#resident = resident;
     this.#onEnd = onEnd;
-    resident.task = this;
+    resident.taskBegan(this);
     const { stored } = resident;
     const begin = async () => await work(this.#controller.signal);
     const running = detached(() => new Promise((resolve) => (stored ?? UNSCOPED).runTimer(() => resolve(begin()))));
@@ -59,7 +63,7 @@ export class ResidentTask {
     const wasAborted = this.#controller.signal.aborted;
     // What the work has left behind listens to the signal.
     this.abort();
-    this.#resident.task = undefined;
+    this.#resident.taskEnded();
     this.#over?.resolve();
     this.#onEnd({ wasAborted, ...(thrown && { thrown }) });
   }

@@ -108,6 +108,22 @@ export class Resident {
     return this.cell.isIdle && !this.cell.isStopping && this.failingSince === undefined && this.task === undefined;
   }
 
+  /** @internal Other packages call the function {@link noteUse}. */
+  noteUse(check: number, handled: number): void {
+    this.seenAt = check;
+    this.handled = handled;
+  }
+
+  /** @internal */
+  taskBegan(task: ResidentTask): void {
+    this.task = task;
+  }
+
+  /** @internal */
+  taskEnded(): void {
+    this.task = undefined;
+  }
+
   /** Stops after the current call. @param drains whether it first handles the calls that wait */
   passivate(drains = false): void {
     if (this.cell.isStopping) return;
@@ -122,7 +138,7 @@ export class Resident {
     host.hooks.began(this);
     try {
       const loading = host.loadStorage(this.cell, instance);
-      if (loading !== undefined) this.cell.storage = await loading;
+      if (loading !== undefined) this.cell.attachStorage(await loading);
       await this.#run(async () => {
         await onStart?.call(instance);
         await instance.onActivate?.(states.get(this.name));
@@ -158,7 +174,7 @@ export class Resident {
       this.holdsState = false;
     } catch (error) {
       // After a failed commit, the fields of the instance may contain what it did not store.
-      goesOn = stored?.failure === undefined && goOn(this, this.#slot, error);
+      goesOn = stored?.failure === undefined && this.#resume(error);
       if (!goesOn) throw error;
     } finally {
       try {
@@ -205,6 +221,37 @@ export class Resident {
     this.#giveUp(`${work} of ${titleOf(name)} was given up by request.`, true);
   }
 
+  /** Lets an instance whose `onPassivate` has failed handle calls until the next attempt. @returns false if it cannot */
+  #resume(err: unknown): boolean {
+    const { host, move } = this.#slot;
+    const { clock, logger } = host.services.node;
+    const failedForMs = clock.now() - (this.failingSince ?? clock.now());
+    const limitMs = host.isLeaving ? Math.min(host.hookTimeoutMs, LEAVING_RETRIES_MS) : host.hookTimeoutMs;
+    const { hasEnded, hasStoppedItself } = this.cell;
+    const mustEnd = hasEnded || hasStoppedItself || !this.isPassivating || host.isStopped || move.isFinal;
+    const { work } = host.guard ?? guardOf(host.services.node);
+    const isHalted = work !== "running" && work !== "holding";
+    if (mustEnd || isHalted || failedForMs >= limitMs) return false;
+    if (this.failingSince === undefined) {
+      logger.warn(
+        { ...host.type.about(this.name), err },
+        `onPassivate of ${host.protocol.noun} failed, and is tried again`,
+      );
+    }
+    this.failingSince ??= clock.now();
+    this.isPassivating = false;
+    this.cell.resume();
+    const { handled } = this.cell;
+    const pauseMs = Math.min(Math.max(FIRST_RETRY_MS, failedForMs), host.isLeaving ? LEAVING_RETRY_MS : LAST_RETRY_MS);
+    host.later(pauseMs, () => {
+      // An entity that was only idle need not stop any more if it is in use again.
+      if (move.isPending || this.cell.handled === handled) this.passivate();
+      else this.failingSince = undefined;
+    });
+    this.#slot.serves(this);
+    return true;
+  }
+
   #giveUp(message: string, failsOwn = false): void {
     const { name } = this;
     const { services } = this.#slot.host;
@@ -242,33 +289,7 @@ export class Resident {
   }
 }
 
-/** Lets an instance whose `onPassivate` has failed handle calls until the next attempt. @returns false if it cannot */
-function goOn(resident: Resident, slot: Residence, err: unknown): boolean {
-  const { host, move } = slot;
-  const { clock, logger } = host.services.node;
-  const failedForMs = clock.now() - (resident.failingSince ?? clock.now());
-  const limitMs = host.isLeaving ? Math.min(host.hookTimeoutMs, LEAVING_RETRIES_MS) : host.hookTimeoutMs;
-  const { hasEnded, hasStoppedItself } = resident.cell;
-  const mustEnd = hasEnded || hasStoppedItself || !resident.isPassivating || host.isStopped || move.isFinal;
-  const { work } = host.guard ?? guardOf(host.services.node);
-  const isHalted = work !== "running" && work !== "holding";
-  if (mustEnd || isHalted || failedForMs >= limitMs) return false;
-  if (resident.failingSince === undefined) {
-    logger.warn(
-      { ...host.type.about(resident.name), err },
-      `onPassivate of ${host.protocol.noun} failed, and is tried again`,
-    );
-  }
-  resident.failingSince ??= clock.now();
-  resident.isPassivating = false;
-  resident.cell.resume();
-  const { handled } = resident.cell;
-  const pauseMs = Math.min(Math.max(FIRST_RETRY_MS, failedForMs), host.isLeaving ? LEAVING_RETRY_MS : LAST_RETRY_MS);
-  host.later(pauseMs, () => {
-    // An entity that was only idle need not stop any more if it is in use again.
-    if (move.isPending || resident.cell.handled === handled) resident.passivate();
-    else resident.failingSince = undefined;
-  });
-  slot.serves(resident);
-  return true;
+/** Notes that an instance was in use at a check for idle ones. @param handled its number of calls; -1 if it is busy */
+export function noteUse(resident: Resident, check: number, handled: number): void {
+  resident.noteUse(check, handled);
 }

@@ -43,7 +43,7 @@ export class SlotFence {
     });
   }
 
-  /** Must be called when the machine may have changed. */
+  /** Resolves the pending confirmations if the claim is confirmed, or the slot has stopped. */
   settled(): void {
     if (this.#waiting === undefined) return;
     const { host, machine } = this.#slot;

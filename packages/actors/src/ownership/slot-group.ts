@@ -111,7 +111,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
     return this.slots[this.type.slotOf(name)] as Slot;
   }
 
-  /** Must be called when the members or the choices may have changed. */
+  /** Reviews all slots if the members or the choices of owners have changed. */
   review(): void {
     const choices = this.type.choices();
     if (this.isStopped) return;
@@ -130,7 +130,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.reviewSlots(this.slots);
   }
 
-  /** Must be called when the guard has changed. */
+  /** Releases, passivates or halts the instances, as the guard demands. */
   obey(): void {
     if (this.isStopped) return;
     const { isDown, stopMs, work } = this.guard;
@@ -216,6 +216,12 @@ export class SlotGroup implements SlotHost, ResidentHost {
     alarm.ringAt(clock.now() + delayMs);
   }
 
+  /** @internal An actor has started or stopped. */
+  countRunning(change: 1 | -1): void {
+    this.running += change;
+    this.services.handover.countInstances(change);
+  }
+
   keep(slot: number, isKept: boolean): void {
     if (isKept) this.#kept.add(slot);
     else this.#kept.delete(slot);
@@ -274,7 +280,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
     if (this.storage !== undefined && !this.isStopped) await this.storage.returned();
   }
 
-  /** Must be called after something was passed to the machines of these slots. */
+  /** Passes the new state of these machines on to the alarm, waiting calls, the storage and workers. */
   #settled(slots: readonly Slot[]): void {
     this.#onSettled?.(slots);
     const now = this.services.node.clock.now();

@@ -2,8 +2,6 @@ import { ActorError } from "../actor-error.js";
 import { titleOf } from "../actor-title.js";
 import type { ActorClass } from "../definition/actor-class.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
-import { ActorTroubles } from "../repairs/actor-troubles.js";
-import { guardOf } from "./guard.js";
 import type { HandoverStates } from "./handover-states.js";
 import { OwnershipMachine } from "./ownership-machine.js";
 import { type Residence, Resident, type ResidentHost } from "./resident.js";
@@ -37,17 +35,8 @@ interface GivenHost extends ResidentHost {
 /** The group of a slot. */
 export interface SlotHost extends Required<Omit<GivenHost, "storage">> {
   readonly storage: GivenHost["storage"];
-}
-
-/** Adds the missing members to the host itself, because all of its slots share them. */
-function completed(host: { -readonly [Name in keyof GivenHost]: GivenHost[Name] }): SlotHost {
-  const { node } = host.services;
-  host.guard ??= guardOf(node);
-  host.troubles ??= new ActorTroubles(node.clock, host.type.storage?.store !== undefined);
-  const { guard } = host;
-  host.mayStart ??= () => guard.mayTakeOver && guard.mayBegin();
-  host.mayGrant ??= () => guard.mayTakeOver;
-  return host as SlotHost;
+  /** @internal */
+  countRunning(change: 1 | -1): void;
 }
 
 /** A singleton, or one shard of entities, on a node that hosts it. Runs actors while its machine allows that. */
@@ -69,7 +58,8 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   #hasStoppedWorkers = false;
 
   constructor(given: GivenHost, number: number) {
-    const host = completed(given);
+    // Only `SlotGroup` creates slots. The wider type of the parameter is that of earlier releases.
+    const host = given as SlotHost;
     const { protocol, services, type } = host;
     const { clock, fences, member, self, singletons } = services.node;
     this.host = host;
@@ -160,7 +150,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     this.host.reviewSlots([this]);
   }
 
-  /** Must be called when the machine may have changed. */
+  /** Releases the confirmations and calls that the present phase of the machine allows. */
   settled(): void {
     this.#hasStoppedWorkers &&= this.machine.phase === "claiming";
     this.fence.settled();
@@ -192,15 +182,14 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     }
     this.residents.delete(name);
     resident.stored?.end();
-    this.host.running--;
-    services.handover.instances--;
+    this.host.countRunning(-1);
     if (resident.holdsState) services.handover.lose(1);
     if (resident.cell.fence !== undefined && (!resident.isPassivating || resident.cell.hasStoppedItself)) {
       if (type.single === undefined) this.fence.doubt(name);
       else void services.node.fences?.raise?.();
     }
     // An instance that was abandoned must not get the fence of a later one.
-    resident.cell.fence ??= resident.fence;
+    resident.cell.pinFence(resident.fence);
     type.single?.onServing(false);
     const wasStopping = this.machine.phase === "stopping";
     this.move.stopped(resident);
@@ -283,10 +272,8 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     const resident = new Resident(this, services.cellOf(name) as ActorCell, this.machine.fence);
     type.onStart?.(resident);
     this.residents.set(name, resident);
-    this.host.running++;
-    services.handover.instances++;
-    resident.cell.group.watcher = troubles;
-    if (guard.keepsOneSide) resident.cell.group.guard = guard;
+    this.host.countRunning(1);
+    resident.cell.group.supervise(troubles, guard.keepsOneSide ? guard : undefined);
     return resident;
   }
 }

@@ -346,7 +346,7 @@ export class ActorRuntime extends ActorServices {
    */
   async leave(onProgress = () => {}, deadline = Infinity): Promise<void> {
     if (this.#state !== "running") return;
-    this.handover.deadline = deadline;
+    this.handover.endBy(deadline);
     this.#drain = new Drain({ node: this.node, actors: this.#actors, handover: this.handover, onProgress });
     await this.#drain.handOver(this.prepareToLeave(this.#drain.progressed));
     if (this.#state === "running") this.#state = "leaving";
@@ -363,7 +363,7 @@ export class ActorRuntime extends ActorServices {
 
   /** @internal Called by the node before it begins to leave with a deadline. */
   async beforeLeaving(deadline: number): Promise<void> {
-    this.handover.hasBegun = true;
+    this.handover.begin();
     await finishLastCalls(this.node, this.#actors, deadline);
   }
 

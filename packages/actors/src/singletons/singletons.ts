@@ -160,7 +160,7 @@ export class NodeSingletons {
     known.note = note;
     const isOwner = await fence.confirm(needsFence);
     if (known.note === note) known.note = undefined;
-    if (isOwner && needsFence) for (const { cell } of residents.values()) cell.fence = undefined;
+    if (isOwner && needsFence) for (const { cell } of residents.values()) cell.unpinFence();
     return isOwner;
   }
 
@@ -179,7 +179,7 @@ export class NodeSingletons {
       const confirmed = new AbortController();
       void slot.fence.confirm(true).then(() => confirmed.abort());
       await sleep(clock, FENCE_PATIENCE_MS, confirmed.signal);
-      for (const { cell } of slot.residents.values()) cell.fence = undefined;
+      for (const { cell } of slot.residents.values()) cell.unpinFence();
     }
     return slot.isOpen && group.guard.mayBegin();
   }
