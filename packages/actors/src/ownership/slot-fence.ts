@@ -61,7 +61,13 @@ export class SlotFence {
     return resident.fence !== this.#slot.machine.fence || clock.now() >= this.#renewedAt + FRESH_MS;
   }
 
+  /** @deprecated Kept for earlier releases. */
   doubt(name: string): void {
+    this.renewBefore(name);
+  }
+
+  /** @internal Makes the next instance of the actor wait for a new fence. */
+  renewBefore(name: string): void {
     this.#doubted ??= new Set();
     if (this.#doubted.add(name).size > MAX_DOUBTED) void this.#renew();
   }

@@ -185,7 +185,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     this.host.countRunning(-1);
     if (resident.holdsState) services.handover.lose(1);
     if (resident.cell.fence !== undefined && (!resident.isPassivating || resident.cell.hasStoppedItself)) {
-      if (type.single === undefined) this.fence.doubt(name);
+      if (type.single === undefined) this.fence.renewBefore(name);
       else void services.node.fences?.raise?.();
     }
     // An instance that was abandoned must not get the fence of a later one.

@@ -3,7 +3,7 @@ import type { CallFailure, MethodFigures } from "../reports.js";
 import { summariseCalls } from "./calls.js";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { firstFindings } from "./excerpts.js";
-import { about, findTroubles, type Trouble, troubleFinding } from "./keys.js";
+import { about, findTroubles, type TroubledKeys, troubleFinding } from "./keys.js";
 import type { RelatedFinding, Service } from "./outages.js";
 import { duration, enumerate, percent } from "./text.js";
 
@@ -64,7 +64,7 @@ function wasLastCall({ agoMs, hasRecovered, method }: Failure): boolean {
   return !hasRecovered && !method.failures?.some((other) => other.agoMs < agoMs - FAILING_MS.busy);
 }
 
-function explains({ keys, kind, named, type }: Trouble, failure: Failure): boolean {
+function explains({ keys, kind, named, type }: TroubledKeys, failure: Failure): boolean {
   if (failure.type !== type || (keys <= named.length && !named.some(({ key }) => key === failure.key))) return false;
   if (kind === "overloaded" || kind === "slow") return LATE_CODES.includes(failure.code);
   if (kind === "laterState") return failure.code === "UNDECODABLE";

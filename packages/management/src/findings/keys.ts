@@ -6,7 +6,7 @@ import type { RelatedFinding } from "./outages.js";
 import { enumerate } from "./text.js";
 
 /** The keys of one type that have the same kind of trouble, on all members. */
-export interface Trouble {
+export interface TroubledKeys {
   readonly type: string;
   readonly kind: TroubledKey["kind"];
   /** The most affected first. */
@@ -18,24 +18,27 @@ export interface Trouble {
 
 const KINDS: readonly TroubledKey["kind"][] = ["laterState", "start", "overloaded", "slow", "alarm"];
 
-export function findTroubles({ reports }: ClusterReport): Trouble[] {
+export function findTroubles({ reports }: ClusterReport): TroubledKeys[] {
   const entries = reports.flatMap((report) =>
     entitiesOf(report).flatMap(({ host, type }) =>
       (host?.troubled ?? []).map((troubled) => ({ ...troubled, type, node: addressOf(report.node) })),
     ),
   );
   const known = entries.filter(({ kind }) => KINDS.includes(kind)).sort((one, other) => other.times - one.times);
-  const troubles = Array.from(Map.groupBy(known, ({ kind, type }) => `${kind} ${type}`).values(), (same): Trouble => {
-    const byNode = new Map(same.map(({ keys, node }) => [node, keys]));
-    const named = same as [(typeof same)[0]];
-    const keys = [...byNode.values()].reduce((sum, each) => sum + each, 0);
-    return { type: named[0].type, kind: named[0].kind, named, keys, nodes: [...byNode.keys()].sort() };
-  });
+  const troubles = Array.from(
+    Map.groupBy(known, ({ kind, type }) => `${kind} ${type}`).values(),
+    (same): TroubledKeys => {
+      const byNode = new Map(same.map(({ keys, node }) => [node, keys]));
+      const named = same as [(typeof same)[0]];
+      const keys = [...byNode.values()].reduce((sum, each) => sum + each, 0);
+      return { type: named[0].type, kind: named[0].kind, named, keys, nodes: [...byNode.keys()].sort() };
+    },
+  );
   return troubles.sort((one, other) => KINDS.indexOf(one.kind) - KINDS.indexOf(other.kind));
 }
 
 /** @param failures a sentence about the calls that have failed because of it */
-export function troubleFinding(trouble: Trouble, failures = ""): RelatedFinding {
+export function troubleFinding(trouble: TroubledKeys, failures = ""): RelatedFinding {
   const { keys, kind, named, nodes, type } = trouble;
   const [{ during, key, message }] = named;
   const title = keyTitle(type, key);

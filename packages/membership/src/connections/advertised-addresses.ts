@@ -58,13 +58,13 @@ export class AdvertisedAddresses {
   /** Called when a peer has answered at an address. */
   answered(association: Association, at: Endpoint): void {
     if (addressKey(at) === addressKey(association.peer)) this.#confirm(association);
-    else this.#doubt(association, at);
+    else this.#beginChecks(association, at);
   }
 
   /** Called when a node that is not a member has connected from `remote`. */
   arrived(association: Association, remote: string): void {
     const from = canonicalHost(addressIn(remote).replace(/^\[|\]$/g, ""));
-    if (from !== canonicalHost(association.peer.host)) this.#doubt(association, undefined);
+    if (from !== canonicalHost(association.peer.host)) this.#beginChecks(association, undefined);
   }
 
   /** Dials a peer at its advertised address, and at the listed one if the advertised one has never answered. */
@@ -114,7 +114,7 @@ export class AdvertisedAddresses {
     this.#tell(association, "");
   }
 
-  #doubt(association: Association, listed: Endpoint | undefined): void {
+  #beginChecks(association: Association, listed: Endpoint | undefined): void {
     if (association.isAddressConfirmed) return;
     if (association.doubt === undefined) {
       association.doubt = { listed, failures: 0, reason: undefined, timer: undefined };

@@ -37,7 +37,7 @@ export class LinkWatch {
   }
 
   /** A member has not responded to this node. */
-  doubt(nodeId: string): void {
+  noteSilence(nodeId: string): void {
     if (this.#stopped || this.#silent.has(nodeId)) return;
     const association = this.#context.associations.find(nodeId);
     const received = association?.connection?.received;

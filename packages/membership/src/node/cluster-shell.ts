@@ -188,7 +188,7 @@ export class ClusterShell implements Joiner, MembershipView {
       redial: (nodeId) => this.associations.redial(nodeId),
       renew: (nodeId) => {
         this.associations.renew(nodeId);
-        this.#messenger.links.watch?.doubt(nodeId);
+        this.#messenger.links.watch?.noteSilence(nodeId);
       },
       received: (nodeId) => this.associations.find(nodeId)?.connection?.received,
       isFilling: () => table.isFilling,

@@ -136,7 +136,7 @@ export class LinkMessenger {
     if (this.#speaks(nodeId)) associations.sendNow(nodeId, frame, () => undefined);
     else if (node !== undefined) {
       associations.reach(node);
-      if (!this.#isOlder(nodeId)) this.watch?.doubt(nodeId);
+      if (!this.#isOlder(nodeId)) this.watch?.noteSilence(nodeId);
     }
   }
 

@@ -188,7 +188,7 @@ export class RecordKeeper implements Arbiter {
     if (version === this.#checked.version && lease === this.#checked.lease && core.table.lastUpNumber > 0) return;
     // The registry may have been restored, or another cluster may have formed.
     const isTrouble = this.#checked.lease === "held" || lease === "failed" || lease === "refused";
-    if (lease !== this.#checked.lease && isTrouble) this.#doubt(0);
+    if (lease !== this.#checked.lease && isTrouble) this.#stayAlert(0);
     this.#checked = { version, lease };
     // A review passes over all members, so a large cluster gathers its changes.
     this.#alarm.ringBy(clock.now() + core.table.size / 10);
@@ -196,7 +196,7 @@ export class RecordKeeper implements Arbiter {
 
   /** The members may take this node for ended, for example if its proxy has closed all connections. */
   connectionLost(nodeId: string): void {
-    if (this.#side.table.get(nodeId)?.status === "up") this.#doubt(ALERT_MS);
+    if (this.#side.table.get(nodeId)?.status === "up") this.#stayAlert(ALERT_MS);
   }
 
   /** A member that runs can object. But one that has fallen silent before may be behind a partition. */
@@ -219,7 +219,7 @@ export class RecordKeeper implements Arbiter {
   /** The leader cannot keep the lease of the formation. */
   standIn(): void {
     this.#writer.holder.standIn(this.#context.clock.now());
-    this.#doubt(0);
+    this.#stayAlert(0);
   }
 
   /** @throws Error if a later release has sent a record */
@@ -227,10 +227,10 @@ export class RecordKeeper implements Arbiter {
     if (message.kind === "entry") this.#writer.enrolment.introduced(from.id, message.places);
     else if (message.kind === "enrol") {
       this.#enrolledBy.set(from.id, from);
-      if (!this.decides) this.#doubt(ALERT_MS);
+      if (!this.decides) this.#stayAlert(ALERT_MS);
     } else if (message.kind === "accused") {
       this.#writer.dispute.checkOwnVoice(this.#context.clock.now());
-      this.#doubt(0);
+      this.#stayAlert(0);
     } else if (message.kind === "behind") {
       const { record } = this.#client;
       if (record && record.revision > message.revision)
@@ -264,7 +264,7 @@ export class RecordKeeper implements Arbiter {
     this.#alarm.ringBy(Math.max(clock.now() + TICK_MS.other, this.#writer.lockout.dueAt(this.#client.record)));
   }
 
-  #doubt(forMs: number): void {
+  #stayAlert(forMs: number): void {
     const now = this.#context.clock.now();
     this.#doubtedAt = Math.max(this.#doubtedAt, now + forMs);
     this.#alarm.ringBy(now);

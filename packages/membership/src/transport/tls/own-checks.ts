@@ -5,12 +5,12 @@ import type { UniqueNode } from "../../members/node.js";
 import type { TlsSettings } from "../tls-settings.js";
 import { nameOf, oneLine } from "./certificate.js";
 import { type Credentials, type Material, ownChain, useCredentials } from "./tls-credentials.js";
-import type { Side, Trouble } from "./tls-errors.js";
+import type { CertificateFault, Side } from "./tls-errors.js";
 import { contradiction, nameAt, nameMismatch } from "./tls-identity.js";
 import { hasBrokenBlock } from "./tls-material.js";
 
 /** A reason for which a peer with the settings of this node would refuse its files. */
-export interface Flaw extends Trouble {
+export interface Flaw extends CertificateFault {
   /** The check that has failed. Flaws of different files are compared by it. */
   readonly check: string;
 }

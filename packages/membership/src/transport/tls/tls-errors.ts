@@ -5,7 +5,7 @@ import { ClusterError, type ClusterErrorCode, PACKET_SIZE_HINT } from "../../clu
 import type { TlsFailureExplanation } from "../tls-settings.js";
 import { chainOf, nameOf, oneLine, subjectNames } from "./certificate.js";
 
-export interface Trouble {
+export interface CertificateFault {
   readonly code: ClusterErrorCode;
   readonly why: string;
 }
@@ -26,18 +26,18 @@ interface Distrusted {
 }
 
 /** Explains why a certificate is not accepted, in words that suit both sides. */
-export function distrust(about: Distrusted): Trouble {
+export function distrust(about: Distrusted): CertificateFault {
   const { whose, code, certificate } = about;
   const its = `the certificate of the node that ${whose}`;
   if (certificate === undefined) {
     return { code: "TLS_UNTRUSTED", why: `${its} was not shown: set settings.tls there` };
   }
   const isDate = code === "CERT_HAS_EXPIRED" || code === "CERT_NOT_YET_VALID";
-  if (isDate) return { code: "TLS_EXPIRED", why: datesTrouble(its, certificate, about) };
-  return { code: "TLS_UNTRUSTED", why: signatureTrouble(its, certificate, about) };
+  if (isDate) return { code: "TLS_EXPIRED", why: datesFault(its, certificate, about) };
+  return { code: "TLS_UNTRUSTED", why: signatureFault(its, certificate, about) };
 }
 
-function datesTrouble(its: string, certificate: X509Certificate, { authorities, code, now }: Distrusted): string {
+function datesFault(its: string, certificate: X509Certificate, { authorities, code, now }: Distrusted): string {
   const isExpired = code === "CERT_HAS_EXPIRED";
   const isWrong = ({ validFromDate, validToDate }: X509Certificate) =>
     isExpired ? validToDate.getTime() <= now : validFromDate.getTime() > now;
@@ -48,7 +48,7 @@ function datesTrouble(its: string, certificate: X509Certificate, { authorities, 
   return `${which} has expired: ${remedy}`;
 }
 
-function signatureTrouble(its: string, certificate: X509Certificate, { authorities, code, whose }: Distrusted): string {
+function signatureFault(its: string, certificate: X509Certificate, { authorities, code, whose }: Distrusted): string {
   if (code === "INVALID_PURPOSE") {
     return `${its} is not meant for this: its extended key usage needs both serverAuth and clientAuth`;
   }
@@ -69,7 +69,7 @@ function signatureTrouble(its: string, certificate: X509Certificate, { authoriti
   return `${its} is signed by ${signer}, which the other does not know: ${remedy} (${code})`;
 }
 
-export function nameTrouble(socket: TLSSocket, mismatch: Error): Trouble {
+export function nameFault(socket: TLSSocket, mismatch: Error): CertificateFault {
   const certificate = socket.getPeerX509Certificate();
   const names = certificate === undefined ? [] : subjectNames(certificate);
   const uri = names.find((name) => name.startsWith("URI:"));

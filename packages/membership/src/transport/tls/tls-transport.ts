@@ -15,13 +15,13 @@ import { RecentPeers } from "./recent-peers.js";
 import { TlsCredentialStore, type TlsCredentialStoreContext } from "./tls-credential-store.js";
 import { useCredentials } from "./tls-credentials.js";
 import {
+  type CertificateFault,
   distrust,
   handshakeError,
   isGone,
-  nameTrouble,
+  nameFault,
   type Side,
   TlsFailures,
-  type Trouble,
   unfinished,
 } from "./tls-errors.js";
 import { contradiction, nameAt, nameMismatch } from "./tls-identity.js";
@@ -180,12 +180,12 @@ export class TlsTransport implements Transport {
       },
     });
     await this.#handshake(socket, to, signal);
-    const trouble = mismatch === undefined ? this.#distrusted(socket, "responds") : nameTrouble(socket, mismatch);
+    const fault = mismatch === undefined ? this.#distrusted(socket, "responds") : nameFault(socket, mismatch);
     const connection = tcp.wrap(raw);
-    if (trouble === undefined) return this.#open(connection, socket);
-    const message = `No TLS with ${formatEndpoint(to)}: ${trouble.why}.`;
-    const error = new ClusterError(trouble.code, message, { cause: mismatch });
-    connection.open(socket).refuse(farewell(trouble.why), error);
+    if (fault === undefined) return this.#open(connection, socket);
+    const message = `No TLS with ${formatEndpoint(to)}: ${fault.why}.`;
+    const error = new ClusterError(fault.code, message, { cause: mismatch });
+    connection.open(socket).refuse(farewell(fault.why), error);
     throw error;
   }
 
@@ -231,18 +231,18 @@ export class TlsTransport implements Transport {
   }
 
   #secured(socket: TLSSocket, connection: TcpConnection): void {
-    const trouble = this.#isMutual ? this.#distrusted(socket, "dials") : undefined;
-    if (trouble === undefined) {
+    const fault = this.#isMutual ? this.#distrusted(socket, "dials") : undefined;
+    if (fault === undefined) {
       this.#open(connection, socket);
       return;
     }
-    const error = new ClusterError(trouble.code, `No TLS with ${connection.remote}: ${trouble.why}.`);
+    const error = new ClusterError(fault.code, `No TLS with ${connection.remote}: ${fault.why}.`);
     this.#failures.note(socket.remoteAddress, error);
-    connection.open(socket).refuse(this.#context.farewell(trouble.why), error);
+    connection.open(socket).refuse(this.#context.farewell(fault.why), error);
   }
 
   /** Why the certificate of the peer is not trusted; undefined if it is. */
-  #distrusted(socket: TLSSocket, whose: Side): Trouble | undefined {
+  #distrusted(socket: TLSSocket, whose: Side): CertificateFault | undefined {
     if (socket.authorized) return undefined;
     const { authorities = [] } = this.#credentialStore.credentials ?? {};
     const certificate = socket.getPeerX509Certificate();
