@@ -88,7 +88,7 @@ export type { LeaseCheckState } from "./lease/lease-check.js";
 export type { LeaseExplanation } from "./lease/node-leases.js";
 export type { ProgramLeases } from "./lease/user-leases.js";
 export type { ClusterEvent, LaggedEvent, SnapshotEvent } from "./node/cluster-events.js";
-export type { Termination } from "./node/running-node.js";
+export type { Termination } from "./node/node-ending.js";
 export { defaultSettings } from "./setting-rules.js";
 export type { ClusterSettings } from "./settings.js";
 export { formatLogLine, stderrLogger } from "./stderr-logger.js";

@@ -1,19 +1,17 @@
-import { ActorHost } from "@rollcall/actors/host";
-import { Alarm, type Clock, detached, formatEndpoint, type Timer } from "@rollcall/core";
-import { callSafely, TurnScheduler } from "@rollcall/core/internal";
+import type { ActorHost } from "@rollcall/actors/host";
+import { type Clock, formatEndpoint, type Timer } from "@rollcall/core";
+import { TurnScheduler } from "@rollcall/core/internal";
 import type { HeldLease } from "@rollcall/core/lease";
 import type { JoinScheduler } from "@rollcall/join/scheduler";
 import {
   type ClusterChange,
   ClusterShell,
-  type Connection,
   type Listener,
   type Logger,
-  PORT_FRAME,
   type Transport,
   UniqueNode,
 } from "@rollcall/membership";
-import { isLoopback, nodeSituation, type RecordPart } from "@rollcall/membership/internal";
+import { nodeSituation, type RecordPart } from "@rollcall/membership/internal";
 import { type Protection, protect, readAccessRules } from "../access/protection.js";
 import type { AddressWatch } from "../address/address-watch.js";
 import { type AddressOrigin, watchAddress } from "../address/own-address.js";
@@ -24,30 +22,15 @@ import { noLease } from "../lease/lease.js";
 import type { NodeLeases } from "../lease/node-leases.js";
 import type { ClusterSettings } from "../settings.js";
 import { ClusterEvents } from "./cluster-events.js";
-import { type Composition, compose, heapBytes } from "./composition.js";
+import { type Composition, compose } from "./composition.js";
+import { listenEarly } from "./early-listener.js";
+import { hostActors } from "./host-actors.js";
+import { denialOf, hasRefusingPeer, warnIfJoining } from "./join-diagnosis.js";
+import { NodeEnding, type Termination } from "./node-ending.js";
 import { RecentChanges } from "./recent-changes.js";
 
 /** Time after which a node that is still joining logs why, in milliseconds. */
 const LONG_JOINING_MS = 5_000;
-/** A step of leaving that makes progress ends after so many times `stepTimeoutMs`, unless hooks may take longer. */
-const LONGEST_STEP = 60;
-/** The share of the time for leaving that one wait for the registry or for other nodes may take. */
-const SHARE_OF_A_WAIT = 0.2;
-/** The failures of a join that a running node with other credentials causes. */
-const REFUSING = /^(UNAUTHENTICATED|CERTIFICATE_REFUSED|NOT_ADMITTED|HANDSHAKE_FAILED|TLS_.*)$/;
-const ALONE_ADVICE = "start another node, or set settings.leadership.minimumMembers = 1 to run this one alone";
-const LOOPBACK_ADVICE = 'other machines cannot reach the advertised loopback address: set settings.node.host = "auto"';
-
-/** Why a system ended. */
-export interface Termination {
-  /**
-   * `downed`: the cluster downed this node, even if `shutdown` was called afterwards. `left`: `leave` or `shutdown`
-   * was called.
-   */
-  readonly reason: "left" | "downed";
-  /** Number of singletons and entities whose states the node could not hand over. Missing if there are none. */
-  readonly lostStates?: number;
-}
 
 /** What `gracefulShutdown` needs of a node. */
 export interface Stopping {
@@ -64,7 +47,7 @@ export interface Stopping {
   leave(withinMs: number): Promise<void>;
 }
 
-/** The parts of one node. Connects them, starts them, and ends them in order. */
+/** The parts of one node. Connects and starts them. {@link NodeEnding} ends them. */
 export class RunningNode {
   readonly self: UniqueNode;
   readonly settings: ClusterSettings;
@@ -83,40 +66,21 @@ export class RunningNode {
   readonly backend: UsedBackend | undefined;
   /** @internal */
   readonly protection: Protection;
-  readonly #termination = Promise.withResolvers<Termination>();
   /** Resolves when the node has ended and released its resources. Never rejects. */
-  readonly terminated: Promise<Termination> = this.#termination.promise;
+  readonly terminated: Promise<Termination>;
   readonly stopping: Stopping;
-  readonly #downed = Promise.withResolvers<void>();
   readonly #clock: Clock;
   readonly #logger: Logger;
   /** Whether the listings are those of the backend. No other discovery may waive the generated secret. */
   readonly #listsBackend: boolean;
-  readonly #listener: Listener;
-  #ending: Promise<void> | undefined;
-  #onDown: Timer | undefined;
+  readonly #ending: NodeEnding;
   #reminder: Timer | undefined;
-  #expelled = false;
-  #stopped = false;
 
   /** Resolves when the node listens. */
   static async start(name: string, settings: ClusterSettings, backend?: UsedBackend): Promise<RunningNode> {
     const parts = { ...(await compose(settings, backend)), backend };
     const rules = await readAccessRules(settings, backend);
-    // Connections that arrive before the system exists.
-    const early: Connection[] = [];
-    let accept = (connection: Connection): void => {
-      early.push(connection);
-    };
-    const listen = () => {
-      const { host, port, bindHost = host, bindPort = port } = settings.node;
-      return parts.transport.listen({ host: bindHost, port: bindPort }, (connection) => accept(connection));
-    };
-    const listener = await listen().catch((error: Error) => {
-      if (!backend?.mayChangePort || Object(error.cause).code !== "EADDRINUSE") throw error;
-      settings.node.port = 0;
-      return listen();
-    });
+    const { listener, acceptWith } = await listenEarly(parts.transport, settings, backend?.mayChangePort === true);
     const { host, port } = settings.node;
     try {
       const self = new UniqueNode(name, host, port === 0 ? listener.port : port, parts.nodeId());
@@ -141,14 +105,12 @@ export class RunningNode {
         leases,
         watch,
       );
-      accept = (connection) => (settings.client ? connection.destroy() : node.shell.accept(connection));
-      for (const connection of early) accept(connection);
+      acceptWith((connection) => (settings.client ? connection.destroy() : node.shell.accept(connection)));
       node.#begin();
       return node;
     } catch (error) {
       // A part that the program replaced threw an error, so there is no system to handle connections.
-      accept = (connection) => connection.destroy();
-      for (const connection of early) connection.destroy();
+      acceptWith((connection) => connection.destroy());
       await listener.close();
       throw error;
     }
@@ -173,10 +135,11 @@ export class RunningNode {
     this.transport = transport;
     this.#clock = clock;
     this.#logger = logger;
-    this.#listener = listener;
+    this.#ending = new NodeEnding(this, parts, listener, () => this.#reminder?.cancel());
+    this.terminated = this.#ending.terminated;
     const isSurvived = () =>
       [...this.shell.core.table.members()].some((it) => it.status === "up" && it.node.id !== self.id);
-    const downed = this.#downed.promise;
+    const { downed } = this.#ending;
     const hasCutActors = () => (this.actors.running?.handover?.cutActors ?? 0) > 0;
     this.stopping = {
       logger,
@@ -190,46 +153,7 @@ export class RunningNode {
     this.addressOrigin = { ...parts.addressOrigin, listensOn };
     const turns = new TurnScheduler(clock);
     this.changes = new RecentChanges(clock);
-    this.actors = new ActorHost({
-      self,
-      settings: settings.actors,
-      heapBytes,
-      backend: this.backend,
-      receptionist: settings.receptionist,
-      singletons: settings.singletons,
-      frameKind: PORT_FRAME,
-      maxFrameBytes: settings.association.maxFrameBytes,
-      maxWaitingBytes: settings.association.bufferedBytes,
-      maxUnsentBytes: settings.association.maxUnsentBytes,
-      fences: leases?.fences,
-      clock,
-      turns,
-      random,
-      // A hook or an interceptor that fails does so for each actor or call.
-      logger: {
-        ...logger,
-        warn: (details, message) => this.shell.peerLog.warn(details, message),
-        error: (details, message) => this.shell.peerLog.error(details, message),
-      },
-      reach: (peer) => this.shell.associations.reach(peer),
-      // Actors gather the records of a turn in one frame.
-      send: (peer, frame) => this.shell.associations.send(peer, frame, true),
-      isConnected: (nodeId) => this.shell.associations.find(nodeId)?.writableConnection !== undefined,
-      received: (nodeId) => this.shell.associations.find(nodeId)?.connection?.received,
-      checkConnection: (nodeId) => this.shell.detector.check(nodeId),
-      standing: (nodeId) => this.shell.standing(nodeId),
-      hasLeft: (nodeId) => this.shell.leaving.hasLeft(nodeId),
-      minorVersion: (nodeId) => this.shell.associations.find(nodeId)?.minorVersion ?? 0,
-      toNode: (id, host, port) => this.shell.toNode(id, host, port),
-      members: () => this.shell.core.table.members(),
-      member: (nodeId) => this.shell.core.table.get(nodeId),
-      isClient: settings.client === true,
-      clients: () => this.shell.clients.nodes,
-      client: (nodeId) => this.shell.clients.get(nodeId),
-      leader: () => this.shell.core.leader,
-      situation: () => this.situation,
-      guard: () => this.shell.guard,
-    });
+    this.actors = hostActors(this, parts, turns);
     this.shell = new ClusterShell({
       self,
       settings,
@@ -241,7 +165,7 @@ export class RunningNode {
       logger,
       port: this.actors,
       client: settings.client
-        ? { hasDiscovery: settings.discovery !== undefined, denial: () => this.#denial() }
+        ? { hasDiscovery: settings.discovery !== undefined, denial: () => denialOf(this) }
         : undefined,
       downingLease: leases?.downing,
       formationLease: leases?.formation,
@@ -250,7 +174,7 @@ export class RunningNode {
       listed: {
         hasUntried: () => this.scheduler.hasUntried,
         tryAll: () => this.scheduler.tryAll(),
-        hasRefusing: () => this.#hasRefusing(),
+        hasRefusing: () => hasRefusingPeer(this),
       },
       listedAt: (nodeId) => this.sharedAddress.addressOf(nodeId),
       // Not in onChange: a listener of an earlier change may subscribe before that, and its snapshot has both changes.
@@ -259,7 +183,7 @@ export class RunningNode {
         this.events.publish(change);
       },
       onChange: (change) => this.#changed(change),
-      onExpelled: (reason) => this.#expel(reason),
+      onExpelled: (reason) => this.#ending.expel(reason),
       ownsInstances: () => (this.actors.running?.handover?.instances ?? 0) > 0,
       sharedValues: {
         lease: settings.lease?.name ?? "not set",
@@ -290,19 +214,13 @@ export class RunningNode {
 
   /** Whether the node has ended. */
   get isStopped(): boolean {
-    return this.#stopped;
+    return this.#ending.isStopped;
   }
 
   /** Why this node is not up, or that it is up. It is leaving as soon as `shutdown` is called. */
   get situation(): ReturnType<typeof nodeSituation> {
-    const isLeaving = this.#ending !== undefined && !this.#expelled;
-    return nodeSituation(
-      this.shell.core,
-      this.settings.leadership,
-      this.#stopped,
-      isLeaving,
-      this.shell.servers?.problem,
-    );
+    const { isLeaving, isStopped } = this.#ending;
+    return nodeSituation(this.shell.core, this.settings.leadership, isStopped, isLeaving, this.shell.servers?.problem);
   }
 
   /** @throws ClusterError `NO_LEASE`, `INVALID_SETTING` or `SHUT_DOWN` */
@@ -313,9 +231,7 @@ export class RunningNode {
 
   /** Leaves the cluster gracefully and releases all resources. Idempotent. */
   shutdown(withinMs = Infinity): Promise<void> {
-    // The reason stays `downed` if the program shuts down a downed node before its own delay has passed.
-    this.#ending ??= detached(() => this.#end(this.#expelled ? "downed" : "left", withinMs));
-    return this.#ending;
+    return this.#ending.shutdown(withinMs);
   }
 
   #begin(): void {
@@ -334,74 +250,7 @@ export class RunningNode {
       );
       if (this.settings.formation.stableMs > 0) this.shell.core.listingChanged();
     });
-    this.#reminder = this.#clock.schedule(LONG_JOINING_MS, () => {
-      if (this.shell.core.self?.status !== "joining") return;
-      const join = this.sharedAddress.explain(true)?.message ?? this.scheduler.explain().situation.message;
-      const { code, message: situation } = this.situation;
-      const { host, bindHost = host } = this.settings.node;
-      const alone = isLoopback(host) && !isLoopback(bindHost) ? LOOPBACK_ADVICE : ALONE_ADVICE;
-      const advice = code === "NOBODY_FOUND" ? alone : undefined;
-      this.#logger.warn({ situation, join, ...(advice && { advice }) }, "this node is not up yet");
-    });
-  }
-
-  #denial(): string | undefined {
-    return this.scheduler
-      .explain()
-      .endpoints.find(({ lastCode = "" }) => REFUSING.test(lastCode) || lastCode === "WRONG_CLUSTER")?.lastReason;
-  }
-
-  #hasRefusing(): boolean {
-    return this.scheduler
-      .explain()
-      .endpoints.some(
-        ({ id = "", lastCode = "" }) => REFUSING.test(lastCode) && !this.shell.core.arbiter?.isLockedOut(id),
-      );
-  }
-
-  async #end(reason: Termination["reason"], withinMs = Infinity): Promise<void> {
-    const { stepTimeoutMs } = this.settings.leave;
-    const waitMs = Math.min(stepTimeoutMs, SHARE_OF_A_WAIT * withinMs);
-    // States matter more than the last steps, which only spare the other nodes the detection of a failure.
-    const actorsEndAt = this.#clock.now() + withinMs - waitMs / 4;
-    this.#onDown?.cancel();
-    this.#reminder?.cancel();
-    this.addressWatch?.stop();
-    this.leases?.leave();
-    const withdrawn = this.#bounded("the announcement of settings.discovery", waitMs, () =>
-      this.announcement.withdraw(),
-    );
-    await Promise.all([withdrawn, this.scheduler.stop()]);
-    this.sharedAddress.stop();
-    await this.actors.running?.untilMovable?.(actorsEndAt);
-    if (actorsEndAt < Infinity) await this.actors.running?.beforeLeaving?.(actorsEndAt);
-    const leaveActors = async (onProgress: () => void) => this.actors.running?.leave(onProgress, actorsEndAt);
-    const onStall = () => this.actors.running?.stalled?.() ?? false;
-    const windUp = () =>
-      this.#bounded("the last responses of actors", stepTimeoutMs, leaveActors, onStall, actorsEndAt);
-    if (this.settings.client) await windUp();
-    else await this.shell.leaving.leave(waitMs, windUp);
-    this.#stopped = true;
-    this.actors.stop();
-    const closed = this.#listener.close();
-    this.shell.stop();
-    this.protection.access?.stop();
-    this.events.end();
-    await this.leases?.workEnded();
-    const release = () => Promise.all([closed, this.leases?.stop()]);
-    await this.#bounded("connections, or the release of leases", waitMs, release);
-    if (this.backend !== undefined) await this.#bounded("settings.backend", waitMs, () => this.#closeBackend());
-    this.#logger.info({ node: this.self.toString(), reason }, "shut down");
-    const lostStates = this.actors.running?.handover?.lostStates ?? 0;
-    this.#termination.resolve(lostStates > 0 ? { reason, lostStates } : { reason });
-  }
-
-  async #closeBackend(): Promise<void> {
-    try {
-      await this.backend?.[Symbol.asyncDispose]();
-    } catch (err) {
-      this.#logger.warn({ err }, "cannot close settings.backend");
-    }
+    this.#reminder = this.#clock.schedule(LONG_JOINING_MS, () => warnIfJoining(this, this.#logger));
   }
 
   #changed(change: ClusterChange): void {
@@ -418,60 +267,7 @@ export class RunningNode {
     const isSelf = change.member.node.id === this.self.id;
     if (isSelf && change.member.upNumber === 1 && change.member.status === "up")
       this.protection.access?.client?.founded();
-    if (isSelf && change.kind === "membership" && change.to === "down") this.#expel("this node has been downed");
-  }
-
-  /** Runs `onDown` once after the cluster has downed this node, unless the node is already leaving. */
-  #expel(reason: string): void {
-    // Also a node that leaves has to stop what it owns.
-    if (this.#ending !== undefined) this.shell.core.moveTo(this.self.id, "down");
-    if (this.#expelled || this.#ending !== undefined) return;
-    this.#expelled = true;
-    const { action, delayMs } = this.settings.onDown;
-    this.#logger.warn({ reason, action: typeof action === "function" ? "function" : action, delayMs }, "expelled");
-    this.shell.core.moveTo(this.self.id, "down");
-    void this.scheduler.stop();
-    if (action === "none") return;
-    if (action === "shutdown") this.#downed.resolve();
-    this.#onDown = this.#clock.schedule(delayMs, () => {
-      const failed = (error: unknown) => this.#logger.error({ err: error }, "settings.onDown.action failed");
-      if (typeof action === "function") callSafely(action, failed);
-      else this.#ending ??= this.#end("downed");
-    });
-  }
-
-  /**
-   * Waits for a step of leaving until it has made no progress for `withinMs`.
-   *
-   * @param onStall is called then, and returns whether to wait once more
-   * @returns whether the step has ended
-   */
-  #bounded(
-    waitedFor: string,
-    withinMs: number,
-    work: (onProgress: () => void) => Promise<unknown>,
-    onStall = () => false,
-    deadline = Infinity,
-  ): Promise<boolean> {
-    const longestHookMs = this.actors.running?.handover?.longestHookMs ?? 0;
-    const latest =
-      deadline < Infinity ? deadline : this.#clock.now() + Math.max(LONGEST_STEP * withinMs, longestHookMs);
-    return new Promise((resolve) => {
-      const alarm = new Alarm(this.#clock, (now) => {
-        if (now < latest && onStall()) return onProgress();
-        const details = { waitedFor, withinMs: Math.round(withinMs) };
-        this.#logger.warn(details, "a step of leaving took too long; the node goes on with the next");
-        end(false);
-      });
-      const end = (isDone: boolean) => {
-        alarm.stop();
-        resolve(isDone);
-      };
-      const done = () => end(true);
-      const onProgress = () => alarm.ringAt(Math.min(this.#clock.now() + withinMs, latest));
-      onProgress();
-      work(onProgress).then(done, done);
-    });
+    if (isSelf && change.kind === "membership" && change.to === "down") this.#ending.expel("this node has been downed");
   }
 }
 

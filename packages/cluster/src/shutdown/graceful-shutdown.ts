@@ -1,6 +1,6 @@
 import { describeValue, detached } from "@rollcall/core";
 import type { ClusterSystem } from "../control/cluster-system.js";
-import type { Termination } from "../node/running-node.js";
+import type { Termination } from "../node/node-ending.js";
 import { stderrLogger } from "../stderr-logger.js";
 import { receiveNextWork } from "./next-after.js";
 import { excuseCaller } from "./outlasting-handlers.js";

@@ -1,6 +1,6 @@
 import { systemClock as clock, sleep } from "@rollcall/core";
 import type { Logger } from "@rollcall/membership";
-import type { Termination } from "../node/running-node.js";
+import type { Termination } from "../node/node-ending.js";
 import { HttpTraffic } from "./http-traffic.js";
 import { PendingWork } from "./pending-work.js";
 import { type Closing, closingOf } from "./servers.js";

@@ -1,0 +1,160 @@
+import { Alarm, type Clock, detached, type Timer } from "@rollcall/core";
+import { callSafely } from "@rollcall/core/internal";
+import type { Listener, Logger } from "@rollcall/membership";
+import type { Composition } from "./composition.js";
+import type { NodeParts } from "./node-parts.js";
+
+/** A step of leaving that makes progress ends after so many times `stepTimeoutMs`, unless hooks may take longer. */
+const LONGEST_STEP = 60;
+/** The share of the time for leaving that one wait for the registry or for other nodes may take. */
+const SHARE_OF_A_WAIT = 0.2;
+
+/** Why a system ended. */
+export interface Termination {
+  /**
+   * `downed`: the cluster downed this node, even if `shutdown` was called afterwards. `left`: `leave` or `shutdown`
+   * was called.
+   */
+  readonly reason: "left" | "downed";
+  /** Number of singletons and entities whose states the node could not hand over. Missing if there are none. */
+  readonly lostStates?: number;
+}
+
+/** Ends the parts of a node in order, when the program shuts the node down or the cluster has downed it. */
+export class NodeEnding {
+  readonly #termination = Promise.withResolvers<Termination>();
+  readonly terminated: Promise<Termination> = this.#termination.promise;
+  readonly #downed = Promise.withResolvers<void>();
+  readonly downed: Promise<void> = this.#downed.promise;
+  readonly #node: NodeParts;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #listener: Listener;
+  readonly #onBegin: () => void;
+  #ending: Promise<void> | undefined;
+  #onDown: Timer | undefined;
+  #expelled = false;
+  #stopped = false;
+
+  /** @param onBegin is called before the first part ends */
+  constructor(node: NodeParts, { clock, logger }: Composition, listener: Listener, onBegin: () => void) {
+    this.#node = node;
+    this.#clock = clock;
+    this.#logger = logger;
+    this.#listener = listener;
+    this.#onBegin = onBegin;
+  }
+
+  /** Whether the node ends at the request of the program. */
+  get isLeaving(): boolean {
+    return this.#ending !== undefined && !this.#expelled;
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped;
+  }
+
+  shutdown(withinMs: number): Promise<void> {
+    // The reason stays `downed` if the program shuts down a downed node before its own delay has passed.
+    this.#ending ??= detached(() => this.#end(this.#expelled ? "downed" : "left", withinMs));
+    return this.#ending;
+  }
+
+  /** Runs `onDown` once after the cluster has downed this node, unless the node is already leaving. */
+  expel(reason: string): void {
+    // Also a node that leaves has to stop what it owns.
+    if (this.#ending !== undefined) this.#node.shell.core.moveTo(this.#node.self.id, "down");
+    if (this.#expelled || this.#ending !== undefined) return;
+    this.#expelled = true;
+    const { action, delayMs } = this.#node.settings.onDown;
+    this.#logger.warn({ reason, action: typeof action === "function" ? "function" : action, delayMs }, "expelled");
+    this.#node.shell.core.moveTo(this.#node.self.id, "down");
+    void this.#node.scheduler.stop();
+    if (action === "none") return;
+    if (action === "shutdown") this.#downed.resolve();
+    this.#onDown = this.#clock.schedule(delayMs, () => {
+      const failed = (error: unknown) => this.#logger.error({ err: error }, "settings.onDown.action failed");
+      if (typeof action === "function") callSafely(action, failed);
+      else this.#ending ??= this.#end("downed");
+    });
+  }
+
+  async #end(reason: Termination["reason"], withinMs = Infinity): Promise<void> {
+    const { actors, addressWatch, announcement, backend, events, leases, protection } = this.#node;
+    const { scheduler, self, settings, sharedAddress, shell } = this.#node;
+    const { stepTimeoutMs } = settings.leave;
+    const waitMs = Math.min(stepTimeoutMs, SHARE_OF_A_WAIT * withinMs);
+    // States matter more than the last steps, which only spare the other nodes the detection of a failure.
+    const actorsEndAt = this.#clock.now() + withinMs - waitMs / 4;
+    this.#onDown?.cancel();
+    this.#onBegin();
+    addressWatch?.stop();
+    leases?.leave();
+    const withdrawn = this.#bounded("the announcement of settings.discovery", waitMs, () => announcement.withdraw());
+    await Promise.all([withdrawn, scheduler.stop()]);
+    sharedAddress.stop();
+    await actors.running?.untilMovable?.(actorsEndAt);
+    if (actorsEndAt < Infinity) await actors.running?.beforeLeaving?.(actorsEndAt);
+    const leaveActors = async (onProgress: () => void) => actors.running?.leave(onProgress, actorsEndAt);
+    const onStall = () => actors.running?.stalled?.() ?? false;
+    const windUp = () =>
+      this.#bounded("the last responses of actors", stepTimeoutMs, leaveActors, onStall, actorsEndAt);
+    if (settings.client) await windUp();
+    else await shell.leaving.leave(waitMs, windUp);
+    this.#stopped = true;
+    actors.stop();
+    const closed = this.#listener.close();
+    shell.stop();
+    protection.access?.stop();
+    events.end();
+    await leases?.workEnded();
+    const release = () => Promise.all([closed, leases?.stop()]);
+    await this.#bounded("connections, or the release of leases", waitMs, release);
+    if (backend !== undefined) await this.#bounded("settings.backend", waitMs, () => this.#closeBackend());
+    this.#logger.info({ node: self.toString(), reason }, "shut down");
+    const lostStates = actors.running?.handover?.lostStates ?? 0;
+    this.#termination.resolve(lostStates > 0 ? { reason, lostStates } : { reason });
+  }
+
+  async #closeBackend(): Promise<void> {
+    try {
+      await this.#node.backend?.[Symbol.asyncDispose]();
+    } catch (err) {
+      this.#logger.warn({ err }, "cannot close settings.backend");
+    }
+  }
+
+  /**
+   * Waits for a step of leaving until it has made no progress for `withinMs`.
+   *
+   * @param onStall is called then, and returns whether to wait once more
+   * @returns whether the step has ended
+   */
+  #bounded(
+    waitedFor: string,
+    withinMs: number,
+    work: (onProgress: () => void) => Promise<unknown>,
+    onStall = () => false,
+    deadline = Infinity,
+  ): Promise<boolean> {
+    const longestHookMs = this.#node.actors.running?.handover?.longestHookMs ?? 0;
+    const latest =
+      deadline < Infinity ? deadline : this.#clock.now() + Math.max(LONGEST_STEP * withinMs, longestHookMs);
+    return new Promise((resolve) => {
+      const alarm = new Alarm(this.#clock, (now) => {
+        if (now < latest && onStall()) return onProgress();
+        const details = { waitedFor, withinMs: Math.round(withinMs) };
+        this.#logger.warn(details, "a step of leaving took too long; the node goes on with the next");
+        end(false);
+      });
+      const end = (isDone: boolean) => {
+        alarm.stop();
+        resolve(isDone);
+      };
+      const done = () => end(true);
+      const onProgress = () => alarm.ringAt(Math.min(this.#clock.now() + withinMs, latest));
+      onProgress();
+      work(onProgress).then(done, done);
+    });
+  }
+}
