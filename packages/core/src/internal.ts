@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { backoffMs } from "./runtime/backoff.js";
 export { callSafely, disown } from "./runtime/detached.js";
 export { Queue } from "./runtime/queue.js";
 export { Ranking } from "./runtime/ranking.js";

@@ -1,5 +1,6 @@
 import type { JobLock } from "@rollcall/cluster/internal";
 import { detached, type Random, sleep, wallTime } from "@rollcall/core";
+import { backoffMs } from "@rollcall/core/internal";
 import type { RecordId } from "@rollcall/core/store";
 import {
   type JobRecord,
@@ -174,7 +175,7 @@ export class StoredJob implements RunClaims {
       }
       if (this.hasStarted || this.problem !== undefined) this.#firstStep.resolve();
       const baseMs = Math.max(RETRY_MS.least, clock.now() - startedAt);
-      if (attempts > 0) await sleep(clock, random() * Math.min(baseMs * 2 ** attempts, mostMs), signal);
+      if (attempts > 0) await sleep(clock, random() * backoffMs(attempts, baseMs, mostMs), signal);
     }
     this.#isWorking = false;
   }

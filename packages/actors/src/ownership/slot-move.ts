@@ -1,4 +1,5 @@
 import type { Timer } from "@rollcall/core";
+import { backoffMs } from "@rollcall/core/internal";
 import { titleOf } from "../actor-title.js";
 import type { OwnershipMachine } from "./ownership-machine.js";
 import type { Resident, ResidentHost } from "./resident.js";
@@ -155,7 +156,7 @@ export class SlotMove {
     }
     if (this.#keptFor === undefined) {
       // Hooks are often slow in all actors. Then only more patience lets an attempt succeed.
-      const patienceMs = inCalls.length > 0 ? PATIENCE_MS : PATIENCE_MS * 2 ** this.#failures;
+      const patienceMs = inCalls.length > 0 ? PATIENCE_MS : backoffMs(this.#failures, PATIENCE_MS);
       if (host.type.single === undefined && this.#slowForMs >= patienceMs) this.postpone();
     } else if (this.#mayTryAgain) {
       this.#release();

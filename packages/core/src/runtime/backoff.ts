@@ -42,10 +42,19 @@ export function exponentialBackoff(options: ExponentialBackoffOptions): Backoff 
   }
   return {
     delayMs(failures, random) {
-      // After very many failures the power is infinite, and 0 times infinity is NaN.
-      const grown = Math.min(maxMs, initialMs * factor ** (failures - 1)) || 0;
+      const grown = backoffMs(failures - 1, initialMs, maxMs, factor);
       const base = failures > settleAfter ? settledMs : grown;
       return base * (1 + jitter * (2 * random() - 1));
     },
   };
+}
+
+/**
+ * The delay of an exponential backoff without jitter, in milliseconds.
+ *
+ * @param steps how often the delay has grown, from 0
+ */
+export function backoffMs(steps: number, initialMs: number, maxMs = Infinity, factor = 2): number {
+  // After very many steps the power is infinite, and 0 times infinity is NaN.
+  return Math.min(maxMs, initialMs * factor ** steps) || 0;
 }

@@ -1,4 +1,5 @@
 import { Alarm, detached } from "@rollcall/core";
+import { backoffMs } from "@rollcall/core/internal";
 import type { StoredRecord } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
 import { BATCH_ENTRIES } from "../io/failed-requests.js";
@@ -137,8 +138,8 @@ export class SlotLocks {
       if (lock.phase === "releasing") this.#due(lock, now + pauseMs);
       const attempts = lock.attemptEnded();
       if (attempts === undefined) continue;
-      const backoffMs = Math.min(AGAIN_MS.first * 2 ** attempts, AGAIN_MS.most);
-      const againAt = now + spread * Math.max(backoffMs, now - begunAt);
+      const delayMs = backoffMs(attempts, AGAIN_MS.first, AGAIN_MS.most);
+      const againAt = now + spread * Math.max(delayMs, now - begunAt);
       const expiresAt = expiries.get(lock) ?? Infinity;
       // If the tenure had expired already, another node has fenced its revocation, and has removed it as a rule.
       this.#due(lock, Math.min(againAt, expiresAt > begunAt ? expiresAt : now + spread * (now - begunAt + 1)));

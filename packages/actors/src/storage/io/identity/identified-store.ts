@@ -1,4 +1,5 @@
 import { DiscoveryError, sleep } from "@rollcall/core";
+import { backoffMs } from "@rollcall/core/internal";
 import type {
   DueAlarm,
   DueQuery,
@@ -231,7 +232,7 @@ export class IdentifiedStore implements Store {
       (await store.commit([{ ...record, version, state, alarms: [], shard: 0 }], request))[0] === "ok";
     const original = originalOf(self.system);
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-      if (attempt > 0) await sleep(clock, random() * RETRY_MS * 2 ** attempt, request?.signal);
+      if (attempt > 0) await sleep(clock, random() * backoffMs(attempt, RETRY_MS), request?.signal);
       // A claim would fence the node that is creating it, and leave rows in a database that is refused.
       let [state = null] = (await store.peek?.([original], request)) ?? [];
       if (this.id === undefined ? parseIdentity(state) === undefined : store.peek === undefined) {

@@ -1,5 +1,6 @@
 import { DiscoveryError, sleep } from "@rollcall/core";
 import type { SharedStore } from "@rollcall/core/backend";
+import { backoffMs } from "@rollcall/core/internal";
 import type { RecordId, Store, StoredRecord, StoreRequest } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../../../definition/actor-runtime-context.js";
 import { allCopies, parseIdentity } from "./identity-record.js";
@@ -83,7 +84,7 @@ export class ServiceAdmission {
     const { node, shared, signal, store } = this.#context;
     const { service } = shared;
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-      if (attempt > 0) await sleep(node.clock, node.random() * RETRY_MS * 2 ** attempt, signal);
+      if (attempt > 0) await sleep(node.clock, node.random() * backoffMs(attempt, RETRY_MS), signal);
       // A node that is refused writes nothing.
       const [peeked] = await this.#peek([this.#record]);
       const expected = await this.#ownerBy(parseService(peeked), await this.#listWithOwn());
@@ -131,10 +132,10 @@ export class ServiceAdmission {
   async #listWithOwn(): Promise<TimedListing> {
     const { node, shared, signal } = this.#context;
     const until = node.clock.now() + LISTED_MS;
-    for (let pauseMs = RETRY_MS; ; pauseMs *= 2) {
+    for (let attempt = 0; ; attempt++) {
       const listing = await this.#list();
       if (listing.sentAt >= until || listing.nodes.some(({ service }) => service === shared.service)) return listing;
-      await sleep(node.clock, pauseMs, signal);
+      await sleep(node.clock, backoffMs(attempt, RETRY_MS), signal);
     }
   }
 
