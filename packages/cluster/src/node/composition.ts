@@ -158,20 +158,6 @@ function randomBytes(count: number): Buffer {
   return process.getBuiltinModule("node:crypto").randomBytes(count);
 }
 
-/** On Linux, the id comes from the kernel: `node:crypto` takes 450 kB, and only a secret or TLS needs it. */
 function randomNodeId(): string {
-  const id = Buffer.alloc(8);
-  // Deno would ask for a permission.
-  if (process.platform === "linux" && !("deno" in process.versions)) {
-    const { closeSync, openSync, readSync } = process.getBuiltinModule("node:fs");
-    try {
-      const device = openSync("/dev/urandom", "r");
-      const bytes = readSync(device, id);
-      closeSync(device);
-      if (bytes === id.length) return id.toString("hex");
-    } catch {
-      // A sandbox hides the device.
-    }
-  }
-  return randomBytes(id.length).toString("hex");
+  return randomBytes(8).toString("hex");
 }
