@@ -23,6 +23,9 @@ export class Peers implements Calls {
   readonly time: Calls["time"];
   readonly #context: PeerChannelContext;
   readonly #channels = new Map<string, PeerChannel>();
+  /** The nodes that have left gracefully, for as long as the membership has their tombstones. */
+  readonly #departed = new Set<string>();
+  #isFinished = false;
   #made = 0;
   /** The error of further calls, once this node has stopped. */
   #stopped: ((call: CallDetails) => ActorError) | undefined;
@@ -87,7 +90,8 @@ export class Peers implements Calls {
     const channel = this.to(node);
     if (channel !== undefined) return channel.watches.watch(name, listener);
     queueMicrotask(() => {
-      if (this.#stopped === undefined) listener(this.#context.hasLeft(node.id) ? "stopped" : "node-down");
+      const reason = this.#whyGone(node.id);
+      if (this.#stopped === undefined && reason !== undefined) listener(reason);
     });
     return () => {};
   }
@@ -101,14 +105,21 @@ export class Peers implements Calls {
   lose(nodeId: string): void {
     const channel = this.#channels.get(nodeId);
     const reason = (call: PendingCall) => (channel?.isUnwritten(call.number) ? nodeDownBefore(call) : nodeDown(call));
-    this.#close(nodeId, reason, "node-down");
+    this.#close(nodeId, reason, this.#isOutside() ? undefined : "node-down");
     if (channel !== undefined) this.#context.actors.dropGivenUp();
   }
 
   /** The node has answered all calls that it handled, and handles no more. The remaining calls were not handled. */
   left(nodeId: string): void {
+    for (const id of this.#departed) if (this.#context.standing(id) === "unknown") this.#departed.delete(id);
+    this.#departed.add(nodeId);
     // The last answers of the node may have been received but not read.
     this.#channels.get(nodeId)?.inbox.onceRead(() => this.#close(nodeId, nodeLeft, "stopped"));
+  }
+
+  /** @internal This node leaves, and has sent its last response. */
+  finish(): void {
+    this.#isFinished = true;
   }
 
   /** Sends what was written, and closes all channels. Watches do not fire, because it is this node that stops. */
@@ -118,6 +129,16 @@ export class Peers implements Calls {
     for (const [id, channel] of [...this.#channels]) {
       this.#close(id, (call) => (channel.isUnwritten(call.number) ? notBegun(reason(call)) : reason(call)), undefined);
     }
+  }
+
+  /** Whether this node has left. It then gets no farewells, so it cannot tell the leave of a peer from a crash. */
+  #isOutside(): boolean {
+    return this.#isFinished && this.#context.standing(this.#context.self.id) !== "member";
+  }
+
+  #whyGone(nodeId: string): TerminationReason | undefined {
+    if (this.#context.hasLeft(nodeId) || this.#departed.has(nodeId)) return "stopped";
+    return this.#isOutside() ? undefined : "node-down";
   }
 
   #sent(channel: PeerChannel): Promise<void> {

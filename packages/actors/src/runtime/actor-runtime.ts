@@ -354,6 +354,7 @@ export class ActorRuntime extends ActorServices {
     await this.#drain.drain();
     // The last answers must be sent before the other nodes learn that this node is down, which fails pending calls.
     await this.peers.sent();
+    this.peers.finish();
   }
 
   /** @internal Called by the node before it begins to leave. Resolves when its slots can move, or the time is up. */
