@@ -7,7 +7,7 @@ import type { AnyActor } from "../definition/distributed-actor.js";
 import type { Behaviour } from "../definition/distributed-methods.js";
 import { isGenerator } from "../definition/stream-part.js";
 import type { ActorGroup, CallObserver } from "./actor-group.js";
-import { admissionOf } from "./admission.js";
+import { heldBy } from "./admission.js";
 import { actorStopped, explainDelay, mailboxFull } from "./cell-diagnosis.js";
 import { CellStop } from "./cell-stop.js";
 import { Intake, type Limit } from "./intake.js";
@@ -94,7 +94,7 @@ export class ActorCell implements Work {
 
   /** Whether no call is in progress or waits, and no stream is open. */
   get isIdle(): boolean {
-    return this.#active === 0 && !this.#isHookRunning && !this.#hasCalls() && this.streams === 0;
+    return this.#active === 0 && !this.#isHookRunning && this.#intake?.hasCalls !== true && this.streams === 0;
   }
 
   /** Whether a call is in progress. */
@@ -160,7 +160,7 @@ export class ActorCell implements Work {
 
   /** @internal Whether a further call would not have to wait. */
   get isFree(): boolean {
-    return this.#stopping === undefined && !this.#hasCalls() && !this.isBusy();
+    return this.#stopping === undefined && this.#intake?.hasCalls !== true && !this.isBusy();
   }
 
   /** @internal Whether a call is in the mailbox. @param nodeId of its caller; undefined for this node */
@@ -292,7 +292,7 @@ export class ActorCell implements Work {
 
   /** Goes on with the calls that the guard of the group, or the storage, has held. */
   release(): void {
-    if (!this.#hasCalls() || this.#isScheduled || !this.#isReady()) return;
+    if (this.#intake?.hasCalls !== true || this.#isScheduled || !this.#isReady()) return;
     this.#isScheduled = true;
     this.#owner.turns.act(this);
   }
@@ -303,7 +303,7 @@ export class ActorCell implements Work {
 
   /** @internal Whether a hook, a call or the admission keeps the next call from starting. */
   isBusy(): boolean {
-    return this.#isHookRunning || (this.#active > 0 && !this.#reentrant) || admissionOf(this) !== "open";
+    return this.#isHookRunning || (this.#active > 0 && !this.#reentrant) || heldBy(this) !== undefined;
   }
 
   /** @internal Fails a call that cannot wait. */
@@ -322,18 +322,14 @@ export class ActorCell implements Work {
 
   // These are methods, because V8 reads a private getter through its runtime.
 
-  #hasCalls(): boolean {
-    return this.#intake?.hasCalls === true;
-  }
-
   /** Whether a call can start without waiting for others. */
   #canRun(): boolean {
-    return !this.#hasCalls() && !this.isBusy() && this.#owner.turns.isFree;
+    return this.#intake?.hasCalls !== true && !this.isBusy() && this.#owner.turns.isFree;
   }
 
   /** Whether a waiting call can start now. */
   #isReady(): boolean {
-    return this.#hasCalls() && !this.isBusy();
+    return this.#intake?.hasCalls === true && !this.isBusy();
   }
 
   /** Queues or refuses a call that cannot start now. @returns like {@link deliver} */
@@ -391,7 +387,7 @@ export class ActorCell implements Work {
       return;
     }
     if (this.#reentrant) this.#track(delivery);
-    this.#hasStartedInCrowd = this.#hasCalls();
+    this.#hasStartedInCrowd = this.#intake?.hasCalls === true;
     const isTimed = this.#hasStartedInCrowd || this.group.watcher !== undefined;
     this.#startedAt = isTimed ? Math.round(this.#owner.time) : undefined;
     (result as PromiseLike<unknown>).then(
@@ -470,7 +466,7 @@ export class ActorCell implements Work {
   /** Starts the next call, or stops the actor if that was requested. */
   #proceed(): void {
     if (this.#isScheduled) return;
-    if (!this.#hasCalls()) {
+    if (this.#intake?.hasCalls !== true) {
       this.#finishIfIdle();
       return;
     }
@@ -486,10 +482,13 @@ export class ActorCell implements Work {
 
   /** Ends an overload and completes a stop, unless the actor still has something to do. */
   #finishIfIdle(): void {
-    this.#intake?.rest();
-    this.#dropUnusedIntake();
+    if (this.#intake !== undefined) {
+      if (this.#intake.hasCalls) return;
+      this.#intake.rest();
+      this.#dropUnusedIntake();
+    }
     if (this.#stopping?.isHookDue !== true) return;
-    if (this.#hasCalls() || this.#active > 0 || this.#isHookRunning) return;
+    if (this.#active > 0 || this.#isHookRunning) return;
     if (this.streams > 0) {
       // Only now, so that their readers get what the last calls have caused.
       this.#owner.streams.interrupt(this);

@@ -2,11 +2,10 @@ import type { CellStorage } from "../calls/delivery.js";
 import type { ActorGroup } from "./actor-group.js";
 
 /**
- * - `open`: the actor may begin a call.
- * - `heldByGuard`: the node may be on the losing side of a partition.
- * - `heldByStorage`: the permit of the record is waiting, or the states of the node take too much memory.
+ * - `guard`: the node may be on the losing side of a partition.
+ * - `storage`: the permit of the record is waiting, or the states of the node take too much memory.
  */
-type Admission = "open" | "heldByGuard" | "heldByStorage";
+type Holder = "guard" | "storage";
 
 export interface AdmittedCell {
   readonly group: Pick<ActorGroup, "guard">;
@@ -14,10 +13,11 @@ export interface AdmittedCell {
 }
 
 /**
- * Whether an actor may begin its next delivery: a call, an alarm or the start of a worker. Held deliveries stay in the
- * mailbox until the cell is released. A lost permit holds nothing, because the storage refuses each call that begins.
+ * The admission of a cell: what keeps its actor from beginning a call, an alarm or the start of a worker. Undefined if
+ * the actor may begin. Held deliveries stay in the mailbox until the cell is released. A lost permit holds nothing,
+ * because the storage refuses each call that begins.
  */
-export function admissionOf(cell: AdmittedCell): Admission {
-  if (cell.group.guard?.mayBegin() === false) return "heldByGuard";
-  return cell.storage?.holdsCalls() === true ? "heldByStorage" : "open";
+export function heldBy(cell: AdmittedCell): Holder | undefined {
+  if (cell.group.guard?.mayBegin() === false) return "guard";
+  return cell.storage?.holdsCalls() === true ? "storage" : undefined;
 }

@@ -2,7 +2,7 @@
 
 import { Refusal } from "../actor-error.js";
 import { titleOf } from "../actor-title.js";
-import { type AdmittedCell, admissionOf } from "./admission.js";
+import { type AdmittedCell, heldBy } from "./admission.js";
 import type { Limit } from "./intake.js";
 import type { WaitingBytes } from "./waiting-bytes.js";
 
@@ -18,9 +18,9 @@ interface DiagnosedCell extends AdmittedCell {
 }
 
 export function explainDelay(cell: DiagnosedCell, isHookRunning: boolean, waitedMs: number): string | undefined {
-  const admission = admissionOf(cell);
-  if (admission === "heldByGuard") return "Its node may be cut off, and begins no calls.";
-  if (admission === "heldByStorage") return "Its node waits for its store to confirm that it is the owner.";
+  const holder = heldBy(cell);
+  if (holder === "guard") return "Its node may be cut off, and begins no calls.";
+  if (holder === "storage") return "Its node waits for its store to confirm that it is the owner.";
   if (!cell.isBusy()) return undefined;
   const others = cell.waiting === 1 ? "1 call waits" : `${cell.waiting} calls wait`;
   const line = cell.waiting === 0 ? "" : `, and ${others} for it`;

@@ -27,6 +27,8 @@ interface IntakeCell {
 
 /** Decides which calls may wait for one actor, and keeps them. A cell has an intake only while it needs one. */
 export class Intake {
+  /** A field instead of a getter, because the cell reads it several times for each call. */
+  hasCalls = false;
   readonly #cell: IntakeCell;
   readonly #node: IntakeNode;
   readonly #mailboxSize: number;
@@ -40,10 +42,6 @@ export class Intake {
     this.#cell = cell;
     this.#node = node;
     this.#mailboxSize = mailboxSize;
-  }
-
-  get hasCalls(): boolean {
-    return this.#mailbox !== undefined;
   }
 
   /** Number of calls in the mailbox. */
@@ -88,6 +86,7 @@ export class Intake {
   push(call: Delivery): void {
     this.#mailbox ??= new Mailbox(this.#cell.group, this.#node.waitingBytes);
     this.#mailbox.push(call);
+    this.hasCalls = true;
   }
 
   /** Removes the first call. @returns undefined if it was given up, or all calls were shed */
@@ -104,7 +103,7 @@ export class Intake {
   /** Removes all calls. @returns the calls that were not given up */
   drain(): Delivery[] {
     const calls = this.#mailbox?.drain() ?? [];
-    this.#mailbox = undefined;
+    this.#dropEmptyMailbox();
     return calls;
   }
 
@@ -144,7 +143,7 @@ export class Intake {
 
   /** The limit that keeps a call out of the mailbox. */
   #limitFor(call: Delivery): Limit | undefined {
-    if (this.waiting >= this.#mailboxSize && this.#cell.isBusy()) return "calls";
+    if ((this.#mailbox?.length ?? 0) >= this.#mailboxSize && this.#cell.isBusy()) return "calls";
     if (this.#node.waitingBytes.admits(this.#mailbox, call)) return undefined;
     return this.#mailbox === undefined && !this.#cell.isBusy() ? undefined : "bytes";
   }
@@ -158,6 +157,8 @@ export class Intake {
   }
 
   #dropEmptyMailbox(): void {
-    if (this.#mailbox?.length === 0) this.#mailbox = undefined;
+    if (this.#mailbox?.length !== 0) return;
+    this.#mailbox = undefined;
+    this.hasCalls = false;
   }
 }
