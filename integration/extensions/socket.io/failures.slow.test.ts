@@ -6,7 +6,7 @@ const NEVER_MS = 600_000;
 
 describe("a Socket.IO server whose process crashes", () => {
   it("ends what waits for it, as soon as the cluster knows", async () => {
-    const [first, second, third] = (await ServerProcess.startAll(3, onTestFinished)) as [
+    const [first, second, third] = (await ServerProcess.startAll(3, onTestFinished, { downing: true })) as [
       ServerProcess,
       ServerProcess,
       ServerProcess,

@@ -5,19 +5,21 @@
 
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { ClusterSystem, quietLogger } from "@rollcall/cluster";
+import { ClusterSystem, noDowning, quietLogger } from "@rollcall/cluster";
 import { inMemoryDiscovery } from "@rollcall/core";
 import { rollcallAdapter } from "@rollcall/socket.io";
 import { Server } from "socket.io";
 import { serve } from "../../../harness/processes/parent.ts";
 import type { ServerContext, ServerHandlers } from "../support/server-process.ts";
 
-const [recovery, ...contacts] = process.argv.slice(2);
+const [recovery, downing, ...contacts] = process.argv.slice(2);
 
 const system = await ClusterSystem.start("chat", (settings) => {
   settings.node.port = 0;
   settings.discovery = inMemoryDiscovery(contacts);
   settings.announce = false;
+  // A server that a crowded machine starves for a few seconds would be downed, and its clients would get no events.
+  if (downing !== "downing") settings.downing = noDowning();
   // Tests provoke warnings.
   settings.logger = quietLogger;
 });

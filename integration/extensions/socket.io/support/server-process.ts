@@ -29,11 +29,15 @@ export class ServerProcess extends NodeProcess<never, ServerHandlers> {
   address = "";
 
   /** Starts servers that form one cluster. Their processes end with the test. */
-  static async startAll(count: number, onEnd: Cleanup, { recovery = false } = {}): Promise<ServerProcess[]> {
+  static async startAll(
+    count: number,
+    onEnd: Cleanup,
+    { recovery = false, downing = false } = {},
+  ): Promise<ServerProcess[]> {
     const servers: ServerProcess[] = [];
     while (servers.length < count) {
       const contacts = servers.slice(0, 1).map(({ address }) => address);
-      const args = [recovery ? "recovery" : "plain", ...contacts];
+      const args = [recovery ? "recovery" : "plain", downing ? "downing" : "patient", ...contacts];
       const server = new ServerProcess(PROGRAM, { args, serves: true, onEnd });
       ({ address: server.address, url: server.url } = await server.ask("addresses"));
       servers.push(server);
