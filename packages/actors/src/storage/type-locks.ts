@@ -29,6 +29,10 @@ export class TypeLocks implements LockOwner {
     return residents.some(([name, { cell }]) => cell.waiting > Number(this.#isWaking(name))) ? "call" : "alarm";
   }
 
+  openSlots(): number[] {
+    return this.#group.slots.filter(({ isOpen }) => isOpen).map(({ number }) => number);
+  }
+
   lost(slot: number): void {
     for (const { stored } of this.#actorsOf(slot)) stored?.notOwned();
   }

@@ -9,6 +9,7 @@ import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { AttemptRules } from "./alarms/alarm-attempts.js";
 import type { AlarmHook } from "./alarms/instance-alarms.js";
 import { TypeAlarms } from "./alarms/type-alarms.js";
+import type { OpenRecord } from "./gate/output-gate.js";
 import type { HostedGroup, HostedSlot, HostedType } from "./hosted-type.js";
 import type { StoredInstance, StoredType } from "./instance/stored-instance.js";
 import { InstanceLoader } from "./instance-loader.js";
@@ -181,8 +182,8 @@ export class TypeStorage implements StoredType {
     detached(() => void cell.stop());
   }
 
-  ended({ shard }: { readonly shard: number }): void {
-    this.#records.close(shard);
+  ended({ confirmed, shard }: { readonly shard: number; readonly confirmed?: OpenRecord | undefined }): void {
+    this.#records.close(shard, this.#group.slots[shard]?.runs ? confirmed : undefined);
   }
 
   /** @deprecated Only the session calls it, on `TypeLocks`. */

@@ -1,6 +1,7 @@
 import { count } from "@rollcall/core/internal";
 import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import type { Stored } from "../../values/stored-values.js";
+import { costOf } from "../io/writer.js";
 import {
   alarmOf,
   formatAttempts,
@@ -201,18 +202,46 @@ export class Contents {
     if (this.values.size === 0 && this.alarms.size === 0) this.migrations = this.#ownMigrations;
   }
 
+  /** @internal About what the next write will cost, with the draft. */
+  get nextCost(): number {
+    const alarms = (this.#changedAlarms?.size ?? 0) + (this.#alarms.before?.size ?? 0);
+    return costOf(this.#areValuesChanged || this.#values.before !== undefined ? this.bytes : 0, alarms);
+  }
+
+  /** @internal The sealed contents in the form of a record. */
+  toRecord(): Omit<StoredRecord, "version"> {
+    const alarms = Array.from(this.#alarms.sealed, ([name, { nextAt }]) => ({ name, at: nextAt }));
+    return { state: this.#state(this.#attempts()), alarms };
+  }
+
+  /** @internal Returns a function that tells whether a state has the values that are sealed now. */
+  rememberValues(): (state: string | null) => boolean {
+    const known = [...this.#values.sealed];
+    return (state) => {
+      const values = state === null ? {} : parseState(state).values;
+      const isSame = ([name, { stored }]: [string, StoredValue]) =>
+        JSON.stringify(values[name]) === JSON.stringify(stored);
+      return Object.keys(values).length === known.length && known.every(isSame);
+    };
+  }
+
   /** What was sealed since the last call. */
   takeChanges(): Pick<RecordWrite, "alarms" | "state"> {
     if (this.isDeferred || !(this.#areValuesChanged || this.#changedAlarms)) return { state: undefined, alarms: [] };
     const sealed = this.#alarms.sealed;
-    // With alarms alone, the state still has to say which migrations have run.
-    const attempts = sealed.size > 0 ? formatAttempts(sealed) : this.#values.sealed.size > 0 ? "" : undefined;
+    const attempts = this.#attempts();
     const state = this.#areValuesChanged || attempts !== this.#storedAttempts ? this.#state(attempts) : undefined;
     const alarms = [...(this.#changedAlarms ?? [])].map((name) => ({ name, at: sealed.get(name)?.nextAt ?? null }));
     this.#storedAttempts = attempts;
     this.#areValuesChanged = false;
     this.#changedAlarms = undefined;
     return { state, alarms };
+  }
+
+  /** Undefined if the record needs no state. With alarms alone, a state still has to say which migrations have run. */
+  #attempts(): string | undefined {
+    const { sealed } = this.#alarms;
+    return sealed.size > 0 ? formatAttempts(sealed) : this.#values.sealed.size > 0 ? "" : undefined;
   }
 
   #state(attempts: string | undefined): string | null {

@@ -6,8 +6,9 @@ import type { CallEnd } from "../../calls/delivery.js";
 import { CallerContext } from "../../interception/call-context.js";
 import { inScope, type OutputScope, outputScope } from "../../interception/output-scope.js";
 import { snapshot } from "../../values/snapshot.js";
-import type { Writer } from "../io/commit-queue.js";
-import { isEmpty, type StoreQueue } from "../io/store-queue.js";
+import { isEmpty } from "../io/fenced-writes.js";
+import type { StoreQueue } from "../io/store-queue.js";
+import type { Writer } from "../io/writer.js";
 import type { Permit, PermitWaiter } from "../session/permit.js";
 import { Term } from "../session/term.js";
 import type { Contents } from "./contents.js";
@@ -18,7 +19,13 @@ interface Output {
   refuse(error: unknown): void;
 }
 
-type State = RecordWrite["state"];
+interface WriteInFlight {
+  readonly outputs: Output[];
+  readonly hasAlarms: boolean;
+  readonly state: RecordWrite["state"];
+  /** Set if the write leaves the state unchanged. */
+  readonly knowsState: ((state: string | null) => boolean) | undefined;
+}
 
 const NO_END: CallEnd = { succeed() {}, fail() {} };
 
@@ -155,7 +162,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   /** What waits for the next write. The last `#drafted` outputs follow writes of the draft, and fail if it is undone. */
   readonly #next: Output[] = [];
   #drafted = 0;
-  #inFlight: { readonly outputs: Output[]; readonly hasAlarms: boolean; readonly state: State } | undefined;
+  #inFlight: WriteInFlight | undefined;
+  /** What the store has, from the first write during an outage until a write is sent. */
+  #confirmed: OpenRecord | undefined;
   /** What waits only for the permit. */
   #durable: Output[] | undefined;
 
@@ -197,6 +206,26 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     return this.#isStoredEmpty && this.#mayCommit() && this.permit.state() === "valid";
   }
 
+  /** @internal Set if the writes that have failed were never sent. The next instance can start from this record. */
+  get confirmed(): OpenRecord | undefined {
+    return this.#dropped && this.#confirmed;
+  }
+
+  /** @internal */
+  get hasGivenUp(): boolean {
+    return !this.#mayCommit();
+  }
+
+  /** @internal */
+  get nextCost(): number {
+    return this.contents.nextCost;
+  }
+
+  /** @internal */
+  knowsState(state: string | null): boolean {
+    return this.#inFlight?.knowsState?.(state) === true;
+  }
+
   /** Number of outputs that wait. */
   get waiting(): number {
     return this.#next.length + (this.#inFlight?.outputs.length ?? 0) + (this.#durable?.length ?? 0);
@@ -221,6 +250,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     // An error in a timer would end the process, before `onStop` can cancel it. Nothing can learn of this write.
     if (this.#phase === "dropped" && author === undefined) return;
     if (this.failure !== undefined) throw this.failure;
+    if (this.#commits.problem !== undefined && author !== undefined) this.#rememberRecord();
     if (author !== this.#author) this.#seal();
     this.#author = author;
     this.#isKnownOpen = false;
@@ -332,7 +362,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     if (due === "nothing") return void this.#release(outputs);
     const { alarms, state } = this.contents.takeChanges();
     const { id, shard } = this;
-    this.#inFlight = { outputs, hasAlarms: alarms.length > 0, state };
+    const knowsState = state === undefined ? this.contents.rememberValues() : undefined;
+    this.#inFlight = { outputs, hasAlarms: alarms.length > 0, state, knowsState };
+    this.#confirmed = undefined;
     return {
       collection: id.collection,
       key: id.key,
@@ -406,6 +438,12 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     if (this.#due !== "removal") this.#due = due;
     this.#isKnownOpen = false;
     this.#commits.write(this);
+  }
+
+  #rememberRecord(): void {
+    const { contents, id, permit, shard } = this;
+    if (!this.isOpen() || contents.isDeferred) return;
+    this.#confirmed ??= { ...contents.toRecord(), id, shard, version: this.#version, permit, commits: this.#commits };
   }
 
   #mayCommit(): boolean {

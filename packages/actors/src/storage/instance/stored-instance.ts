@@ -42,6 +42,8 @@ export class StoredInstance extends OutputGate implements CellStorage {
   readonly handle: StorageHandle;
   readonly alarms: InstanceAlarms;
   readonly cell: ActorCell;
+  /** @internal The longest timeout of the calls whose writes wait. */
+  timeoutMs: number | undefined;
   #attempts: AlarmAttempts | undefined;
 
   /** @throws Error if the state cannot be read */
@@ -89,6 +91,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   override write(change: () => void): void {
     const { bytes } = this.contents;
+    this.timeoutMs = Math.max(this.cell.call?.timeoutMs ?? 0, this.waiting > 0 ? (this.timeoutMs ?? 0) : 0);
     super.write(change);
     if (this.contents.bytes !== bytes) this.#type.largest?.set(this.name, this.contents.bytes);
     this.#type.live.written(this);

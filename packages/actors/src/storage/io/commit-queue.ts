@@ -1,56 +1,38 @@
 import { type Clock, describeThrown, type Timer } from "@rollcall/core";
 import type { RecordWrite, WriteResult } from "@rollcall/core/store";
-import { BATCH_BYTES, BATCH_ENTRIES, isTimeout, type Judge } from "./failed-requests.js";
+import { BATCH_BYTES, BATCH_ENTRIES, isInterruption, isTimeout, type Judge } from "./failed-requests.js";
+import { type Outage, patienceOf } from "./outage.js";
+import { type TakenWrite, takeWrite, unknownOutcome, type Writer } from "./writer.js";
 
-/** From so many writes on, two commits share them. The process then prepares one while the database works on the other. */
-const SPLIT_WRITES = 16;
-/** After timeouts, a commit shrinks down to this size. Smaller writes are repeated if larger ones have made it time out. */
-const LEAST_BYTES = BATCH_BYTES / 16;
-
-/** An actor that has something to write. */
-export interface Writer {
-  /** Undefined if nothing is left to write, or its last write is in flight. Otherwise `written` or `notWritten` follows. */
-  takeWrite(): RecordWrite | undefined;
-  /** @param version the one that the write had in the end */
-  written(version?: number): void;
-  /** @param why as part of a sentence */
-  notWritten(why: string, cause?: unknown): void;
-  /** Set if the record has several writers. It is called instead of `notWritten` when another one has come first. */
-  fenced?(): void;
-  /** Whether its record has neither a state nor alarms, and no other node can have loaded it. */
-  readonly ownsEmptyRecord?: boolean;
-}
-
-export interface TakenWrite {
-  readonly writer: Writer;
-  readonly write: RecordWrite;
-  readonly size: number;
-  /** The error of an earlier attempt, which the store may have applied. */
-  readonly earlierError?: unknown;
-  /** Whether the record was claimed again for it. */
-  readonly isReclaimed?: boolean;
-}
+/** After timeouts, the cost of a commit shrinks down to this. */
+const LEAST_COST = BATCH_BYTES / 16;
 
 export interface CommitQueueContext {
   readonly clock: Clock;
   readonly judge: Judge;
+  readonly outage: Outage;
+  readonly callTimeoutMs: number;
+  /** From so many writes on, two commits share them. The process then prepares one while the database works on the other. */
+  readonly splitWrites: number;
   readonly commit: (writes: readonly RecordWrite[], bytes: number) => Promise<readonly WriteResult[]>;
-  readonly onFenced: (fenced: readonly TakenWrite[]) => void;
+  readonly onFenced: (fenced: readonly TakenWrite[], queue: CommitQueue) => void;
 }
-
-export const unknownOutcome = (error: unknown): string => `they may be stored or not: ${describeThrown(error)}`;
 
 /**
  * One or two commits are in flight; the next ones take what has gathered meanwhile. So there is no timer to tune: a lone
- * write waits for nothing, and many writes share a commit.
+ * write waits for nothing, and many writes share a commit. During an outage, no write is sent.
  */
 export class CommitQueue {
   readonly #context: CommitQueueContext;
   readonly #writers = new Set<Writer>();
+  /** The writers that wait for the end of an outage. */
+  readonly #held = new Set<Writer>();
+  /** Since when the writers wait, as far as that is not their own crowd's fault. */
+  #queuedAt = 0;
   /** Set while a commit is scheduled. */
   #committing: Timer | undefined;
   readonly #inFlight = { commits: 0, writes: 0 };
-  #maxBytes = BATCH_BYTES;
+  #maxCost = BATCH_BYTES;
   #isStopped = false;
 
   constructor(context: CommitQueueContext) {
@@ -59,6 +41,7 @@ export class CommitQueue {
 
   /** The writer is asked for its write when the next commit begins. */
   write(writer: Writer): void {
+    if (this.#writers.size === 0) this.#queuedAt = this.#context.clock.now();
     this.#writers.add(writer);
     this.#commitSoon();
   }
@@ -73,35 +56,90 @@ export class CommitQueue {
   async send(taken: readonly TakenWrite[]): Promise<void> {
     const { clock, commit, onFenced } = this.#context;
     const writes = taken.map(({ write }) => write);
-    const bytes = taken.reduce((sum, { size }) => sum + size, 0);
     const begunAt = clock.now();
+    const deadline = taken.every(({ unknown }) => unknown) ? this.#failAtDeadline(taken) : undefined;
     let results: readonly WriteResult[];
     try {
-      results = await commit(writes, bytes);
+      results = await commit(
+        writes,
+        taken.reduce((sum, { bytes }) => sum + bytes, 0),
+      );
     } catch (error) {
-      return await this.#failed(error, taken, bytes, begunAt);
+      deadline?.cancel();
+      return await this.#failed(error, taken, begunAt);
     }
-    this.#maxBytes = Math.min(this.#maxBytes + LEAST_BYTES, BATCH_BYTES);
+    deadline?.cancel();
+    this.#maxCost = Math.min(this.#maxCost + LEAST_COST, BATCH_BYTES);
     for (const [at, { write, writer }] of taken.entries()) if (results[at] === "ok") writer.written(write.version);
     if (!results.includes("fenced")) return;
     const fenced = taken.filter((_, at) => results[at] !== "ok");
     const unexpected = fenced.filter(({ writer }) => writer.fenced === undefined);
     for (const { writer } of fenced) writer.fenced?.();
-    if (unexpected.length > 0) onFenced(unexpected);
+    if (unexpected.length > 0) onFenced(unexpected, this);
+  }
+
+  /**
+   * Sends writes with an unknown outcome again when the store responds, for as long as their callers wait. The store
+   * applies a write only if the record still has the write's version, and so at most once.
+   */
+  async repeat(taken: readonly TakenWrite[], error: unknown, begunAt: number): Promise<void> {
+    const waits = taken.map(async (each) => {
+      const again = afterFailure(each, error, begunAt);
+      const { unknown, write, writer } = again;
+      // No caller waits for the removal of an empty record, and a move would.
+      const isWorthIt = writer.fenced === undefined && !(write.isLast && write.state === undefined);
+      if (isWorthIt && isInterruption(error) && (await this.#wait(writer, unknown.since, unknown.failures)))
+        return [again];
+      writer.notWritten(unknownOutcome(error), error);
+      return [];
+    });
+    const left = (await Promise.all(waits)).flat().sort((one, other) => one.cost - other.cost);
+    while (left.length > 0) await this.send(left.splice(0, fitting(left, this.#maxCost)));
+  }
+
+  /** A repetition must not keep the callers waiting beyond their timeouts, at which they would learn no reason. */
+  #failAtDeadline(taken: readonly TakenWrite[]): Timer {
+    const { clock } = this.#context;
+    const until = Math.max(...taken.map(({ unknown, writer }) => (unknown?.since ?? 0) + this.#patienceOf(writer)));
+    return clock.schedule(Math.max(0, until - clock.now()), () => {
+      for (const { unknown, writer } of taken) writer.notWritten(unknownOutcome(unknown?.error), unknown?.error);
+    });
+  }
+
+  #patienceOf({ timeoutMs = 0 }: Writer): number {
+    return patienceOf(Math.max(timeoutMs, this.#context.callTimeoutMs));
+  }
+
+  #wait(writer: Writer, since: number, failures: number): Promise<boolean> {
+    const forMs = this.#patienceOf(writer);
+    return this.#context.outage.wait({ since, forMs, isWanted: () => writer.hasGivenUp !== true }, failures);
   }
 
   /** At the end of the turn, so that the calls of one turn share a request. */
   #commitSoon(): void {
     if (this.#committing !== undefined || !this.#mayCommit()) return;
     this.#committing = this.#context.clock.schedule(0, () => {
+      const { error } = this.#context.outage;
+      if (error !== undefined) for (const writer of this.#writers) void this.#hold(writer, error);
       while (this.#mayCommit()) void this.#commit();
       this.#committing = undefined;
     });
   }
 
+  async #hold(writer: Writer, error: unknown): Promise<void> {
+    if (writer.fenced !== undefined) return;
+    this.#writers.delete(writer);
+    if (this.#held.has(writer)) return;
+    this.#held.add(writer);
+    const works = await this.#wait(writer, this.#queuedAt, 0);
+    this.#held.delete(writer);
+    if (works) this.write(writer);
+    else writer.notWritten(unknownOutcome(this.#context.outage.error ?? error), error);
+  }
+
   #mayCommit(): boolean {
     const { commits, writes } = this.#inFlight;
-    const hasRoom = commits === 0 || (commits === 1 && writes + this.#writers.size >= SPLIT_WRITES);
+    const hasRoom = commits === 0 || (commits === 1 && writes + this.#writers.size >= this.#context.splitWrites);
     return hasRoom && this.#writers.size > 0 && !this.#isStopped;
   }
 
@@ -109,17 +147,17 @@ export class CommitQueue {
     const writes: TakenWrite[] = [];
     const inFlight = this.#inFlight;
     const all = inFlight.writes + this.#writers.size;
-    const most = all < SPLIT_WRITES ? all : Math.min(all / 2, BATCH_ENTRIES);
-    let bytes = 0;
+    const most = Math.min(all < this.#context.splitWrites ? all : all / 2, BATCH_ENTRIES);
+    let cost = 0;
     for (const writer of this.#writers) {
       this.#writers.delete(writer);
-      const write = writer.takeWrite();
-      if (write === undefined) continue;
-      const size = sizeOf(write);
-      bytes += size;
-      if (writes.push({ writer, write, size }) >= most || bytes >= this.#maxBytes) break;
+      const taken = takeWrite(writer);
+      if (taken === undefined) continue;
+      cost += taken.cost;
+      if (writes.push(taken) >= most || cost >= this.#maxCost) break;
     }
     if (writes.length === 0) return;
+    this.#queuedAt = this.#context.clock.now();
     inFlight.commits++;
     inFlight.writes += writes.length;
     await this.send(writes);
@@ -128,38 +166,32 @@ export class CommitQueue {
     this.#commitSoon();
   }
 
-  async #failed(error: unknown, taken: readonly TakenWrite[], bytes: number, begunAt: number): Promise<void> {
-    const verdict = await this.#context.judge(error, taken, ({ write }) => write, begunAt);
-    const { areToBlame } = verdict;
-    const isTooLarge = verdict.isSlow && bytes > LEAST_BYTES;
-    const again = [...verdict.again];
-    let failed = verdict.failed;
-    if (isTooLarge) {
-      this.#maxBytes = Math.max(this.#maxBytes / 4, LEAST_BYTES);
-      const bySize = taken.toSorted((one, other) => one.size - other.size);
-      let sum = 0;
-      const small = bySize.filter(({ size }) => {
-        sum += size;
-        return sum <= LEAST_BYTES;
-      });
-      if (small.length > 0) again.push(small);
-      failed = bySize.slice(small.length);
+  async #failed(error: unknown, taken: readonly TakenWrite[], begunAt: number): Promise<void> {
+    const { again, areToBlame, failed } = await this.#context.judge(error, taken, ({ write }) => write, begunAt);
+    if (isTimeout(error)) {
+      const cost = taken.reduce((sum, each) => sum + each.cost, 0);
+      this.#maxCost = Math.max(Math.min(this.#maxCost, cost) / 4, LEAST_COST);
     }
-    for (const { earlierError, writer } of failed) {
-      const isKnown = areToBlame && earlierError === undefined;
-      writer.notWritten(isKnown ? `they are not stored: ${describeThrown(error)}` : unknownOutcome(error), error);
-    }
-    // Otherwise the waits of a stalled store would add up.
-    if (isTimeout(error) && !isTooLarge) {
-      const waiting = [...this.#writers];
-      this.#writers.clear();
-      for (const writer of waiting) writer.notWritten(unknownOutcome(error), error);
+    if (!areToBlame) void this.repeat(failed, error, begunAt);
+    for (const { unknown, writer } of areToBlame ? failed : []) {
+      writer.notWritten(unknown ? unknownOutcome(error) : `they are not stored: ${describeThrown(error)}`, error);
     }
     for (const part of again)
-      await this.send(areToBlame ? part : part.map((each) => ({ ...each, earlierError: error })));
+      await this.send(areToBlame ? part : part.map((each) => afterFailure(each, error, begunAt)));
   }
 }
 
-function sizeOf({ alarms, key, state }: RecordWrite): number {
-  return alarms.reduce((sum, { name }) => sum + key.length + name.length, Buffer.byteLength(state ?? ""));
+function afterFailure(taken: TakenWrite, error: unknown, begunAt: number) {
+  const { failures = 0, since = begunAt } = taken.unknown ?? {};
+  return { ...taken, unknown: { error, since, failures: failures + 1 } };
+}
+
+/** How many of the first writes fit into one commit: at least one. */
+function fitting(taken: readonly TakenWrite[], maxCost: number): number {
+  let sum = 0;
+  const over = taken.findIndex(({ cost }) => {
+    sum += cost;
+    return sum > maxCost;
+  });
+  return over === -1 ? taken.length : Math.max(over, 1);
 }

@@ -1,4 +1,4 @@
-import { isDiscoveryError } from "@rollcall/core";
+import { DiscoveryError, isDiscoveryError } from "@rollcall/core";
 import type { RecordId } from "@rollcall/core/store";
 
 /** Limits of one request. A single state can be larger, and a load has one more entry for the identity of the store. */
@@ -36,8 +36,7 @@ export async function judge<Entry>(
   idOf: (entry: Entry) => RecordId,
   works: () => boolean | Promise<boolean>,
 ): Promise<Verdict<Entry>> {
-  // `defineStore` wraps an error that has no code.
-  const { isRejected, locked } = { ...Object(Object(error).cause), ...Object(error) } as Record<string, unknown>;
+  const { isRejected, locked } = fieldsOf(error);
   const names = new Set(Array.isArray(locked) ? locked.map((id) => nameOf(Object(id))) : []);
   const isLocked = (entry: Entry) => names.has(nameOf(idOf(entry)));
   const verdict = { failed: entries, again: [], areToBlame: isRejected === true, isSlow: false };
@@ -57,4 +56,20 @@ export function nameOf({ collection, key }: RecordId): string {
 
 export function isTimeout(error: unknown): boolean {
   return isDiscoveryError(error) && error.code === "TIMED_OUT";
+}
+
+/** The store is not the database that this node has used. No wait mends that. */
+export class WrongStore extends DiscoveryError {}
+
+/** Whether the store as a whole has failed, in a way that can pass within a call's timeout. */
+export function isInterruption(error: unknown): boolean {
+  if (!isDiscoveryError(error) || error instanceof WrongStore) return false;
+  const { isRejected, locked } = fieldsOf(error);
+  const isPassing = error.code === "UNAVAILABLE" || error.code === "TIMED_OUT" || error.code === "UNAUTHENTICATED";
+  return isPassing && isRejected !== true && !(Array.isArray(locked) && locked.length > 0);
+}
+
+/** `defineStore` wraps an error that has no code. */
+function fieldsOf(error: unknown): Record<string, unknown> {
+  return { ...Object(Object(error).cause), ...Object(error) };
 }

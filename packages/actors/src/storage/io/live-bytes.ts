@@ -31,6 +31,8 @@ export interface Starter {
   /** Number of its calls. */
   readonly waiting: number;
   readonly hasEnded: boolean;
+  /** The longest timeout of its calls. */
+  readonly timeoutMs?: number | undefined;
 }
 
 /** When a load was needed last. */

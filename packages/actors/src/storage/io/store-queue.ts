@@ -11,24 +11,24 @@ import {
 } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
 import type { StoreExplanation } from "../../definition/actor-storage.js";
-import { CommitQueue, type TakenWrite, unknownOutcome, type Writer } from "./commit-queue.js";
-import { isTimeout, type Judge, judge } from "./failed-requests.js";
+import { CommitQueue } from "./commit-queue.js";
+import { isInterruption, isTimeout, type Judge, judge } from "./failed-requests.js";
+import { isEmpty, resolveFenced } from "./fenced-writes.js";
 import { IdentifiedStore, type IdentityHooks } from "./identity/identified-store.js";
 import { originalOf } from "./identity/identity-record.js";
 import { forOneService } from "./identity/one-service.js";
 import type { LiveBytes, Starter } from "./live-bytes.js";
 import { LoadQueue } from "./load-queue.js";
+import { Outage, patienceOf } from "./outage.js";
 import { repeatingStore } from "./repeating-store.js";
+import type { Writer } from "./writer.js";
 
 /** Minimum time between two warnings of one kind, in milliseconds. */
 const WARN_EVERY_MS = 60_000;
-/** Writes that are fenced within this time after the store went back are put down to that, in milliseconds. */
-const ROLLBACK_MS = 5_000;
+/** Writes of this cost have a lane of their own, so that small ones do not wait behind them. */
+const LARGE_COST = 128 * 1024;
 /** Number of listings at a time for {@link StoreQueue.has}, with a store that cannot read records. */
 const LISTINGS = 8;
-
-export const isEmpty = (record: Omit<StoredRecord, "version"> | null): boolean =>
-  record === null || (record.state === null && record.alarms.length === 0);
 
 /** The requests of one node to one store. */
 export class StoreQueue {
@@ -39,12 +39,13 @@ export class StoreQueue {
   readonly refusals = { fenced: 0, tooLarge: 0, congested: 0, unreadable: 0 };
   readonly store: IdentifiedStore;
   readonly #totals = { loads: 0, commits: 0, writes: 0, bytes: 0, commitMs: 0, failures: 0 };
-  readonly #node: Pick<ActorRuntimeContext, "clock" | "logger">;
+  readonly #node: Pick<ActorRuntimeContext, "clock" | "logger" | "settings">;
   readonly #stopping = new AbortController();
   readonly #request: StoreRequest;
   readonly #claims: LoadQueue<StoredRecord>;
   readonly #reads: LoadQueue<StoredRecord | null> | undefined;
-  readonly #commits: CommitQueue;
+  readonly #commits: Readonly<Record<"small" | "large", CommitQueue>>;
+  readonly #outage: Outage;
   readonly #listings: Promise<unknown>[] = [];
   readonly #warnedAt = new Map<string, number>();
   #hasWarned = false;
@@ -52,7 +53,7 @@ export class StoreQueue {
 
   constructor(
     store: Store,
-    node: Pick<ActorRuntimeContext, "backend" | "clock" | "logger" | "random" | "self">,
+    node: Pick<ActorRuntimeContext, "backend" | "clock" | "logger" | "random" | "self" | "settings">,
     live: LiveBytes,
     hooks: IdentityHooks,
   ) {
@@ -78,12 +79,9 @@ export class StoreQueue {
     this.#reads =
       read &&
       new LoadQueue({ clock, judge, load: (ids, maxBytes) => this.ask((_, more) => read(ids, { ...more, maxBytes })) });
-    this.#commits = new CommitQueue({
-      clock,
-      judge,
-      commit: (writes, bytes) => this.#commit(writes, bytes),
-      onFenced: (fenced) => void this.#fenced(fenced),
-    });
+    const probe = () => this.ask((store, request) => store.claim([], request));
+    this.#outage = new Outage({ clock, probe, stopped: this.stopped });
+    this.#commits = { small: this.#commitQueue(16), large: this.#commitQueue(Infinity) };
   }
 
   get name(): string {
@@ -139,7 +137,29 @@ export class StoreQueue {
 
   /** The writer is asked for its write when the next commit begins. */
   write(writer: Writer): void {
-    this.#commits.write(writer);
+    ((writer.nextCost ?? 0) < LARGE_COST ? this.#commits.small : this.#commits.large).write(writer);
+  }
+
+  /**
+   * @internal
+   * Repeats work that an interruption of the store has failed, for as long as a call waits for it.
+   */
+  async patiently<Result>(work: () => Promise<Result>, starter?: Starter): Promise<Result> {
+    const since = this.#node.clock.now();
+    for (let failures = 1; ; failures++) {
+      try {
+        return await work();
+      } catch (error) {
+        const forMs = patienceOf(Math.max(starter?.timeoutMs ?? 0, this.#node.settings.callTimeoutMs));
+        const patience = { since, forMs, isWanted: () => starter?.waiting !== 0 };
+        if (!isInterruption(error) || !(await this.#outage.wait(patience, failures))) throw error;
+      }
+    }
+  }
+
+  /** @internal Resolves when the store responds. */
+  available(): Promise<void> {
+    return this.#outage.over();
   }
 
   /** Makes one request, and notes whether the store works. */
@@ -152,12 +172,16 @@ export class StoreQueue {
       this.#hasWarned = false;
       this.#workedAt = clock.now();
       this.problem = undefined;
+      this.#outage.end();
       return result;
     } catch (err) {
       if (this.stopped.aborted) throw err;
       this.#totals.failures++;
       this.problem = describeThrown(err);
-      if (this.#warn({ err }, "a request to the store failed, so calls that need it fail")) this.#hasWarned = true;
+      if (isInterruption(err)) this.#outage.failed(err);
+      else this.#outage.end();
+      if (this.#warn({ err }, "a request to the store failed, so calls that need it wait or fail"))
+        this.#hasWarned = true;
       throw err;
     }
   }
@@ -173,7 +197,8 @@ export class StoreQueue {
     this.#stopping.abort(reason);
     this.#claims.stop(reason);
     this.#reads?.stop(reason);
-    this.#commits.stop();
+    this.#commits.small.stop();
+    this.#commits.large.stop();
   }
 
   async #commit(writes: readonly RecordWrite[], bytes: number): Promise<readonly WriteResult[]> {
@@ -204,36 +229,28 @@ export class StoreQueue {
     return verdict;
   };
 
-  /** Finds out why, as far as the store can tell. */
-  async #fenced(fenced: readonly TakenWrite[]): Promise<void> {
-    const { store } = this;
-    const { collection, key, version } = (fenced[0] as TakenWrite).write;
-    let cause = store.refusal === undefined ? "" : describeThrown(store.refusal);
-    await store.compare(this.#request, { collection, key, version }).catch((error: unknown) => {
-      if (error === store.refusal) cause = describeThrown(error);
+  #commitQueue(splitWrites: number): CommitQueue {
+    const { clock, settings } = this.#node;
+    const fencing = {
+      clock,
+      store: this.store,
+      request: this.#request,
+      claim: (id: RecordId) => this.claim(id),
+      read: (id: RecordId) => this.read(id),
+      onConflict: (write: RecordWrite) => this.#noteConflict(write),
+    };
+    return new CommitQueue({
+      clock,
+      splitWrites,
+      judge: this.#judge,
+      outage: this.#outage,
+      callTimeoutMs: settings.callTimeoutMs,
+      commit: (writes, bytes) => this.#commit(writes, bytes),
+      onFenced: (fenced, queue) => void resolveFenced(fencing, fenced, queue),
     });
-    const hasGoneBack = this.#node.clock.now() < store.wentBackAt + ROLLBACK_MS;
-    if (hasGoneBack) cause ||= `${this.name} has gone back in time, and may have lost earlier ones`;
-    const again = await Promise.all(fenced.map((each) => (cause === "" ? this.#reclaim(each) : undefined)));
-    for (const { earlierError, write, writer } of fenced.filter((_, at) => again[at] === undefined)) {
-      if (earlierError !== undefined) writer.notWritten(unknownOutcome(earlierError));
-      else writer.notWritten(cause || this.#blameInstance(write));
-    }
-    const reclaimed = again.filter((each) => each !== undefined);
-    if (reclaimed.length > 0) await this.#commits.send(reclaimed);
   }
 
-  /** An empty record may have been deleted as litter. The write goes on if the new one is empty, too. */
-  async #reclaim(taken: TakenWrite): Promise<TakenWrite | undefined> {
-    const { isReclaimed, write, writer } = taken;
-    if (isReclaimed || !writer.ownsEmptyRecord) return undefined;
-    // The error has been logged, and the write fails.
-    const record = await this.claim({ collection: write.collection, key: write.key }).catch(() => undefined);
-    if (record === undefined || !isEmpty(record) || !writer.ownsEmptyRecord) return undefined;
-    return { ...taken, write: { ...write, version: record.version }, isReclaimed: true };
-  }
-
-  #blameInstance({ collection, key }: RecordWrite): string {
+  #noteConflict({ collection, key }: RecordWrite): void {
     const older = this.store.read === undefined ? ", a restore or a failover" : "";
     const advice = `Expect this after a correction with SQL${older}, and with older nodes after a partition or a pause`;
     this.refusals.fenced++;
@@ -241,7 +258,6 @@ export class StoreQueue {
       { collection, key },
       `another instance has loaded the state of an actor, so this one restarts. ${advice}`,
     );
-    return "another instance has loaded its state, or SQL has changed it. The next call starts it again";
   }
 
   /** @returns whether the warning was due */

@@ -1,5 +1,5 @@
 import type { RecordWrite } from "@rollcall/core/store";
-import type { Writer } from "./commit-queue.js";
+import type { Writer } from "./writer.js";
 
 export interface SingleWrite {
   readonly write: RecordWrite;

@@ -14,6 +14,8 @@ export class StoreRecords implements TypeRecords {
   readonly #collection: string;
   /** Whether scheduled jobs have their records in the same collection. */
   readonly #isShared: boolean;
+  /** By slot and key, the records that stay open without an instance, so that their keys can be read during an outage. */
+  readonly #kept = new Map<number, Map<string, OpenRecord>>();
 
   constructor(session: StoreSession, owner: LockOwner, collection: string) {
     this.#session = session;
@@ -29,17 +31,31 @@ export class StoreRecords implements TypeRecords {
   }
 
   async open(opener: Opener, key: string, shard: number): Promise<OpenRecord> {
+    const kept = this.#kept.get(shard)?.get(key);
+    if (kept !== undefined) {
+      this.#kept.get(shard)?.delete(key);
+      if (kept.permit.state() === "valid") return kept;
+      this.close(shard);
+    }
     const id = this.#idOf(key);
     const claim = (place: RecordId) => this.#queue.claim(place, opener);
     const load = this.#isShared
       ? async () => await claimShared(id, await placeOf(this.#queue, id, "entity"), "entity", claim)
       : () => claim(id);
-    const { permit, record } = await this.#session.open(this.#owner, shard, load);
+    const { permit, record } = await this.#queue.patiently(() => this.#session.open(this.#owner, shard, load), opener);
     return { id, ...record, shard, permit, commits: this.#queue };
   }
 
-  close(slot: number): void {
-    this.#session.close(this.#owner, slot);
+  close(slot: number, confirmed?: OpenRecord): void {
+    if (confirmed === undefined || this.#isShared) {
+      this.#session.close(this.#owner, slot);
+      return;
+    }
+    if (!this.#kept.has(slot)) {
+      this.#kept.set(slot, new Map());
+      void this.#queue.available().then(() => this.#closeKept(slot));
+    }
+    this.#kept.get(slot)?.set(confirmed.id.key, confirmed);
   }
 
   /** The store has the alarms already. */
@@ -61,6 +77,7 @@ export class StoreRecords implements TypeRecords {
   }
 
   release(slot: number): void {
+    this.#closeKept(slot);
     this.#session.release(this.#owner, slot);
   }
 
@@ -72,6 +89,11 @@ export class StoreRecords implements TypeRecords {
     this.#session.remove(this.#owner);
   }
 
+  #closeKept(slot: number): void {
+    for (let open = this.#kept.get(slot)?.size ?? 0; open > 0; open--) this.close(slot);
+    this.#kept.delete(slot);
+  }
+
   #idOf(key: string): RecordId {
     return { collection: this.#collection, key };
   }
@@ -81,7 +103,7 @@ export class StoreRecords implements TypeRecords {
     try {
       const mismatch = this.#session.mismatchOf(this.#owner);
       if (mismatch !== undefined) throw new Error(mismatch);
-      return await request(this.#queue);
+      return await this.#queue.patiently(() => request(this.#queue));
     } catch (error) {
       this.#session.suspect();
       throw error;

@@ -15,7 +15,8 @@ export interface TypeRecords {
   readonly isUnavailable: boolean;
   /** Loads a record for its only writer. The slot stays locked until {@link close}. */
   open(opener: Opener, key: string, slot: number): Promise<OpenRecord>;
-  close(slot: number): void;
+  /** @param confirmed the record as the store has it, if its instance has failed during an outage */
+  close(slot: number, confirmed?: OpenRecord): void;
   /** A commit has changed the alarms of an actor. */
   alarmsChanged(name: string, slot: number, contents: { readonly sealedAlarms: StoredAlarm[] }): void;
   /** Whether a record has a state or an alarm. */

@@ -17,6 +17,8 @@ export interface LockOwner {
   readonly name: string;
   /** What waits for a slot: a call, a singleton or a job that starts by itself, or only alarms. */
   demand(slot: number): "call" | "start" | "alarm";
+  /** The slots in which a call could start an actor now. */
+  openSlots?(): readonly number[];
   /** The term under which the slot was held has ended. Its actors can send nothing any more. */
   lost(slot: number): void;
   /** Another cluster gets the slot when its actors have stopped. @param isUrgent whether they have had their time */
@@ -55,6 +57,8 @@ export class SlotLock {
   /** Whether the slot is given back as soon as no actor uses it. */
   #isUnwanted = false;
   #pending: PendingAcquire | undefined;
+  /** Whether the next attempt locks the slot although no actor waits for it. */
+  #isAhead = false;
   /** When this node last asked another cluster for the slot. */
   #askedAt = -Infinity;
   /** Set while the actors stop for another cluster. */
@@ -76,7 +80,7 @@ export class SlotLock {
 
   /** `releasing`: the record has to be removed. */
   get phase(): "free" | "acquiring" | "held" | "releasing" {
-    if (this.#pending !== undefined) return "acquiring";
+    if (this.#pending !== undefined || this.#isAhead) return "acquiring";
     if (this.#isUnwanted && this.#users === 0 && this.#mayBeStored) return "releasing";
     return this.#term === undefined ? "free" : "held";
   }
@@ -97,6 +101,15 @@ export class SlotLock {
     if (this.#pending === undefined) this.#onDue(this);
     this.#pending ??= { ...Promise.withResolvers<Term>(), since: now, attempts: 0 };
     return this.#pending.promise;
+  }
+
+  /** Tries once to lock the slot before an actor needs it. */
+  acquireAhead(): void {
+    if (this.phase !== "free" || this.#clock.now() < (this.#refusal?.until ?? -Infinity)) return;
+    this.#isAhead = true;
+    this.#isUnwanted = false;
+    this.#unusedSince = this.#clock.now();
+    this.#onDue(this);
   }
 
   leave(): void {
@@ -173,6 +186,7 @@ export class SlotLock {
    * @param isTaken whether the slot has changed sides already
    */
   contest(holder: string, lead: number, isTaken: boolean): boolean {
+    if (this.#pending === undefined) return false;
     const now = this.#clock.now();
     const demand = this.#owner.demand(this.#slot);
     const isOutranked = lead < 0 || (lead === 0 && (isTaken || demand === "start"));
@@ -190,6 +204,7 @@ export class SlotLock {
 
   /** Fails actors that have waited for too long. @returns the number of earlier attempts; undefined if no actor waits */
   attemptEnded(): number | undefined {
+    this.#isAhead = false;
     if (this.#pending === undefined) return undefined;
     const { holder = "another node", since } = this.#pending;
     if (this.#clock.now() - since < WAIT_MS) return this.#pending.attempts++;
@@ -209,6 +224,7 @@ export class SlotLock {
   }
 
   #giveBack(): void {
+    this.#isAhead = false;
     this.#isUnwanted = true;
     if (this.#users > 0) return;
     this.#term = undefined;

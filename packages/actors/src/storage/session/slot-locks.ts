@@ -11,12 +11,16 @@ import type { Term } from "./term.js";
 
 /** The first and the longest pause before the record of a slot is read again, in milliseconds. */
 const AGAIN_MS = { first: 10, most: 250 };
+/** After so many slots of a type had to be locked for their first actors, the node locks all others that it runs. */
+const AHEAD_AFTER = 4;
 
 export interface SlotLocksContext {
   readonly node: Pick<ActorRuntimeContext, "clock" | "random">;
   readonly records: Records<SlotRecord>;
   readonly tenure: Tenure;
   readonly others: OtherTenures;
+  /** Whether another cluster may want the slots that this node does not use. */
+  readonly mayHaveRival: () => boolean;
 }
 
 /**
@@ -30,6 +34,9 @@ export class SlotLocks {
   readonly #locks = new Map<string, SlotLock>();
   /** When the records of locks have to be read or written. */
   readonly #dueAt = new Map<SlotLock, number>();
+  /** By type, the slots that were locked on demand since the last were locked ahead; and the types that lock ahead. */
+  readonly #misses = new Map<string, number>();
+  readonly #ahead = new Set<string>();
   readonly #alarm: Alarm;
   readonly #sweep: Alarm;
   #pass: Promise<void> | undefined;
@@ -40,7 +47,8 @@ export class SlotLocks {
     this.#alarm = new Alarm(clock, () => this.#proceed());
     this.#sweep = new Alarm(clock, (now) => {
       const held = [...this.#locks.values()].filter(({ phase }) => phase === "held");
-      for (const lock of held) lock.releaseIfUnused(now);
+      if (context.mayHaveRival()) this.#ahead.clear();
+      for (const lock of held) if (!this.#ahead.has(lock.ownerName)) lock.releaseIfUnused(now);
       if (held.length > 0) this.#sweep.ringAt(now + UNUSED_MS);
     });
   }
@@ -51,9 +59,10 @@ export class SlotLocks {
    * @returns the term under which the slot is locked. It may not be trusted any more
    */
   async enter(owner: LockOwner, slot: number): Promise<Term> {
-    const lock = this.#locks.get(keyOf(owner, slot)) ?? new SlotLock(owner, slot, this.#context.node.clock, this.#due);
-    this.#locks.set(lock.key, lock);
+    const lock = this.#lockOf(owner, slot);
+    const isMiss = lock.phase === "free";
     const entering = lock.enter(owner);
+    if (isMiss) this.#missed(owner);
     this.users++;
     try {
       return await entering;
@@ -81,6 +90,8 @@ export class SlotLocks {
 
   /** The term has ended, so no record names this node any more. */
   ended(): void {
+    this.#misses.clear();
+    this.#ahead.clear();
     for (const lock of [...this.#locks.values()]) lock.termEnded();
   }
 
@@ -100,6 +111,28 @@ export class SlotLocks {
 
   get #now(): number {
     return this.#context.node.clock.now();
+  }
+
+  #lockOf(owner: LockOwner, slot: number): SlotLock {
+    const lock = this.#locks.get(keyOf(owner, slot)) ?? new SlotLock(owner, slot, this.#context.node.clock, this.#due);
+    this.#locks.set(lock.key, lock);
+    return lock;
+  }
+
+  /** A lock takes two requests, which would double the time of a key's first call. Many locks take the same two. */
+  #missed(owner: LockOwner): void {
+    const misses = ((this.#misses.get(owner.name) ?? 0) + 1) % AHEAD_AFTER;
+    this.#misses.set(owner.name, misses);
+    // While requests fail or many locks are due, further ones would only add to the trouble.
+    if (
+      misses > 0 ||
+      this.#dueAt.size > AHEAD_AFTER ||
+      this.#context.tenure.isUnavailable ||
+      this.#context.mayHaveRival()
+    )
+      return;
+    this.#ahead.add(owner.name);
+    for (const slot of owner.openSlots?.() ?? []) this.#lockOf(owner, slot).acquireAhead();
   }
 
   readonly #due = (lock: SlotLock, at = this.#now): void => {
@@ -135,8 +168,8 @@ export class SlotLocks {
     // Two nodes stop fencing each other only if one of them waits for longer than an attempt takes.
     const spread = 0.5 + node.random();
     for (const lock of locks) {
-      if (lock.phase === "releasing") this.#due(lock, now + pauseMs);
       const attempts = lock.attemptEnded();
+      if (lock.phase === "releasing") this.#due(lock, now + pauseMs);
       if (attempts === undefined) continue;
       const delayMs = backoffMs(attempts, AGAIN_MS.first, AGAIN_MS.most);
       const againAt = now + spread * Math.max(delayMs, now - begunAt);

@@ -107,7 +107,13 @@ export class StoreSession {
       },
     });
     const slots = Records.slots(requests, self.system);
-    this.holds = new SlotLocks({ node, records: slots, tenure: this.tenure, others: this.#others });
+    this.holds = new SlotLocks({
+      node,
+      records: slots,
+      tenure: this.tenure,
+      others: this.#others,
+      mayHaveRival: () => this.#mayHaveRival,
+    });
     node.guard?.().onChange(() => this.#watchAbsent());
   }
 
@@ -132,9 +138,8 @@ export class StoreSession {
    * without stored actors hardly looks at all, so that a database can fall asleep.
    */
   isPollDue(askedAt: number): boolean {
-    const { clock, guard } = this.#node;
-    const now = clock.now();
-    if (guard?.().mayHaveRival === true || now < this.rivalAt + RIVAL_MS) this.#sharedAt = now;
+    const now = this.#node.clock.now();
+    if (this.#mayHaveRival) this.#sharedAt = now;
     // Each type looks once more after the other cluster has ended.
     const isInUse = this.holds.users > 0 || askedAt < this.#sharedAt + POLL_MS.inUse;
     const everyMs = isInUse ? POLL_MS.inUse * this.tenants.size : POLL_MS.idle;
@@ -271,6 +276,10 @@ export class StoreSession {
     this.#absent.stop();
     this.holds.stop();
     this.tenure.stop();
+  }
+
+  get #mayHaveRival(): boolean {
+    return this.#node.guard?.().mayHaveRival === true || this.#node.clock.now() < this.rivalAt + RIVAL_MS;
   }
 
   #noteRival(other: string | undefined): void {

@@ -2,6 +2,7 @@ import { Alarm, detached } from "@rollcall/core";
 import type { StoredRecord } from "@rollcall/core/store";
 import { isLiving } from "@rollcall/membership/internal";
 import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
+import { patienceOf } from "../io/outage.js";
 import type { Records, TenureRecord } from "./tenure-records.js";
 import { Term } from "./term.js";
 
@@ -16,7 +17,7 @@ const MAX_CONFLICTS = 10;
 const STALL_MS = 200;
 
 export interface TenureContext {
-  readonly node: Pick<ActorRuntimeContext, "clock" | "guard" | "members" | "random" | "self">;
+  readonly node: Pick<ActorRuntimeContext, "clock" | "guard" | "members" | "random" | "self" | "settings">;
   readonly records: Records<TenureRecord>;
   readonly key: string;
   /** Whether the node needs its tenure now. */
@@ -194,7 +195,7 @@ export class Tenure {
     // With a slow store or a busy process, each renewal would otherwise have expired before the next one is confirmed.
     const enoughMs = Math.ceil(RENEW_MS + 3 * (clock.now() - sentAt));
     this.#trustMs = Math.min(Math.max(enoughMs, TRUST_MS.least), TRUST_MS.most);
-    const term = this.term ?? new Term(number, clock, () => records.whyLate);
+    const term = this.term ?? new Term(number, clock, patienceOf(node.settings.callTimeoutMs), () => records.whyLate);
     this.term = term;
     term.trustUntil(sentAt + trustMs);
     return term;

@@ -1,9 +1,6 @@
 import { Alarm, type Clock } from "@rollcall/core";
 import type { PermitState, PermitWaiter } from "./permit.js";
 
-/** How long calls and outputs wait for a late renewal before they fail, in milliseconds. */
-const PATIENCE_MS = 3_000;
-
 /**
  * One uninterrupted tenure, and the permit of all records that were opened under it. While a term is trusted, no other
  * node loads a record in the slots that were locked under it.
@@ -12,12 +9,15 @@ export class Term {
   readonly number: number;
   readonly #clock: Clock;
   readonly #whyLate: () => string;
+  readonly #patienceMs: number;
   readonly #patience: Alarm;
   #phase: "current" | "overdue" | "over" = "current";
   #waiters = new Set<PermitWaiter>();
   #trustedUntil = -Infinity;
 
-  constructor(number: number, clock: Clock, whyLate: () => string) {
+  /** @param patienceMs how long calls and outputs wait for a late renewal before they fail */
+  constructor(number: number, clock: Clock, patienceMs: number, whyLate: () => string) {
+    this.#patienceMs = patienceMs;
     this.number = number;
     this.#clock = clock;
     this.#whyLate = whyLate;
@@ -51,7 +51,7 @@ export class Term {
 
   wait(waiter: PermitWaiter): void {
     this.#waiters.add(waiter);
-    this.#patience.ringBy(this.#clock.now() + PATIENCE_MS);
+    this.#patience.ringBy(this.#clock.now() + this.#patienceMs);
   }
 
   /** Waits for a late renewal. @returns whether the term is trusted */

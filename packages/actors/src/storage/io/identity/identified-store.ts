@@ -1,4 +1,4 @@
-import { DiscoveryError, sleep } from "@rollcall/core";
+import { type DiscoveryError, sleep } from "@rollcall/core";
 import { backoffMs } from "@rollcall/core/internal";
 import type {
   DueAlarm,
@@ -13,6 +13,7 @@ import type {
   WriteResult,
 } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../../../definition/actor-runtime-context.js";
+import { WrongStore } from "../failed-requests.js";
 import { anyCopy, copyOf, formatIdentity, newId, originalOf, parseIdentity } from "./identity-record.js";
 
 /** Attempts to write the identity while other nodes claim it, and the longest pause after the first. In milliseconds. */
@@ -292,6 +293,6 @@ export class IdentifiedStore implements Store {
   }
 
   #error(why: string): DiscoveryError {
-    return new DiscoveryError("UNAVAILABLE", `${this.name}: ${why}.`, { adapter: this.name });
+    return new WrongStore("UNAVAILABLE", `${this.name}: ${why}.`, { adapter: this.name });
   }
 }

@@ -1,0 +1,118 @@
+import { Alarm, type Clock, detached, exponentialBackoff, sleep } from "@rollcall/core";
+
+/** The pauses between two probes, and between two attempts of one request. They are short, because calls wait. */
+const BACKOFF = exponentialBackoff({ initialMs: 20, factor: 2, maxMs: 250, jitter: 0 });
+const pauseMs = (failures: number) => BACKOFF.delayMs(failures, () => 0);
+/** Failures that are further apart belong to different outages, in milliseconds. */
+const APART_MS = 10_000;
+/** Work waits for this share of its call's timeout, so that the caller learns why it has failed; and at most so long. */
+const PATIENCE = { share: 0.9, mostMs: 60_000 };
+
+/** How long the work of a call waits for an unavailable store, in milliseconds. */
+export function patienceOf(callTimeoutMs: number): number {
+  return Math.min(PATIENCE.share * callTimeoutMs, PATIENCE.mostMs);
+}
+
+/** Work that waits for the store. */
+export interface Patience {
+  readonly since: number;
+  readonly forMs: number;
+  readonly isWanted: () => boolean;
+}
+
+export interface OutageContext {
+  readonly clock: Clock;
+  readonly stopped: AbortSignal;
+  /** Makes a small request that writes, and reports its result to the outage. */
+  readonly probe: () => Promise<unknown>;
+}
+
+/**
+ * Lets loads and writes wait while the store is interrupted, by an election, a restart or new credentials. However many
+ * of them wait, one probe at a time asks the store. In an outage that is already longer than its patience, work waits
+ * only for the next probe.
+ */
+export class Outage {
+  readonly #context: OutageContext;
+  readonly #waiters = new Map<(works: boolean) => void, Patience>();
+  readonly #deadline: Alarm;
+  readonly #nextProbe: Alarm;
+  #current: { readonly since: number; readonly lastAt: number; readonly error: unknown } | undefined;
+  #over: PromiseWithResolvers<void> | undefined;
+  #probes = 0;
+  #probeAt: number | "in flight" = -Infinity;
+
+  constructor(context: OutageContext) {
+    this.#context = context;
+    this.#deadline = new Alarm(context.clock, (now) => this.#giveUp(now, Infinity));
+    this.#nextProbe = new Alarm(context.clock, (now) => void detached(() => this.#probe(now)));
+    context.stopped.addEventListener("abort", () => {
+      this.#deadline.stop();
+      this.#nextProbe.stop();
+      this.#tellAll(false);
+    });
+  }
+
+  /** The latest error. Undefined while the store works. */
+  get error(): unknown {
+    return this.#current?.error;
+  }
+
+  failed(error: unknown): void {
+    const now = this.#context.clock.now();
+    const since = this.#current !== undefined && now < this.#current.lastAt + APART_MS ? this.#current.since : now;
+    this.#current = { since, lastAt: now, error };
+  }
+
+  /** The store has responded. */
+  end(): void {
+    if (this.#current === undefined) return;
+    this.#over?.resolve();
+    this.#current = this.#over = undefined;
+    this.#probes = 0;
+    this.#tellAll(true);
+  }
+
+  /** Resolves when the store responds again, and sends no probe for that. */
+  async over(): Promise<void> {
+    if (this.#current === undefined) return;
+    this.#over ??= Promise.withResolvers();
+    await this.#over.promise;
+  }
+
+  /**
+   * @param failures how often the work has failed
+   * @returns true when the work should be tried, and false when it should fail
+   */
+  async wait(patience: Patience, failures: number): Promise<boolean> {
+    const { clock, stopped } = this.#context;
+    const until = patience.since + patience.forMs;
+    // Probes can succeed while one request keeps failing.
+    if (failures > 1) await sleep(clock, Math.max(0, Math.min(pauseMs(failures), until - clock.now())), stopped);
+    if (stopped.aborted || clock.now() >= until || !patience.isWanted()) return false;
+    if (this.#current === undefined) return true;
+    this.#deadline.ringBy(until);
+    if (this.#probeAt !== "in flight") this.#nextProbe.ringBy(this.#probeAt);
+    return await new Promise((resolve) => this.#waiters.set(resolve, patience));
+  }
+
+  async #probe(sentAt: number): Promise<void> {
+    if (this.#waiters.size === 0) return;
+    this.#probeAt = "in flight";
+    await this.#context.probe().catch(() => this.#giveUp(this.#context.clock.now(), this.#current?.since ?? Infinity));
+    this.#probeAt = sentAt + pauseMs(++this.#probes);
+    if (this.#waiters.size > 0) this.#nextProbe.ringBy(this.#probeAt);
+  }
+
+  #giveUp(now: number, outageSince: number): void {
+    for (const [tell, { forMs, isWanted, since }] of this.#waiters) {
+      if (now < Math.min(since, outageSince) + forMs && isWanted()) this.#deadline.ringBy(since + forMs);
+      else if (this.#waiters.delete(tell)) tell(false);
+    }
+  }
+
+  #tellAll(works: boolean): void {
+    for (const tell of this.#waiters.keys()) tell(works);
+    this.#waiters.clear();
+  }
+}

@@ -1,0 +1,26 @@
+import type { RecordWrite, StoredRecord } from "@rollcall/core/store";
+import type { TakenWrite, Writer } from "./writer.js";
+
+/**
+ * Finds out from its record what has become of a write whose repetition was fenced.
+ *
+ * A write that is visible need not be durable: the database may still wait for its replicas. So an empty write follows,
+ * and only its response confirms both. That write also fences another instance that has got the same version.
+ *
+ * @returns the write to send next. Undefined if another writer has changed the record, so that the outcome stays unknown
+ */
+export function settle(taken: TakenWrite, record: StoredRecord | null): TakenWrite | undefined {
+  const original = taken.confirms ?? taken.write;
+  if (record?.version !== taken.write.version + 1 || !isApplied(original, record, taken.writer)) return undefined;
+  return {
+    ...taken,
+    confirms: original,
+    write: { ...original, version: record.version, state: undefined, alarms: [] },
+  };
+}
+
+function isApplied({ alarms, state }: RecordWrite, record: StoredRecord, writer: Writer): boolean {
+  const stored = new Map(record.alarms.map(({ at, name }) => [name, at]));
+  const hasState = state === undefined ? writer.knowsState?.(record.state) !== false : state === record.state;
+  return hasState && alarms.every(({ at, name }) => (stored.get(name) ?? null) === at);
+}
