@@ -8,6 +8,7 @@ export { callSafely, disown } from "./runtime/detached.js";
 export { Queue } from "./runtime/queue.js";
 export { Ranking } from "./runtime/ranking.js";
 export { TurnScheduler, type Work } from "./runtime/turn-scheduler.js";
+export { blameOf, isInterruption } from "./store/store-errors.js";
 export { redacted } from "./text/redacted.js";
 export { withoutSecrets } from "./text/without-secrets.js";
 export * from "./text/words.js";

@@ -158,6 +158,11 @@ export class ActorCell implements Work {
     return this.#intake?.waiting ?? 0;
   }
 
+  /** @internal The longest timeout of the calls in the mailbox. */
+  get timeoutMs(): number | undefined {
+    return this.#intake?.longestTimeoutMs();
+  }
+
   /** @internal Whether a further call would not have to wait. */
   get isFree(): boolean {
     return this.#stopping === undefined && this.#intake?.hasCalls !== true && !this.isBusy();

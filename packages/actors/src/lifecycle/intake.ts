@@ -49,6 +49,10 @@ export class Intake {
     return this.#mailbox === undefined ? 0 : this.#mailbox.length;
   }
 
+  longestTimeoutMs(): number {
+    return [...(this.#mailbox ?? [])].reduce((longest, { timeoutMs = 0 }) => Math.max(longest, timeoutMs), 0);
+  }
+
   /** Number of calls that wait outside the mailbox, for room for their responses. */
   get delayed(): number {
     return this.#delayed;

@@ -6,6 +6,7 @@ import type { Terminal } from "../terminal/terminal.js";
 import { openStore } from "./open-store.js";
 import { Progress } from "./progress.js";
 import { Records } from "./records/records.js";
+import { Retries } from "./records/retries.js";
 
 /** What a command on a store works with. */
 export interface Session {
@@ -21,12 +22,13 @@ interface SessionOptions {
   readonly command: "export" | "import" | "rename";
   readonly where: string;
   readonly canCreate: boolean;
+  readonly waitMs: number;
   readonly terminal: Terminal;
 }
 
 /** Opens the store, runs a command on it, and reports its failure. @returns the exit code */
 export async function runSession(options: SessionOptions, run: (session: Session) => Promise<void>): Promise<number> {
-  const { canCreate, command, terminal, where } = options;
+  const { canCreate, command, terminal, waitMs, where } = options;
   using interruption = new Interruption();
   const { signal } = interruption;
   const progress = new Progress(terminal.stderr);
@@ -35,7 +37,8 @@ export async function runSession(options: SessionOptions, run: (session: Session
   let session: Session | undefined;
   try {
     await using store = await openStore(where, canCreate);
-    session = { records: new Records(store, signal), progress, terminal, signal, hasWritten: false };
+    const retries = new Retries({ waitMs, signal, say: (line) => progress.say(line) });
+    session = { records: new Records(store, signal, retries), progress, terminal, signal, hasWritten: false };
     await run(session);
     return 0;
   } catch (error) {

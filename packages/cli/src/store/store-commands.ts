@@ -3,12 +3,18 @@ import type { Terminal } from "../terminal/terminal.js";
 import type { Session } from "./session.js";
 
 const SYSTEM = { type: "string", short: "s", value: "NAME", help: "The name of the system. Required." } as const;
+const WAIT = {
+  type: "string",
+  value: "SECONDS",
+  help: "How long to wait for a store that is interrupted. Default: 30.",
+} as const;
 
 export const STORE_OPTIONS = {
   export: {
     system: SYSTEM,
     file: { type: "string", short: "f", value: "FILE", help: "Write this file instead of the standard output." },
     types: { type: "string", short: "t", value: "LIST", help: "Only these types, such as cart,singleton/billing,job." },
+    wait: WAIT,
   },
   import: {
     system: { ...SYSTEM, help: "Import into this system instead of the one that was exported." },
@@ -16,6 +22,7 @@ export const STORE_OPTIONS = {
     create: { type: "boolean", help: "Create the SQLite file or the tables if they are missing." },
     replace: { type: "boolean", help: "Overwrite records that differ, and delete those that are not in the file." },
     merge: { type: "boolean", help: "Keep records that are not in the file." },
+    wait: WAIT,
   },
   rename: {
     system: SYSTEM,
@@ -27,6 +34,7 @@ export const STORE_OPTIONS = {
     to: { type: "string", value: "TYPE", help: "The new name, of the same kind." },
     "to-system": { type: "string", value: "NAME", help: "The new system; without --from and --to, for all types." },
     merge: { type: "boolean", help: "Continue although the new name has records with other keys." },
+    wait: WAIT,
   },
 } satisfies Record<string, OptionSpecs>;
 
@@ -59,9 +67,11 @@ function storeCommand(
     async run(values, terminal) {
       const where = String(values.where ?? terminal.env.ROLLCALL_STORE ?? "");
       if (where === "") throw new UsageError("the store is missing; give it as the argument, or in ROLLCALL_STORE");
+      const waitMs = 1_000 * Number(values.wait ?? 30);
+      if (!(waitMs >= 0)) throw new UsageError("--wait has to be a number of seconds, such as 30");
       const run = await prepare(values, terminal);
       const { runSession } = await import("./session.js");
-      return runSession({ command: name, where, canCreate: values.create === true, terminal }, run);
+      return runSession({ command: name, where, canCreate: values.create === true, waitMs, terminal }, run);
     },
   };
 }

@@ -88,6 +88,32 @@ describe("rollcall store import", () => {
     expect(err).toMatch(/"5" in shop\/cart was rejected: .*a constraint has failed/);
   });
 
+  it("outlasts lost requests and lost responses", async () => {
+    const target = await TestStore.with();
+    let requests = 0;
+    const commit: Store["commit"] = async (writes) => {
+      const fault = requests++ % 4;
+      const results = fault === 0 ? [] : await target.store.commit(writes);
+      return fault < 2 ? Promise.reject(new Error("read ECONNRESET")) : results;
+    };
+    const { code, err } = await rollcallStore("import", target.module({ commit }), "--wait", "60", await exportOf(ODD));
+    expect([code, err]).toEqual([0, expect.stringContaining("Waiting up to 60 s for the store")]);
+    expect(await target.rows()).toEqual(sorted(ODD));
+  });
+
+  it("bounds the alarms of one commit", async () => {
+    const target = await TestStore.with();
+    const alarms = Object.fromEntries(Array.from({ length: 1_000 }, (_, at) => [`a${at}`, at]));
+    const rows = Array.from({ length: 15 }, (_, key) => row(`shop/cart ${key}`, "{}", alarms));
+    const sizes: number[] = [];
+    const commit: Store["commit"] = (writes) => {
+      sizes.push(writes.flatMap((write) => write.alarms).length);
+      return target.store.commit(writes);
+    };
+    expect(await rollcallStore("import", target.module({ commit }), await exportOf(rows))).toMatchObject({ code: 0 });
+    expect(Math.max(...sizes)).toBeLessThanOrEqual(5_000);
+  });
+
   it("fails if a node loads a record between its claim and its commit", async () => {
     const target = await TestStore.with();
     const commit: Store["commit"] = (writes) => target.store.claim(writes).then(() => target.store.commit(writes));

@@ -100,7 +100,8 @@ export class TestStore {
 /** Runs `rollcall store`. A buffer among the arguments is the standard input. */
 export async function rollcallStore(...args: readonly (string | Buffer)[]) {
   const terminal = Object.assign(new MemoryTerminal(), { stdin: Readable.from(args.filter(Buffer.isBuffer)) });
-  const code = await runProgram(["store", ...args.filter((arg) => typeof arg === "string")], terminal);
+  const wait = args.includes("--wait") ? [] : ["--wait", "0"];
+  const code = await runProgram(["store", ...args.filter((arg) => typeof arg === "string"), ...wait], terminal);
   return { code, out: terminal.out, err: terminal.err };
 }
 

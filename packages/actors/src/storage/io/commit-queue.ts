@@ -1,6 +1,6 @@
 import { type Clock, describeThrown, type Timer } from "@rollcall/core";
 import type { RecordWrite, WriteResult } from "@rollcall/core/store";
-import { BATCH_BYTES, BATCH_ENTRIES, isInterruption, isTimeout, type Judge } from "./failed-requests.js";
+import { BATCH_BYTES, BATCH_ENTRIES, isTimeout, type Judge, mayPass } from "./failed-requests.js";
 import { type Outage, patienceOf } from "./outage.js";
 import { type TakenWrite, takeWrite, unknownOutcome, type Writer } from "./writer.js";
 
@@ -88,8 +88,7 @@ export class CommitQueue {
       const { unknown, write, writer } = again;
       // No caller waits for the removal of an empty record, and a move would.
       const isWorthIt = writer.fenced === undefined && !(write.isLast && write.state === undefined);
-      if (isWorthIt && isInterruption(error) && (await this.#wait(writer, unknown.since, unknown.failures)))
-        return [again];
+      if (isWorthIt && mayPass(error) && (await this.#wait(writer, unknown.since, unknown.failures))) return [again];
       writer.notWritten(unknownOutcome(error), error);
       return [];
     });

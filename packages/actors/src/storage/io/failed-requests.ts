@@ -1,4 +1,5 @@
 import { DiscoveryError, isDiscoveryError } from "@rollcall/core";
+import { blameOf, isInterruption } from "@rollcall/core/internal";
 import type { RecordId } from "@rollcall/core/store";
 
 /** Limits of one request. A single state can be larger, and a load has one more entry for the identity of the store. */
@@ -36,10 +37,10 @@ export async function judge<Entry>(
   idOf: (entry: Entry) => RecordId,
   works: () => boolean | Promise<boolean>,
 ): Promise<Verdict<Entry>> {
-  const { isRejected, locked } = fieldsOf(error);
-  const names = new Set(Array.isArray(locked) ? locked.map((id) => nameOf(Object(id))) : []);
+  const { isRejected, locked } = blameOf(error);
+  const names = new Set(locked.map((id) => nameOf(Object(id))));
   const isLocked = (entry: Entry) => names.has(nameOf(idOf(entry)));
-  const verdict = { failed: entries, again: [], areToBlame: isRejected === true, isSlow: false };
+  const verdict = { failed: entries, again: [], areToBlame: isRejected, isSlow: false };
   if (entries.some(isLocked)) {
     const free = entries.filter((entry) => !isLocked(entry));
     return { ...verdict, failed: entries.filter(isLocked), again: free.length > 0 ? [free] : [], areToBlame: true };
@@ -61,15 +62,7 @@ export function isTimeout(error: unknown): boolean {
 /** The store is not the database that this node has used. No wait mends that. */
 export class WrongStore extends DiscoveryError {}
 
-/** Whether the store as a whole has failed, in a way that can pass within a call's timeout. */
-export function isInterruption(error: unknown): boolean {
-  if (!isDiscoveryError(error) || error instanceof WrongStore) return false;
-  const { isRejected, locked } = fieldsOf(error);
-  const isPassing = error.code === "UNAVAILABLE" || error.code === "TIMED_OUT" || error.code === "UNAUTHENTICATED";
-  return isPassing && isRejected !== true && !(Array.isArray(locked) && locked.length > 0);
-}
-
-/** `defineStore` wraps an error that has no code. */
-function fieldsOf(error: unknown): Record<string, unknown> {
-  return { ...Object(Object(error).cause), ...Object(error) };
+/** Whether a failed request is worth repeating while its call waits. */
+export function mayPass(error: unknown): boolean {
+  return isInterruption(error) && !(error instanceof WrongStore);
 }

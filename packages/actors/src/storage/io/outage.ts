@@ -1,8 +1,8 @@
-import { Alarm, type Clock, detached, exponentialBackoff, sleep } from "@rollcall/core";
+import { Alarm, type Clock, detached, sleep } from "@rollcall/core";
+import { backoffMs } from "@rollcall/core/internal";
 
 /** The pauses between two probes, and between two attempts of one request. They are short, because calls wait. */
-const BACKOFF = exponentialBackoff({ initialMs: 20, factor: 2, maxMs: 250, jitter: 0 });
-const pauseMs = (failures: number) => BACKOFF.delayMs(failures, () => 0);
+const pauseMs = (failures: number) => backoffMs(failures - 1, 20, 250);
 /** Failures that are further apart belong to different outages, in milliseconds. */
 const APART_MS = 10_000;
 /** Work waits for this share of its call's timeout, so that the caller learns why it has failed; and at most so long. */

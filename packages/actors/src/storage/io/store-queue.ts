@@ -12,7 +12,7 @@ import {
 import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
 import type { StoreExplanation } from "../../definition/actor-storage.js";
 import { CommitQueue } from "./commit-queue.js";
-import { isInterruption, isTimeout, type Judge, judge } from "./failed-requests.js";
+import { isTimeout, type Judge, judge, mayPass } from "./failed-requests.js";
 import { isEmpty, resolveFenced } from "./fenced-writes.js";
 import { IdentifiedStore, type IdentityHooks } from "./identity/identified-store.js";
 import { originalOf } from "./identity/identity-record.js";
@@ -152,7 +152,7 @@ export class StoreQueue {
       } catch (error) {
         const forMs = patienceOf(Math.max(starter?.timeoutMs ?? 0, this.#node.settings.callTimeoutMs));
         const patience = { since, forMs, isWanted: () => starter?.waiting !== 0 };
-        if (!isInterruption(error) || !(await this.#outage.wait(patience, failures))) throw error;
+        if (!mayPass(error) || !(await this.#outage.wait(patience, failures))) throw error;
       }
     }
   }
@@ -178,7 +178,7 @@ export class StoreQueue {
       if (this.stopped.aborted) throw err;
       this.#totals.failures++;
       this.problem = describeThrown(err);
-      if (isInterruption(err)) this.#outage.failed(err);
+      if (mayPass(err)) this.#outage.failed(err);
       else this.#outage.end();
       if (this.#warn({ err }, "a request to the store failed, so calls that need it wait or fail"))
         this.#hasWarned = true;

@@ -1,6 +1,7 @@
 import { describeThrown } from "@rollcall/core";
-import { enumerate } from "@rollcall/core/internal";
-import type { RecordId, RecordWrite, Store } from "@rollcall/core/store";
+import { blameOf, enumerate } from "@rollcall/core/internal";
+import type { KeysQuery, RecordId, RecordWrite, Store } from "@rollcall/core/store";
+import type { Retries } from "./retries.js";
 import {
   bytesOf,
   type Contents,
@@ -8,6 +9,7 @@ import {
   type Entry,
   isDataType,
   isEmpty,
+  isSame,
   shardOfEntry,
   systemIn,
   typeIn,
@@ -15,6 +17,9 @@ import {
 
 /** A batch ends with the record that reaches one of these limits. */
 export const BATCH = { rows: 1_000, bytes: 4 * 2 ** 20 };
+
+/** A commit with more alarms is halved, because each alarm is a row of its own. */
+const MAX_ALARMS = 5_000;
 
 export const NOTHING: Contents = { state: null, alarms: [] };
 
@@ -29,10 +34,12 @@ export type Change = readonly [claimed: Loaded, contents: Contents];
 export class Records {
   readonly #store: Store;
   readonly #signal: AbortSignal;
+  readonly #retries: Retries;
   /** The number of ids in the next load. It follows the sizes so far, because a store may ignore `maxBytes`. */
   #rows = 1;
 
-  constructor(store: Store, signal: AbortSignal) {
+  constructor(store: Store, signal: AbortSignal, retries: Retries) {
+    this.#retries = retries;
     this.#store = store;
     this.#signal = signal;
   }
@@ -60,14 +67,14 @@ export class Records {
   }
 
   async has(collection: string): Promise<boolean> {
-    return (await this.#store.keys({ collection, from: "", limit: 1 }, { signal: this.#signal })).length > 0;
+    return (await this.#keys({ collection, from: "", limit: 1 })).length > 0;
   }
 
   /** Lists a collection in pages. Records may be deleted meanwhile. */
   async *ids(collection: string): AsyncGenerator<RecordId[]> {
     for (let last: string | undefined; ; ) {
       const query = { collection, from: last ?? "", limit: BATCH.rows };
-      const keys = await this.#store.keys(query, { signal: this.#signal });
+      const keys = await this.#keys(query);
       const next = keys.filter((key) => key !== last);
       if (next.length > 0) yield next.map((key) => ({ collection, key }));
       if (keys.length < query.limit) return;
@@ -93,7 +100,8 @@ export class Records {
 
   /** For a few small records. */
   async states(ids: readonly RecordId[]): Promise<readonly (string | null)[]> {
-    if (this.#store.peek !== undefined) return this.#store.peek(ids, { signal: this.#signal });
+    const peek = this.#store.peek?.bind(this.#store);
+    if (peek !== undefined) return this.#retries.run(() => peek(ids, { signal: this.#signal }));
     const states: (string | null)[] = [];
     for await (const batch of this.read(ids)) states.push(...batch.map(({ state }) => state));
     return states;
@@ -117,13 +125,18 @@ export class Records {
   }
 
   async #collections(): Promise<readonly string[] | undefined> {
-    return this.#store.collections?.({ signal: this.#signal });
+    return this.#store.collections && this.#retries.run(() => this.#store.collections?.({ signal: this.#signal }));
+  }
+
+  #keys(query: KeysQuery): Promise<readonly string[]> {
+    return this.#retries.run(() => this.#store.keys(query, { signal: this.#signal }));
   }
 
   async *#load(ids: readonly RecordId[], method: "claim" | "read"): AsyncGenerator<Loaded[]> {
     for (let done = 0; done < ids.length; ) {
       const asked = ids.slice(done, done + this.#rows).map(({ collection, key }) => ({ collection, key }));
-      const found = (await this.#store[method]?.(asked, { signal: this.#signal, maxBytes: BATCH.bytes })) ?? [];
+      const request = { signal: this.#signal, maxBytes: BATCH.bytes };
+      const found = (await this.#retries.run(() => this.#store[method]?.(asked, request))) ?? [];
       const batch = found.map((record, at): Loaded => {
         const { collection, key } = asked[at] as RecordId;
         const { alarms, state, version } = record ?? { ...NOTHING, version: 0 };
@@ -140,17 +153,49 @@ export class Records {
   async #commit(writes: readonly RecordWrite[]): Promise<RecordWrite[]> {
     const [first] = writes;
     if (first === undefined) return [];
+    const alarms = writes.reduce((sum, write) => sum + write.alarms.length, 0);
+    if (alarms > MAX_ALARMS && writes.length > 1) return this.#commitHalves(writes);
     try {
-      const results = await this.#store.commit(writes, { signal: this.#signal });
-      return writes.filter((_, at) => results[at] === "fenced");
+      let unsure = writes;
+      const changed: RecordWrite[] = [];
+      return await this.#retries.run(async (failures) => {
+        for (let isSettled = failures === 0; ; isSettled = true) {
+          const results = await this.#store.commit(unsure, { signal: this.#signal });
+          unsure = unsure.filter((_, at) => results[at] === "fenced");
+          if (isSettled || unsure.length === 0) return [...changed, ...unsure];
+          const { applied, others } = await this.#settle(unsure);
+          unsure = applied;
+          changed.push(...others);
+        }
+      });
     } catch (cause) {
-      // `defineStore` wraps an error that has no code.
-      if (![cause, Object(cause).cause].some((error) => Object(error).isRejected === true)) throw cause;
+      if (!blameOf(cause).isRejected) throw cause;
       if (writes.length === 1) throw new Error(`${describeId(first)} was rejected: ${describeThrown(cause)}`);
-      // Halves, to name the record.
-      const half = writes.length >> 1;
-      return [...(await this.#commit(writes.slice(0, half))), ...(await this.#commit(writes.slice(half)))];
+      // To name the record.
+      return this.#commitHalves(writes);
     }
+  }
+
+  async #commitHalves(writes: readonly RecordWrite[]): Promise<RecordWrite[]> {
+    const half = writes.length >> 1;
+    return [...(await this.#commit(writes.slice(0, half))), ...(await this.#commit(writes.slice(half)))];
+  }
+
+  /**
+   * Finds the fenced writes that an earlier attempt has applied. They get their new versions, because only the response
+   * to a commit shows that they are durable.
+   */
+  async #settle(fenced: readonly RecordWrite[]): Promise<Record<"applied" | "others", RecordWrite[]>> {
+    const [applied, others]: [RecordWrite[], RecordWrite[]] = [[], []];
+    for await (const batch of this.claim(fenced)) {
+      for (const found of batch) {
+        const write = fenced[applied.length + others.length] as RecordWrite;
+        const alarms = write.alarms.flatMap(({ at, name }) => (at === null ? [] : { name, at }));
+        if (isSame(found, { state: write.state ?? null, alarms })) applied.push({ ...write, version: found.version });
+        else others.push(write);
+      }
+    }
+    return { applied, others };
   }
 }
 
