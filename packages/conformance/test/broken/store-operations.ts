@@ -132,6 +132,26 @@ export const brokenOperations: readonly BrokenStore[] = [
     },
   ],
   [
+    "does not wait for the durability of a write that changes nothing",
+    "an empty write is not confirmed",
+    "as the proof",
+    class extends MapStore {
+      override checkWrites(writes: readonly RecordWrite[]) {
+        if (writes.some(({ state }) => state !== undefined)) super.checkWrites(writes);
+      }
+    },
+  ],
+  [
+    "blames the records for a lost connection",
+    "a commit without a connection",
+    "neither isRejected nor locked",
+    class extends MapStore {
+      override travel() {
+        return super.travel().catch((error: Error) => Promise.reject(Object.assign(error, { isRejected: true })));
+      }
+    },
+  ],
+  [
     "writes states into its statements",
     "keys, states and",
     "as parameters",

@@ -1,3 +1,4 @@
+import { toDiscoveryError } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import { leftovers } from "../../discovery/context/active-resources.js";
 import { check, outcome } from "../../verdict.js";
@@ -69,6 +70,23 @@ export const failures = group("failures", (it) => {
     await door.open();
     await context.recovered(store);
     await put(store, CONTENT);
+  });
+
+  it("a commit without a connection fails with an error after which nodes repeat it", ["door"], async (context) => {
+    const { store, door } = await context.createWithDoor();
+    const write = writeOf(await claim(store), CONTENT);
+    await door.refuse();
+    const refusal = store.commit([write]).then(
+      () => ({}),
+      (error: unknown) => ({ ...Object(Object(error).cause), ...Object(error), code: toDiscoveryError(error).code }),
+    );
+    await allReject(context, store, write.version, "never turn an error into a result");
+    const advice = "give it the code UNAVAILABLE or TIMED_OUT, or none, and neither isRejected nor locked";
+    const { code, isRejected, locked } = await refusal;
+    check(
+      ["UNAVAILABLE", "TIMED_OUT"].includes(code) && !isRejected && !locked?.length,
+      `its error fails the call at once: ${advice}.`,
+    );
   });
 
   it("requests reject if the database does not respond", ["door"], async (context) => {

@@ -90,6 +90,15 @@ export const operations = group("operations", (it) => {
     });
   });
 
+  it("an empty write is not confirmed before it is durable", ["withoutDurability"], async (context) => {
+    const store = await context.create();
+    const write = writeOf(await claim(store), {});
+    await context.backend.withoutDurability?.(async () => {
+      const why = "nodes take its response as the proof that the write before it is durable";
+      check(!(await isConfirmed(context, store, write)), `it was confirmed: ${why}.`);
+    });
+  });
+
   it("keys, states and the names of alarms stay out of the log of the database", ["log"], async (context) => {
     const store = await context.create();
     const key = "private-key";
