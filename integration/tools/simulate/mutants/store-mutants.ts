@@ -14,7 +14,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: STORE_RULES.kept,
     fault: "a commit that has failed counts as written",
     file: "packages/actors/src/storage/io/commit-queue.ts",
-    edits: [["const isKnown = areToBlame && earlierError === undefined;", "const isKnown = writer.written();"]],
+    edits: [["void this.repeat(failed, error, begunAt);", "for (const { writer } of failed) writer.written();"]],
   },
   {
     invariant: STORE_RULES.durable,
