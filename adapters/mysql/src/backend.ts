@@ -1,18 +1,21 @@
 import { type OptionRules, readOptions, requireOption } from "@rollcall/core";
+import { millisecondsRule } from "@rollcall/core/adapter";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { discoveryOn } from "./discovery.js";
-import { leaseOn } from "./lease.js";
-import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "./server/options.js";
-import { storeOn } from "./store/store.js";
+import { leaseOn, MYSQL_LEASE_DEFAULTS } from "./lease.js";
+import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_RULES } from "./server/options.js";
+import { MYSQL_STORE_DEFAULTS, storeOn } from "./store/store.js";
 
 /** Options of {@link mysqlBackend}. */
 export interface MysqlBackendOptions extends MysqlServerOptions {
   /** Name of the service, for discovery and leases. Default: the name of the system. */
   readonly service?: string;
+  /** Timeout for each request, in milliseconds. Leases use at most 2,500. Default: that of each part. */
+  readonly timeoutMs?: number;
 }
 
 const OWNER = "mysqlBackend";
-const RULES: OptionRules<MysqlBackendOptions> = { service: NAME_RULE, ...SERVER_RULES };
+const RULES: OptionRules<MysqlBackendOptions> = { service: NAME_RULE, ...SERVER_RULES, timeoutMs: millisecondsRule(1) };
 /** The connections of a pool that the store leaves to leases and discovery. */
 const RESERVED = 2;
 
@@ -22,21 +25,21 @@ const RESERVED = 2;
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
 export function mysqlBackend(options: MysqlBackendOptions): Backend {
-  const checked = readOptions(OWNER, options, RULES, SERVER_DEFAULTS);
+  const checked = readOptions(OWNER, options, RULES, MYSQL_STORE_DEFAULTS);
+  const leaseMs = Math.min(options.timeoutMs ?? MYSQL_LEASE_DEFAULTS.timeoutMs, MYSQL_LEASE_DEFAULTS.ttlMs / 6);
   const createPool = poolsFor(OWNER, checked);
   const large = `a pool whose connectionLimit is at least ${RESERVED + 2}, so that leases do not wait for the store`;
-  requireOption(OWNER, "pool", createPool().limit >= RESERVED + 2, large);
+  requireOption(OWNER, "pool", !checked.pool || createPool().source.limit >= RESERVED + 2, large);
   return defineBackend({
     name: "mysql",
     open({ system }) {
       const pool = createPool();
-      const shared = { ...pool, close() {} };
       const named = { ...checked, service: checked.service ?? system };
-      const { discovery, nodesOf } = discoveryOn(shared, named);
+      const { discovery, nodesOf } = discoveryOn(pool, named, true);
       return {
         discovery,
-        lease: leaseOn(shared, named),
-        store: storeOn({ ...shared, limit: pool.limit - RESERVED }, checked),
+        lease: leaseOn(pool, { ...named, timeoutMs: leaseMs }, true),
+        store: storeOn(pool, checked, true),
         sharedStore: {
           service: named.service,
           separatedBy: "another database or tablePrefix",

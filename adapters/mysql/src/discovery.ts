@@ -15,7 +15,7 @@ import {
 import { millisecondsRule, removed } from "@rollcall/core/adapter";
 import type { ListedNode } from "@rollcall/core/backend";
 import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "./server/options.js";
-import type { Pool } from "./server/pools.js";
+import type { Pool } from "./server/pool.js";
 import { requestsOn } from "./server/requests.js";
 import { IS_PRIMARY, type Row, type Value } from "./server/session.js";
 import { instanceTables } from "./server/tables.js";
@@ -63,17 +63,18 @@ export function mysqlDiscovery(options: MysqlDiscoveryOptions): DefinedDiscovery
   return discoveryOn(poolsFor("mysqlDiscovery", checked)(), checked).discovery;
 }
 
-/** Disposing the discovery closes the pool. */
+/** Disposing the discovery closes the pool, unless it is shared. */
 export function discoveryOn(
   pool: Pool,
   options: MysqlDiscoveryOptions,
+  isShared = false,
 ): { discovery: DefinedDiscovery & Announcer; nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> } {
   const checked = { ...MYSQL_DEFAULTS, ...options };
   const { clock = systemClock, pollMs, random = systemRandom, service, timeoutMs, ttlMs } = checked;
   const name = `mysql(${service})`;
   const tables = instanceTables(checked.tablePrefix);
   const [table] = tables.names;
-  const run = requestsOn(pool, { ...checked, name, tables, connections: 2 });
+  const run = requestsOn(pool, { ...checked, name, tables, connections: 2, isUrgent: true });
   const change = (signal: AbortSignal, sql: string, ...values: Value[]) =>
     run(signal, async (session) => {
       await session.requirePrimary();
@@ -128,7 +129,7 @@ export function discoveryOn(
     pollMs,
     // Longer than that of the request, whose error names the server.
     timeoutMs: 1.25 * timeoutMs,
-    addressHints: () => ({ registryHosts: [pool.host] }),
+    addressHints: () => ({ registryHosts: [pool.source.host] }),
     async lookup({ signal }) {
       const sql = `SELECT host, port, id, metadata FROM ${table}
         WHERE service = ? AND ${IS_PRIMARY}
@@ -142,7 +143,7 @@ export function discoveryOn(
       return rows.map(instanceOf);
     },
     registration,
-    dispose: async () => pool.close(),
+    dispose: async () => (isShared ? undefined : pool.close()),
   });
 
   async function nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> {

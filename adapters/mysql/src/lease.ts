@@ -4,7 +4,7 @@ import { leaseTimeout, millisecondsRule } from "@rollcall/core/adapter";
 import { type DefinedLease, defineLease, type LeaseRecord, versionedTake } from "@rollcall/core/lease";
 import type { MysqlDiscoveryOptions } from "./discovery.js";
 import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "./server/options.js";
-import type { Pool } from "./server/pools.js";
+import type { Pool } from "./server/pool.js";
 import { requestsOn } from "./server/requests.js";
 import { IS_PRIMARY, type Value } from "./server/session.js";
 import { leaseTables, MICROSECONDS } from "./server/tables.js";
@@ -40,14 +40,14 @@ export function mysqlLease(options: MysqlLeaseOptions): DefinedLease {
   return leaseOn(poolsFor(OWNER, checked)(), { ...checked, timeoutMs });
 }
 
-/** Disposing the result closes the pool. */
-export function leaseOn(pool: Pool, options: MysqlLeaseOptions): DefinedLease {
+/** Disposing the result closes the pool, unless it is shared. */
+export function leaseOn(pool: Pool, options: MysqlLeaseOptions, isShared = false): DefinedLease {
   const checked = { ...MYSQL_LEASE_DEFAULTS, ...options };
   const { clock = systemClock, random, service, timeoutMs, ttlMs } = checked;
   const name = `mysql(${service})`;
   const tables = leaseTables(checked.tablePrefix);
   const [table = ""] = tables.names;
-  const part = { ...checked, name, tables, connections: 2 };
+  const part = { ...checked, name, tables, connections: 2, isUrgent: true };
   const known = { hasTables: false };
   const run = requestsOn(pool, part, known);
 
@@ -124,7 +124,7 @@ export function leaseOn(pool: Pool, options: MysqlLeaseOptions): DefinedLease {
         await session.change(`UPDATE ${table} SET beat = beat WHERE FALSE`);
       });
     },
-    dispose: async () => pool.close(),
+    dispose: async () => (isShared ? undefined : pool.close()),
   });
 }
 

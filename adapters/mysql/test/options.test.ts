@@ -38,6 +38,8 @@ describe("a URL", () => {
     ["sslaccept=accept_invalid_certs", "required"],
     ["sslcert=ca.pem", "verifyidentity"],
     ["ssl-mode=REQUIRED&ssl-ca=ca.pem", "verifyca"],
+    ["ssl=Amazon RDS", "verifyca"],
+    ["compress=true&flags=-FOUND_ROWS&rowsAsArray=true&jsonStrings=true&trace=false", "preferred"],
     ["ssl=true", "verifyidentity"],
     ['ssl={"rejectUnauthorized":true}', "verifyidentity"],
     ['ssl={"rejectUnauthorized":false}', "required"],

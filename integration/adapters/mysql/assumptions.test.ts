@@ -11,6 +11,7 @@ import { expectOneServiceAtATime } from "../two-services.ts";
 import { mariadb, mysql } from "./programs.ts";
 import { documentedRights } from "./registry.ts";
 import { unusualPool } from "./unusual-pool.ts";
+import { wiretap } from "./wiretap.ts";
 
 const idOf = (key: string) => ({ collection: "shop/cart", key });
 const failureOf = (asking: Promise<unknown>) => asking.then(() => expect.unreachable("It has succeeded."), Object);
@@ -62,6 +63,82 @@ for (const program of [mariadb, mysql]) {
 
     it("the store refuses a URL that names no database", () => {
       expect(() => open({ url: server.url().replace("/shop", "") })).toThrow("url must be");
+    });
+
+    const tapped = async () => {
+      const tap = await wiretap(server.port);
+      return { tap, ...open({ url: `${server.url(undefined, tap.port)}?ssl=false&allowPublicKeyRetrieval=true` }) };
+    };
+
+    it.each([1, 999])(
+      "loading and writing %i new keys takes six round trips, and no clause that Vitess lacks",
+      async (length) => {
+        const { store, tap } = await tapped();
+        const tripsFor = async (prefix: string) => {
+          const [before, ids] = [tap.roundTrips, Array.from({ length }, (_, at) => idOf(prefix + at))];
+          const [, ...records] = await store.claim([idOf("identity"), ...ids], { maxBytes: 2 ** 23 });
+          await store.commit(
+            ids.map((id, at) => ({ ...id, version: records[at]?.version ?? 0, state: "new", alarms: [], shard: 0 })),
+          );
+          return tap.roundTrips - before;
+        };
+        await tripsFor("first");
+        expect(await tripsFor("second")).toBe(6);
+        await failureOf(store.claim([idOf("k".repeat(1_601))]));
+        expect(tap.sent.join()).not.toMatch(/CHAIN|RELEASE/);
+      },
+    );
+
+    // "Range Optimization": above range_optimizer_max_mem_size, the server scans.
+    it("the largest batch does not wait for a locked row between its own", async () => {
+      const { store, tablePrefix } = open();
+      const ids = Array.from({ length: 999 }, (_, at) => idOf(`${at}`.padEnd(240)));
+      await prepare(store, "5a");
+      await lock(tablePrefix, "5a");
+      for (const isLast of [false, true]) {
+        const records = await store.claim(ids);
+        const writes = ids.map((id, at) => ({
+          ...id,
+          version: records[at]?.version ?? 0,
+          state: null,
+          alarms: [],
+          shard: 0,
+          isLast,
+        }));
+        expect(await store.commit(writes)).not.toContain("fenced");
+      }
+    });
+
+    // "Statements That Cause an Implicit Commit": SET autocommit = 1, if the value is not already 1.
+    it("a transaction is not confirmed if the server refuses its commit", async () => {
+      const { store, tap } = await tapped();
+      const write = await prepare(store, "a", { alarms: ALARM });
+      const backup = await createConnection({ socketPath: server.socket, user: "root" });
+      onTestFinished(() => backup.end());
+      tap.before = async (chunk) => chunk.includes("autocommit = 1") && backup.query("FLUSH TABLES WITH READ LOCK");
+      await failureOf(store.commit([write]));
+      tap.before = async () => {};
+      await backup.query("UNLOCK TABLES");
+      expect(await store.read?.([idOf("a")])).toEqual([{ version: write.version, state: null, alarms: [] }]);
+    });
+
+    it("a load has all alarms of records that have thousands", async () => {
+      const { store } = open();
+      const alarms = Array.from({ length: 700 }, (_, at) => ({ name: `${at}`, at }));
+      for (const key of "abc") await store.commit([await prepare(store, key, { alarms })]);
+      const records = await store.claim([..."abc"].map(idOf), { maxBytes: 2 ** 23 });
+      expect(records.map((record) => record.alarms.length)).toEqual([700, 700, 700]);
+    });
+
+    it("alarms are found after their index was dropped, with one warning", async () => {
+      const { store, tablePrefix } = open();
+      await store.commit([await prepare(store, "a", { alarms: ALARM })]);
+      await server.run(`DROP INDEX due ON ${tablePrefix}_alarms`);
+      const warnings: string[] = [];
+      const logger = { warn: (_: object, message: string) => void warnings.push(message) };
+      const query = { collection: "shop/cart", shards: [0], until: 1, limit: 1 };
+      for (const _ of [1, 2]) expect(await store.due(query, { logger })).toEqual([{ key: "a", at: 1 }]);
+      expect(warnings).toEqual([expect.stringContaining("CREATE INDEX due")]);
     });
 
     // "The binary Collation Compared to _bin Collations"; "InnoDB Limits": 3,072 bytes for an index.
@@ -190,11 +267,12 @@ for (const program of [mariadb, mysql]) {
     it("settings that can lose confirmed writes give one warning, and safe ones give none", async () => {
       const warnings: string[] = [];
       const request = { logger: { warn: (_: object, message: string) => void warnings.push(message) } };
-      await open().store.claim([idOf("a")], request);
-      expect(warnings).toEqual([]);
+      const { store: first, tablePrefix } = open();
+      await first.claim([idOf("a")], request);
+      expect(warnings.splice(0)).toEqual([expect.stringMatching(/created .*_alarms` and .*_states`/)]);
       await setGlobal("innodb_flush_log_at_trx_commit = 2", "innodb_flush_log_at_trx_commit = 1");
       await setGlobal("sync_binlog = 0", "sync_binlog = 1");
-      const { store } = open();
+      const { store } = open({ url: server.url(), tablePrefix });
       for (const key of "ab") await store.claim([idOf(key)], request);
       expect(warnings).toEqual([expect.stringMatching(/innodb_flush_log_at_trx_commit is 2.*sync_binlog is 0/)]);
     });
@@ -301,6 +379,7 @@ for (const program of [mariadb, mysql]) {
       const refused = (advice: string) => ({ code: "MISCONFIGURED", message: expect.stringContaining(advice) });
       expect(await failureOf(claim("sslaccept=strict"))).toMatchObject(refused("tls.ca"));
       expect(await failureOf(claim("", { ca, servername: "other.example" }))).toMatchObject(refused("tls.servername"));
+      expect(await failureOf(claim("ssl=Amazon RDS"))).toMatchObject(refused("tls.ca"));
       expect(await failureOf(claim("ssl-ca=/missing.pem"))).toMatchObject(refused("certificates"));
     });
   });

@@ -5,6 +5,8 @@ interface DriverError {
   readonly code?: string;
   readonly errno?: number;
   readonly fatal?: boolean;
+  /** No statement was sent, so the message quotes none. */
+  readonly isOfLogin?: boolean;
   readonly message?: string;
   readonly sqlState?: string;
 }
@@ -24,7 +26,12 @@ const RULES: readonly Rule[] = [
   [/^ER_(BAD|NO)_DB/, "MISCONFIGURED", "Correct the database in the option url or pool"],
   [/^ER_BINLOG_STMT_MODE/, "MISCONFIGURED", "Set binlog_format to ROW or MIXED"],
   [/^ER_NET_PACKET_TOO_LARGE/, "UNAVAILABLE", "Raise max_allowed_packet, or lower maxStorageBytes"],
-  [/^ER_(CON_COUNT|TOO_MANY_USER_CONN)/, "UNAVAILABLE", "Raise max_connections, or close other connections"],
+  [
+    /^ER_(CON_COUNT|TOO_MANY_USER_CONN|USER_LIMIT)/,
+    "UNAVAILABLE",
+    "Raise that limit or max_connections, or lower connectionLimit in the option url or pool",
+  ],
+  [/^ER_HOST_IS_BLOCKED/, "UNAVAILABLE", "Look for a program on this machine that connects without logging in"],
   [/^ER_MAX_PREPARED/, "UNAVAILABLE", "Raise max_prepared_stmt_count"],
   [/^ER_(RECORD_FILE|DISK)_FULL/, "UNAVAILABLE", "Free space on the disk of the server"],
   [/^ER_LOCK_/, "TIMED_OUT", "Look for an open transaction in information_schema.innodb_trx, and end it"],
@@ -77,13 +84,13 @@ export function toMysqlError(
   address: string,
 ): DiscoveryError {
   if (isDiscoveryError(thrown)) return thrown;
-  const { code = "", errno, message = String(thrown), sqlState }: DriverError = Object(thrown);
+  const { code = "", errno, isOfLogin, message = String(thrown), sqlState }: DriverError = Object(thrown);
   const isOfData = /^(22|23|45)/.test(sqlState ?? "") || OF_DATA.includes(errno ?? 0);
   const isOfServer = errno !== undefined && errno > 0;
   const subject = isOfServer ? code : `${code} ${message}`;
   const rule = isOfData ? REJECTED : (RULES.find(([pattern]) => pattern.test(subject)) ?? OTHER);
   // Other messages of the server can quote a key or a state.
-  const isSafe = !isOfServer || (rule !== REJECTED && rule !== OTHER);
+  const isSafe = isOfLogin || CLOSING.includes(errno ?? 0) || !isOfServer || (rule !== REJECTED && rule !== OTHER);
   const what = isOfData ? "A record was rejected" : "The request failed";
   const said = isSafe ? (message || code).replace(/[.\s]+$/, "") : `${what} with error ${errno}`;
   const advice = rule[2].replace("$GRANT", tables.grantSql).replace("$TABLES", tables.statements.join("; "));

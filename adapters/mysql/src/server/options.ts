@@ -1,6 +1,7 @@
 import { type OptionRules, optionRule, requireOption } from "@rollcall/core";
 import { ADAPTER_RULES, type AdapterOptions, tlsRule } from "@rollcall/core/adapter";
-import { borrowedPool, type MysqlPool, ownPool, type Pool } from "./pools.js";
+import { Pool } from "./pool.js";
+import { borrowedSource, type MysqlPool, ownSource } from "./sources.js";
 import { type MysqlTls, readUrl } from "./url.js";
 
 /** The options that all factories of this package share. */
@@ -60,16 +61,16 @@ export const SERVER_RULES: OptionRules<MysqlServerOptions> = {
  * @returns a function that creates a pool, which connects when it is first used
  * @throws DiscoveryError `INVALID_OPTION`, naming the option, and never with what may be a secret
  */
-export function poolsFor(owner: string, options: MysqlServerOptions): () => Pool {
-  const { password, pool, tls, url } = options;
+export function poolsFor(owner: string, options: MysqlServerOptions & { readonly timeoutMs: number }): () => Pool {
+  const { password, pool, timeoutMs, tls, url } = options;
   if (pool !== undefined) {
     for (const name of ["url", "password", "tls"] as const) {
       requireOption(owner, name, options[name] === undefined, "left out with pool: give it to that pool");
     }
-    return () => borrowedPool(pool);
+    return () => new Pool(borrowedSource(pool), timeoutMs);
   }
   const unset = "given, or else pool. If it comes from an environment variable, check that the variable is set";
   requireOption(owner, "url", url !== undefined && url !== "", unset);
   const destination = readUrl(owner, String(url), tls);
-  return () => ownPool(destination, password ?? destination.password);
+  return () => new Pool(ownSource(destination, password ?? destination.password), timeoutMs);
 }

@@ -1,9 +1,11 @@
 import { type Clock, sleep, systemClock } from "@rollcall/core";
 import { Turns } from "@rollcall/core/adapter";
+import type { StoreRequest } from "@rollcall/core/store";
 import { isConnectionLost, isReadOnly, needsNewSession, toMysqlError } from "./failures.js";
-import type { Pool } from "./pools.js";
+import type { Pool } from "./pool.js";
 import { coded, Session } from "./session.js";
 import { createMissing, type Tables } from "./tables.js";
+import { warn } from "./warnings.js";
 
 export interface Part {
   /** Such as `mysql(orders)`. */
@@ -12,6 +14,8 @@ export interface Part {
   readonly createTable: boolean;
   /** The most connections that it uses at a time. */
   readonly connections: number;
+  /** Whether it goes first in the pool. */
+  readonly isUrgent: boolean;
   readonly timeoutMs: number;
   readonly clock?: Clock | undefined;
 }
@@ -25,36 +29,47 @@ export type Run = <Result>(
   signal: AbortSignal,
   work: (session: Session) => Promise<Result>,
   isProof?: (result: Result) => boolean,
+  logger?: StoreRequest["logger"],
 ) => Promise<Result>;
 
 /** A pool of the application has ten connections by default, and a restart of the server breaks them all. */
 const MOST_ATTEMPTS = 12;
 
 /** @param known shared by all users of the tables */
-export function requestsOn(pool: Pool, part: Part, known = { hasTables: false }): Run {
+export function requestsOn(
+  pool: Pool,
+  part: Part,
+  known: { hasTables: boolean; hasWarned?: boolean } = { hasTables: false },
+): Run {
   const { clock = systemClock, createTable, tables, timeoutMs } = part;
   const turns = new Turns(part.connections);
   const used = new WeakSet<object>();
   // A table that may be created at any time needs no round trip to look for it.
   known.hasTables ||= !createTable || tables.isExpendable === true;
 
-  const attempt: Run = async (signal, work, isProof) => {
+  const create = async (session: Session, logger: StoreRequest["logger"]) => {
+    const wereMissing = await createMissing(session, tables);
+    known.hasTables = true;
+    if (!wereMissing || known.hasWarned) return;
+    known.hasWarned = true;
+    const advice = "If this is not the first start, check the database, and whether a schema tool drops tables";
+    warn(logger, part.name, "CREATED", `${pool.source.address}: created ${tables.names.join(" and ")}. ${advice}`);
+  };
+
+  const attempt: Run = async (signal, work, isProof, logger) => {
     const aborted = new Promise<never>((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
+    // While no statement runs, the pool reports it.
+    aborted.catch(() => {});
     let unresolved: unknown;
     for (let count = 1; ; count++) {
-      const taking = pool.take(signal);
-      const connection = await Promise.race([taking, aborted]).catch((error) => {
-        // The caller has the error, or has given up.
-        taking.then(pool.release, () => {});
-        throw error;
-      });
-      const mayBeStale = pool.isBorrowed || used.has(connection);
+      const connection = await pool.take(signal, part.isUrgent);
+      const mayBeStale = pool.source.isBorrowed || used.has(connection);
       used.add(connection);
-      const session = new Session(connection, pool);
+      const session = new Session(connection, pool.source.isBorrowed);
       const perform = async () => {
         await session.begin();
-        if (!known.hasTables) await createMissing(session, tables);
-        known.hasTables = true;
+        pool.shareAccount(session.maxUserConnections);
+        if (!known.hasTables) await create(session, logger);
         return await work(session);
       };
       const [outcome] = await Promise.allSettled([Promise.race([perform(), aborted])]);
@@ -62,14 +77,14 @@ export function requestsOn(pool: Pool, part: Part, known = { hasTables: false })
       const isUseless = signal.aborted || isConnectionLost(error) || isReadOnly(error);
       const [ended] = isUseless ? [] : await Promise.allSettled([Promise.race([session.end(), aborted])]);
       if (ended?.status === "fulfilled" && !needsNewSession(error)) pool.release(connection);
-      else pool.discard(connection);
+      else pool.discard(connection, signal.aborted);
 
       if (outcome.status === "fulfilled") {
         if (unresolved && isProof?.(outcome.value) === false) throw unresolved;
         return outcome.value;
       }
       const needsTables = error?.code === "ER_NO_SUCH_TABLE" && createTable && tables.isExpendable;
-      if (needsTables) known.hasTables = false;
+      if (needsTables) known.hasTables = known.hasWarned = false;
       if (isConnectionLost(error) && session.mayHaveWritten) unresolved ??= error;
       const isWorthIt = needsTables || error?.code === "ER_LOCK_DEADLOCK" || (isUseless && (mayBeStale || count === 1));
       // An error that says "nothing has changed" must not hide an attempt that may have.
@@ -77,7 +92,7 @@ export function requestsOn(pool: Pool, part: Part, known = { hasTables: false })
     }
   };
 
-  return async (parent, work, isProof) => {
+  return async (parent, work, isProof, logger) => {
     parent.throwIfAborted();
     const controller = new AbortController();
     const { signal } = controller;
@@ -89,10 +104,10 @@ export function requestsOn(pool: Pool, part: Part, known = { hasTables: false })
     try {
       return await turns.take(signal, () => {
         signal.throwIfAborted();
-        return attempt(signal, work, isProof);
+        return attempt(signal, work, isProof, logger);
       });
     } catch (error) {
-      throw parent.aborted ? parent.reason : toMysqlError(error, part, pool.address);
+      throw parent.aborted ? parent.reason : toMysqlError(error, part, pool.source.address);
     } finally {
       parent.removeEventListener("abort", abort);
       controller.abort(null);

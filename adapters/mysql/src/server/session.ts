@@ -1,4 +1,4 @@
-import type { Connection, Pool } from "./pools.js";
+import type { Connection } from "./sources.js";
 
 /** Strings are sent as bytes, so that the character set of the connection has no effect. */
 export type Value = string | number | Buffer | null;
@@ -29,9 +29,12 @@ const OUTSIDE = { autocommit, wait_timeout, net_read_timeout, net_write_timeout 
 const INSIDE = { ...Object.fromEntries(Object.keys(OUTSIDE).map((name) => [name, SILENCE_SECONDS])), autocommit: 0 };
 
 /** Replaces the options of the application's pool. Only a function replaces its `typeCast`, and slows the driver down. */
-const FORMAT = { rowsAsArray: true, nestTables: false, typeCast: (_: unknown, next: () => unknown) => next() };
+export const FORMAT = { rowsAsArray: true, nestTables: false, typeCast: (_: unknown, next: () => unknown) => next() };
 
-const servers = new WeakMap<Connection, { readonly prefix: string; readonly maxPacketBytes: number }>();
+const servers = new WeakMap<
+  Connection,
+  { readonly prefix: string; readonly maxPacketBytes: number; readonly maxUserConnections: number }
+>();
 
 export function coded(code: string, message: string): Error {
   return Object.assign(new Error(message), { code });
@@ -42,33 +45,39 @@ export class Session {
   /** Whether the server may have committed a change. */
   mayHaveWritten = false;
   readonly #connection: Connection;
-  readonly #pool: Pool;
+  readonly #isBorrowed: boolean;
   #isInTransaction = false;
-  #isTransactionSet = false;
   #restore: Readonly<Record<string, unknown>> | undefined;
 
-  constructor(connection: Connection, pool: Pool) {
+  constructor(connection: Connection, isBorrowed: boolean) {
     this.#connection = connection;
-    this.#pool = pool;
+    this.#isBorrowed = isBorrowed;
   }
 
   get maxPacketBytes(): number {
     return servers.get(this.#connection)?.maxPacketBytes ?? 0;
   }
 
+  /** The limit of the account, or 0. */
+  get maxUserConnections(): number {
+    return servers.get(this.#connection)?.maxUserConnections ?? 0;
+  }
+
   /** Applies the adapter's settings: once to a connection of its own, and for each use to one of the application. */
   async begin(): Promise<void> {
     let server = servers.get(this.#connection);
-    if (server && !this.#pool.isBorrowed) return;
+    if (server && !this.#isBorrowed) return;
     if (!server) {
-      const [[version, bytes] = []] = await this.rows("SELECT VERSION(), @@max_allowed_packet");
+      const [[version, bytes, connections] = []] = await this.rows(
+        "SELECT VERSION(), @@max_allowed_packet, @@max_user_connections",
+      );
       const prefix = /^(10\.|11\.0\.).*MariaDB/.test(String(version)) ? "tx" : "transaction";
-      server = { prefix, maxPacketBytes: Number(bytes) };
+      server = { prefix, maxPacketBytes: Number(bytes), maxUserConnections: Number(connections) };
       servers.set(this.#connection, server);
     }
     // This level locks no gaps, and each statement sees all earlier commits.
     const settings: Record<string, unknown> = { ...SETTINGS, [`${server.prefix}_isolation`]: "'READ-COMMITTED'" };
-    if (this.#pool.isBorrowed) {
+    if (this.#isBorrowed) {
       settings[`${server.prefix}_read_only`] = 0;
       const names = Object.keys(settings);
       const columns = names.map((name) => `CAST(@@session.${name} AS BINARY)`);
@@ -81,9 +90,12 @@ export class Session {
 
   /** Rolls back what has failed, and restores the settings. */
   async end(): Promise<void> {
-    if (this.#isInTransaction) await this.#execute("ROLLBACK AND NO CHAIN NO RELEASE");
-    const settings = this.#restore ?? (this.#isTransactionSet && OUTSIDE);
-    if (settings) await this.#set(settings);
+    if (this.#isInTransaction) {
+      await this.#execute("ROLLBACK");
+      // It also ends the transaction that `completion_type` may have chained.
+      await this.#set(OUTSIDE);
+    }
+    if (this.#restore) await this.#set(this.#restore);
   }
 
   rows(sql: string, values: readonly Value[] = []): Promise<Row[]> {
@@ -103,12 +115,12 @@ export class Session {
 
   /** Has to be the last step of a session. */
   async transaction<Result>(work: () => Promise<Result>): Promise<Result> {
-    this.#isTransactionSet = true;
     this.#isInTransaction = true;
     await this.#set(INSIDE);
     const result = await work();
     this.mayHaveWritten = true;
-    await this.#execute("COMMIT AND NO CHAIN NO RELEASE");
+    // Turning autocommit on commits, whatever `completion_type` is.
+    await this.#set(OUTSIDE);
     this.#isInTransaction = false;
     return result;
   }
@@ -121,9 +133,9 @@ export class Session {
     const parameters = values.map((value) => (typeof value === "string" ? Buffer.from(value) : value));
     return new Promise((resolve, reject) => {
       const done = (error: Error | null, result: unknown) => (error ? reject(error) : resolve(result));
-      const options = this.#pool.isBorrowed ? { sql, ...FORMAT } : { sql, rowsAsArray: true };
+      const options = this.#isBorrowed ? { sql, ...FORMAT } : { sql, rowsAsArray: true };
       // Preparing costs a round trip on each new connection. But the application may have a `queryFormat`.
-      if (values.length === 0 && !this.#pool.isBorrowed) this.#connection.query(options, done);
+      if (values.length === 0 && !this.#isBorrowed) this.#connection.query(options, done);
       else this.#connection.execute(options, parameters, done);
     });
   }

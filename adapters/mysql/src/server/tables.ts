@@ -81,13 +81,16 @@ export const MICROSECONDS = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01 00:00:00', U
 /**
  * Creates the tables if the last one is missing. Each statement commits, so another node may have created the first
  * ones. But if they have rows, the last one has vanished, and an empty one would hide that.
+ *
+ * @returns whether they were missing
  */
-export async function createMissing(session: Session, { names, statements }: Tables): Promise<void> {
+export async function createMissing(session: Session, { names, statements }: Tables): Promise<boolean> {
   const peekInto = (name: string | undefined) =>
     session.rows(`SELECT 1 FROM ${name} LIMIT 1`).catch((error) => {
       if (error.code !== "ER_NO_SUCH_TABLE") throw error;
     });
-  if (await peekInto(names.at(-1))) return;
-  if ((await peekInto(names[0]))?.length) return;
+  if (await peekInto(names.at(-1))) return false;
+  if ((await peekInto(names[0]))?.length) return false;
   for (const statement of statements) await session.rows(statement);
+  return true;
 }

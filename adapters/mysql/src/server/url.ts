@@ -22,6 +22,11 @@ export interface Destination {
   readonly host: string;
   readonly port: number;
   readonly socket: string | undefined;
+  readonly localAddress: string | undefined;
+  /** The most connections. */
+  readonly limit: number;
+  /** The driver's name for a list of CAs. */
+  readonly profile: string | undefined;
   readonly password: string;
   /** Options of the driver. */
   readonly login: Readonly<Record<string, unknown>>;
@@ -55,7 +60,22 @@ const FILES: Readonly<Record<string, string>> = { sslca: "ca", sslrootcert: "ca"
 const TLS_NAMES = ["ca", "cert", "key", "passphrase", "servername", "ciphers", "minVersion", "maxVersion"];
 /** These concern the application's own pool, or how it reads values. */
 const IGNORED =
-  /^(.*(timeout|timezone|charset|encoding|unicode|collation|reconnect|keepalive|bignumber|lifetime).*|connectionlimit|pool.*|queuelimit|maxidle|waitforconnections|multiplestatements|namedplaceholders|datestrings|decimalnumbers|parsetime|loc|statementcachesize|schema)$/;
+  /^(.*(timeout|timezone|charset|encoding|unicode|collation|reconnect|keepalive|bignumber|lifetime).*|pool.*|queuelimit|maxidle|waitforconnections|multiplestatements|namedplaceholders|datestrings|decimalnumbers|parsetime|loc|statementcachesize|schema)$/;
+/** Further options of the driver that do not concern the adapter, and those that the driver ignores in a query. */
+const IGNORED_OF_DRIVER =
+  /^(debug|trace|flags|typecast|nesttables|rowsasarray|jsonstrings|stringifyobjects|nobackslashescapes|pipelining|maxallowedpacket|resetonrelease|gracefulend|host|port|user|password|database)$/;
+/** The options that the driver gets, and whether their values are JSON. */
+const PASSED = Object.entries({
+  compress: true,
+  connectAttributes: true,
+  disableEval: true,
+  insecureAuth: true,
+  maxPreparedStatements: true,
+  password1: false,
+  password2: false,
+  password3: false,
+  serverPublicKey: false,
+});
 
 const plain = (word: string) => word.toLowerCase().replace(/[-_]/g, "");
 
@@ -70,7 +90,7 @@ export function readUrl(owner: string, given: string, option: MysqlTls | undefin
   const form = "mysql://user:password@host:port/database, with special characters percent-encoded";
   need(/^(mysql2?|mariadb):\/\//.test(text) && URL.canParse(text) && !hasUnencodedPassword(text), form);
   const url = new URL(text);
-  need(url.hostname !== "" && !url.hostname.includes(",") && url.pathname.length > 1 && url.hash === "", form);
+  need(!url.hostname.includes(",") && url.pathname.length > 1 && url.hash === "", form);
   const decode = (part: string) => {
     try {
       return decodeURIComponent(part);
@@ -84,10 +104,18 @@ export function readUrl(owner: string, given: string, option: MysqlTls | undefin
   const asked: Mode[] = [];
   let inUrl: MysqlTls = {};
   let socket: string | undefined;
+  let localAddress: string | undefined;
+  let profile: string | undefined;
+  let limit = Infinity;
   for (const [written, value] of url.searchParams) {
     const name = plain(written);
-    if (name === "ssl" && value.startsWith("{")) {
-      const { rejectUnauthorized, verifyIdentity, ...rest } = parseObject(owner, value);
+    const [passed, isJson] = PASSED.find(([each]) => plain(each) === name) ?? [];
+    if (passed) login[passed] = isJson ? parseJson(owner, passed, value) : value;
+    else if (name === "ssl" && /^"?Amazon RDS"?$/.test(value)) {
+      profile = "Amazon RDS";
+      asked.push("verifyca");
+    } else if (name === "ssl" && value.startsWith("{")) {
+      const { rejectUnauthorized, verifyIdentity, ...rest } = parseJson(owner, name, value);
       inUrl = rest;
       asked.push(rejectUnauthorized === false ? "required" : verifyIdentity === false ? "verifyca" : "verifyidentity");
     } else if (Object.hasOwn(REQUESTS, name)) {
@@ -96,9 +124,15 @@ export function readUrl(owner: string, given: string, option: MysqlTls | undefin
       asked.push(values[plain(value)] as Mode);
     } else if (Object.hasOwn(FILES, name)) files[FILES[name] as string] = value;
     else if (name === "socket" || name === "socketpath") socket = value;
+    else if (name === "localaddress") localAddress = value;
+    else if (name === "connectionlimit") limit = Number(value) >= 1 ? Math.floor(Number(value)) : Infinity;
     else if (name === "allowpublickeyretrieval") login.allowPublicKeyRetrieval = value === "true";
     else if (name === "enablecleartextplugin") login.enableCleartextPlugin = value === "true";
-    else need(IGNORED.test(name), `a URL without the parameter ${written}, which is not supported`);
+    else
+      need(
+        IGNORED.test(name) || IGNORED_OF_DRIVER.test(name),
+        `a URL without the parameter ${written}, which is not supported`,
+      );
   }
   // For Prisma, `sslcert` is the CA.
   const { cert, ...withoutCert } = files;
@@ -113,9 +147,12 @@ export function readUrl(owner: string, given: string, option: MysqlTls | undefin
     asked.push("verifyca");
   }
   return {
-    host: url.hostname.replace(/^\[|\]$/g, ""),
+    host: decode(url.hostname.replace(/^\[|\]$/g, "")) || "localhost",
     port: Number(url.port || 3306),
     socket,
+    localAddress,
+    limit,
+    profile,
     password: decode(url.password),
     login,
     mode: MODES.findLast((mode) => asked.includes(mode)) ?? (socket ? "disabled" : "preferred"),
@@ -124,11 +161,11 @@ export function readUrl(owner: string, given: string, option: MysqlTls | undefin
   };
 }
 
-function parseObject(owner: string, json: string): Record<string, unknown> {
+function parseJson(owner: string, name: string, json: string): Record<string, unknown> {
   try {
     return JSON.parse(json);
   } catch {
     // The message of the parser quotes the string, which may contain a key.
-    throw new DiscoveryError("INVALID_OPTION", `${owner}: ssl in url must be valid JSON.`, { adapter: owner });
+    throw new DiscoveryError("INVALID_OPTION", `${owner}: ${name} in url must be valid JSON.`, { adapter: owner });
   }
 }

@@ -2,8 +2,10 @@ import type { RecordId } from "@rollcall/core/store";
 import type { Row, Value } from "../server/session.js";
 
 /** The server limits the number of prepared statements, so a statement has one of a few sizes. */
-const SIZES = [1, 4, 8, 16, 32, 48, 64, 128];
-const MOST_ROWS = 128;
+const SIZES = [1, 4, 8, 16, 32, 48, 64, 128, 256, 512, 1_024];
+/** More rows share a statement only if each is short, because the filling and repeated keys add to its bytes. */
+const MOST_ROWS = { long: 128, short: 1_024 };
+const SHORT_BYTES = 256;
 /** Far below the defaults of `max_allowed_packet`. */
 const MOST_BYTES = 512 * 1024;
 
@@ -24,9 +26,13 @@ export function* batches(
   separator: "," | " OR ",
   shorten = (row: readonly Value[]) => row,
 ): Generator<Batch> {
+  const sizes = rows.map((row) =>
+    row.reduce<number>((sum, value) => sum + (Buffer.isBuffer(value) ? value.length : 0), 0),
+  );
+  const mostRows = sizes.every((bytes) => bytes <= SHORT_BYTES) ? MOST_ROWS.short : MOST_ROWS.long;
   for (let from = 0, to = 0; from < rows.length; from = to) {
-    for (let bytes = 0; to < rows.length && to - from < MOST_ROWS; to++) {
-      for (const value of rows[to] ?? []) bytes += Buffer.isBuffer(value) ? value.length : 0;
+    for (let bytes = 0; to < rows.length && to - from < mostRows; to++) {
+      bytes += sizes[to] ?? 0;
       if (bytes > MOST_BYTES && to > from) break;
     }
     const size = SIZES.find((each) => each >= to - from) as number;

@@ -7,6 +7,10 @@ import { batches, conditions, type Entry, entriesOf, labelOf, sorted } from "./b
 const BY_ID = "FORCE INDEX (PRIMARY)";
 /** What a packet contains besides a state, at most. */
 const OVERHEAD_BYTES = 4_096;
+/** With so many alarms in one statement, a load first asks for the sizes of its records. */
+const MANY_ALARMS = 2_048;
+/** The kinds of rows in the result of a load. */
+const [STATE, ALARM, REPLICA] = [0, 1, 2];
 
 /** Reads and writes records. The lock on the row of a record also protects its alarms. */
 export class Records {
@@ -21,13 +25,13 @@ export class Records {
     const entries = entriesOf(ids);
     const rows = sorted(entries).map(({ id }) => id);
     return session.transaction(async () => {
-      await session.requirePrimary();
       // Versions follow the clock, so that they also grow after a row was removed. A statement reads the clock when it
       // starts, and a row can be removed while it waits. So the first one only locks.
-      for (const version of ["version", `GREATEST(version + 1, ${MICROSECONDS})`]) {
+      const version = `IF(?, GREATEST(version + 1, ${MICROSECONDS}), version)`;
+      for (const raises of [0, 1]) {
         for (const { sql, values } of batches(rows, "(?, ?, 0)", ",")) {
           const insert = `INSERT INTO ${this.#states} (collection, \`key\`, version) VALUES ${sql}`;
-          await session.change(`${insert} ON DUPLICATE KEY UPDATE version = ${version}`, values);
+          await session.change(`${insert} ON DUPLICATE KEY UPDATE version = ${version}`, [...values, raises]);
         }
       }
       return (await this.#load(session, entries, maxBytes)) as StoredRecord[];
@@ -35,7 +39,6 @@ export class Records {
   }
 
   async read(session: Session, ids: readonly RecordId[], maxBytes?: number): Promise<(StoredRecord | null)[]> {
-    await session.requirePrimary();
     return await this.#load(session, entriesOf(ids), maxBytes);
   }
 
@@ -169,17 +172,39 @@ export class Records {
     return session.change(`DELETE ${table} FROM ${table} ${BY_ID} WHERE ${where}`, values);
   }
 
+  /** Small records take one statement. @throws Error on a replica */
   async #load(session: Session, all: readonly Entry[], maxBytes: number | undefined): Promise<(StoredRecord | null)[]> {
-    const entries = maxBytes === undefined || all.length < 2 ? all : await this.#fitting(session, all, maxBytes);
+    const limit = all.length < 2 ? undefined : maxBytes;
+    const records = await this.#select(session, all, limit);
+    return records ?? (await this.#load(session, await this.#fitting(session, all, limit ?? Infinity), undefined));
+  }
+
+  /** @returns undefined if the records may exceed `maxBytes` */
+  async #select(
+    session: Session,
+    entries: readonly Entry[],
+    maxBytes = Infinity,
+  ): Promise<(StoredRecord | null)[] | undefined> {
     const records = new Map<string, Omit<StoredRecord, "alarms">>();
     const alarms = new Map(entries.map(({ label }): [string, StoredAlarm[]] => [label, []]));
+    const share = Math.min(Math.floor(maxBytes / entries.length), 2 ** 32);
+    const isBounded = maxBytes < Infinity;
+    let bytes = 0;
     for (const { sql, values } of conditions(entries)) {
       // One statement has one snapshot.
-      const select = `SELECT collection, \`key\`, 0, version, state FROM ${this.#states} ${BY_ID} WHERE ${sql}
-        UNION ALL SELECT collection, \`key\`, 1, at, name FROM ${this.#alarms} ${BY_ID} WHERE ${sql}`;
-      for (const row of await session.rows(select, [...values, ...values])) {
-        const [, , isAlarm, number, text] = row;
-        if (Number(isAlarm)) alarms.get(labelOf(row))?.push({ name: String(text), at: Number(number) });
+      const select = `SELECT collection, \`key\`, ${STATE}, version, IF(LENGTH(state) > ?, NULL, state), LENGTH(state)
+          FROM ${this.#states} ${BY_ID} WHERE ${sql}
+        UNION ALL (SELECT collection, \`key\`, ${ALARM}, at, name, LENGTH(name)
+          FROM ${this.#alarms} ${BY_ID} WHERE ${sql} ${isBounded ? `LIMIT ${MANY_ALARMS}` : ""})
+        UNION ALL SELECT NULL, NULL, ${REPLICA}, 0, NULL, 0 FROM DUAL WHERE NOT (${IS_PRIMARY})`;
+      const rows = await session.rows(select, [share, ...values, ...values]);
+      if (isBounded && rows.length >= MANY_ALARMS) return undefined;
+      for (const row of rows) {
+        const [, , kind, number, text, length] = row;
+        if (Number(kind) === REPLICA) throw coded("READ_ONLY", "The server is read-only");
+        bytes += Number(length);
+        if (Number(length) > share || bytes > maxBytes) return undefined;
+        if (Number(kind) === ALARM) alarms.get(labelOf(row))?.push({ name: String(text), at: Number(number) });
         else records.set(labelOf(row), { version: Number(number), state: text === null ? null : String(text) });
       }
     }

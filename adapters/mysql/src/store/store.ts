@@ -2,10 +2,11 @@ import { DiscoveryError, type OptionRules, readOptions } from "@rollcall/core";
 import { millisecondsRule, Turns } from "@rollcall/core/adapter";
 import { type DefinedStore, defineStore, type RecordId, type StoreRequest } from "@rollcall/core/store";
 import { type MysqlServerOptions, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "../server/options.js";
-import type { Pool } from "../server/pools.js";
+import type { Pool } from "../server/pool.js";
 import { requestsOn } from "../server/requests.js";
 import type { Session, Value } from "../server/session.js";
 import { storeTables } from "../server/tables.js";
+import { warn } from "../server/warnings.js";
 import { findRisks } from "./durability.js";
 import { Records } from "./records.js";
 
@@ -19,8 +20,6 @@ export interface MysqlStoreOptions extends MysqlServerOptions {
 export const MYSQL_STORE_DEFAULTS = Object.freeze({ ...SERVER_DEFAULTS, timeoutMs: 3_000 });
 
 const RULES: OptionRules<MysqlStoreOptions> = { ...SERVER_RULES, timeoutMs: millisecondsRule(1) };
-/** One for each request that a node has in flight: a listing, a claim, two commits, its tenure and its slots. */
-const CONNECTIONS = 6;
 const SHARDS = 1_024;
 
 type Request = StoreRequest & { readonly signal: AbortSignal };
@@ -35,14 +34,17 @@ export function mysqlStore(options: MysqlStoreOptions): DefinedStore {
   return storeOn(poolsFor("mysqlStore", checked)(), checked);
 }
 
-/** Disposing the result closes the pool. */
-export function storeOn(pool: Pool, options: MysqlStoreOptions): DefinedStore {
+/** Disposing the result closes the pool, unless it is shared. */
+export function storeOn(pool: Pool, options: MysqlStoreOptions, isShared = false): DefinedStore {
   const checked = { ...MYSQL_STORE_DEFAULTS, ...options };
   const name = `mysql(${checked.tablePrefix}_states)`;
   const tables = storeTables(checked.tablePrefix);
   const [alarms, states] = tables.names;
   const records = new Records(tables);
-  const request = requestsOn(pool, { ...checked, name, tables, connections: Math.min(CONNECTIONS, pool.limit) });
+  const known = { hasTables: false };
+  const ordinary = requestsOn(pool, { ...checked, name, tables, connections: Infinity, isUrgent: false }, known);
+  const urgent = requestsOn(pool, { ...checked, name, tables, connections: 2, isUrgent: true }, known);
+  let hasMissedIndex = false;
   let hasWarned = false;
 
   const warnOnce = async (session: Session, logger: Request["logger"]) => {
@@ -50,26 +52,32 @@ export function storeOn(pool: Pool, options: MysqlStoreOptions): DefinedStore {
     if (hasWarned) return;
     hasWarned = true;
     if (risks.length === 0) return;
-    const message = `${name}: ${pool.address} can lose confirmed writes in a crash or a failover. ${risks.join(". ")}.`;
-    if (logger) logger.warn({ store: name }, message);
-    else process.emitWarning(message, { code: "ROLLCALL_MYSQL_NOT_DURABLE" });
+    const what = `${pool.source.address} can lose confirmed writes in a crash or a failover`;
+    warn(logger, name, "NOT_DURABLE", `${what}. ${risks.join(". ")}`);
   };
 
   type Work<Result> = (session: Session) => Promise<Result>;
-  const run = <Result>({ logger, signal }: Request, work: Work<Result>, isProof?: (result: Result) => boolean) => {
+  const run = <Result>(
+    { logger, signal }: Request,
+    ids: readonly RecordId[],
+    work: Work<Result>,
+    isProof?: (result: Result) => boolean,
+  ) => {
     const warnFirst: Work<Result> = (session) => warnOnce(session, logger).then(() => work(session));
-    return request(signal, hasWarned ? work : warnFirst, isProof);
+    // A node that cannot renew its tenure has to stop its actors.
+    const request = ids.some(({ collection }) => collection.endsWith("/$/tenures")) ? urgent : ordinary;
+    return request(signal, hasWarned ? work : warnFirst, isProof, logger);
   };
 
   /** Names the records that stay locked, so that one open transaction of a person does not fail all actors of a node. */
   const blameLocked = (ids: readonly RecordId[], asked: Request) => async (error: DiscoveryError) => {
     const { cause } = Object(error);
     if (cause?.code !== "ER_LOCK_WAIT_TIMEOUT") throw error;
-    const locked = await run(asked, (session) => records.findLocked(session, ids));
+    const locked = await run(asked, ids, (session) => records.findLocked(session, ids));
     if (locked.length === 0) throw error;
     const more = locked.length > 1 ? ` and ${locked.length - 1} more` : "";
     const what = `a row of ${JSON.stringify(locked[0]?.key)} in ${locked[0]?.collection}${more}`;
-    const message = `${name}: ${pool.address}: another transaction keeps ${what} locked. Look for an open one in information_schema.innodb_trx, and end it.`;
+    const message = `${name}: ${pool.source.address}: another transaction keeps ${what} locked. Look for an open one in information_schema.innodb_trx, and end it.`;
     throw Object.assign(new DiscoveryError("UNAVAILABLE", message, { adapter: name, cause }), { locked });
   };
 
@@ -77,7 +85,7 @@ export function storeOn(pool: Pool, options: MysqlStoreOptions): DefinedStore {
   const listings = new Turns(1);
   const list = (asked: Request, sql: string, values: Value[]) =>
     listings.take(asked.signal, () =>
-      run(asked, async (session) => {
+      run(asked, [], async (session) => {
         await session.requirePrimary();
         return await session.rows(sql, values);
       }),
@@ -89,11 +97,12 @@ export function storeOn(pool: Pool, options: MysqlStoreOptions): DefinedStore {
     // Longer than that of the request, whose error names the server.
     timeoutMs: (4 / 3) * checked.timeoutMs,
     claim: (ids, asked) =>
-      run(asked, (session) => records.claim(session, ids, asked.maxBytes)).catch(blameLocked(ids, asked)),
-    read: (ids, asked) => run(asked, (session) => records.read(session, ids, asked.maxBytes)),
+      run(asked, ids, (session) => records.claim(session, ids, asked.maxBytes)).catch(blameLocked(ids, asked)),
+    read: (ids, asked) => run(asked, ids, (session) => records.read(session, ids, asked.maxBytes)),
     commit: (writes, asked) =>
       run(
         asked,
+        writes,
         (session) => records.commit(session, writes),
         // A commit is one transaction. So if a repeated one applies a write, the interrupted one has applied none.
         (results) => results.includes("ok"),
@@ -101,11 +110,18 @@ export function storeOn(pool: Pool, options: MysqlStoreOptions): DefinedStore {
     async due({ after, collection, limit, shards, until }, asked) {
       const isWanted = Buffer.alloc(SHARDS);
       for (const shard of shards) isWanted[shard] = 1;
-      const sql = `SELECT \`key\`, at FROM ${alarms} FORCE INDEX (due)
+      const sql = (hint: string) => `SELECT \`key\`, at FROM ${alarms} ${hint}
         WHERE collection = ? AND at <= ? ${after ? "AND (at > ? OR at = ? AND `key` > ?)" : ""}
         AND ASCII(SUBSTRING(?, shard + 1, 1)) = 1 ORDER BY collection, at, \`key\` LIMIT ${limitOf(limit)}`;
       const later = after ? [after.at, after.at, after.key] : [];
-      const rows = await list(asked, sql, [collection, integer(until), ...later, isWanted]);
+      const values = [collection, integer(until), ...later, isWanted];
+      const rows = await list(asked, sql("FORCE INDEX (due)"), values).catch((error) => {
+        if (error?.cause?.code !== "ER_KEY_DOES_NOT_EXITS") throw error;
+        const repair = `CREATE INDEX due ON ${alarms} (collection, at, \`key\`, shard)`;
+        if (!hasMissedIndex) warn(asked.logger, name, "NO_INDEX", `finding alarms is slow without an index: ${repair}`);
+        hasMissedIndex = true;
+        return list(asked, sql(""), values);
+      });
       return rows.slice(0, limit).map(([key, at]) => ({ key: String(key), at: Number(at) }));
     },
     async keys({ collection, from, limit }, asked) {
@@ -118,7 +134,7 @@ export function storeOn(pool: Pool, options: MysqlStoreOptions): DefinedStore {
     },
     collections: async (asked) =>
       (await list(asked, `SELECT DISTINCT collection FROM ${states}`, [])).map(([each]) => String(each)),
-    dispose: () => pool.close(),
+    dispose: () => (isShared ? undefined : pool.close()),
   });
 }
 

@@ -1,0 +1,208 @@
+import { detached, isDiscoveryError } from "@rollcall/core";
+import { runningSessions } from "./abandoned.js";
+import { AWAITED_MS, pauseAfter } from "./logins.js";
+import { type Connection, destroy, type Source } from "./sources.js";
+
+const MOST_CONNECTIONS = 6;
+const IDLE_MS = 10_000;
+/** The pause between two looks at abandoned sessions. */
+const RECOUNT_MS = 500;
+
+interface Waiter {
+  readonly isUrgent: boolean;
+  readonly signal: AbortSignal;
+  readonly resolve: (connection: Connection) => void;
+  readonly reject: (error: unknown) => void;
+  isConnecting: boolean;
+}
+
+/**
+ * Limits the sessions that the adapter has on the server. A request takes the first connection that becomes free or is
+ * opened. Urgent requests go first, and the others leave a third of the connections to them.
+ */
+export class Pool {
+  readonly source: Source;
+  readonly #timeoutMs: number;
+  readonly #waiters = new Set<Waiter>();
+  /** With the time of their release. */
+  readonly #idle = new Map<Connection, number>();
+  /** With whether their request is urgent. */
+  readonly #busy = new Map<Connection, boolean>();
+  /** Closed in the middle of a statement. They count until the server has ended their sessions. */
+  readonly #abandoned = new Map<Connection, boolean>();
+  #limit: number;
+  #connecting = 0;
+  #failure: { readonly error: unknown; readonly count: number } | undefined;
+  #loginAt = 0;
+  #recountAt = 0;
+  #recounting: Connection | undefined;
+  #wake: { readonly at: number; readonly timer: NodeJS.Timeout } | undefined;
+  #isClosed = false;
+
+  constructor(source: Source, timeoutMs: number) {
+    this.source = source;
+    this.#timeoutMs = timeoutMs;
+    this.#limit = Math.min(source.limit, MOST_CONNECTIONS);
+  }
+
+  /** @throws the error of connecting, also if the signal aborts after one; or else the reason of the signal */
+  async take(signal: AbortSignal, isUrgent: boolean): Promise<Connection> {
+    signal.throwIfAborted();
+    return await new Promise((resolve, reject) => {
+      const waiter = { isUrgent, signal, resolve, reject, isConnecting: false };
+      this.#waiters.add(waiter);
+      this.#serve();
+      if (!this.#waiters.has(waiter)) return;
+      signal.addEventListener("abort", () => {
+        if (!this.#waiters.delete(waiter)) return;
+        reject((!waiter.isConnecting && this.#failure?.error) || signal.reason);
+        this.#serve();
+      });
+    });
+  }
+
+  release(connection: Connection): void {
+    this.#busy.delete(connection);
+    // The application may wait for it, too.
+    if (this.source.isBorrowed) this.source.end(connection);
+    else this.#keep(connection);
+    this.#serve();
+  }
+
+  /** Closes a connection that has failed, or whose state is unknown. */
+  discard(connection: Connection, mayStillRun: boolean): void {
+    if (mayStillRun) this.#abandoned.set(connection, this.#busy.get(connection) === true);
+    this.#busy.delete(connection);
+    destroy(connection);
+    // After a failover or a loss of the route, the others are as useless.
+    this.#endIdle(Infinity);
+    this.#serve();
+  }
+
+  /** Leaves most connections of a limited account to the application and to other nodes. */
+  shareAccount(maxUserConnections: number): void {
+    if (maxUserConnections > 0) this.#limit = Math.min(this.#limit, Math.max(2, Math.floor(maxUserConnections / 4)));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.source.close();
+    if (this.#recounting) destroy(this.#recounting);
+    this.#serve();
+  }
+
+  get #sessions(): number {
+    return this.#idle.size + this.#busy.size + this.#abandoned.size + this.#connecting;
+  }
+
+  #keep(connection: Connection): void {
+    if (this.#sessions - this.#connecting < this.#limit) this.#idle.set(connection, performance.now());
+    else this.source.end(connection);
+  }
+
+  #endIdle(releasedBy: number): void {
+    for (const [connection, at] of this.#idle) {
+      if (connection.stream.destroyed) this.#idle.delete(connection);
+      else if (at <= releasedBy && this.#idle.delete(connection)) this.source.end(connection);
+    }
+  }
+
+  #serve(): void {
+    const now = performance.now();
+    this.#endIdle(now - IDLE_MS);
+    const ordinary = [...this.#busy.values(), ...this.#abandoned.values()].filter((isUrgent) => !isUrgent).length;
+    let room = Math.max(1, Math.floor((2 * this.#limit) / 3)) - ordinary;
+    for (const waiter of [...this.#waiters].sort((one, other) => Number(other.isUrgent) - Number(one.isUrgent))) {
+      const hasRoom = waiter.isUrgent || room-- > 0;
+      const connection = hasRoom ? this.#takeIdle() : undefined;
+      if (connection) {
+        this.#waiters.delete(waiter);
+        this.#busy.set(connection, waiter.isUrgent);
+        waiter.resolve(connection);
+      } else if (waiter.isConnecting || now < this.#loginAt) continue;
+      else if (hasRoom && this.#sessions < this.#limit) void detached(() => this.#connectFor(waiter));
+      else if (this.#abandoned.size > 0 && now >= this.#recountAt) void detached(() => this.#recount(waiter.signal));
+    }
+    if (this.#connecting === 0 && this.#loginAt > performance.now() + AWAITED_MS) this.#failWaiters();
+    if (this.source.isBorrowed || this.#isClosed) this.#endIdle(Infinity);
+    this.#planWake(now);
+  }
+
+  #takeIdle(): Connection | undefined {
+    const last = [...this.#idle.keys()].at(-1);
+    if (last) this.#idle.delete(last);
+    return last;
+  }
+
+  #planWake(now: number): void {
+    const [oldest = Infinity] = this.#idle.values();
+    const pauses = this.#waiters.size > 0 ? [this.#loginAt, this.#recountAt] : [];
+    const at = Math.min(oldest + IDLE_MS, ...pauses.filter((end) => end > now));
+    if (at >= (this.#wake?.at ?? Infinity)) return;
+    clearTimeout(this.#wake?.timer);
+    const wake = () => {
+      this.#wake = undefined;
+      this.#serve();
+    };
+    this.#wake = { at, timer: detached(() => setTimeout(wake, Math.ceil(at - now)).unref()) };
+  }
+
+  /** While a connection works, they wait for that one instead. */
+  #failWaiters(): void {
+    if (this.#busy.size > 0) return;
+    for (const waiter of this.#waiters) {
+      if (!waiter.isConnecting && this.#waiters.delete(waiter)) waiter.reject(this.#failure?.error);
+    }
+  }
+
+  async #connectFor(waiter: Waiter): Promise<void> {
+    waiter.isConnecting = true;
+    this.#connecting++;
+    const connection = await this.#login(waiter.signal);
+    this.#connecting--;
+    waiter.isConnecting = false;
+    if (connection) this.#keep(connection);
+    else if (this.#failure && this.#connecting === 0 && !waiter.signal.aborted) this.#failWaiters();
+    this.#serve();
+  }
+
+  /** @returns undefined if it has failed */
+  async #login(signal: AbortSignal): Promise<Connection | undefined> {
+    const before = this.#failure;
+    if (before) this.#loginAt = performance.now() + pauseAfter(before.error, before.count);
+    try {
+      const connection = await this.source.open(signal, this.#timeoutMs);
+      this.#failure = undefined;
+      this.#loginAt = 0;
+      return connection;
+    } catch (thrown) {
+      if (Object(thrown).code === "GIVEN_UP") return undefined;
+      const { code, errno, message = String(thrown) } = Object(thrown);
+      const error = isDiscoveryError(thrown)
+        ? thrown
+        : Object.assign(new Error(message), { code, errno, isOfLogin: true });
+      this.#failure = { error, count: (before?.count ?? 0) + 1 };
+      this.#loginAt = performance.now() + pauseAfter(error, this.#failure.count);
+      return undefined;
+    }
+  }
+
+  /** Can open one connection above the limit, because the abandoned ones may have led to a server that is gone. */
+  async #recount(signal: AbortSignal): Promise<void> {
+    this.#recountAt = Infinity;
+    this.#connecting++;
+    const known = [...this.#abandoned.keys()];
+    const connection = await (this.#takeIdle() ?? this.#login(signal));
+    this.#recounting = connection;
+    // The requests that wait report a server that does not respond.
+    const running = connection && (await runningSessions(connection, this.#timeoutMs).catch(() => undefined));
+    this.#recounting = undefined;
+    this.#connecting--;
+    if (connection && running) {
+      for (const each of known) if (!running.has(each.threadId)) this.#abandoned.delete(each);
+      this.#keep(connection);
+    } else if (!connection && this.#failure && !signal.aborted) this.#failWaiters();
+    this.#recountAt = performance.now() + RECOUNT_MS;
+    this.#serve();
+  }
+}

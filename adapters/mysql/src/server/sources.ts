@@ -1,0 +1,146 @@
+import { readFile } from "node:fs/promises";
+import { connect } from "node:net";
+import type { Duplex } from "node:stream";
+import { fileError, formatEndpoint, secretText } from "@rollcall/core";
+import { whenWithoutTls } from "./greeting.js";
+import type { Destination } from "./url.js";
+
+/** The result of `createPool` of `mysql2` or `mysql2/promise`. */
+export interface MysqlPool {
+  getConnection(...parameters: never[]): unknown;
+}
+
+/** What the adapter uses of a connection of `mysql2`. */
+export interface Connection {
+  readonly stream: Duplex;
+  readonly threadId: number;
+  execute(options: object, values: unknown[], done: (error: Error | null, result: unknown) => void): unknown;
+  query(options: object, done: (error: Error | null, result: unknown) => void): unknown;
+  destroy(): void;
+}
+
+/** Where connections come from. */
+export interface Source {
+  /** For messages. */
+  readonly address: string;
+  readonly host: string | undefined;
+  /** The most connections that the user allows. */
+  readonly limit: number;
+  /** Whether the application uses its connections, too. */
+  readonly isBorrowed: boolean;
+  /** @throws Error with the code `GIVEN_UP` if the attempt was ended without a result */
+  open(signal: AbortSignal, timeoutMs: number): Promise<Connection>;
+  /** Takes back a connection that works. */
+  end(connection: Connection): void;
+  /** Ends the attempts to connect. */
+  close(): void;
+}
+
+/** The default of the server's `connect_timeout`. */
+const HANDSHAKE_MS = 10_000;
+/** How long a handshake may go on after `close`. */
+const CLOSE_MS = 500;
+
+export function destroy(connection: Connection): void {
+  connection.destroy();
+  // The driver only ends its side, and would wait for a silent server.
+  connection.stream.destroy();
+}
+
+export function borrowedSource(given: MysqlPool): Source {
+  // A pool with promises wraps one with callbacks.
+  const pool = Object(given).pool ?? given;
+  const { connectionConfig, connectionLimit } = pool.config;
+  const { host, port, socketPath } = connectionConfig;
+  return {
+    address: socketPath ?? formatEndpoint({ host, port }),
+    host: socketPath ? undefined : host,
+    limit: connectionLimit || Number.POSITIVE_INFINITY,
+    isBorrowed: true,
+    open: () =>
+      new Promise((resolve, reject) => {
+        pool.getConnection((error: unknown, connection: Connection) => (error ? reject(error) : resolve(connection)));
+      }),
+    end: (connection) => Object(connection).release(),
+    close() {},
+  };
+}
+
+/**
+ * The driver's pool cannot ask for a new password, or use TLS only where it is offered. A handshake outlives its request,
+ * because the server blocks a machine that abandons too many.
+ */
+export function ownSource(destination: Destination, password: string | (() => string | PromiseLike<string>)): Source {
+  const { files, host, limit, localAddress, login, mode, port, profile, socket: path } = destination;
+  const { servername = host, ...tls } = destination.tls;
+  const handshakes = new Set<() => void>();
+
+  async function prepare() {
+    const { default: driver } = await import("mysql2");
+    const ssl = { rejectUnauthorized: mode.startsWith("verify"), verifyIdentity: mode === "verifyidentity" };
+    if (profile) Object.assign(ssl, { ca: Object(driver).ConnectionConfig.getSSLProfile(profile).ca });
+    for (const [name, file] of Object.entries(files)) {
+      const content = await readFile(file).catch((error) => {
+        throw Object.assign(new Error(fileError(error).message), { code: "CERTIFICATE_FILE" });
+      });
+      Object.assign(ssl, { [name]: content });
+    }
+    const secret = secretText(typeof password === "function" ? await password() : password);
+    const options = {
+      ...login,
+      ...{ host: servername, port, password: secret, connectTimeout: 0, trace: false, flags: ["-LOCAL_FILES"] },
+      // It tells the driver that the password is safe without TLS.
+      ...(path && { socketPath: path }),
+      ...(mode !== "disabled" && { ssl: { ...ssl, ...(tls as object) } }),
+    };
+    return { driver, options };
+  }
+
+  async function open(signal: AbortSignal, timeoutMs: number): Promise<Connection> {
+    const givenUp = Object.assign(new Error("The connection attempt was given up"), { code: "GIVEN_UP" });
+    const aborted = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve()));
+    const prepared = await Promise.race([prepare(), aborted]);
+    if (!prepared || signal.aborted) throw givenUp;
+    const stream = path ? connect(path) : connect({ host, port, localAddress, noDelay: true, keepAlive: true });
+    // The driver names no IP address to Node.js, which would then check the certificate against `localhost`.
+    stream.once("connect", () => Object.assign(stream, { _host: servername }));
+    const giveUp = () => void stream.destroy(givenUp);
+    void aborted.then(() => stream.connecting && giveUp());
+    const timer = setTimeout(giveUp, Math.max(timeoutMs, HANDSHAKE_MS)).unref();
+    handshakes.add(giveUp);
+    try {
+      return await new Promise((resolve, reject) => {
+        const opened = prepared.driver.createConnection({ ...prepared.options, stream });
+        if (mode === "preferred") whenWithoutTls(stream, () => Object.assign(opened.config, { ssl: false }));
+        const connection = opened as unknown as Connection;
+        opened.once("connect", () => resolve(connection));
+        opened.on("error", (error) => {
+          destroy(connection);
+          reject(error);
+        });
+      });
+    } catch (error) {
+      stream.destroy();
+      throw error;
+    } finally {
+      clearTimeout(timer);
+      handshakes.delete(giveUp);
+    }
+  }
+
+  return {
+    address: path ?? formatEndpoint({ host, port }),
+    host: path ? undefined : host,
+    limit,
+    isBorrowed: false,
+    open,
+    /** Says goodbye, because the server logs a connection that only closes. */
+    end(connection) {
+      Object(connection).end(() => {});
+      connection.stream.end(() => connection.stream.destroy());
+    },
+    close() {
+      for (const giveUp of handshakes) setTimeout(giveUp, CLOSE_MS).unref();
+    },
+  };
+}

@@ -1,0 +1,116 @@
+/** What the adapter costs a server that it shares. The comments name the sections of MySQL's manual. */
+import { faultProxy } from "@rollcall/conformance";
+import { backendFromUrl } from "@rollcall/core";
+import type { RecordWrite, Store } from "@rollcall/core/store";
+import { createTablesSql, mysqlAdapter, mysqlBackend, mysqlStore } from "@rollcall/mysql";
+import { createPool } from "mysql2/promise";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { MysqlServer } from "../../harness/servers/mysql.ts";
+import { mariadb } from "./programs.ts";
+import { semiSync } from "./replication.ts";
+import { wiretap } from "./wiretap.ts";
+
+const replication = mariadb && semiSync(mariadb);
+const server = (mariadb &&
+  (await MysqlServer.start(mariadb, { ...replication?.settings, server_id: 1 }))) as MysqlServer;
+afterAll(() => server?.[Symbol.asyncDispose]());
+await server?.run(createTablesSql().join(";"));
+
+const idOf = (key: unknown) => ({ collection: "shop/cart", key: String(key) });
+const many = <Result>(length: number, act: (at: number) => Promise<Result>) =>
+  Promise.all(Array.from({ length }, (_, at) => act(at)));
+const abortedConnects = async () => (await server.run("SHOW GLOBAL STATUS LIKE 'Aborted_connects'"))[0]?.Value;
+const sessionsOf = (user: string) => server.run("SELECT id FROM information_schema.processlist WHERE user = ?", [user]);
+
+async function account(name: string, more = "") {
+  await server.run(`CREATE USER ${name} IDENTIFIED BY 'sesame' ${more}; GRANT ALL ON shop.* TO ${name}`);
+  return { name, secret: "sesame" };
+}
+
+describe.skipIf(!mariadb)("the connections to MariaDB", () => {
+  // "DNS Lookups and the Host Cache": after max_connect_errors interrupted handshakes, the host is blocked.
+  it("complete their handshake with a server without TLS, also after their request has ended", async () => {
+    const [tap, before] = [await wiretap(server.port), await abortedConnects()];
+    await using store = mysqlStore({ url: server.url(undefined, tap.port) });
+    const request = new AbortController();
+    tap.before = async () => request.abort();
+    await expect(store.claim([idOf("a")], { signal: request.signal })).rejects.toThrow();
+    await expect.poll(() => sessionsOf("admin")).toHaveLength(1);
+    await store.claim([idOf("a")]);
+    expect(await abortedConnects()).toBe(before);
+  });
+
+  it("share one login after a refusal, pause longer each time, and then use a new password", async () => {
+    const user = await account("rotated");
+    const times: number[] = [];
+    const password = () => (times.push(performance.now()) > 4 ? user.secret : "wrong");
+    await using store = mysqlStore({ url: server.url(user), password });
+    const refusal = { code: "UNAUTHENTICATED", message: expect.stringContaining("Access denied") };
+    for (const count of [1, 20, 20, 20])
+      await many(count, (at) => expect(store.claim([idOf(at)])).rejects.toMatchObject(refusal));
+    await store.claim([idOf("a")]);
+    expect(Number(times[4]) - Number(times[0])).toBeGreaterThan(700);
+  });
+
+  // "Setting Account Resource Limits".
+  it("are waited for if the server refuses more, and its words are reported if there is none", async () => {
+    const url = server.url(await account("limited", "WITH MAX_USER_CONNECTIONS 1"));
+    await using store = mysqlStore({ url, timeoutMs: 20_000 });
+    await many(20, (at) => store.claim([idOf(at)]));
+    await using other = mysqlStore({ url });
+    const refusal = { code: "UNAVAILABLE", message: expect.stringContaining("'max_user_connections'") };
+    await expect(other.claim([idOf("a")])).rejects.toMatchObject(refusal);
+  });
+
+  it("stay within connection_limit, and leave one to leases and tenures", async () => {
+    const tap = await wiretap(server.port);
+    const url = `${server.url(undefined, tap.port)}?connection_limit=3`;
+    await using backend = mysqlBackend({ url, timeoutMs: 20_000 }).open({ system: "shop" });
+    const store = backend.store as Store;
+    const held = Promise.withResolvers<void>();
+    tap.before = async (chunk) => chunk.includes("shop/cart") && held.promise;
+    const reads = many(12, async (at) => store.read?.([idOf(at)]));
+    expect(await backend.lease?.acquire("key", { owner: "one" })).toBeDefined();
+    await store.claim([{ collection: "shop/$/tenures", key: "node" }]);
+    held.resolve();
+    await reads;
+    expect(tap.connections).toBeLessThanOrEqual(3);
+  });
+
+  // "Semisynchronous Replication": the session blocks until a replica acknowledges.
+  it.each(["url", "pool"])("of a %s do not pile up while replication stalls", async (name) => {
+    const url = server.url(await account(name));
+    const pool = createPool(url);
+    onTestFinished(() => pool.end());
+    await using patient = mysqlStore({ url: server.url() });
+    const ids = Array.from({ length: 12 }, (_, at) => idOf(`${name}${at}`));
+    const writes = (await patient.claim(ids)).map(
+      ({ version }, at) => ({ ...ids[at], version, state: "new", alarms: [], shard: 0 }) as RecordWrite,
+    );
+    await using store = mysqlStore({ ...(name === "url" ? { url } : { pool }), timeoutMs: 150 });
+    await server.run(`SET GLOBAL ${replication?.enabled} = ON`);
+    try {
+      for (const write of writes) await expect(store.commit([write])).rejects.toMatchObject({ code: "TIMED_OUT" });
+      expect((await sessionsOf(name)).length).toBeLessThanOrEqual(7);
+    } finally {
+      await server.restart();
+    }
+    await expect.poll(() => store.claim([idOf("a")])).toHaveLength(1);
+  });
+
+  it("are replaced if a router has forgotten all of them", async () => {
+    await using door = await faultProxy({ port: server.port });
+    await using store = mysqlStore({ url: `${server.url(undefined, door.port)}?connectionLimit=1`, timeoutMs: 300 });
+    await expect.poll(() => store.claim([idOf("a")])).toHaveLength(1);
+    door.drop();
+    await expect.poll(() => store.claim([idOf("a")])).toHaveLength(1);
+  });
+
+  it("take timeoutMs and the options of the driver from the URL of a backend", async () => {
+    const url = `${server.url()}?timeoutMs=30000&compress=true&localAddress=127.0.0.1&connectAttributes={"a":"b"}`;
+    await using backend = backendFromUrl(url, [mysqlAdapter]).open({ system: "shop" });
+    expect(backend.store).toMatchObject({ timeoutMs: 40_000 });
+    expect(await backend.store?.claim([idOf("a")])).toHaveLength(1);
+    expect(await backend.lease?.acquire("url", { owner: "one" })).toBeDefined();
+  });
+});
