@@ -1,7 +1,7 @@
 import type { OptionRules } from "@rollcall/core";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { connectionOf } from "./client/connection.js";
-import { checkOptions, type MongodbOptions, SHARED_DEFAULTS, SHARED_RULES, serviceRule } from "./client/options.js";
+import { checkOptions, type MongodbOptions, SHARED_RULES, serviceRule, timeoutRule } from "./client/options.js";
 import { discoveryOn, MONGODB_DEFAULTS } from "./discovery.js";
 import { leaseOn, MONGODB_LEASE_DEFAULTS } from "./lease.js";
 import { MONGODB_STORE_DEFAULTS, storeOn } from "./store/store.js";
@@ -10,12 +10,14 @@ import { MONGODB_STORE_DEFAULTS, storeOn } from "./store/store.js";
 export interface MongodbBackendOptions extends MongodbOptions {
   /** Name of the service for discovery and leases. Default: the name of the system. */
   readonly service?: string;
+  /** Timeout for each request, in milliseconds. Leases use at most 5,000. Default: that of each part. */
+  readonly timeoutMs?: number;
 }
 
 /** Outlasts the election of a primary, which takes about 12 s with the defaults of MongoDB. In milliseconds. */
 const LEASE_MS = 30_000;
 
-const RULES: OptionRules<MongodbBackendOptions> = { service: serviceRule, ...SHARED_RULES };
+const RULES: OptionRules<MongodbBackendOptions> = { service: serviceRule, ...SHARED_RULES, timeoutMs: timeoutRule };
 
 /**
  * Discovery, leases and a store on one client, as the value of `settings.backend`.
@@ -23,18 +25,19 @@ const RULES: OptionRules<MongodbBackendOptions> = { service: serviceRule, ...SHA
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
 export function mongodbBackend(options: MongodbBackendOptions): Backend {
-  const checked = checkOptions("mongodbBackend", options, RULES, SHARED_DEFAULTS);
+  const checked = checkOptions("mongodbBackend", options, RULES, MONGODB_STORE_DEFAULTS);
+  const leaseMs = Math.min(options.timeoutMs ?? MONGODB_LEASE_DEFAULTS.timeoutMs, LEASE_MS / 6);
   return defineBackend({
     name: "mongodb",
     open({ system }) {
-      const connection = connectionOf(checked, MONGODB_STORE_DEFAULTS.timeoutMs);
+      const connection = connectionOf(checked, checked.timeoutMs);
       const lent = { ...connection, close: async () => {} };
       const shared = { ...checked, service: checked.service ?? system };
       const { discovery, nodesOf } = discoveryOn(lent, { ...MONGODB_DEFAULTS, ...shared });
       return {
         discovery,
-        lease: leaseOn(lent, { ...MONGODB_LEASE_DEFAULTS, ttlMs: LEASE_MS, ...shared }),
-        store: storeOn(lent, { ...MONGODB_STORE_DEFAULTS, ...shared }),
+        lease: leaseOn(lent, { ...MONGODB_LEASE_DEFAULTS, ttlMs: LEASE_MS, ...shared, timeoutMs: leaseMs }),
+        store: storeOn(lent, shared),
         sharedStore: {
           service: shared.service,
           separatedBy: "another database or collectionPrefix",

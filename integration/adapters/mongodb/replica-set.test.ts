@@ -26,7 +26,10 @@ describe.skipIf(!mongodb)("on a replica set, with weak concerns in the URL", () 
     const warnings: string[] = [];
     const warn = (_: object, message: string) => void warnings.push(message);
     for (const _ of [1, 2]) await store.claim([ID], { logger: { warn } });
-    expect(warnings).toEqual([expect.stringContaining("writeConcernMajorityJournalDefault")]);
+    expect(warnings).toEqual([
+      expect.stringContaining("created warned.rollcall_states"),
+      expect.stringContaining("writeConcernMajorityJournalDefault"),
+    ]);
   });
 
   // "Write Concern": less than a majority can be rolled back. 'Read Concern "linearizable"': the read waits for a majority.
@@ -48,6 +51,26 @@ describe.skipIf(!mongodb)("on a replica set, with weak concerns in the URL", () 
       const codes = await Promise.all(requests.map((request) => request?.catch(({ code }) => code)));
       expect(codes).toEqual(requests.map(() => "TIMED_OUT"));
       expect(await parts.discovery.lookup()).toEqual([]);
+    });
+  });
+
+  it("connections stay few while replication stalls, and some are left to discovery", async () => {
+    await using parts = mongodbBackend({ url: set.url("stalled", "&appName=stalled") }).open({ system: "orders" });
+    const store = parts.store as Store;
+    await prepare(store, "");
+    const admin = (await set.primary()).client.db("admin");
+    const all = [{ $currentOp: { allUsers: true, idleConnections: true } }, { $match: { appName: "stalled" } }];
+    await set.withoutReplication(async () => {
+      let ended = 0;
+      const claims = Array.from({ length: 30 }, (_, at) => store.claim([{ ...ID, key: `${at}` }]).catch(() => ended++));
+      await expect
+        .poll(() => admin.aggregate([...all, { $match: { "command.findAndModify": "rollcall_states" } }]).toArray())
+        .not.toEqual([]);
+      expect([await parts.discovery.lookup(), ended]).toEqual([[], 0]);
+      await Promise.all(claims);
+      await parts.discovery.lookup();
+      // Two of them monitor the server.
+      expect((await admin.aggregate(all).toArray()).length).toBeLessThanOrEqual(10);
     });
   });
 

@@ -2,9 +2,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { ClusterSystem, leaseMajority, quietLogger } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
+import { backendFromUrl } from "@rollcall/core";
 import type { DueAlarm, RecordWrite, Store, StoredRecord } from "@rollcall/core/store";
 import { entities } from "@rollcall/entities";
-import { mongodbBackend, mongodbDiscovery, mongodbLease, mongodbStore } from "@rollcall/mongodb";
+import { mongodbAdapter, mongodbBackend, mongodbDiscovery, mongodbLease, mongodbStore } from "@rollcall/mongodb";
 import { MongoClient } from "mongodb";
 import { afterAll, describe, expect, it } from "vitest";
 import { freePort } from "../../harness/ports.ts";
@@ -40,6 +41,13 @@ class Counter extends DistributedActor.with("add") {
 describe.skipIf(!mongodb)("mongodbBackend", () => {
   it("gives its records to one service at a time", () =>
     expectOneServiceAtATime((service) => mongodbBackend({ url: urlOf("services"), service }), "collectionPrefix"));
+
+  it("takes timeoutMs from a URL that also asks for a large pool", async () => {
+    const url = urlOf("patient", "&timeoutMs=30000&minPoolSize=20&maxPoolSize=50");
+    await using parts = backendFromUrl(url, [mongodbAdapter]).open({ system: "orders" });
+    expect(parts.store).toMatchObject({ timeoutMs: 40_000 });
+    expect(await parts.lease?.acquire("key", { owner: "one" })).toBeDefined();
+  });
 
   it("warns once if its URL or client names no database", async () => {
     await using client = await MongoClient.connect(urlOf(""));
@@ -186,6 +194,77 @@ describe.skipIf(!mongodb)("mongodbStore", () => {
     const error = await store.commit(writes).catch((thrown) => thrown);
     expect(error).toMatchObject({ isRejected: true, message: expect.stringContaining("validator") });
     expect(error.message + JSON.stringify(error.cause)).not.toContain("private");
+  });
+
+  it("works without its indexes, and the next store creates them", async () => {
+    const warnings: string[] = [];
+    const logger = { warn: (_: object, message: string) => void warnings.push(message) };
+    await using store = mongodbStore({ url: urlOf("unindexed") });
+    await prepare(store, [{ key: "a" }]);
+    await statesOf("unindexed").dropIndexes();
+    await store.commit(await prepare(store, [{ key: "b", alarms: [{ name: "expire", at: 1 }] }]));
+    await using next = mongodbStore({ url: urlOf("unindexed"), timeoutMs: 30_000 });
+    for (const each of [store, store, next]) {
+      expect(await each.due({ collection, shards: [0], until: 1, limit: 1 }, { logger })).toEqual([
+        { key: "b", at: 1 },
+      ]);
+    }
+    expect(warnings).toEqual([expect.stringContaining("lacks an index"), expect.stringContaining("created indexes")]);
+  });
+
+  // "listCollections": info.uuid does not change while a collection exists.
+  it("uses a collection that has replaced its own only once that has the indexes", async () => {
+    await using store = mongodbStore({ url: urlOf("restored") });
+    const writes = await prepare(store, [{ key: "a" }]);
+    const indexes = await statesOf("restored").indexes();
+    await statesOf("restored").drop();
+    await statesOf("restored").insertOne({ _id: { collection, key: "b" } });
+    await expect(store.claim(writes)).rejects.toMatchObject({ code: "MISCONFIGURED" });
+    await statesOf("restored").createIndexes(indexes.slice(1));
+    expect(await store.claim(writes)).toHaveLength(1);
+  });
+
+  it("loads and writes a new key in three round trips", async () => {
+    await using client = new MongoClient(urlOf("trips"), { monitorCommands: true });
+    await using store = mongodbStore({ client });
+    let [keys, trips, inFlight] = [0, 0, 0];
+    client
+      .on("commandStarted", () => inFlight++ === 0 && trips++)
+      .on("commandSucceeded", () => inFlight--)
+      .on("commandFailed", () => inFlight--);
+    const tripsOfNextKey = async () => {
+      trips = 0;
+      await store.commit((await prepare(store, [{ key: "identity" }, { key: `${keys++}`, state: "new" }])).slice(1));
+      return trips;
+    };
+    // The first ones open connections.
+    await expect.poll(tripsOfNextKey).toBe(3);
+  });
+
+  it("inserts many new records at once, and only one of two concurrent claims can write each", async () => {
+    await using client = new MongoClient(urlOf("inserted"), { monitorCommands: true });
+    await using store = mongodbStore({ client, timeoutMs: 30_000 });
+    const commands = new Set<string>();
+    client.on("commandStarted", ({ commandName }) => commands.add(commandName));
+    const changes = Array.from({ length: 40 }, (_, at) => ({ key: `${at}`, state: "new" }));
+    await prepare(store, changes.slice(0, 5));
+    const [one, other] = await Promise.all([prepare(store, changes), prepare(store, changes)]);
+    expect(one.filter(({ version }, at) => version === other[at]?.version)).toEqual([]);
+    const results = [...(await store.commit(one)), ...(await store.commit(other))];
+    expect(results.filter((result) => result === "ok")).toHaveLength(40);
+    expect(commands).toContain("insert");
+    expect(await statesOf("inserted").countDocuments({ version: { $type: "double" } })).toBe(40);
+  });
+
+  it("shares one login among its requests, pauses longer after each refusal, and then uses a new password", async () => {
+    const times: number[] = [];
+    const password = () => (times.push(performance.now()) > 4 ? ROOT.secret : "wrong");
+    await using store = mongodbStore({ url: urlOf("rotated"), password });
+    const refused = (key: string) =>
+      expect(prepare(store, [{ key }])).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
+    for (const _ of [1, 2, 3, 4]) await Promise.all([..."abcdef"].map(refused));
+    await prepare(store, [{ key: "a" }]);
+    expect(Number(times[4]) - Number(times[3])).toBeGreaterThan(390);
   });
 
   it("fails in each method after its collection was dropped, and does not create it again", async () => {

@@ -1,7 +1,10 @@
 import { type Clock, systemClock } from "@rollcall/core";
+import type { Turns } from "@rollcall/core/adapter";
+import type { StoreRequest } from "@rollcall/core/store";
 import type { Db, Document } from "mongodb";
 import type { Connection } from "./connection.js";
 import { toMongodbError } from "./failures.js";
+import { warn } from "./warnings.js";
 
 /** The application may have changed these in its client. */
 const OWN_SETTINGS = {
@@ -16,6 +19,7 @@ const OWN_SETTINGS = {
 
 const NAMESPACE_NOT_FOUND = 26;
 const NAMESPACE_EXISTS = 48;
+const TIME_EXPIRED = 50;
 
 /** Survives a crash and a failover. */
 export const DURABLE = Object.freeze({ w: "majority", j: true });
@@ -25,6 +29,14 @@ const JOURNALED = Object.freeze({ w: 1, j: true });
 /** What the requests of a collection have last seen of the server. */
 interface Seen {
   isStandalone?: boolean;
+  /** It changes if the collection is dropped and created again. */
+  uuid?: string;
+}
+
+interface AskOptions {
+  /** Each command waits for one of them. */
+  readonly turns?: Turns | undefined;
+  readonly logger?: StoreRequest["logger"];
 }
 
 export interface CollectionOptions {
@@ -45,6 +57,7 @@ export class Collection {
   readonly #options: CollectionOptions;
   readonly #seen: Seen = {};
   #isPrepared = false;
+  #hasWarned = false;
 
   constructor(connection: Connection, options: CollectionOptions) {
     this.#connection = connection;
@@ -53,7 +66,11 @@ export class Collection {
   }
 
   /** @throws DiscoveryError, or the reason of the signal */
-  ask<Result>(parent: AbortSignal, act: (requests: Requests) => Promise<Result>): Promise<Result> {
+  ask<Result>(
+    parent: AbortSignal,
+    act: (requests: Requests) => Promise<Result>,
+    { turns }: AskOptions = {},
+  ): Promise<Result> {
     const { adapter, clock = systemClock, timeoutMs } = this.#options;
     return new Promise((resolve, reject) => {
       parent.throwIfAborted();
@@ -78,7 +95,7 @@ export class Collection {
       this.#connection
         .use((database, retire) => {
           onSilence = retire;
-          return act(new Requests(database, this.#options, controller.signal, this.#seen));
+          return act(new Requests(database, this.#options, controller.signal, this.#seen, turns));
         })
         .then(resolve, fail)
         .finally(end);
@@ -86,12 +103,21 @@ export class Collection {
   }
 
   /** Like `ask`, but first creates the collection and its indexes, unless this object has ever seen them. */
-  askPrepared<Result>(signal: AbortSignal, act: (requests: Requests) => Promise<Result>): Promise<Result> {
-    return this.ask(signal, async (requests) => {
-      if (!this.#isPrepared) await requests.create();
+  askPrepared<Result>(
+    signal: AbortSignal,
+    act: (requests: Requests) => Promise<Result>,
+    options: AskOptions = {},
+  ): Promise<Result> {
+    const tell = (code: string, what: string) => {
+      if (!this.#hasWarned) warn(options.logger, this.#options.adapter, code, `${this.#connection.address}: ${what}`);
+      this.#hasWarned = true;
+    };
+    const prepareFirst = async (requests: Requests) => {
+      await requests.create(tell);
       this.#isPrepared = true;
       return act(requests);
-    });
+    };
+    return this.ask(signal, this.#isPrepared ? act : prepareFirst, options);
   }
 }
 
@@ -103,26 +129,27 @@ export class Requests {
   readonly #database: Db;
   readonly #options: CollectionOptions;
   readonly #signal: AbortSignal;
-  readonly #maxTimeMS: number;
+  readonly #remainingMs: () => number;
+  readonly #turns: Turns | undefined;
   readonly #seen: Seen;
 
-  constructor(database: Db, options: CollectionOptions, signal: AbortSignal, seen: Seen) {
+  constructor(database: Db, options: CollectionOptions, signal: AbortSignal, seen: Seen, turns?: Turns) {
     this.#seen = seen;
     this.#database = database;
     this.#options = options;
     this.#signal = signal;
-    // Before the socket times out, so that the server can say what it waited for.
-    this.#maxTimeMS = Math.ceil(0.9 * options.timeoutMs);
+    this.#turns = turns;
+    const { clock = systemClock, timeoutMs } = options;
+    const deadline = clock.now() + timeoutMs;
+    this.#remainingMs = () => deadline - clock.now();
   }
 
-  async command(command: Document, database = this.#database): Promise<Document> {
-    this.#signal.throwIfAborted();
-    return database.command({ ...command, maxTimeMS: this.#maxTimeMS }, { ...OWN_SETTINGS, signal: this.#signal });
+  command(command: Document): Promise<Document> {
+    return this.#inTurn((maxTimeMS) => this.#send({ ...command, maxTimeMS }));
   }
 
   adminCommand(command: Document): Promise<Document> {
-    const admin = this.#database.admin();
-    return admin.command({ ...command, maxTimeMS: this.#maxTimeMS }, OWN_SETTINGS);
+    return this.#inTurn((maxTimeMS) => this.#database.admin().command({ ...command, maxTimeMS }, OWN_SETTINGS));
   }
 
   async isStandalone(): Promise<boolean> {
@@ -134,9 +161,11 @@ export class Requests {
   /** @throws Error with `applied`, the number of changed documents, if the server has rejected one */
   async write(verb: string, fields: Document): Promise<Document> {
     const { name, writeConcern } = this.#options;
-    const wtimeout = Math.ceil(0.9 * this.#maxTimeMS);
     const send = (concern: Document) =>
-      this.command({ [verb]: name, ...fields, writeConcern: { ...concern, wtimeout } });
+      this.#inTurn((maxTimeMS) => {
+        const wtimeout = Math.ceil(0.9 * maxTimeMS);
+        return this.#send({ [verb]: name, maxTimeMS, ...fields, writeConcern: { ...concern, wtimeout } });
+      });
     const response = await (writeConcern === DURABLE ? this.#durably(send) : send(writeConcern));
     const { n: applied, writeConcernError, writeErrors: [rejection] = [] } = response;
     if (writeConcernError) throw Object.assign(new Error(writeConcernError.errmsg), { code: writeConcernError.code });
@@ -153,24 +182,64 @@ export class Requests {
   }
 
   /** Reads from the primary. */
-  async aggregate(pipeline: Document[], { level = "local", hint }: ReadOptions = {}): Promise<Document[]> {
-    this.#signal.throwIfAborted();
-    const limits = { batchSize: 10_000, maxTimeMS: this.#maxTimeMS, signal: this.#signal };
-    const options = { ...OWN_SETTINGS, ...limits, readConcern: { level }, ...(hint && { hint }) };
-    return this.#database.collection(this.#options.name).aggregate(pipeline, options).toArray();
+  aggregate(pipeline: Document[], { level = "local", hint }: ReadOptions = {}): Promise<Document[]> {
+    return this.#inTurn((maxTimeMS) => {
+      const limits = { batchSize: 10_000, maxTimeMS, signal: this.#signal };
+      const options = { ...OWN_SETTINGS, ...limits, readConcern: { level }, ...(hint && { hint }) };
+      return this.#database.collection(this.#options.name).aggregate(pipeline, options).toArray();
+    });
   }
 
-  async create(): Promise<void> {
-    if (await this.#exists()) return;
-    const { indexes } = this.#options;
-    await (indexes.length > 0 ? this.write("createIndexes", { indexes }) : this.write("create", {})).catch((error) => {
-      if (error.code !== NAMESPACE_EXISTS) throw error;
-    });
+  /** Creates what is missing, and tells of it. */
+  async create(tell: (code: string, what: string) => void): Promise<void> {
+    const uuid = await this.#findUuid();
+    const indexes = uuid === undefined ? this.#options.indexes : await this.#missingIndexes();
+    if (uuid === undefined) {
+      await (indexes.length > 0 ? this.write("createIndexes", { indexes }) : this.write("create", {})).catch(
+        (error) => {
+          if (error.code !== NAMESPACE_EXISTS) throw error;
+        },
+      );
+      tell(
+        "CREATED",
+        `created ${this.#fullName}. If this is not the first start, check the database, and what has dropped it`,
+      );
+    } else if (indexes.length > 0) {
+      // A large collection takes longer than a request may, and works without them.
+      await this.write("createIndexes", { indexes, maxTimeMS: Math.ceil(this.#options.timeoutMs / 3) }).then(
+        () => tell("CREATED", `created indexes of ${this.#fullName}: ${indexes.map(({ name }) => name).join(", ")}`),
+        (error) => {
+          if (error.code !== TIME_EXPIRED) throw error;
+          tell("NO_INDEX", lackOfIndexes(this.#options.name, indexes));
+        },
+      );
+    }
+    this.#seen.uuid = uuid ?? (await this.#findUuid()) ?? "";
   }
 
   /** Call it before an insert, which would create a dropped collection again. */
   async requireCollection(): Promise<void> {
-    if (!(await this.#exists())) throw new Error(`The collection ${this.#fullName} or one of its indexes has vanished`);
+    const uuid = await this.#findUuid();
+    // Another one without the indexes comes from such an insert, or from a restore that has not ended.
+    if (uuid === undefined || (uuid !== this.#seen.uuid && (await this.#missingIndexes()).length > 0)) {
+      throw new Error(`The collection ${this.#fullName} has vanished`);
+    }
+    this.#seen.uuid = uuid;
+  }
+
+  /** The server gives up before the request does. So it can say what it waited for, and the connection stays usable. */
+  #inTurn<Result>(send: (maxTimeMS: number) => Promise<Result>): Promise<Result> {
+    const begin = async () => {
+      this.#signal.throwIfAborted();
+      const maxTimeMS = Math.ceil(0.9 * this.#remainingMs());
+      if (maxTimeMS <= 0) throw new Error(`The request timed out after ${Math.round(this.#options.timeoutMs)} ms`);
+      return await send(maxTimeMS);
+    };
+    return this.#turns ? this.#turns.take(this.#signal, begin) : begin();
+  }
+
+  #send(command: Document): Promise<Document> {
+    return this.#database.command(command, { ...OWN_SETTINGS, signal: this.#signal });
   }
 
   async #durably(send: (concern: Document) => Promise<Document>): Promise<Document> {
@@ -188,17 +257,27 @@ export class Requests {
     return `${this.#database.databaseName}.${this.#options.name}`;
   }
 
-  async #exists(): Promise<boolean> {
+  /** Undefined if there is no such collection. */
+  async #findUuid(): Promise<string | undefined> {
+    const { cursor } = await this.command({ listCollections: 1, filter: { name: this.#options.name } });
+    const [found]: Document[] = cursor.firstBatch;
+    if ((found?.options?.collation?.locale ?? "simple") !== "simple") {
+      throw new Error(`The collection ${this.#fullName} has a default collation`);
+    }
+    return found && (found.info?.uuid?.toString("hex") ?? "");
+  }
+
+  async #missingIndexes(): Promise<Document[]> {
     const response = await this.command({ listIndexes: this.#options.name }).catch((error) => {
       if (error.code !== NAMESPACE_NOT_FOUND) throw error;
     });
-    if (response === undefined) return false;
-    const found: Document[] = response.cursor.firstBatch;
-    if (found.some(({ collation, name }) => name === "_id_" && collation && collation.locale !== "simple")) {
-      throw new Error(`The collection ${this.#fullName} has a default collation`);
-    }
-    return this.#options.indexes.every(({ name }) => found.some((index) => index.name === name));
+    const found: Document[] = response?.cursor.firstBatch ?? [];
+    return this.#options.indexes.filter(({ name }) => !found.some((index) => index.name === name));
   }
+}
+
+export function lackOfIndexes(collection: string, indexes: readonly Document[]): string {
+  return `${collection} lacks an index. Run db.runCommand(${JSON.stringify({ createIndexes: collection, indexes })})`;
 }
 
 export interface ReadOptions {

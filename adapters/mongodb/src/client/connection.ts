@@ -1,4 +1,4 @@
-import { detached, secretText, secretTexts } from "@rollcall/core";
+import { detached, exponentialBackoff, secretText, secretTexts, sleep, systemClock } from "@rollcall/core";
 import type { Db, MongoClient, MongoClientOptions } from "mongodb";
 import type { MongodbOptions } from "./options.js";
 import { formatUrl, type MongodbUrl, readUrl } from "./url.js";
@@ -8,6 +8,8 @@ export interface Connection {
   /** For messages. */
   readonly address: string;
   readonly hosts: readonly string[];
+  /** The most connections to one server that the adapter uses for requests. */
+  readonly limit: number;
   /** @param act calls `retire` if the server is silent. Later requests then get new connections */
   use<Result>(act: (database: Db, retire?: () => void) => Promise<Result>): Promise<Result>;
   /** Why the client has not connected yet. The driver says that only when its own wait ends. */
@@ -20,6 +22,12 @@ const CLOSE_MS = 500;
 /** An open client keeps the process alive, so an unused one is closed. In milliseconds, longer than between renewals. */
 const IDLE_MS = 6_000;
 const AUTHENTICATION_FAILED = /auth(entication)? failed|bad auth/i;
+/** Between refused logins. New credentials have to work within the timeout of a call. */
+const LOGINS = exponentialBackoff({ initialMs: 50, factor: 2, maxMs: 1_000, jitter: 0 });
+const MOST_CONNECTIONS = 8;
+
+/** For the driver, 0 means no limit. */
+const limitOf = (maxPoolSize: unknown) => Math.min(Number(maxPoolSize) || Infinity, MOST_CONNECTIONS);
 
 /** Makes no request, and does not load the driver. */
 export function connectionOf(options: MongodbOptions, timeoutMs: number): Connection {
@@ -30,6 +38,7 @@ export function connectionOf(options: MongodbOptions, timeoutMs: number): Connec
   return {
     address: hosts.join(",") || "the option client",
     hosts,
+    limit: limitOf(given.maxPoolSize),
     use: async (act) => act(client.db(database) as Db),
     close: async () => {},
   };
@@ -38,12 +47,17 @@ export function connectionOf(options: MongodbOptions, timeoutMs: number): Connec
 function ownConnection(url: MongodbUrl, { database, password, tls }: MongodbOptions, timeoutMs: number): Connection {
   const clients = new Set<MongoClient>();
   let current: Promise<MongoClient> | undefined;
-  let isClosed = false;
+  const closing = new AbortController();
+  let refusals = 0;
+  let loginAt = -Infinity;
   let inFlight = 0;
   let idle: NodeJS.Timeout | undefined;
   let obstacle: Error | undefined;
   const waitMs = Math.ceil(timeoutMs);
+  const limit = limitOf(/[?&]maxPoolSize=(\d+)/i.exec(url.rest)?.[1]);
   const settings = {
+    minPoolSize: 0,
+    maxPoolSize: limit,
     connectTimeoutMS: waitMs,
     serverSelectionTimeoutMS: waitMs,
     socketTimeoutMS: waitMs,
@@ -53,10 +67,12 @@ function ownConnection(url: MongodbUrl, { database, password, tls }: MongodbOpti
 
   async function connect(): Promise<MongoClient> {
     const { MongoClient } = await import("mongodb");
+    const pauseMs = loginAt - systemClock.now();
+    if (pauseMs > 0) await sleep(systemClock, pauseMs, closing.signal);
     const given = typeof password === "function" ? await password() : password;
     const secret = given === undefined ? url.password : encodeURIComponent(secretText(given));
     const whole = formatUrl(url, secret);
-    if (isClosed) throw new Error("The client is closed");
+    if (closing.signal.aborted) throw new Error("The client is closed");
     let client: MongoClient | undefined;
     try {
       client = new MongoClient(whole, settings);
@@ -67,8 +83,9 @@ function ownConnection(url: MongodbUrl, { database, password, tls }: MongodbOpti
       await client.on("serverHeartbeatFailed", note).connect();
       client.off("serverHeartbeatFailed", note);
       obstacle = undefined;
+      refusals = 0;
       // Closing does not end the query for SRV records, after which the driver connects.
-      if (isClosed) throw new Error("The client is closed");
+      if (closing.signal.aborted) throw new Error("The client is closed");
       return client;
     } catch (error) {
       if (client) void discard(client);
@@ -91,6 +108,7 @@ function ownConnection(url: MongodbUrl, { database, password, tls }: MongodbOpti
   return {
     address: url.hosts.join(","),
     hosts: url.hosts,
+    limit,
     obstacle: () => obstacle,
     async use(act) {
       // The timers of the driver outlive the request that needs it first.
@@ -110,20 +128,24 @@ function ownConnection(url: MongodbUrl, { database, password, tls }: MongodbOpti
         client = await used;
         return await act(client.db(database), retire);
       } catch (error) {
-        // A client keeps its password.
-        const isOutdated = typeof password === "function" && AUTHENTICATION_FAILED.test(String(error));
-        if (current === used && (client === undefined || isOutdated)) {
+        // A client keeps its password, and would try it for each request. The next client logs in once for all of them.
+        const isRefused = AUTHENTICATION_FAILED.test(String(error));
+        if (current === used && isRefused) {
+          obstacle = error as Error;
+          loginAt = systemClock.now() + LOGINS.delayMs(++refusals, () => 0);
+        }
+        if (current === used && (client === undefined || isRefused)) {
           current = undefined;
           if (client) void discard(client);
         }
         if (Object(error).name === "MongoNetworkTimeoutError") retire();
         throw error;
       } finally {
-        if (--inFlight === 0 && !isClosed) idle = detached(() => setTimeout(discardAll, IDLE_MS).unref());
+        if (--inFlight === 0 && !closing.signal.aborted) idle = detached(() => setTimeout(discardAll, IDLE_MS).unref());
       }
     },
     async close() {
-      isClosed = true;
+      closing.abort();
       clearTimeout(idle);
       let timer: NodeJS.Timeout | undefined;
       const late = new Promise((resolve) => {

@@ -19,12 +19,14 @@ const ALARM_BYTES = 40;
 const REPLICATED_COMMANDS = 4;
 const LEAST_UPDATES = 8;
 
+export const updatesPerCommand = (updates: number) => Math.max(LEAST_UPDATES, Math.ceil(updates / REPLICATED_COMMANDS));
+
 export async function commit(
   requests: Requests,
   writes: readonly RecordWrite[],
   isReplicated: boolean,
 ): Promise<WriteResult[]> {
-  const most = isReplicated ? Math.max(LEAST_UPDATES, writes.length / REPLICATED_COMMANDS) : Infinity;
+  const most = isReplicated ? updatesPerCommand(writes.length) : Infinity;
   const outcomes = await Promise.allSettled(partsOf(writes, most).map((part) => commitPart(requests, part)));
   const results = outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? outcome.value : []));
   const errors = outcomes.flatMap((outcome) => (outcome.status === "rejected" ? [outcome.reason] : []));

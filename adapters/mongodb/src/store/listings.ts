@@ -1,12 +1,11 @@
 import type { DueAlarm, DueQuery, KeysQuery } from "@rollcall/core/store";
 import { type ReadOptions, type Requests, successorOf } from "../client/collection.js";
-import { DUE_INDEX } from "./documents.js";
 
 /**
  * An index of arrays cannot sort by their elements, so this one has only the first alarm of each record. A page is among
  * the alarms of the next records in the index, and the later alarms of earlier records.
  */
-export async function due(requests: Requests, query: DueQuery): Promise<DueAlarm[]> {
+export async function due(requests: Requests, query: DueQuery, options: ReadOptions): Promise<DueAlarm[]> {
   const { after, collection, limit, shards, until } = query;
   const start = after ? { collection, at: after.at, key: after.key } : { collection };
   const shard = { $in: shards };
@@ -19,8 +18,7 @@ export async function due(requests: Requests, query: DueQuery): Promise<DueAlarm
     { $sort: { at: 1, key: 1 } },
     { $limit: limit },
   ];
-  const list = async (...records: object[]) =>
-    (await requests.aggregate([...records, ...page], { hint: DUE_INDEX })) as DueAlarm[];
+  const list = async (...records: object[]) => (await requests.aggregate([...records, ...page], options)) as DueAlarm[];
   const next = await list({ $match: { due: range, shard } }, { $sort: { due: 1 } }, { $limit: limit });
   if (after === undefined) return next;
   const later = await list({

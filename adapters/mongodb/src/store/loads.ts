@@ -1,11 +1,16 @@
 import { randomUUID } from "node:crypto";
 import type { RecordId, StoredRecord } from "@rollcall/core/store";
 import type { Document } from "mongodb";
-import type { ReadOptions, Requests } from "../client/collection.js";
+import { DUPLICATE_KEY, type ReadOptions, type Requests } from "../client/collection.js";
+import { updatesPerCommand } from "./commits.js";
 import { idOf, nameOf, recordOf } from "./documents.js";
 
 /** How many records are claimed one by one at the same time. */
-const AT_ONCE = 16;
+const AT_ONCE = 4;
+/** Up to so many get a command each, which saves a round trip: one key, and the identity of the store. */
+const FEW = 2;
+/** From so many on, new records are inserted. A primary replicates inserts together, and upserts one by one. */
+const MANY = 16;
 
 const BYTES = {
   $add: [
@@ -54,16 +59,23 @@ export async function claim(
   ids: readonly RecordId[],
   maxBytes: number | undefined,
 ): Promise<StoredRecord[]> {
-  await requests.requireCollection();
+  const [missing] = await Promise.all([
+    ids.length < MANY ? undefined : findMissing(requests, ids),
+    requests.requireCollection(),
+  ]);
   const mark = randomUUID();
   const microseconds = { $multiply: [{ $toDouble: "$$NOW" }, 1_000] };
   const version = { $max: [{ $add: ["$version", 1] }, microseconds] };
   const u = [{ $set: { version, claim: mark, emptySince: "$$REMOVE" } }];
   const claimOne = async (id: RecordId): Promise<Document> =>
     (await requests.write("findAndModify", { query: { _id: idOf(id) }, update: u, upsert: true, new: true })).value;
-  if (ids.length === 1) return [recordOf(await claimOne(ids[0] as RecordId))];
+  if (ids.length <= FEW) return (await Promise.all(ids.map(claimOne))).map(recordOf);
 
-  await requests.update(...ids.map((id) => ({ q: { _id: idOf(id) }, u, upsert: true })));
+  const updates = ids.filter((id) => !missing?.ids.has(id)).map((id) => ({ q: { _id: idOf(id) }, u, upsert: true }));
+  const commands: Promise<unknown>[] = missing?.ids.size ? [insert(requests, missing, mark)] : [];
+  const most = updatesPerCommand(updates.length);
+  while (updates.length > 0) commands.push(requests.update(...updates.splice(0, most)));
+  await Promise.all(commands);
   const documents = await load(requests, ids, maxBytes);
   const overtaken = documents.flatMap((document, at) => (document?.claim === mark ? [] : at));
   const claimOvertaken = async () => {
@@ -73,4 +85,27 @@ export async function claim(
   };
   await Promise.all(Array.from({ length: AT_ONCE }, claimOvertaken));
   return (documents as Document[]).map(recordOf);
+}
+
+interface Missing {
+  readonly ids: ReadonlySet<RecordId>;
+  /** The server's clock. It may be read ahead, because a record is removed only an hour after its last write. */
+  readonly version: number;
+}
+
+async function findMissing(requests: Requests, ids: readonly RecordId[]): Promise<Missing> {
+  const [found, { localTime }] = await Promise.all([
+    requests.aggregate([{ $match: { _id: { $in: ids.map(idOf) } } }, { $project: { _id: 1 } }]),
+    requests.command({ hello: 1 }),
+  ]);
+  const names = new Set(found.map(({ _id }) => nameOf(_id)));
+  return { ids: new Set(ids.filter((id) => !names.has(nameOf(id)))), version: 1_000 * Number(localTime) };
+}
+
+/** A record that another node has created meanwhile stays without the mark. */
+async function insert(requests: Requests, { ids, version }: Missing, mark: string): Promise<void> {
+  const documents = [...ids].map((id) => ({ _id: idOf(id), version, claim: mark }));
+  await requests.write("insert", { documents, ordered: false }).catch((error) => {
+    if (error.code !== DUPLICATE_KEY) throw error;
+  });
 }

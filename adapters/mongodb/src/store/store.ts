@@ -1,11 +1,13 @@
 import type { OptionRules } from "@rollcall/core";
-import { type DefinedStore, defineStore, type StoreRequest } from "@rollcall/core/store";
-import { Collection, DURABLE, type ReadOptions, type Requests } from "../client/collection.js";
+import { Turns } from "@rollcall/core/adapter";
+import { type DefinedStore, defineStore, type RecordId, type StoreRequest } from "@rollcall/core/store";
+import { Collection, DURABLE, lackOfIndexes, type ReadOptions, type Requests } from "../client/collection.js";
 import { type Connection, connectionOf } from "../client/connection.js";
 import { latestReads, risksOf } from "../client/deployment.js";
 import { checkOptions, type MongodbOptions, SHARED_DEFAULTS, SHARED_RULES, timeoutRule } from "../client/options.js";
+import { warn } from "../client/warnings.js";
 import { commit } from "./commits.js";
-import { INDEXES, recordOf } from "./documents.js";
+import { DUE_INDEX, INDEXES, recordOf } from "./documents.js";
 import { collections, due, keys } from "./listings.js";
 import { claim, load } from "./loads.js";
 import { warnIfUnnamed } from "./unnamed-database.js";
@@ -18,6 +20,9 @@ export interface MongodbStoreOptions extends MongodbOptions {
 
 /** What is used for options that are not given; durations in milliseconds. */
 export const MONGODB_STORE_DEFAULTS = Object.freeze({ ...SHARED_DEFAULTS, timeoutMs: 3_000 });
+
+/** The connections that loads, commits and listings leave to tenures, leases and discovery. */
+const RESERVED = 2;
 
 const RULES: OptionRules<MongodbStoreOptions> = { ...SHARED_RULES, timeoutMs: timeoutRule };
 
@@ -44,32 +49,36 @@ export function storeOn(connection: Connection, options: MongodbStoreOptions & {
     timeoutMs,
     clock,
   });
+  const turns = new Turns(Math.max(1, connection.limit - RESERVED));
+  let hasMissedIndex = false;
   let isInspected = false;
   let latest: ReadOptions | undefined;
 
   const ask = <Result>(
     { logger, signal }: StoreRequest & { readonly signal: AbortSignal },
+    ids: readonly RecordId[],
     act: (requests: Requests) => Promise<Result>,
-  ) =>
-    states.askPrepared(signal, async (requests) => {
+  ) => {
+    const inspectFirst = async (requests: Requests) => {
       if (!isInspected) {
         isInspected = true;
         warnIfUnnamed(name, options, logger);
-        for (const risk of await risksOf(requests)) {
-          const message = `${name}: ${connection.address}: ${risk}.`;
-          if (logger) logger.warn({ store: name }, message);
-          else process.emitWarning(message, { code: "ROLLCALL_MONGODB_NOT_DURABLE" });
-        }
+        for (const risk of await risksOf(requests)) warn(logger, name, "NOT_DURABLE", `${connection.address}: ${risk}`);
       }
       return act(requests);
-    });
+    };
+    // A node that cannot renew its tenure has to stop its actors.
+    const isUrgent = ids.some((id) => id.collection.endsWith("/$/tenures"));
+    return states.askPrepared(signal, inspectFirst, { logger, turns: isUrgent ? undefined : turns });
+  };
 
   /** A dropped collection would look like an empty one. */
   const askLatest = <Result>(
     request: Parameters<typeof ask>[0],
+    ids: readonly RecordId[],
     read: (requests: Requests, options: ReadOptions) => Promise<Result[]>,
   ) =>
-    ask(request, async (requests) => {
+    ask(request, ids, async (requests) => {
       // A standalone server can become a replica set while the node runs.
       if (latest?.level !== "linearizable") latest = await latestReads(requests);
       const found = await read(requests, latest);
@@ -81,21 +90,28 @@ export function storeOn(connection: Connection, options: MongodbStoreOptions & {
     name,
     clock,
     timeoutMs: states.outerTimeoutMs,
-    claim: (ids, request) => (ids.length === 0 ? [] : ask(request, (each) => claim(each, ids, request.maxBytes))),
-    commit: (writes, request) => ask(request, (requests) => commit(requests, writes, latest?.level === "linearizable")),
+    claim: (ids, request) => (ids.length === 0 ? [] : ask(request, ids, (each) => claim(each, ids, request.maxBytes))),
+    commit: (writes, request) =>
+      ask(request, writes, (requests) => commit(requests, writes, latest?.level === "linearizable")),
     read: (ids, request) =>
-      askLatest(request, async (requests, options) => {
+      askLatest(request, ids, async (requests, options) => {
         const documents = await load(requests, ids, request.maxBytes, options);
         return documents.map((document) => (document ? recordOf(document) : null));
       }),
     due: (query, request) =>
-      ask(request, async (requests) => {
-        const found = await due(requests, query);
+      ask(request, [], async (requests) => {
+        const found = await due(requests, query, { hint: DUE_INDEX }).catch(async (error) => {
+          if (!/hint provided does not correspond/.test(String(error))) throw error;
+          await requests.requireCollection();
+          if (!hasMissedIndex) warn(request.logger, name, "NO_INDEX", lackOfIndexes(collection, INDEXES));
+          hasMissedIndex = true;
+          return await due(requests, query, {});
+        });
         if (found.length === 0) await requests.requireCollection();
         return found;
       }),
-    keys: (query, request) => askLatest(request, (requests, options) => keys(requests, query, options)),
-    collections: (request) => askLatest(request, collections),
+    keys: (query, request) => askLatest(request, [], (requests, options) => keys(requests, query, options)),
+    collections: (request) => askLatest(request, [], collections),
     dispose: () => connection.close(),
   });
 }
