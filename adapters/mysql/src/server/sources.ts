@@ -38,6 +38,8 @@ export interface Source {
 
 /** The default of the server's `connect_timeout`. */
 const HANDSHAKE_MS = 10_000;
+/** How long a server may still take to begin the handshake after the request has ended. */
+const GREETING_MS = 1_500;
 /** How long a handshake may go on after `close`. */
 const CLOSE_MS = 500;
 
@@ -105,7 +107,10 @@ export function ownSource(destination: Destination, password: string | (() => st
     // The driver names no IP address to Node.js, which would then check the certificate against `localhost`.
     stream.once("connect", () => Object.assign(stream, { _host: servername }));
     const giveUp = () => void stream.destroy(givenUp);
-    void aborted.then(() => stream.connecting && giveUp());
+    void aborted.then(() => {
+      if (stream.connecting) giveUp();
+      else if (stream.bytesRead === 0) setTimeout(() => stream.bytesRead === 0 && giveUp(), GREETING_MS).unref();
+    });
     const timer = setTimeout(giveUp, Math.max(timeoutMs, HANDSHAKE_MS)).unref();
     handshakes.add(giveUp);
     try {
