@@ -16,7 +16,7 @@ class MeteredWorld extends StoredWorld {
     },
     commit: async (writes, request) => {
       if (!writes[0]?.collection.endsWith("tenures")) this.requests.push(writes);
-      await sleep(this.clock, this.commitMs(writes));
+      await sleep(this.clock, this.commitMs(writes), request?.signal);
       return await store.commit(writes, request);
     },
   });
@@ -37,6 +37,13 @@ it("a node with a few keys locks only their shards", async () => {
   const { boxes } = await world.add();
   for (const key of keysUpTo(3)) await world.outcome(boxes.get(key).add());
   expect(Math.max(...world.requests.map(({ length }) => length))).toBe(2);
+});
+
+it("locking ahead fails no call on a database that is slow for each row", async () => {
+  await using world = new MeteredWorld();
+  const { boxes } = await world.add();
+  world.commitMs = ({ length }) => 8 * length;
+  for (const key of keysUpTo(20)) expect(await world.outcome(boxes.get(key).add())).toBe(1);
 });
 
 it("a commit has a bounded number of alarms", async () => {

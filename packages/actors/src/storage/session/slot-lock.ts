@@ -103,13 +103,14 @@ export class SlotLock {
     return this.#pending.promise;
   }
 
-  /** Tries once to lock the slot before an actor needs it. */
-  acquireAhead(): void {
-    if (this.phase !== "free" || this.#clock.now() < (this.#refusal?.until ?? -Infinity)) return;
+  /** Tries once to lock the slot before an actor needs it. @returns false if there is nothing to try */
+  acquireAhead(): boolean {
+    if (this.phase !== "free" || this.#clock.now() < (this.#refusal?.until ?? -Infinity)) return false;
     this.#isAhead = true;
     this.#isUnwanted = false;
     this.#unusedSince = this.#clock.now();
     this.#onDue(this);
+    return true;
   }
 
   leave(): void {

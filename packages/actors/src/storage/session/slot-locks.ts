@@ -2,7 +2,8 @@ import { Alarm, detached } from "@rollcall/core";
 import { backoffMs } from "@rollcall/core/internal";
 import type { StoredRecord } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
-import { BATCH_ENTRIES } from "../io/failed-requests.js";
+import { BATCH_ENTRIES, isTimeout } from "../io/failed-requests.js";
+import { LocksAhead } from "./locks-ahead.js";
 import type { OtherTenures } from "./other-tenures.js";
 import { keyOf, type LockOwner, SlotLock, UNUSED_MS } from "./slot-lock.js";
 import { RENEW_MS, type Tenure } from "./tenure.js";
@@ -11,8 +12,8 @@ import type { Term } from "./term.js";
 
 /** The first and the longest pause before the record of a slot is read again, in milliseconds. */
 const AGAIN_MS = { first: 10, most: 250 };
-/** After so many slots of a type had to be locked for their first actors, the node locks all others that it runs. */
-const AHEAD_AFTER = 4;
+/** After timeouts, an attempt shrinks down to so many locks. Each attempt may have so many more than the last one. */
+const LEAST_AT_ONCE = 64;
 
 export interface SlotLocksContext {
   readonly node: Pick<ActorRuntimeContext, "clock" | "random">;
@@ -34,12 +35,11 @@ export class SlotLocks {
   readonly #locks = new Map<string, SlotLock>();
   /** When the records of locks have to be read or written. */
   readonly #dueAt = new Map<SlotLock, number>();
-  /** By type, the slots that were locked on demand since the last were locked ahead; and the types that lock ahead. */
-  readonly #misses = new Map<string, number>();
-  readonly #ahead = new Set<string>();
+  readonly #ahead = new LocksAhead();
   readonly #alarm: Alarm;
   readonly #sweep: Alarm;
   #pass: Promise<void> | undefined;
+  #atOnce = BATCH_ENTRIES;
 
   constructor(context: SlotLocksContext) {
     const { clock } = context.node;
@@ -47,8 +47,8 @@ export class SlotLocks {
     this.#alarm = new Alarm(clock, () => this.#proceed());
     this.#sweep = new Alarm(clock, (now) => {
       const held = [...this.#locks.values()].filter(({ phase }) => phase === "held");
-      if (context.mayHaveRival()) this.#ahead.clear();
-      for (const lock of held) if (!this.#ahead.has(lock.ownerName)) lock.releaseIfUnused(now);
+      if (context.mayHaveRival()) this.#ahead.reset();
+      for (const lock of held) if (!this.#ahead.keeps(lock.ownerName)) lock.releaseIfUnused(now);
       if (held.length > 0) this.#sweep.ringAt(now + UNUSED_MS);
     });
   }
@@ -62,7 +62,7 @@ export class SlotLocks {
     const lock = this.#lockOf(owner, slot);
     const isMiss = lock.phase === "free";
     const entering = lock.enter(owner);
-    if (isMiss) this.#missed(owner);
+    if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(owner, this.#now);
     this.users++;
     try {
       return await entering;
@@ -90,8 +90,7 @@ export class SlotLocks {
 
   /** The term has ended, so no record names this node any more. */
   ended(): void {
-    this.#misses.clear();
-    this.#ahead.clear();
+    this.#ahead.reset();
     for (const lock of [...this.#locks.values()]) lock.termEnded();
   }
 
@@ -107,6 +106,7 @@ export class SlotLocks {
     this.#sweep.stop();
     for (const lock of this.#locks.values()) lock.stop();
     this.#dueAt.clear();
+    this.#ahead.reset();
   }
 
   get #now(): number {
@@ -119,22 +119,6 @@ export class SlotLocks {
     return lock;
   }
 
-  /** A lock takes two requests, which would double the time of a key's first call. Many locks take the same two. */
-  #missed(owner: LockOwner): void {
-    const misses = ((this.#misses.get(owner.name) ?? 0) + 1) % AHEAD_AFTER;
-    this.#misses.set(owner.name, misses);
-    // While requests fail or many locks are due, further ones would only add to the trouble.
-    if (
-      misses > 0 ||
-      this.#dueAt.size > AHEAD_AFTER ||
-      this.#context.tenure.isUnavailable ||
-      this.#context.mayHaveRival()
-    )
-      return;
-    this.#ahead.add(owner.name);
-    for (const slot of owner.openSlots?.() ?? []) this.#lockOf(owner, slot).acquireAhead();
-  }
-
   readonly #due = (lock: SlotLock, at = this.#now): void => {
     this.#dueAt.set(lock, Math.min(this.#dueAt.get(lock) ?? Infinity, at));
     this.#alarm.ringBy(at);
@@ -142,11 +126,14 @@ export class SlotLocks {
 
   #proceed(): void {
     if (this.#pass !== undefined) return;
+    this.#ahead.fill((owner, slot) => this.#lockOf(owner, slot).acquireAhead());
     const now = this.#now;
-    const due = [...this.#dueAt].flatMap(([lock, at]) => (at <= now ? lock : [])).slice(0, BATCH_ENTRIES);
+    const due = [...this.#dueAt].flatMap(([lock, at]) => (at <= now ? lock : [])).slice(0, this.#atOnce);
     for (const lock of due) this.#dueAt.delete(lock);
     this.#pass = detached(() => this.#attempt(due, now)).then(() => {
       this.#pass = undefined;
+      if (due.length > 0) this.#ahead.attemptEnded(this.#now - now);
+      if (this.#ahead.isDue) this.#alarm.ringBy(now);
       for (const at of this.#dueAt.values()) this.#alarm.ringBy(at);
     });
   }
@@ -157,9 +144,12 @@ export class SlotLocks {
     const releasing = locks.filter(({ phase }) => phase === "releasing");
     const expiries = new Map<SlotLock, number>();
     let pauseMs = AGAIN_MS.first;
+    this.#atOnce = Math.min(this.#atOnce + LEAST_AT_ONCE, BATCH_ENTRIES);
     const fail = (error: unknown) => {
       pauseMs = RENEW_MS;
+      if (isTimeout(error)) this.#atOnce = Math.max(this.#atOnce >> 2, LEAST_AT_ONCE);
       others.forget();
+      this.#ahead.failed(this.#now);
       // What waits behind a request that has failed fails with it. Otherwise the waits of a stalled store would add up.
       for (const lock of [...locks, ...this.#dueAt.keys()]) lock.fail(error);
     };
