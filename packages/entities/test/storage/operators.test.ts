@@ -162,7 +162,10 @@ describe("the trouble of one actor fails no other", () => {
     const keys = keysUpTo(8);
     await addAll(world, boxes, [...keys, "large"]);
     const large = world.call(boxes.get("large"), (storage) => storage.set("text", "x".repeat(6_000_000))).catch(codeOf);
-    expect([await addAll(world, boxes, keys), await large]).toEqual([keys.map(() => 2), "NOT_CONFIRMED"]);
+    expect([await addAll(world, boxes, keys), await world.outcome(large)]).toEqual([
+      keys.map(() => 2),
+      "NOT_CONFIRMED",
+    ]);
   });
 });
 
