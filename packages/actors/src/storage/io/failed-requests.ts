@@ -1,6 +1,7 @@
-import { DiscoveryError, isDiscoveryError } from "@rollcall/core";
+import { isDiscoveryError } from "@rollcall/core";
 import { blameOf, isInterruption } from "@rollcall/core/internal";
 import type { RecordId } from "@rollcall/core/store";
+import { WrongStore } from "./identity/identified-store.js";
 
 /** Limits of one request. A single state can be larger, and a load has one more entry for the identity of the store. */
 export const BATCH_ENTRIES = 999;
@@ -58,9 +59,6 @@ export function nameOf({ collection, key }: RecordId): string {
 export function isTimeout(error: unknown): boolean {
   return isDiscoveryError(error) && error.code === "TIMED_OUT";
 }
-
-/** The store is not the database that this node has used. No wait mends that. */
-export class WrongStore extends DiscoveryError {}
 
 /** Whether a failed request is worth repeating while its call waits. */
 export function mayPass(error: unknown): boolean {

@@ -1,4 +1,4 @@
-import { type DiscoveryError, sleep } from "@rollcall/core";
+import { DiscoveryError, sleep } from "@rollcall/core";
 import { backoffMs } from "@rollcall/core/internal";
 import type {
   DueAlarm,
@@ -13,7 +13,6 @@ import type {
   WriteResult,
 } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../../../definition/actor-runtime-context.js";
-import { WrongStore } from "../failed-requests.js";
 import { anyCopy, copyOf, formatIdentity, newId, originalOf, parseIdentity } from "./identity-record.js";
 
 /** Attempts to write the identity while other nodes claim it, and the longest pause after the first. In milliseconds. */
@@ -30,6 +29,9 @@ const MAX_UNCHECKED = 500;
 interface Mark extends RecordId {
   readonly version: number;
 }
+
+/** The store is not the database that this node has used. No wait mends that. */
+export class WrongStore extends DiscoveryError {}
 
 export interface IdentityHooks {
   /** What was read from the store may be wrong: the store has gone back in time, or was another one for a while. */
