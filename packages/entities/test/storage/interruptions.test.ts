@@ -60,6 +60,15 @@ describe("an interruption of the store that is shorter than the timeout of calls
     expect(await world.outcome(Promise.all(calls))).toEqual([2, 1]);
   });
 
+  it("fails no write to a record that another transaction locks for a while", async () => {
+    await using world = new FaultyWorld();
+    const box = (await world.add()).boxes.get("a");
+    const locked = [{ collection: "simulated/box", key: "a" }];
+    world.error = Object.assign(new DiscoveryError("UNAVAILABLE", "the row is locked"), { locked });
+    world.faults.push(loseRequest, loseRequest, loseRequest);
+    expect(await world.outcome(box.add())).toBe(1);
+  });
+
   it("fails no call while new credentials are on their way", async () => {
     await using world = new FaultyWorld();
     const box = (await world.add()).boxes.get("a");

@@ -1,4 +1,5 @@
 import { type Clock, describeThrown, type Timer } from "@rollcall/core";
+import { blameOf } from "@rollcall/core/internal";
 import type { RecordWrite, WriteResult } from "@rollcall/core/store";
 import { BATCH_BYTES, BATCH_ENTRIES, isTimeout, type Judge, mayPass } from "./failed-requests.js";
 import { type Outage, patienceOf } from "./outage.js";
@@ -96,6 +97,19 @@ export class CommitQueue {
     while (left.length > 0) await this.send(left.splice(0, fitting(left, this.#maxCost)));
   }
 
+  /** Repeats the writes of locked records beside the queue, as long as another attempt can end in time. */
+  async #awaitUnlock(taken: readonly TakenWrite[], error: unknown, begunAt: number): Promise<void> {
+    const attemptMs = this.#context.clock.now() - begunAt;
+    const waits = taken.map(async (each) => {
+      const { failures = 1, since = begunAt } = each.locked ?? {};
+      const mayRepeat = await this.#wait(each.writer, since - attemptMs, failures + 1);
+      if (!mayRepeat) refuse(each, error);
+      return mayRepeat ? [{ ...each, locked: { since, failures: failures + 1 } }] : [];
+    });
+    const left = (await Promise.all(waits)).flat();
+    if (left.length > 0) await this.send(left);
+  }
+
   /** A repetition must not keep the callers waiting beyond their timeouts, at which they would learn no reason. */
   #failAtDeadline(taken: readonly TakenWrite[]): Timer {
     const { clock } = this.#context;
@@ -172,12 +186,16 @@ export class CommitQueue {
       this.#maxCost = Math.max(Math.min(this.#maxCost, cost) / 4, LEAST_COST);
     }
     if (!areToBlame) void this.repeat(failed, error, begunAt);
-    for (const { unknown, writer } of areToBlame ? failed : []) {
-      writer.notWritten(unknown ? unknownOutcome(error) : `they are not stored: ${describeThrown(error)}`, error);
-    }
+    else if (blameOf(error).locked.length > 0) void this.#awaitUnlock(failed, error, begunAt);
+    else for (const each of failed) refuse(each, error);
     for (const part of again)
       await this.send(areToBlame ? part : part.map((each) => afterFailure(each, error, begunAt)));
   }
+}
+
+/** The store has changed nothing in this attempt. */
+function refuse({ unknown, writer }: TakenWrite, error: unknown): void {
+  writer.notWritten(unknown ? unknownOutcome(error) : `they are not stored: ${describeThrown(error)}`, error);
 }
 
 function afterFailure(taken: TakenWrite, error: unknown, begunAt: number) {

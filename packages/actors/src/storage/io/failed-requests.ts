@@ -62,5 +62,7 @@ export function isTimeout(error: unknown): boolean {
 
 /** Whether a failed request is worth repeating while its call waits. */
 export function mayPass(error: unknown): boolean {
+  // All loads need the records of the identity and the tenures, so their lock is no trouble of one key.
+  if (blameOf(error).locked.some((id) => /\/(~identity$|\$\/tenures$)/.test(Object(id).collection))) return true;
   return isInterruption(error) && !(error instanceof WrongStore);
 }

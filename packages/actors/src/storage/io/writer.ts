@@ -36,6 +36,8 @@ export interface TakenWrite {
   readonly cost: number;
   /** Set after an attempt that the store may have applied: its error, and when the first attempt began. */
   readonly unknown?: { readonly error: unknown; readonly since: number; readonly failures: number };
+  /** Set while another transaction keeps the record locked: when the first attempt began, and the number of attempts. */
+  readonly locked?: { readonly since: number; readonly failures: number };
   /** Set if `write` changes nothing, and only makes this earlier write durable. */
   readonly confirms?: RecordWrite | undefined;
   /** Whether the record was claimed again for it. */
