@@ -158,3 +158,15 @@ describe("in a long outage", () => {
     expect(requests() - before).toBeLessThan(50);
   });
 });
+
+it("a load that notices a restore of the database waits for a new tenure, and does not block the process", async () => {
+  await using world = new StoredWorld();
+  const { boxes } = await world.add();
+  for (const key of keysUpTo(5)) await world.outcome(boxes.get(key).add());
+  await world.clock.advance(1_000);
+  const restore = world.store.backUp();
+  await world.outcome(boxes.get("lost").add());
+  restore();
+  expect(await world.outcome(boxes.get("new").add())).toBe(1);
+  expect(world.logged).toContainEqual(expect.objectContaining({ message: expect.stringContaining("gone back") }));
+});

@@ -97,7 +97,8 @@ export class SlotLock {
     if (this.#refusal !== undefined && now < this.#refusal.until) throw this.#refusal.error;
     this.#isUnwanted = false;
     this.#users++;
-    if (this.#term !== undefined) return this.#term;
+    // After a restore, the term is over before the locks are told.
+    if (this.#term?.isOver === false) return this.#term;
     if (this.#pending === undefined) this.#onDue(this);
     this.#pending ??= { ...Promise.withResolvers<Term>(), since: now, attempts: 0 };
     return this.#pending.promise;
