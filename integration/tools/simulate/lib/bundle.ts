@@ -23,6 +23,8 @@ export interface Mutant extends Patch {
   readonly plannedMoves?: boolean;
   /** Whether scenarios with a store have to detect it. */
   readonly stored?: boolean;
+  /** The step that these scenarios repeat, if the fault is rare otherwise, such as `kill while the store fails`. */
+  readonly focus?: string;
   /** Whether scenarios with a supervisor have to detect it. */
   readonly sides?: boolean;
   /** Whether it needs a cluster with a backend. */

@@ -13,7 +13,7 @@ const TWICE = "the same seed gives the same trace";
 export async function runMutant(mutant: Mutant, lastSeed: number, knownSeed?: number): Promise<Finding> {
   const { invariant: check, outages = false, plannedMoves = false, sides = false, stored = false } = mutant;
   return await run(
-    { lastSeed, knownSeed, twice: check === TWICE, outages, plannedMoves, sides, stored, check },
+    { lastSeed, knownSeed, twice: check === TWICE, outages, plannedMoves, sides, stored, check, focus: mutant.focus },
     mutant,
   );
 }

@@ -14,12 +14,14 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: STORE_RULES.linearizable,
     fault: "a renewal is trusted from its response on",
+    focus: "pause in a renewal",
     file: `${TENURE}/tenure.ts`,
     edits: [["term.trustUntil(sentAt + trustMs);", "term.trustUntil(clock.now() + trustMs);"]],
   },
   {
     invariant: STORE_RULES.linearizable,
     fault: "a node whose tenure was revoked keeps its actors",
+    focus: "partition while the store is cut off",
     file: `${TENURE}/tenure.ts`,
     edits: [["if (record?.term !== this.term?.number) this.#end(true);", "if (record === undefined) this.#beat++;"]],
   },
@@ -38,6 +40,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: STORE_RULES.linearizable,
     fault: "the tenure is checked when a call begins, and not when its outputs leave",
+    focus: "pause in a method",
     file: `${STORAGE}/gate/output-gate.ts`,
     edits: [['this.#isKnownOpen && this.permit.state() === "valid"', "this.#isKnownOpen"]],
   },
@@ -53,12 +56,14 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: STORE_RULES.linearizable,
     fault: "a node without the store reads on although its members do not vouch for it",
+    focus: "cut while the store is cut off",
     file: `${TENURE}/witnesses.ts`,
     edits: [["if (id === self.id || !isLiving(member)) continue;", "if (id) continue;"]],
   },
   {
     invariant: STORE_RULES.linearizable,
     fault: "a node without the store reads on after it has downed the other side",
+    focus: "partition while the store is cut off",
     file: `${TENURE}/witnesses.ts`,
     edits: [[" || this.#lostAt > workedAt || this.#mayHaveRival", ""]],
   },

@@ -17,6 +17,7 @@ export interface MutantTask {
   readonly plannedMoves: boolean;
   /** Whether the actors have a store with faults. */
   readonly stored?: boolean;
+  readonly focus?: string | undefined;
   /** Whether one fault strikes a supervised cluster. */
   readonly sides?: boolean;
   readonly outages?: boolean;

@@ -13,13 +13,15 @@ import { makeStoredPlan, type StoredPlan, StoredSteps } from "./stored-steps.ts"
 /** The time without calls at the end, in milliseconds. It outlasts the latest alarm by more than a minute. */
 const REST_MS = 100_000;
 
+type StoredTask = Task & { readonly focus?: string | undefined };
+
 /** Runs the scenario with a store of one seed to its end, and reports each rule that it violates. */
-export function runStored(task: Task, onTrace?: (line: string) => void): Promise<Report> {
-  return report(task, (tell) => play(task.seed, tell), onTrace);
+export function runStored(task: StoredTask, onTrace?: (line: string) => void): Promise<Report> {
+  return report(task, (tell) => play(task, tell), onTrace);
 }
 
-async function play(seed: number, onTrace?: (line: string) => void): Promise<Played> {
-  const plan = makeStoredPlan(seed);
+async function play({ focus, seed }: StoredTask, onTrace?: (line: string) => void): Promise<Played> {
+  const plan = makeStoredPlan(seed, focus);
   const world = new RudeWorld(plan, onTrace);
   const { clock } = world.cluster;
   const random = seededRandom(`${seed} store`);

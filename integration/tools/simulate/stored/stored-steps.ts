@@ -32,13 +32,18 @@ export interface StoredPlan extends Plan {
   readonly hasPeek: boolean;
 }
 
-/** In most scenarios, both sides of a partition go on. */
-export function makeStoredPlan(seed: number): StoredPlan {
+const describe = ([event, store]: Step) => (store === "works" ? event : `${event} while the store ${store}`);
+
+/** In most scenarios, both sides of a partition go on. @param focus the description of the one step to repeat */
+export function makeStoredPlan(seed: number, focus?: string): StoredPlan {
   const random = seededRandom(`${seed} stored plan`);
   const strategy = pick<Strategy>(random, [...Array(4).fill("timeoutDowning"), "keepMajority", "leaseMajority"]);
   const size = pick(random, [3, 4, 4, 5]);
-  const events = Array.from({ length: STEPS }, (): Step => [pick(random, EVENTS), pick(random, STORE_FAULTS)]);
-  const told = events.map(([event, store]) => (store === "works" ? event : `${event} while the store ${store}`));
+  const all = EVENTS.flatMap((event) => STORE_FAULTS.map((store): Step => [event, store]));
+  const only = all.find((step) => describe(step) === focus);
+  if (focus !== undefined && only === undefined) throw new Error(`There is no step "${focus}".`);
+  const events = Array.from({ length: STEPS }, (): Step => only ?? [pick(random, EVENTS), pick(random, STORE_FAULTS)]);
+  const told = events.map(describe);
   const steady = pick(random, STEADY_FAULTS);
   const hasPeek = random() < 0.75;
   const about = `${size} nodes, ${strategy}${hasPeek ? "" : ", no peek"}; ${[steady, ...told].join(", ")}`;
