@@ -7,7 +7,7 @@ import type { DueAlarm, RecordWrite, Store, StoredRecord } from "@rollcall/core/
 import { entities } from "@rollcall/entities";
 import { mongodbAdapter, mongodbBackend, mongodbDiscovery, mongodbLease, mongodbStore } from "@rollcall/mongodb";
 import { MongoClient } from "mongodb";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, vi } from "vitest";
 import { freePort } from "../../harness/ports.ts";
 import { MongodbServer, ROOT } from "../../harness/servers/mongodb.ts";
 import { expectOneServiceAtATime } from "../two-services.ts";
@@ -185,6 +185,42 @@ describe.skipIf(!mongodb)("mongodbStore", () => {
     await next.commit(await prepare(next, [{ key: "applied", state: "new" }]));
     // A busy machine can delay the next owner until the outcome is known.
     expect(String(await outcome)).toMatch(/overtaken before|^ok,fenced$/);
+  });
+
+  // "hello" has setName, and "db.runCommand()" has operationTime, on a replica set and not on a standalone server.
+  it.each(["joined", "left"])(
+    "does not confirm the first write after its server has %s a replica set",
+    async (event) => {
+      await using client = new MongoClient(urlOf(event));
+      const [real, disguised] = [client.db(), client.db()];
+      let isMember = event === "left";
+      vi.spyOn(client, "db").mockReturnValue(disguised);
+      const command = vi.spyOn(disguised, "command").mockImplementation(async (...request) => ({
+        ...(await real.command(...request)),
+        ...(isMember && { setName: "set", operationTime: 1 }),
+      }));
+      await using store = mongodbStore({ client, timeoutMs: 30_000 });
+      const writes = await prepare(store, [{ key: "a" }, { key: "b" }]);
+      isMember = !isMember;
+      const error = await store.commit(writes.slice(0, 1)).catch((thrown) => thrown);
+      expect(error).toMatchObject({ code: "UNAVAILABLE", message: expect.stringContaining("may not be durable") });
+      expect(error.isRejected).toBeUndefined();
+      expect(await store.commit(writes.slice(1))).toEqual(["ok"]);
+      expect(command.mock.lastCall?.[0].writeConcern).toMatchObject({ w: isMember ? "majority" : 1, j: true });
+    },
+  );
+
+  // "Error Codes": 50 is MaxTimeMSExpired.
+  it("does not blame the network for a time limit of the server, and has a timeout of whole milliseconds", async () => {
+    await using store = mongodbStore({ url: urlOf("slow", "&appName=slow"), timeoutMs: 25_000 });
+    const writes = await prepare(store, [{ key: "a" }]);
+    const data = { failCommands: ["update"], appName: "slow", errorCode: 50 };
+    await server.admin({ configureFailPoint: "failCommand", mode: { times: 1 }, data });
+    await expect(store.commit(writes)).rejects.toMatchObject({
+      code: "TIMED_OUT",
+      message: expect.stringContaining("currentOp"),
+    });
+    expect(store).toMatchObject({ timeoutMs: 33_333 });
   });
 
   it("names a state that a validator rejects as the cause, without quoting it", async () => {

@@ -62,7 +62,7 @@ export class Collection {
   constructor(connection: Connection, options: CollectionOptions) {
     this.#connection = connection;
     this.#options = options;
-    this.outerTimeoutMs = (options.timeoutMs * 4) / 3;
+    this.outerTimeoutMs = Math.floor((options.timeoutMs * 4) / 3);
   }
 
   /** @throws DiscoveryError, or the reason of the signal */

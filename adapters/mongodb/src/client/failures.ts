@@ -53,7 +53,12 @@ const RULES: readonly Rule[] = [
     "UNAVAILABLE",
     "Close the client only after the node has left",
   ],
-  [/^(50|262) |timed? ?out/i, "TIMED_OUT", "Check that the server runs, and that its firewall admits this machine"],
+  [
+    /^(50|262) /,
+    "TIMED_OUT",
+    "The server responds, but too slowly. Look for load and locks with db.currentOp(), and for members that lag with rs.status()",
+  ],
+  [/timed? ?out/i, "TIMED_OUT", "Check that the server runs, and that its firewall admits this machine"],
   [/^/, "UNAVAILABLE", "Check that the server runs, its address, and whether it requires TLS"],
 ];
 
