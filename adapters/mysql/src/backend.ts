@@ -39,7 +39,7 @@ export function mysqlBackend(options: MysqlBackendOptions): Backend {
       return {
         discovery,
         lease: leaseOn(pool, { ...named, timeoutMs: leaseMs }, true),
-        store: storeOn(pool, checked, true),
+        store: storeOn(pool, checked, { isShared: true }),
         sharedStore: {
           service: named.service,
           separatedBy: "another database or tablePrefix",

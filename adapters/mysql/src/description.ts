@@ -2,7 +2,7 @@ import type { AdapterDescription } from "@rollcall/core";
 import { applicationUrl, partsOf, serviceMissing } from "@rollcall/core/adapter";
 import { mysqlBackend } from "./backend.js";
 import { MYSQL_DEFAULTS, mysqlDiscovery } from "./discovery.js";
-import { mysqlStore } from "./store/store.js";
+import { checkedStore } from "./store/store.js";
 
 /** Other parameters, such as `tls=true`, stay in the URL of the server. */
 const OPTIONS = /^(service|url|password|tls\..+|tablePrefix|createTable|ttlMs|pollMs|timeoutMs)$/;
@@ -23,9 +23,9 @@ export const mysqlAdapter: AdapterDescription = {
     const { url, service, options } = applicationUrl(given, OPTIONS);
     return mysqlBackend({ url, ...options, ...(service && { service }) });
   },
-  store(given, { canCreate, timeoutMs }) {
+  store(given, { acceptsReplica = false, canCreate, timeoutMs }) {
     const { url, options } = applicationUrl(given, OPTIONS);
-    return mysqlStore({ url, timeoutMs, ...options, createTable: canCreate });
+    return checkedStore({ url, timeoutMs, ...options, createTable: canCreate }, { acceptsReplica });
   },
   source(given) {
     const { url, service, options } = applicationUrl(given, OPTIONS);

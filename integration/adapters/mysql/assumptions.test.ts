@@ -1,4 +1,5 @@
 /** What the adapter assumes of the servers. The comments name the sections of their manuals. */
+import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
 import { faultProxy } from "@rollcall/conformance";
 import type { RecordWrite, Store } from "@rollcall/core/store";
@@ -7,6 +8,7 @@ import { createConnection, createPool, type RowDataPacket } from "mysql2/promise
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { Authority } from "../../harness/certificates.ts";
 import { MysqlServer } from "../../harness/servers/mysql.ts";
+import { run } from "../../harness/servers/run.ts";
 import { expectOneServiceAtATime } from "../two-services.ts";
 import { mariadb, mysql } from "./programs.ts";
 import { documentedRights } from "./registry.ts";
@@ -15,6 +17,7 @@ import { wiretap } from "./wiretap.ts";
 
 const idOf = (key: string) => ({ collection: "shop/cart", key });
 const failureOf = (asking: Promise<unknown>) => asking.then(() => expect.unreachable("It has succeeded."), Object);
+const CLI = fileURLToPath(new URL("../../../packages/cli/dist/bin.js", import.meta.url));
 const ALARM = [{ name: "expire", at: 1 }];
 
 async function prepare(store: Store, key: string, content: Partial<RecordWrite> = {}): Promise<RecordWrite> {
@@ -173,6 +176,18 @@ for (const program of [mariadb, mysql]) {
       expect(states).toEqual(["new", null, "new", "new", null, "new"]);
     });
 
+    it("an applied write is not reported as fenced if its record is claimed before the outcome is known", async () => {
+      const { store, tablePrefix, tap } = await tapped();
+      const { store: next } = open({ url: server.url(), tablePrefix });
+      const writes = [await prepare(store, "applied"), await prepare(store, "removed")];
+      await next.commit([await prepare(next, "removed", { state: null, isLast: true })]);
+      tap.before = async (chunk) => chunk.includes("UNION ALL") && next.claim([idOf("applied")]);
+      const error = await failureOf(store.commit(writes));
+      expect(error).toMatchObject({ code: "UNAVAILABLE", message: expect.stringContaining("not known which") });
+      expect(error.isRejected).toBeUndefined();
+      expect(await next.peek?.(writes)).toEqual(["new", null]);
+    });
+
     // "Packet Too Large": the server closes the connection.
     it("a batch above max_allowed_packet is divided, and a single state above it is rejected with advice", async () => {
       const { store } = open();
@@ -211,6 +226,29 @@ for (const program of [mariadb, mysql]) {
       expect(await store.claim([idOf("a"), idOf("ab"), idOf("bb")])).toHaveLength(3);
     });
 
+    // "Server System Variables", lock_wait_timeout: it applies to metadata locks, and gives ER_LOCK_WAIT_TIMEOUT.
+    it("a lock of the whole server is not blamed on a row", async () => {
+      const pool = createPool({ socketPath: server.socket, user: "root", database: "shop" });
+      onTestFinished(() => pool.end());
+      const { store, tablePrefix } = open({ pool });
+      await prepare(store, "a");
+      await lock(tablePrefix, "a");
+      const backup = await createConnection({ socketPath: server.socket, user: "root" });
+      onTestFinished(() => backup.end());
+      await backup.query("FLUSH TABLES WITH READ LOCK");
+      const error = await failureOf(store.claim([idOf("a")]));
+      expect(error).toMatchObject({ code: "UNAVAILABLE", message: expect.stringContaining("whole server is locked") });
+      expect(error.locked).toBeUndefined();
+    });
+
+    it("rollcall store export reads from a read-only server", async () => {
+      const { store, tablePrefix } = open();
+      await store.commit([await prepare(store, "a", { state: null, alarms: ALARM })]);
+      await setGlobal("read_only = ON", "read_only = OFF");
+      const url = `${server.url()}?tablePrefix=${tablePrefix}`;
+      expect(await run([process.execPath, CLI, "store", "export", url, "--system", "shop"])).toContain("expire");
+    });
+
     // "Server System Variables", wait_timeout: it also ends a session that is in a transaction.
     it("a node that falls silent in a transaction does not keep its rows locked", async () => {
       await using door = await faultProxy({ port: server.port });
@@ -239,6 +277,7 @@ for (const program of [mariadb, mysql]) {
         () => store.commit([{ ...write, alarms: ALARM }]),
         () => store.claim([idOf("a")]),
         () => store.read?.([idOf("a")]),
+        () => store.collections?.(),
         () => backend.lease?.acquire("key", { owner: "one" }),
         () => backend.discovery.lookup(),
       ]) {

@@ -34,7 +34,8 @@ const RULES: readonly Rule[] = [
   [/^ER_HOST_IS_BLOCKED/, "UNAVAILABLE", "Look for a program on this machine that connects without logging in"],
   [/^ER_MAX_PREPARED/, "UNAVAILABLE", "Raise max_prepared_stmt_count"],
   [/^ER_(RECORD_FILE|DISK)_FULL/, "UNAVAILABLE", "Free space on the disk of the server"],
-  [/^ER_LOCK_/, "TIMED_OUT", "Look for an open transaction in information_schema.innodb_trx, and end it"],
+  [/^TABLE_LOCKED/, "UNAVAILABLE", "Look for a backup, LOCK TABLES or ALTER TABLE in SHOW PROCESSLIST"],
+  [/^ER_LOCK_/, "TIMED_OUT", "Look for a backup, or for an open transaction in information_schema.innodb_trx"],
   [
     /^(READ_ONLY|ER_OPTION_PREVENTS_STATEMENT|ER_READ_ONLY_MODE|ER_CANT_EXECUTE_IN_READ_ONLY)/,
     "UNAVAILABLE",

@@ -98,7 +98,7 @@ export function requestsOn(
     const { signal } = controller;
     const abort = () => controller.abort(parent.reason);
     parent.addEventListener("abort", abort);
-    const timeOut = () => controller.abort(coded("TIMEOUT", `No response within ${timeoutMs} ms`));
+    const timeOut = () => controller.abort(coded("TIMEOUT", `No response within ${Math.round(timeoutMs)} ms`));
     // If the event loop was blocked, the response may be waiting to be read.
     void sleep(clock, timeoutMs, signal).then(() => signal.aborted || setImmediate(timeOut));
     try {

@@ -16,8 +16,10 @@ const [STATE, ALARM, REPLICA] = [0, 1, 2];
 export class Records {
   readonly #alarms: string;
   readonly #states: string;
+  readonly #acceptsReplica: boolean;
 
-  constructor({ names }: Tables) {
+  constructor({ names }: Tables, acceptsReplica: boolean) {
+    this.#acceptsReplica = acceptsReplica;
     [this.#alarms, this.#states] = names as [string, string];
   }
 
@@ -25,6 +27,8 @@ export class Records {
     const entries = entriesOf(ids);
     const rows = sorted(entries).map(({ id }) => id);
     return session.transaction(async () => {
+      // Otherwise, the load checks it.
+      if (this.#acceptsReplica) await session.requirePrimary();
       // Versions follow the clock, so that they also grow after a row was removed. A statement reads the clock when it
       // starts, and a row can be removed while it waits. So the first one only locks.
       const version = `IF(?, GREATEST(version + 1, ${MICROSECONDS}), version)`;
@@ -78,10 +82,11 @@ export class Records {
     });
   }
 
-  /** The records of which another transaction has locked a row. */
+  /** The records of which another transaction has locked a row. @throws Error if a whole table is locked */
   async findLocked(session: Session, ids: readonly RecordId[]): Promise<RecordId[]> {
     const entries = entriesOf(ids);
     const counts = new Map<string, number>();
+    for (const table of [this.#states, this.#alarms]) await this.#requireUnlocked(session, table);
     for (const table of [this.#states, this.#alarms]) {
       for (const { sql, values } of conditions(entries)) {
         const select = `SELECT collection, \`key\` FROM ${table} ${BY_ID} WHERE ${sql}`;
@@ -92,6 +97,18 @@ export class Records {
     }
     const locked = entries.filter(({ label }) => (counts.get(label) ?? 0) > 0);
     return locked.map(({ given: { collection, key } }) => ({ collection, key }));
+  }
+
+  /**
+   * A lock on a table or on the server gives the same error as one on a row, but also stops a write of no rows. The
+   * comments set the shortest wait of MariaDB and of MySQL: when such a lock ends, all waiting nodes lock rows at once.
+   */
+  async #requireUnlocked(session: Session, table: string): Promise<void> {
+    const update = "/*M! SET STATEMENT lock_wait_timeout = 0 FOR */ UPDATE /*+ SET_VAR(lock_wait_timeout = 1) */";
+    await session.rows(`${update} ${table} SET collection = collection WHERE FALSE`).catch((error) => {
+      if (Object(error).code !== "ER_LOCK_WAIT_TIMEOUT") throw error;
+      throw coded("TABLE_LOCKED", `The table ${table} or the whole server is locked`);
+    });
   }
 
   /** One statement, which holds no lock while it waits for the client. The renewal of a tenure is such a write. */
@@ -172,7 +189,7 @@ export class Records {
     return session.change(`DELETE ${table} FROM ${table} ${BY_ID} WHERE ${where}`, values);
   }
 
-  /** Small records take one statement. @throws Error on a replica */
+  /** Small records take one statement. @throws Error on a replica that is not accepted */
   async #load(session: Session, all: readonly Entry[], maxBytes: number | undefined): Promise<(StoredRecord | null)[]> {
     const limit = all.length < 2 ? undefined : maxBytes;
     const records = await this.#select(session, all, limit);
@@ -201,6 +218,7 @@ export class Records {
       if (isBounded && rows.length >= MANY_ALARMS) return undefined;
       for (const row of rows) {
         const [, , kind, number, text, length] = row;
+        if (Number(kind) === REPLICA && this.#acceptsReplica) continue;
         if (Number(kind) === REPLICA) throw coded("READ_ONLY", "The server is read-only");
         bytes += Number(length);
         if (Number(length) > share || bytes > maxBytes) return undefined;

@@ -30,17 +30,32 @@ type Request = StoreRequest & { readonly signal: AbortSignal };
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
 export function mysqlStore(options: MysqlStoreOptions): DefinedStore {
+  return checkedStore(options, {});
+}
+
+interface Use {
+  /** Whether other parts use the pool, too. */
+  readonly isShared?: boolean;
+  /** Whether reads and listings work on a read-only server. Never for a node, which needs all confirmed writes. */
+  readonly acceptsReplica?: boolean;
+}
+
+export function checkedStore(options: MysqlStoreOptions, use: Use): DefinedStore {
   const checked = readOptions("mysqlStore", options, RULES, MYSQL_STORE_DEFAULTS);
-  return storeOn(poolsFor("mysqlStore", checked)(), checked);
+  return storeOn(poolsFor("mysqlStore", checked)(), checked, use);
 }
 
 /** Disposing the result closes the pool, unless it is shared. */
-export function storeOn(pool: Pool, options: MysqlStoreOptions, isShared = false): DefinedStore {
+export function storeOn(
+  pool: Pool,
+  options: MysqlStoreOptions,
+  { acceptsReplica = false, isShared }: Use,
+): DefinedStore {
   const checked = { ...MYSQL_STORE_DEFAULTS, ...options };
   const name = `mysql(${checked.tablePrefix}_states)`;
   const tables = storeTables(checked.tablePrefix);
   const [alarms, states] = tables.names;
-  const records = new Records(tables);
+  const records = new Records(tables, acceptsReplica);
   const known = { hasTables: false };
   const ordinary = requestsOn(pool, { ...checked, name, tables, connections: Infinity, isUrgent: false }, known);
   const urgent = requestsOn(pool, { ...checked, name, tables, connections: 2, isUrgent: true }, known);
@@ -86,7 +101,7 @@ export function storeOn(pool: Pool, options: MysqlStoreOptions, isShared = false
   const list = (asked: Request, sql: string, values: Value[]) =>
     listings.take(asked.signal, () =>
       run(asked, [], async (session) => {
-        await session.requirePrimary();
+        if (!acceptsReplica) await session.requirePrimary();
         return await session.rows(sql, values);
       }),
     );
@@ -95,7 +110,7 @@ export function storeOn(pool: Pool, options: MysqlStoreOptions, isShared = false
     name,
     clock: checked.clock,
     // Longer than that of the request, whose error names the server.
-    timeoutMs: (4 / 3) * checked.timeoutMs,
+    timeoutMs: Math.floor((4 * checked.timeoutMs) / 3),
     claim: (ids, asked) =>
       run(asked, ids, (session) => records.claim(session, ids, asked.maxBytes)).catch(blameLocked(ids, asked)),
     read: (ids, asked) => run(asked, ids, (session) => records.read(session, ids, asked.maxBytes)),

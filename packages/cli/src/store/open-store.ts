@@ -1,4 +1,4 @@
-import { isDiscoveryError } from "@rollcall/core";
+import { isDiscoveryError, type UrlContext } from "@rollcall/core";
 import { parseUrl, schemeOf } from "@rollcall/core/internal";
 import { type DefinedStore, defineStore, type Store } from "@rollcall/core/store";
 import { adapterPackages, findAdapter } from "../command-line/adapter-packages.js";
@@ -17,26 +17,26 @@ const CHOICES = "the URL of a database, the path of a SQLite file, or the path o
  *
  * @throws UsageError if the argument is wrong, and Error if the file or the module cannot be used
  */
-export async function openStore(where: string, canCreate: boolean): Promise<DefinedStore> {
+export async function openStore(where: string, context: UrlContext): Promise<DefinedStore> {
   // A URL with a mistyped beginning, or the `host=… password=…` of libpq.
   const isNoPath = /:\/\/|:[^\\/]*@|password\s*=/i.test(where);
   try {
-    if (SCHEME.test(where) || isNoPath) return await fromUrl(where, canCreate);
-    return await (MODULE.test(where) ? fromModule(where) : fromUrl(`sqlite:${encodeURIComponent(where)}`, canCreate));
+    if (SCHEME.test(where) || isNoPath) return await fromUrl(where, context);
+    return await (MODULE.test(where) ? fromModule(where) : fromUrl(`sqlite:${encodeURIComponent(where)}`, context));
   } catch (error) {
     throw isDiscoveryError(error) ? new UsageError(error.message) : error;
   }
 }
 
-async function fromUrl(where: string, canCreate: boolean): Promise<DefinedStore> {
+async function fromUrl(where: string, context: UrlContext): Promise<DefinedStore> {
   const adapter = await findAdapter(schemeOf(where), adapterPackages());
   if (adapter?.store === undefined) {
     throw new UsageError(`${adapter ? `${schemeOf(where)} has no store; ` : ""}the store has to be ${CHOICES}`);
   }
   const url = parseUrl(where, adapter);
   // It connects at its first request.
-  const store = adapter.store(url, { canCreate, timeoutMs: TIMEOUT_MS });
-  if (!canCreate) await adapter.requireExisting?.(url);
+  const store = adapter.store(url, { ...context, timeoutMs: TIMEOUT_MS });
+  if (!context.canCreate) await adapter.requireExisting?.(url);
   return store;
 }
 

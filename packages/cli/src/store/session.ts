@@ -36,7 +36,7 @@ export async function runSession(options: SessionOptions, run: (session: Session
   const alive = setInterval(() => {}, 60_000);
   let session: Session | undefined;
   try {
-    await using store = await openStore(where, canCreate);
+    await using store = await openStore(where, { canCreate, acceptsReplica: command === "export" });
     const retries = new Retries({ waitMs, signal, say: (line) => progress.say(line) });
     session = { records: new Records(store, signal, retries), progress, terminal, signal, hasWritten: false };
     await run(session);

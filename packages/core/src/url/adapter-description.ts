@@ -23,6 +23,8 @@ export interface AdapterUrl {
 export interface UrlContext {
   /** False if a command only inspects the server. The adapter then must not create tables. */
   readonly canCreate: boolean;
+  /** True for the store of an export, which only reads. The store may then read from a replica. Default false. */
+  readonly acceptsReplica?: boolean;
 }
 
 /** Says how a URL becomes the options of an adapter, for {@link discoveryFromUrl} and the command line. */

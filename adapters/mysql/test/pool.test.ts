@@ -1,0 +1,21 @@
+import { expect, it, onTestFinished, vi } from "vitest";
+import { Pool } from "../src/server/pool.js";
+import type { Connection } from "../src/server/sources.js";
+
+it("the connections of a burst close after ten seconds, also while single requests go on", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const open = vi.fn(async () => ({ stream: { destroyed: false } }) as Connection);
+  const end = vi.fn();
+  const pool = new Pool({ address: "db", host: "db", limit: 6, isBorrowed: false, open, end, close() {} }, 3_000);
+  const take = () => pool.take(new AbortController().signal, true);
+  for (const connection of await Promise.all(Array.from({ length: 6 }, take))) pool.release(connection);
+  for (let second = 0; second < 10; second++) {
+    await vi.advanceTimersByTimeAsync(1_000);
+    pool.release(await take());
+  }
+  expect(end).toHaveBeenCalledTimes(5);
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(end).toHaveBeenCalledTimes(6);
+  expect(open).toHaveBeenCalledTimes(6);
+});
