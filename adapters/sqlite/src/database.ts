@@ -1,6 +1,7 @@
 import { Worker } from "node:worker_threads";
+import type { StoreRequest } from "@rollcall/core/store";
 import { toError, warn } from "./errors.js";
-import type { Problem, Request, Response, Step, ThreadData, Values, Warning } from "./thread/messages.js";
+import type { Notice, Problem, Request, Response, Step, ThreadData, Values, Warning } from "./thread/messages.js";
 import { threadText } from "./thread/text.js";
 
 /** The thread gives up before the request times out, so that its error can name the lock. */
@@ -15,6 +16,7 @@ export class Database {
   readonly #waiting: ((response: Response) => void)[] = [];
   readonly #urgent: ((response: Response) => void)[] = [];
   #worker: Worker | undefined;
+  #hasUnreportedTables = false;
 
   constructor(name: string, path: string, timeoutMs: number) {
     this.#name = name;
@@ -33,6 +35,17 @@ export class Database {
     }).catch((problem: Problem) => ({ problem }));
     if ("problem" in response) throw toError(this.#name, this.#data.path, response.problem);
     return response.rows;
+  }
+
+  /** Warns once if the tables are new. The request that has created them may have had no logger. */
+  reportNewTables({ logger }: StoreRequest): void {
+    if (!this.#hasUnreportedTables || logger === undefined) return;
+    this.#hasUnreportedTables = false;
+    const advice = "If this is not the first start, check the path, and whether an ORM has dropped them";
+    logger.warn(
+      { store: this.#name },
+      `created the tables in ${this.#data.path}, so the store starts empty. ${advice}`,
+    );
   }
 
   /** Resolves when the file is closed and the thread has ended. */
@@ -54,7 +67,11 @@ export class Database {
     const execArgv = ["--no-warnings", ...(process.version.startsWith("v22.12.") ? ["--experimental-sqlite"] : [])];
     const worker = new Worker(threadText(), { eval: true, workerData: this.#data, execArgv, env: {} });
     let problem: Problem = { message: "its thread has ended" };
-    worker.on("message", (response: Response | Warning) => {
+    worker.on("message", (response: Notice | Response | Warning) => {
+      if (response === "CREATED") {
+        this.#hasUnreportedTables = true;
+        return;
+      }
       if (typeof response === "string") return warn(this.#name, this.#data.path, response);
       (response.isUrgent ? this.#urgent : this.#waiting).shift()?.(response);
       if (this.#waiting.length + this.#urgent.length === 0) worker.unref();

@@ -68,7 +68,8 @@ export function storeOn(
   return defineStore({
     name,
     timeoutMs,
-    claim: (ids, { maxBytes }) => claim(database, ids, maxBytes),
+    // A node writes nothing before it has claimed a record.
+    claim: (ids, request) => claim(database, ids, request.maxBytes).finally(() => database.reportNewTables(request)),
     commit: (writes) => commit(database, writes),
     due: (query) => due(database, query),
     keys: (query) => keys(database, query),

@@ -388,3 +388,12 @@ describe("an error", () => {
     expect(toError("sqlite", path, { ...problem, message: "" })).toMatchObject(failure(code, says));
   });
 });
+
+it("a store warns once that it has created its tables, and a later store does not", async () => {
+  const warn = vi.fn();
+  for (const store of [open(), open()]) {
+    await store.keys(ALL);
+    for (const _ of [1, 2]) await store.claim([alice], { logger: { warn } });
+  }
+  expect(warn.mock.calls).toEqual([[expect.anything(), expect.stringContaining(`created the tables in ${path}`)]]);
+});

@@ -24,13 +24,16 @@ export class DatabaseFile {
   /** The path of the write-ahead log. Undefined until the file is completely open. */
   log: string | undefined;
   readonly #path: string;
+  readonly #onCreated: () => void;
   readonly #statements = new Map<string, StatementSync>();
   #database: DatabaseSync | undefined;
   #checkpointer: DatabaseSync | undefined;
   /** Undefined until the file was open once. */
   #identity: FileIdentity | undefined;
 
-  constructor(path: string) {
+  /** @param onCreated is called when the tables of the store have been created */
+  constructor(path: string, onCreated: () => void) {
+    this.#onCreated = onCreated;
     this.#path = path;
   }
 
@@ -86,7 +89,10 @@ export class DatabaseFile {
     if (!isFirst) this.#checkTables();
     const mode = this.#all("PRAGMA journal_mode = WAL")[0]?.journal_mode;
     if (mode !== "wal") fail("NO_WAL", String(mode));
-    if (isFirst && schema === undefined) this.#transaction(() => database.exec(SCHEMA));
+    if (isFirst && schema === undefined) {
+      this.#transaction(() => database.exec(SCHEMA));
+      this.#onCreated();
+    }
     this.#checkpointer = new sqlite.DatabaseSync(path);
     this.#checkpointer.exec(DURABLE);
     this.#all("SELECT 1 FROM rollcall_meta");

@@ -1,7 +1,15 @@
 /** The worker thread. It only runs transactions, each without a pause, so a busy event loop never prolongs a lock. */
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import { DatabaseFile } from "./file.js";
-import { isLocked, type Problem, type Request, type Response, type ThreadData, type Warning } from "./messages.js";
+import {
+  isLocked,
+  type Notice,
+  type Problem,
+  type Request,
+  type Response,
+  type ThreadData,
+  type Warning,
+} from "./messages.js";
 import { isWritableByAll } from "./permissions.js";
 import { hasSecondCopy } from "./second-copy.js";
 
@@ -10,7 +18,7 @@ const SEARCH_MS = { least: 1_000, most: 60_000 };
 
 const { closing, path } = workerData as ThreadData;
 const port = parentPort as MessagePort;
-const file = new DatabaseFile(path);
+const file = new DatabaseFile(path, () => port.postMessage("CREATED" satisfies Notice));
 const queue: (Request | null)[] = [];
 let isModeChecked = false;
 let searchAt = 0;

@@ -49,3 +49,6 @@ export type Response = ({ readonly rows: Values[][][] } | { readonly problem: Pr
 
 /** The thread sends each once, between responses: another copy of SQLite has the file open; all users may write to it. */
 export type Warning = "SECOND_COPY" | "OPEN_FILE";
+
+/** The thread has created the tables of the store. It says so before its response. */
+export type Notice = "CREATED";
