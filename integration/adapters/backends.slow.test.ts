@@ -82,7 +82,10 @@ describe("postgresBackend", () => {
       for (const key of ["a", "b"])
         await parts.store?.claim([{ collection: "orders/test", key }], { logger: { warn } });
     }
-    expect(warnings).toEqual([expect.stringContaining(`the records are in "${unnamed.username}"`)]);
+    expect(warnings).toEqual([
+      expect.stringContaining("created the tables"),
+      expect.stringContaining(`the records are in "${unnamed.username}"`),
+    ]);
   });
 
   it.skipIf(!postgres)("uses one connection for its three parts, and closes all when the node has left", async () => {

@@ -2,7 +2,8 @@ import { type Announcer, type DefinedDiscovery, defineDiscovery, type InstanceLi
 import { removed } from "@rollcall/core/adapter";
 import type { ListedNode } from "@rollcall/core/backend";
 import { sessionsOf } from "./connections/borrowed.js";
-import { type Connections, sessionsTo } from "./connections/pool.js";
+import { type Connections, SERVER_FULL } from "./connections/connections.js";
+import { sessionsTo } from "./connections/pool.js";
 import { endSessions } from "./connections/sessions.js";
 import { toPostgresError } from "./failures.js";
 import { notifications } from "./notifications.js";
@@ -58,9 +59,9 @@ export function discoveryOn(
       try {
         yield* notifications(listening, checked, { channel, payload: service }, signal);
       } catch (error) {
-        throw toPostgresError(error, checked);
+        if (Object(error).code !== SERVER_FULL) throw toPostgresError(error, checked);
       }
-      // Through a pooler, or from a standby.
+      // Through a pooler, from a standby, or from a server that has no connection to spare.
       for (; !signal.aborted; await sleep(clock, renewMs, signal)) yield;
     },
     registration: (self) => postgresRegistration(self, run, { table, channel, ttlMs }),

@@ -63,7 +63,11 @@ const RULES: readonly Rule[] = [
   [/^53100/, "UNAVAILABLE", "Free space on the disk of the server"],
   [/^57P03/, "UNAVAILABLE", "The server is starting or stopping, and responds when it is ready"],
   [/^57P05/, "UNAVAILABLE", "The adapter connects again. To avoid this, turn idle_session_timeout off for its user"],
-  [/^53300/, "UNAVAILABLE", "Raise max_connections, or close connections of other programs"],
+  [
+    /^53300/,
+    "UNAVAILABLE",
+    "Raise max_connections or the CONNECTION LIMIT of the user, or close connections of other programs",
+  ],
   [
     /^25006|read-write mode during recovery/,
     "UNAVAILABLE",

@@ -3,7 +3,8 @@ import { type OptionRules, requireOption, systemClock, wallTime } from "@rollcal
 import { leaseTimeout, readAliasedOptions } from "@rollcall/core/adapter";
 import { type DefinedLease, defineLease, versionedTake } from "@rollcall/core/lease";
 import { sessionsOf } from "./connections/borrowed.js";
-import { type Connections, sessionsTo } from "./connections/pool.js";
+import type { Connections } from "./connections/connections.js";
+import { sessionsTo } from "./connections/pool.js";
 import { endSessions } from "./connections/sessions.js";
 import { ALIASES, type PostgresDiscoveryOptions, RULES } from "./options.js";
 import { groupedRenewals } from "./renewals.js";

@@ -1,8 +1,8 @@
 import { checkOptionNames, requireOption } from "@rollcall/core";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
-import { Connections } from "../connections/pool.js";
+import { Connections } from "../connections/connections.js";
 import { discoveryOn } from "../discovery.js";
-import { leaseOn } from "../lease.js";
+import { leaseOn, POSTGRES_LEASE_DEFAULTS } from "../lease.js";
 import type { PostgresDiscoveryOptions } from "../options.js";
 import { type PostgresStoreOptions, storeOn } from "../store/store.js";
 
@@ -16,10 +16,17 @@ export interface PostgresBackendOptions extends Pick<PostgresDiscoveryOptions, S
   readonly pool?: PostgresStoreOptions["pool"];
   /** Name of the service in the tables of instances and leases. Default: the name of the system. */
   readonly service?: string | undefined;
+  /**
+   * Timeout for connecting to each host and for each response, in milliseconds. Leases wait for 2,500 at most. Default:
+   * 3,000 for the store, and 2,000 for discovery and leases.
+   */
+  readonly timeoutMs?: number | undefined;
 }
 
 const OWNER = "postgresBackend";
-const NAMES = ["url", "pool", "service", "password", "tls", "schema", "createTable"];
+const NAMES = ["url", "pool", "service", "password", "tls", "schema", "createTable", "timeoutMs"];
+/** A lease needs time for several attempts to renew it. */
+const LEASE_TIMEOUT_MS = POSTGRES_LEASE_DEFAULTS.ttlMs / 6;
 
 /**
  * Discovery, leases and a store in one database, for `settings.backend`. They share their connections.
@@ -30,7 +37,9 @@ export function postgresBackend(options: PostgresBackendOptions): Backend {
   const advice = "given, unless pool is. Check that its environment variable is set";
   requireOption(OWNER, "url", Boolean(Object(options).url || Object(options).pool), advice);
   checkOptionNames(OWNER, options, NAMES);
-  const { service, ...shared } = options as PostgresBackendOptions & Pick<PostgresStoreOptions, "pool" | "url">;
+  const { service, ...shared } = options as PostgresBackendOptions &
+    Pick<PostgresStoreOptions, "pool" | "timeoutMs" | "url">;
+  const { timeoutMs } = shared;
   return defineBackend({
     name: "postgres",
     open({ system }) {
@@ -39,7 +48,7 @@ export function postgresBackend(options: PostgresBackendOptions): Backend {
       const { discovery, nodesOf } = discoveryOn(named, connections);
       return {
         discovery,
-        lease: leaseOn(named, connections),
+        lease: leaseOn(timeoutMs ? { ...named, timeoutMs: Math.min(timeoutMs, LEASE_TIMEOUT_MS) } : named, connections),
         store: storeOn(shared, connections),
         sharedStore: {
           service: named.service,

@@ -17,6 +17,7 @@ const MICROSECONDS = "(1000000 * extract(epoch FROM clock_timestamp()))::bigint"
  * given row, whatever the statistics say. So the rows are also locked in the given order.
  */
 const SAME_ID = "stored.collection = ANY (ARRAY[given.collection]) AND stored.key = given.key";
+const OF_RECORD = "WHERE collection = given.collection AND key = given.key";
 const NO_SCAN = setting("enable_seqscan", "off");
 /** Wrong estimates could also start the slow JIT compiler. */
 const BY_INDEX = [NO_SCAN, setting("jit", "off")];
@@ -31,8 +32,10 @@ export interface Query extends Pick<Request, "text" | "values"> {
   readonly locksRows?: boolean;
   /** Whether a replica, whose states may be old, has to refuse it. */
   readonly needsPrimary?: boolean;
-  /** Whether it is one statement whose plan is worth keeping. */
-  readonly isFrequent?: boolean;
+  /** The statements in `text` whose plans are worth keeping. */
+  readonly prepared?: readonly string[];
+  /** The records that it loads or writes. */
+  readonly ids?: readonly RecordId[];
 }
 
 /** Rows: as {@link loadQuery}. Its commit waits for the standbys, and so for all earlier commits. */
@@ -40,38 +43,44 @@ export function claimQuery(tables: StoreTables, ids: readonly RecordId[], maxByt
   const claim = `INSERT INTO ${tables.states} AS stored (collection, key, version)
     SELECT collection, key, ${MICROSECONDS} FROM ${recordset(1)}
     ON CONFLICT (collection, key) DO UPDATE SET version = greatest(stored.version + 1, excluded.version)`;
-  return { ...loadQuery(tables, ids, maxBytes, claim), locksRows: true };
+  // Only a second statement sees the alarms of a commit for which the first one has waited. A cursor cannot keep its
+  // plan, so this statement leaves all but the states in a setting. The locks keep the states as they are.
+  const found = fittingRecords(tables, "collection, key, place, state IS NOT NULL AS has_state");
+  const note = `SELECT WHERE set_config('rollcall.p3',
+    (SELECT coalesce(json_agg(found ORDER BY place)::text, '[]') FROM (${found}) AS found), true) IS NULL`;
+  const select = `SELECT version, alarms, CASE WHEN has_state THEN (SELECT state FROM ${tables.states} ${OF_RECORD}) END AS state
+    FROM ${recordset(3, "version text, alarms text, has_state boolean")}`;
+  return { ...loadQuery(ids, maxBytes, `${claim}; ${note}`, select), locksRows: true, prepared: [claim, note] };
 }
 
 /** Rows: as {@link loadQuery}. */
 export function readQuery(tables: StoreTables, ids: readonly RecordId[], maxBytes: number | undefined): Query {
-  return { ...loadQuery(tables, ids, maxBytes, waitForStandbys(tables.states)), needsPrimary: true };
+  const select = `${fittingRecords(tables, "state")} ORDER BY place`;
+  return { ...loadQuery(ids, maxBytes, waitForStandbys(tables.states), select), needsPrimary: true };
 }
 
 /** Rows, for a prefix of `ids`: `version` or null for a missing record, `state`, and `alarms` as JSON or null. */
-function loadQuery(
-  { alarms, states }: StoreTables,
-  ids: readonly RecordId[],
-  maxBytes: number | undefined,
-  first: string,
-): Query {
+function loadQuery(ids: readonly RecordId[], maxBytes: number | undefined, first: string, select: string): Query {
   const rows = ids.map(({ collection, key }, place) => ({ collection, key, place })).sort(byId);
-  const ofRecord = "WHERE collection = given.collection AND key = given.key";
+  // The cursor keeps the result on the server until the locks are released. After an error, the chain makes a pooler
+  // close the connection.
+  const text = `${first}; DECLARE rollcall_loaded NO SCROLL CURSOR WITH HOLD FOR ${select};
+    COMMIT AND CHAIN; FETCH ALL rollcall_loaded; CLOSE rollcall_loaded`;
+  const values = [JSON.stringify(rows), integer(Math.ceil(maxBytes ?? Number.POSITIVE_INFINITY))];
+  return { settings: DURABLE, text, values, trailing: 1, ids };
+}
+
+/** Selects `version`, `alarms` and further columns of the records of a {@link loadQuery}, up to its `maxBytes`. */
+function fittingRecords({ alarms, states }: StoreTables, columns: string): string {
   // `octet_length` needs only the header of a large value.
-  const bytes = `coalesce(octet_length(state), 0) + (SELECT coalesce(sum(octet_length(name)), 0) FROM ${alarms} ${ofRecord})`;
+  const bytes = `coalesce(octet_length(state), 0) + (SELECT coalesce(sum(octet_length(name)), 0) FROM ${alarms} ${OF_RECORD})`;
   const measured = `SELECT given.*, version, state,
       sum(${bytes}) OVER (ORDER BY place ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS earlier_bytes
     FROM ${recordset(1, "place integer")}
-    LEFT JOIN LATERAL (SELECT version, state FROM ${states} ${ofRecord} LIMIT 1) AS stored ON true`;
-  // Only a second statement sees the alarms of a commit for which the first one has waited. The cursor keeps the
-  // result on the server until the locks are released. After an error, the chain makes a pooler close the connection.
-  const text = `${first};
-    DECLARE rollcall_loaded NO SCROLL CURSOR WITH HOLD FOR SELECT version::text, state,
-      (SELECT json_agg(json_build_object('name', name, 'at', at))::text FROM ${alarms} ${ofRecord}) AS alarms
-      FROM (${measured}) AS given WHERE place = 0 OR earlier_bytes < ${value(2)}::bigint ORDER BY place;
-    COMMIT AND CHAIN; FETCH ALL rollcall_loaded; CLOSE rollcall_loaded`;
-  const values = [JSON.stringify(rows), integer(Math.ceil(maxBytes ?? Number.POSITIVE_INFINITY))];
-  return { settings: DURABLE, text, values, trailing: 1 };
+    LEFT JOIN LATERAL (SELECT version, state FROM ${states} ${OF_RECORD} LIMIT 1) AS stored ON true`;
+  return `SELECT version::text, ${columns},
+      (SELECT json_agg(json_build_object('name', name, 'at', at))::text FROM ${alarms} ${OF_RECORD}) AS alarms
+    FROM (${measured}) AS given WHERE place = 0 OR earlier_bytes < ${value(2)}::bigint`;
 }
 
 /**
@@ -84,7 +93,7 @@ export function commitQuery(tables: StoreTables, writes: readonly RecordWrite[])
     const text = `UPDATE ${tables.states} SET version = version + 1, state = ${value(4)}
       WHERE collection = ${value(1)} AND key = ${value(2)} AND version = ${value(3)}::bigint`;
     const values = [first.collection, first.key, integer(first.version), first.state];
-    return { settings: [NO_SCAN, SYNCHRONOUS], text, values, locksRows: true, isFrequent: true };
+    return { settings: [NO_SCAN, SYNCHRONOUS], text, values, locksRows: true, prepared: [text], ids: writes };
   }
   const rows = writes
     .map(({ collection, key, state, version }, place) => ({ collection, key, version, state, place }))
@@ -114,7 +123,15 @@ export function commitQuery(tables: StoreTables, writes: readonly RecordWrite[])
   const removal = removalOf(tables, writes, given);
   const text = `WITH ${steps.join(", ")} SELECT string_agg(place::text, ',') AS places FROM written${removal}`;
   const isFrequent = steps.length === 1 && !removal;
-  return { settings: DURABLE, text, values, trailing: removal ? 1 : 0, locksRows: true, isFrequent };
+  return {
+    settings: DURABLE,
+    text,
+    values,
+    trailing: removal ? 1 : 0,
+    locksRows: true,
+    ids: writes,
+    ...(isFrequent && { prepared: [text] }),
+  };
 }
 
 /** Adds rows to the values of a query, and returns their {@link recordset}. */
@@ -163,7 +180,7 @@ export function lockedQuery({ alarms, states }: StoreTables, ids: readonly Recor
 /** Rows: `place` in `ids` and `state`, of the records that exist. */
 export function peekQuery({ states }: StoreTables, ids: readonly RecordId[]): Query {
   const text = `SELECT place, state FROM ${recordset(1, "place text")} JOIN ${states} AS stored ON ${SAME_ID}`;
-  return { settings: BY_INDEX, text, values: [withPlaces(ids)], needsPrimary: true };
+  return { settings: BY_INDEX, text, values: [withPlaces(ids)], needsPrimary: true, ids };
 }
 
 /** Rows: `key` and `time`. */

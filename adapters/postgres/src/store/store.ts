@@ -8,7 +8,8 @@ import {
   type WriteResult,
 } from "@rollcall/core/store";
 import { sessionsOf } from "../connections/borrowed.js";
-import { type Connections, sessionsTo } from "../connections/pool.js";
+import { Connections } from "../connections/connections.js";
+import { sessionsTo } from "../connections/pool.js";
 import { endSessions, type Result, type Row } from "../connections/sessions.js";
 import { toPostgresError } from "../failures.js";
 import { type PostgresDiscoveryOptions, RULES } from "../options.js";
@@ -52,11 +53,8 @@ export const POSTGRES_STORE_DEFAULTS = Object.freeze({
 });
 
 const OWNER = "postgresStore";
-/**
- * One for each request that a node has in flight: a listing, a claim, two commits, one for its tenure and one for its
- * slots. So the tenure never waits for a connection. Each is opened when it is needed.
- */
-const CONNECTIONS = 6;
+/** The most connections for the records of actors, and for those of nodes. So a tenure never waits behind actors. */
+const CONNECTIONS = { actors: 5, nodes: 3 };
 
 const STORE_RULES: OptionRules<Omit<PostgresStoreOptions, "client">> = {
   url: RULES.url,
@@ -99,8 +97,10 @@ export function storeOn(options: PostgresStoreOptions, shared?: Connections): De
   const service = `${schema === undefined ? "" : `${schema}.`}${tablePrefix}_states`;
   const found = serverOf(OWNER, options, { ...checked, service, ...(pool && { client: pool }) }, tables);
   const server = pool ? { ...found, address: "the option pool" } : found;
-  const sessions = pool ? sessionsOf(pool, server) : sessionsTo(server, CONNECTIONS, shared);
-  const transact = transactionsOn(sessions, server, tables);
+  const connections = shared ?? new Connections();
+  const ofActors = pool ? sessionsOf(pool, server) : sessionsTo(server, CONNECTIONS.actors, connections);
+  const ofNodes = pool ? ofActors : sessionsTo(server, CONNECTIONS.nodes, connections);
+  const transact = transactionsOn(({ ids }) => (ids?.every(isOfNodes) ? ofNodes : ofActors), server, tables);
 
   /** Names the records that stay locked, so that one open transaction of a person does not fail all actors of a node. */
   const change = async (ids: readonly RecordId[], ...[request, query, isProof]: Parameters<Transact>) => {
@@ -163,8 +163,16 @@ export function storeOn(options: PostgresStoreOptions, shared?: Connections): De
       for (const { place, state } of rows) states[Number(place)] = state as string | null;
       return states;
     },
-    dispose: () => endSessions(sessions),
+    async dispose() {
+      const ended = Promise.all([...new Set([ofActors, ofNodes])].map(endSessions));
+      await (shared ? ended : connections.end(ended));
+    },
   });
+}
+
+/** Tenures, locks and the identity of the store. */
+function isOfNodes({ collection }: RecordId): boolean {
+  return collection.endsWith("/~identity") || collection.includes("/$/");
 }
 
 /** All columns are text, because the application may have replaced the parsers of `pg` for other types. */

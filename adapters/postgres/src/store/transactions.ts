@@ -37,7 +37,7 @@ export type Transact = (
 ) => Promise<Result>;
 
 /** Checks the database before the first query. Creates the tables if it has never seen one, unless the options forbid that. */
-export function transactionsOn(sessions: Sessions, server: Server, tables: StoreTables): Transact {
+export function transactionsOn(sessionsFor: (query: Query) => Sessions, server: Server, tables: StoreTables): Transact {
   const shared = settingsOf(server);
   // A row that stays locked fails the statement early, so that there is time to repeat it without that row.
   const lockTimeout = setting("lock_timeout", Math.ceil(server.timeoutMs / 3));
@@ -72,6 +72,7 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
     if (having(rows, "missing").length === 2 && !hadSeenTables) {
       if (!server.createTable) throw Object.assign(new Error(`${tables.states} does not exist`), { code: "42P01" });
       rows = await inspect(`${LOCK} ${tables.createSql}`);
+      if (!hasSeenTables) logger?.warn({ store: server.name }, creationOf(tables, String(rows[0]?.database)));
     }
     const missing = having(rows, "missing");
     if (missing.length > 0) {
@@ -100,11 +101,11 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
       let isSent = false;
       let result: Result;
       try {
-        result = await withSession(sessions, server, storeRequest.signal, async (ask, session) => {
+        result = await withSession(sessionsFor(query), server, storeRequest.signal, async (ask, session) => {
           isConnected = true;
           if (!isChecked) await check(ask, storeRequest);
           isSent = true;
-          const results = await (query.isFrequent ? planned(ask, session, request) : ask(request));
+          const results = await (query.prepared ? planned(ask, session, request, query.prepared) : ask(request));
           return results.at(-2 - (query.trailing ?? 0)) as Result;
         });
       } catch (error) {
@@ -123,6 +124,10 @@ export function transactionsOn(sessions: Sessions, server: Server, tables: Store
       return result;
     }
   };
+}
+
+function creationOf({ alarms, states }: StoreTables, database: string): string {
+  return `created the tables ${states} and ${alarms} in the database "${database}", so the store starts empty. If this is not the first start, check the URL, and whether an ORM has dropped them`;
 }
 
 /** One row for each table. Row security without a policy would hide alarms, without an error. */
