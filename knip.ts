@@ -24,7 +24,11 @@ export default {
     ...namesIn("docs", "devDependencies"),
   ],
   // These are complete only in the projects that tests make of them.
-  ignore: ["integration/packaging/nestjs/**", "packages/create-discovery/with-backend/**"],
+  ignore: [
+    "integration/bench/peers/project/**",
+    "integration/packaging/nestjs/**",
+    "packages/create-discovery/with-backend/**",
+  ],
   ignoreBinaries: ["pgrep", "ss"],
   workspaces: {
     ".": {

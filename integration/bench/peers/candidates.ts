@@ -1,0 +1,49 @@
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Readable } from "node:stream";
+import { freePort } from "../../harness/ports.ts";
+import type { Processes } from "../lib/processes.ts";
+
+const PROJECT = join(import.meta.dirname, "project");
+
+/** Starts each candidate in a process of its own. @returns their HTTP ports, by name */
+export async function startCandidates(processes: Processes, url: string, withPeers: boolean) {
+  const fork = (label: string) =>
+    processes.fork<typeof import("./node.ts")>(new URL("node.ts", import.meta.url), { label }).call;
+  const ports = {
+    "HTTP alone": await fork("HTTP alone").httpAlone(),
+    pg: await fork("pg").plainPg(url),
+    Rollcall: await fork("Rollcall").rollcall(url),
+  };
+  if (!withPeers) return ports;
+  const install = ["install", "--no-save", "--prefer-offline", "--ignore-scripts", "--prefix", PROJECT];
+  execFileSync("npm", install, { stdio: "inherit" });
+  const effect = processes.fork<{ start(url: string, runnerPort: number): number }>(
+    new URL("project/effect-cluster.ts", import.meta.url),
+  );
+  return {
+    ...ports,
+    "Effect's cluster": await effect.call.start(url, await freePort()),
+    "Durable Objects": await startWorkerd(processes),
+  };
+}
+
+async function startWorkerd({ servers }: Processes): Promise<number> {
+  const program: string = createRequire(join(PROJECT, "package.json"))("workerd").default;
+  const folder = await mkdtemp(join(tmpdir(), "rollcall-workerd-"));
+  const flags = ["serve", "workerd.capnp", `--directory-path=disk=${folder}`, "--control-fd=3"];
+  const child = spawn(program, flags, { cwd: PROJECT, stdio: ["ignore", "ignore", "inherit", "pipe"] });
+  const exited = once(child, "exit");
+  process.on("exit", () => child.kill("SIGKILL"));
+  servers.defer(async () => {
+    child.kill("SIGKILL");
+    await exited;
+    await rm(folder, { recursive: true });
+  });
+  for await (const event of child.stdio[3] as Readable) return JSON.parse(String(event)).port;
+  throw new Error("workerd has ended before it listened.");
+}
