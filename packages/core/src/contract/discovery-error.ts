@@ -79,7 +79,7 @@ export function failure(
 }
 
 export function timedOut(adapter: string, what: string, limitMs: number): DiscoveryError {
-  return failure(adapter, "TIMED_OUT", `${what} took longer than ${limitMs} ms.`);
+  return failure(adapter, "TIMED_OUT", `${what} took longer than ${Math.round(limitMs)} ms.`);
 }
 
 export function ended(adapter: string): DiscoveryError {
