@@ -19,7 +19,7 @@ const newKey = () => `new-${made++}`;
 const runningKey = () => `running-${made++ % RUNNING_KEYS}`;
 
 export const WORKLOADS: readonly Workload[] = [
-  { name: "hot", title: "one hot key, 64 callers", least: 5, rate: callers(64, () => "hot") },
+  { name: "hot", title: "one hot key, 64 callers", least: 5.7, rate: callers(64, () => "hot") },
   {
     name: "running",
     title: "1,000 running keys, 64 callers",
