@@ -93,7 +93,7 @@ const background = [
     simulation("outages", "--outages --seeds 200 --nodes 1-14"),
     simulation("large outages", "--outages --seeds 4 --nodes 15-200"),
     simulation("planned moves", "--planned --seeds 200"),
-    simulation("rude programs", "--rude --seeds 24 --twice 24"),
+    simulation("misbehaving programs", "--misbehaving --seeds 24 --twice 24"),
     simulation("stored actors", "--stored --seeds 16 --twice 16"),
   ),
 ];

@@ -31,8 +31,8 @@ describe("npm run simulate", () => {
     expect(code).toBe(0);
   });
 
-  it("runs a scenario with rude programs twice, with the same trace", async () => {
-    const { code, stdout } = await run(["--rude", "--seed", "19", "--shards", "8"]);
+  it("runs a scenario with misbehaving programs twice, with the same trace", async () => {
+    const { code, stdout } = await run(["--misbehaving", "--seed", "19", "--shards", "8"]);
     expect(stdout).toMatch(/Seed 19 \(5 nodes, leaseMajority; join, .*\): all invariants held\./);
     expect(stdout).toMatch(/Trace [0-9a-f]{16}, equal in two runs\./);
     expect(code).toBe(0);
@@ -55,8 +55,8 @@ describe("npm run simulate", () => {
     [["--seeds", "9-5"], "--seeds takes a number"],
     [["--nodes", "1-5"], "--nodes takes numbers from 2"],
     [["--seed", "1-5"], "--seed takes one number"],
-    [["--rude", "--planned"], "--rude excludes --planned"],
-    [["--stored", "--rude"], "--stored excludes --rude"],
+    [["--misbehaving", "--planned"], "--misbehaving excludes --planned"],
+    [["--stored", "--misbehaving"], "--stored excludes --misbehaving"],
     [["--workers", "0"], "--workers takes a number"],
   ])("rejects the arguments %j and prints the usage", async (args, complaint) => {
     const { code, stderr } = await run(args);

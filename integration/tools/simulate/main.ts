@@ -6,8 +6,8 @@ import { runAll } from "./lib/pool.ts";
 import { Progress } from "./lib/progress.ts";
 import type { Report, Task } from "./lib/protocol.ts";
 import { parseRange, parseSeeds, type SeedRange } from "./lib/seed-range.ts";
+import { makePlan } from "./misbehaving/plan.ts";
 import { makeOutagePlan } from "./outages/outage-plan.ts";
-import { makePlan } from "./rude/plan.ts";
 import { makeSidesPlan } from "./sides/sides-plan.ts";
 import { makeStoredPlan } from "./stored/stored-steps.ts";
 
@@ -17,7 +17,7 @@ const HELP = `npm run simulate -- [options]
   --seeds 2000     runs the seeds 1 to 2000, or a range such as 501-700 (default: 200)
   --about TEXT     only scenarios whose description contains this: "first start", "actors", "keep-majority", "9 nodes"
   --planned        only scenarios without faults: rolling restarts, nodes that start or leave together
-  --rude           scenarios whose programs hang, throw, block and give up; counts the kinds of violations
+  --misbehaving           scenarios whose programs hang, throw, block and give up; counts the kinds of violations
   --stored         scenarios whose actors and job have a store that stalls, fails and loses responses
   --sides          one partition or crash in a cluster of any size, whose supervisor restarts what ends
   --outages        one fault or two in a cluster with a backend; also checks that keys respond in time
@@ -25,7 +25,7 @@ const HELP = `npm run simulate -- [options]
   --trace          with --seed: prints each event with time and node; for a failing scenario, only the necessary ones
   --nodes 5-9      size of the clusters (default: 5-9; with --planned 3-6; with --sides 2-200; with --outages 1-200)
   --steps 25       events in a scenario besides the first starts (default: 25; with --planned 8)
-  --shards 1024    shards of entities: 1024 as in production, which is slower (default: ${FEW_SHARDS}; with --rude 1024)
+  --shards 1024    shards of entities: 1024 as in production, which is slower (default: ${FEW_SHARDS}; with --misbehaving 1024)
   --workers 2      number of processes (default: 2)
   --twice 50       runs every 50th seed twice and compares the traces (default: 50; 0: never)
   --mutants        adds known faults to the code, one at a time, and prints which seed detects each
@@ -39,7 +39,7 @@ const { values: options } = parseArgs({
     seeds: { type: "string", default: "200" },
     about: { type: "string" },
     planned: { type: "boolean", default: false },
-    rude: { type: "boolean", default: false },
+    misbehaving: { type: "boolean", default: false },
     stored: { type: "boolean", default: false },
     sides: { type: "boolean", default: false },
     outages: { type: "boolean", default: false },
@@ -71,18 +71,18 @@ async function main(): Promise<number> {
     twice: number;
   };
   try {
-    const { check, outages, planned, rude, sides, stored } = options;
-    if (outages && (sides || rude || planned || stored || options.steps !== undefined)) {
-      throw new Error("--outages excludes --sides, --rude, --planned, --stored and --steps");
+    const { check, outages, planned, misbehaving, sides, stored } = options;
+    if (outages && (sides || misbehaving || planned || stored || options.steps !== undefined)) {
+      throw new Error("--outages excludes --sides, --misbehaving, --planned, --stored and --steps");
     }
-    if (sides && (rude || planned || stored || options.steps !== undefined)) {
-      throw new Error("--sides excludes --rude, --planned, --stored and --steps");
+    if (sides && (misbehaving || planned || stored || options.steps !== undefined)) {
+      throw new Error("--sides excludes --misbehaving, --planned, --stored and --steps");
     }
-    if (rude && (planned || options.nodes !== undefined || options.steps !== undefined)) {
-      throw new Error("--rude excludes --planned, --nodes and --steps");
+    if (misbehaving && (planned || options.nodes !== undefined || options.steps !== undefined)) {
+      throw new Error("--misbehaving excludes --planned, --nodes and --steps");
     }
-    if (stored && (rude || planned || options.nodes !== undefined || options.steps !== undefined)) {
-      throw new Error("--stored excludes --rude, --planned, --nodes and --steps");
+    if (stored && (misbehaving || planned || options.nodes !== undefined || options.steps !== undefined)) {
+      throw new Error("--stored excludes --misbehaving, --planned, --nodes and --steps");
     }
     const nodes = parseRange(
       "--nodes",
@@ -96,13 +96,13 @@ async function main(): Promise<number> {
         nodes: [nodes.least, nodes.most],
         steps,
         ...(planned ? { plannedMoves: true } : {}),
-        ...(rude ? { rude } : {}),
+        ...(misbehaving ? { misbehaving } : {}),
         ...(stored ? { stored } : {}),
         ...(sides ? { sides } : {}),
         ...(outages ? { outages } : {}),
         ...(check === undefined ? {} : { check }),
       },
-      shards: parseRange("--shards", options.shards ?? `${rude ? 1_024 : FEW_SHARDS}`).most,
+      shards: parseRange("--shards", options.shards ?? `${misbehaving ? 1_024 : FEW_SHARDS}`).most,
       workers: parseRange("--workers", options.workers).most,
       twice: options.twice === "0" ? 0 : parseRange("--twice", options.twice).most,
     };
@@ -159,13 +159,13 @@ function describe(seed: number, task: StoryOptions): string {
   if (options.sides) return makeSidesPlan(seed, task.nodes as Task["nodes"]).about;
   if (options.outages) return makeOutagePlan(seed, task.nodes as Task["nodes"]).about;
   if (options.stored) return makeStoredPlan(seed).about;
-  return options.rude ? makePlan(seed).about : describeStory(seed, task);
+  return options.misbehaving ? makePlan(seed).about : describeStory(seed, task);
 }
 
 /** The given options that a command needs to repeat a scenario. */
 function scenarioFlags(): string {
   const given = (["nodes", "steps", "shards"] as const).filter((name) => options[name] !== undefined);
-  const profile = (["rude", "stored", "sides", "outages", "planned"] as const)
+  const profile = (["misbehaving", "stored", "sides", "outages", "planned"] as const)
     .map((name) => (options[name] ? `--${name} ` : ""))
     .join("");
   return `${profile}${given.map((name) => `--${name} ${options[name]} `).join("")}--trace `;

@@ -6,8 +6,8 @@ export interface Task {
   readonly nodes: readonly [least: number, most: number];
   readonly steps: number;
   readonly plannedMoves?: boolean;
-  /** Whether the programs are rude. The seed alone decides the size and the steps then. */
-  readonly rude?: boolean;
+  /** Whether the programs are misbehaving. The seed alone decides the size and the steps then. */
+  readonly misbehaving?: boolean;
   /** Whether the actors have a store with faults. The seed alone decides the size and the steps then. */
   readonly stored?: boolean;
   /** Whether one fault strikes a supervised cluster. The seed decides the steps then. */

@@ -1,5 +1,5 @@
 import type { Mutant } from "../lib/bundle.ts";
-import { STORE_RULES } from "../rude/rules.ts";
+import { STORE_RULES } from "../misbehaving/rules.ts";
 
 const TENURE = "packages/actors/src/storage/session";
 const STORAGE = "packages/actors/src/storage";

@@ -1,4 +1,4 @@
-import { between, pick } from "../rude/plan.ts";
+import { between, pick } from "../misbehaving/plan.ts";
 import type { OwnersProgram } from "../sides/owners-program.ts";
 import { hostOf } from "../sides/supervised-world.ts";
 import type { Fault } from "./outage-plan.ts";

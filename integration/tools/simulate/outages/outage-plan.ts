@@ -1,5 +1,5 @@
 import { seededRandom } from "@rollcall/testkit";
-import { between, pick } from "../rude/plan.ts";
+import { between, pick } from "../misbehaving/plan.ts";
 import type { WorldPlan } from "../sides/supervised-world.ts";
 import { BOUND_MS } from "./rules.ts";
 

@@ -1,7 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import type { Report, Task } from "../lib/protocol.ts";
-import { pick } from "../rude/plan.ts";
-import { type Played, report } from "../rude/run-rude.ts";
+import { pick } from "../misbehaving/plan.ts";
+import { type Played, report } from "../misbehaving/run-misbehaving.ts";
 import { OwnersProgram } from "../sides/owners-program.ts";
 import { SIDE_RULES } from "../sides/rules.ts";
 import { isUp } from "../sides/supervised-world.ts";

@@ -2,8 +2,8 @@
 
 import type { Task } from "../lib/protocol.ts";
 import { runScenario } from "../lib/run-scenario.ts";
+import { runMisbehaving } from "../misbehaving/run-misbehaving.ts";
 import { runOutages } from "../outages/run-outages.ts";
-import { runRude } from "../rude/run-rude.ts";
 import { runSides } from "../sides/run-sides.ts";
 import { runStored } from "../stored/run-stored.ts";
 
@@ -14,7 +14,7 @@ process.on("message", async (task: Task) => {
   // Scenarios make thousands of expected errors. Their stacks are only recorded when a failure is repeated.
   Error.stackTraceLimit = 0;
   const runSupervised = task.sides ? runSides : task.outages ? runOutages : undefined;
-  const runWhole = task.stored ? runStored : task.rude ? runRude : runSupervised;
+  const runWhole = task.stored ? runStored : task.misbehaving ? runMisbehaving : runSupervised;
   let report = await (runWhole?.(task, task.trace ? console.log : undefined) ?? runScenario(task));
   if (runWhole === undefined && (task.trace || report.kind === "failed")) {
     Error.stackTraceLimit = 10;

@@ -1,5 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { between, pick } from "../rude/plan.ts";
+import { between, pick } from "../misbehaving/plan.ts";
 import type { OwnersProgram } from "./owners-program.ts";
 import { SIDE_RULES } from "./rules.ts";
 import type { Fault } from "./sides-plan.ts";

@@ -1,6 +1,6 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import type { Report, Task } from "../lib/protocol.ts";
-import { type Played, report } from "../rude/run-rude.ts";
+import { type Played, report } from "../misbehaving/run-misbehaving.ts";
 import { OwnersProgram } from "./owners-program.ts";
 import { partition } from "./partition.ts";
 import { SIDE_RULES } from "./rules.ts";

@@ -1,5 +1,5 @@
 import { seededRandom } from "@rollcall/testkit";
-import { between, pick } from "../rude/plan.ts";
+import { between, pick } from "../misbehaving/plan.ts";
 
 export type SidesStrategy = "timeoutDowning" | "keepMajority" | "staticQuorum" | "keepOldest" | "leaseMajority";
 

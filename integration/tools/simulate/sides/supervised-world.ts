@@ -9,7 +9,7 @@ import {
 } from "@rollcall/cluster";
 import { staticDiscovery } from "@rollcall/static";
 import { FrameTrace, SimulatedCluster } from "@rollcall/testkit";
-import type { Violation } from "../rude/rules.ts";
+import type { Violation } from "../misbehaving/rules.ts";
 import type { SidesPlan, SidesStrategy } from "./sides-plan.ts";
 
 /** Nodes that join later, at most. The formation guard has to count them. */

@@ -1,13 +1,13 @@
 import { DistributedActor } from "@rollcall/cluster/actors";
-import { between } from "../rude/plan.ts";
-import type { RudeNode, RudeWorld } from "../rude/rude-world.ts";
-import { STORE_RULES } from "../rude/rules.ts";
+import type { MisbehavingNode, MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
+import { between } from "../misbehaving/plan.ts";
+import { STORE_RULES } from "../misbehaving/rules.ts";
 import type { Values, WriteHistory } from "./write-history.ts";
 
 /** What the ledgers of one node use. */
 export interface Surroundings {
-  readonly world: RudeWorld;
-  readonly node: RudeNode;
+  readonly world: MisbehavingWorld;
+  readonly node: MisbehavingNode;
   readonly history: WriteHistory;
   /** Call another actor, and publish to a topic. */
   readonly call: (entry: number) => Promise<unknown>;

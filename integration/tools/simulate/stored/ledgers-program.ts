@@ -4,9 +4,14 @@ import { entities } from "@rollcall/entities";
 import { schedule } from "@rollcall/schedule";
 import type { SimulatedStore } from "@rollcall/testkit";
 import { topic } from "@rollcall/topics";
-import { between, pick } from "../rude/plan.ts";
-import { failureOf, type RudeNode, type RudeProgram, type RudeWorld } from "../rude/rude-world.ts";
-import { STORE_RULES } from "../rude/rules.ts";
+import {
+  failureOf,
+  type MisbehavingNode,
+  type MisbehavingProgram,
+  type MisbehavingWorld,
+} from "../misbehaving/misbehaving-world.ts";
+import { between, pick } from "../misbehaving/plan.ts";
+import { STORE_RULES } from "../misbehaving/rules.ts";
 import { Ledger, REFUSAL, ReentrantLedger, type Surroundings } from "./ledger.ts";
 import { WriteHistory } from "./write-history.ts";
 
@@ -33,17 +38,17 @@ class Witness extends DistributedActor.with("note") {
 }
 
 /** All nodes host and call ledgers that have a store, and have a job with that store. */
-export class LedgersProgram implements RudeProgram {
+export class LedgersProgram implements MisbehavingProgram {
   readonly history: WriteHistory;
-  readonly #world: RudeWorld;
+  readonly #world: MisbehavingWorld;
   readonly #store: SimulatedStore;
-  readonly #storeOf: (node: RudeNode) => Store;
-  readonly #refs = new Map<RudeNode, (name: string) => ActorRef<Ledger>>();
+  readonly #storeOf: (node: MisbehavingNode) => Store;
+  readonly #refs = new Map<MisbehavingNode, (name: string) => ActorRef<Ledger>>();
   /** The host that has run each time of the job. */
   readonly #runs = new Map<number, string>();
   readonly #idleMs: number;
 
-  constructor(world: RudeWorld, store: SimulatedStore, storeOf: (node: RudeNode) => Store) {
+  constructor(world: MisbehavingWorld, store: SimulatedStore, storeOf: (node: MisbehavingNode) => Store) {
     this.#world = world;
     this.#store = store;
     this.#storeOf = storeOf;
@@ -51,7 +56,7 @@ export class LedgersProgram implements RudeProgram {
     this.#idleMs = pick(world.random, [500, 3_000, 120_000]);
   }
 
-  start(node: RudeNode): void {
+  start(node: MisbehavingNode): void {
     const { history } = this;
     const { host, system } = node;
     const world = this.#world;
@@ -115,7 +120,7 @@ export class LedgersProgram implements RudeProgram {
     this.history.checkAtRest();
   }
 
-  async #call(node: RudeNode, name: string): Promise<void> {
+  async #call(node: MisbehavingNode, name: string): Promise<void> {
     const { history } = this;
     const { random } = this.#world;
     const ledger = this.#ref(node, name);
@@ -142,7 +147,7 @@ export class LedgersProgram implements RudeProgram {
     if (read !== undefined) history.seen(Number(read), "the error of a method");
   }
 
-  #ref(node: RudeNode, name: string): ActorRef<Ledger> {
+  #ref(node: MisbehavingNode, name: string): ActorRef<Ledger> {
     return (this.#refs.get(node) as (name: string) => ActorRef<Ledger>)(name);
   }
 

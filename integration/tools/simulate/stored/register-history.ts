@@ -1,5 +1,5 @@
-import type { RudeWorld } from "../rude/rude-world.ts";
-import { STORE_RULES } from "../rude/rules.ts";
+import type { MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
+import { STORE_RULES } from "../misbehaving/rules.ts";
 import { type Operation, refute, type Value } from "./linearizability.ts";
 
 type Effect = Pick<Operation, "found" | "written">;
@@ -10,12 +10,12 @@ export class RegisterHistory {
   readonly latest = new Map<string, object>();
   /** The values that were written with an alarm. */
   readonly expiring = new Set<Value>();
-  readonly #world: RudeWorld;
+  readonly #world: MisbehavingWorld;
   readonly #operations = new Map<string, Set<Operation>>();
   #events = 0;
   #values = 0;
 
-  constructor(world: RudeWorld) {
+  constructor(world: MisbehavingWorld) {
     this.#world = world;
   }
 

@@ -1,14 +1,14 @@
 import { DistributedActor } from "@rollcall/cluster/actors";
-import { between } from "../rude/plan.ts";
-import type { RudeNode, RudeWorld } from "../rude/rude-world.ts";
-import { STORE_RULES } from "../rude/rules.ts";
+import type { MisbehavingNode, MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
+import { between } from "../misbehaving/plan.ts";
+import { STORE_RULES } from "../misbehaving/rules.ts";
 import type { Value } from "./linearizability.ts";
 import type { RegisterHistory } from "./register-history.ts";
 
 /** What the registers of one node use. */
 export interface RegisterSurroundings {
-  readonly world: RudeWorld;
-  readonly node: RudeNode;
+  readonly world: MisbehavingWorld;
+  readonly node: MisbehavingNode;
   readonly history: RegisterHistory;
   /** Publishes to a topic, and resolves when the message has left the actor. */
   readonly publish: () => Promise<unknown>;

@@ -2,8 +2,13 @@ import { type ActorRef, isSafeToRepeat } from "@rollcall/cluster/actors";
 import type { Store } from "@rollcall/core/store";
 import { entities } from "@rollcall/entities";
 import { topic } from "@rollcall/topics";
-import { between, pick } from "../rude/plan.ts";
-import { failureOf, type RudeNode, type RudeProgram, type RudeWorld } from "../rude/rude-world.ts";
+import {
+  failureOf,
+  type MisbehavingNode,
+  type MisbehavingProgram,
+  type MisbehavingWorld,
+} from "../misbehaving/misbehaving-world.ts";
+import { between, pick } from "../misbehaving/plan.ts";
 import type { Value } from "./linearizability.ts";
 import { REJECTION, Register } from "./register.ts";
 import { RegisterHistory } from "./register-history.ts";
@@ -12,23 +17,23 @@ const SINGLETON = "register";
 export const REGISTERS = [SINGLETON, "a", "b", "c", "d"];
 
 /** All nodes host registers, and call them from wherever they are: also while they are paused, down or cut off. */
-export class RegistersProgram implements RudeProgram {
+export class RegistersProgram implements MisbehavingProgram {
   readonly history: RegisterHistory;
   /** Set while the steps need all instances to stay, which a write in an outage would end. */
   isReadOnly = false;
-  readonly #world: RudeWorld;
-  readonly #storeOf: (node: RudeNode) => Store;
-  readonly #refs = new Map<RudeNode, (key: string) => ActorRef<Register>>();
+  readonly #world: MisbehavingWorld;
+  readonly #storeOf: (node: MisbehavingNode) => Store;
+  readonly #refs = new Map<MisbehavingNode, (key: string) => ActorRef<Register>>();
   /** The value of each key that a caller has found or written last. */
   readonly #known = new Map<string, Value>();
 
-  constructor(world: RudeWorld, storeOf: (node: RudeNode) => Store) {
+  constructor(world: MisbehavingWorld, storeOf: (node: MisbehavingNode) => Store) {
     this.#world = world;
     this.#storeOf = storeOf;
     this.history = new RegisterHistory(world);
   }
 
-  start(node: RudeNode): void {
+  start(node: MisbehavingNode): void {
     const world = this.#world;
     const { system } = node;
     const store = this.#storeOf(node);
@@ -46,18 +51,18 @@ export class RegistersProgram implements RudeProgram {
   }
 
   /** Resolves with whether the read was confirmed. */
-  read(node: RudeNode, key: string): Promise<boolean> {
+  read(node: MisbehavingNode, key: string): Promise<boolean> {
     return this.#record(node, key, "a read", {}, (register) => register.read());
   }
 
   /** Resolves with whether the write was confirmed. */
-  write(node: RudeNode, key: string, expiresInMs?: number): Promise<boolean> {
+  write(node: MisbehavingNode, key: string, expiresInMs?: number): Promise<boolean> {
     const written = this.history.newValue();
     if (expiresInMs !== undefined) this.history.expiring.add(written);
     return this.#record(node, key, "a write", { written }, (register) => register.write(written, expiresInMs));
   }
 
-  #call(node: RudeNode, key: string): Promise<unknown> {
+  #call(node: MisbehavingNode, key: string): Promise<unknown> {
     const { random } = this.#world;
     const choice = this.isReadOnly ? 0 : random();
     if (choice < 0.55) return this.read(node, key);
@@ -70,7 +75,7 @@ export class RegistersProgram implements RudeProgram {
   }
 
   async #record(
-    node: RudeNode,
+    node: MisbehavingNode,
     key: string,
     what: string,
     effect: { readonly found?: Value; readonly written?: Value },
@@ -91,7 +96,7 @@ export class RegistersProgram implements RudeProgram {
     }
   }
 
-  #ref(node: RudeNode, key: string): ActorRef<Register> {
+  #ref(node: MisbehavingNode, key: string): ActorRef<Register> {
     return (this.#refs.get(node) as (key: string) => ActorRef<Register>)(key);
   }
 }

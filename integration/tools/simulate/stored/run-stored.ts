@@ -1,9 +1,9 @@
 import { SimulatedStore, seededRandom } from "@rollcall/testkit";
 import type { Report, Task } from "../lib/protocol.ts";
-import { pick } from "../rude/plan.ts";
-import { type RudeNode, RudeWorld } from "../rude/rude-world.ts";
-import { STORE_RULES } from "../rude/rules.ts";
-import { type Played, report } from "../rude/run-rude.ts";
+import { type MisbehavingNode, MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
+import { pick } from "../misbehaving/plan.ts";
+import { STORE_RULES } from "../misbehaving/rules.ts";
+import { type Played, report } from "../misbehaving/run-misbehaving.ts";
 import { LedgersProgram } from "./ledgers-program.ts";
 import { RegistersProgram } from "./registers-program.ts";
 import { SteadyFaults } from "./steady-faults.ts";
@@ -22,12 +22,12 @@ export function runStored(task: StoredTask, onTrace?: (line: string) => void): P
 
 async function play({ focus, seed }: StoredTask, onTrace?: (line: string) => void): Promise<Played> {
   const plan = makeStoredPlan(seed, focus);
-  const world = new RudeWorld(plan, onTrace);
+  const world = new MisbehavingWorld(plan, onTrace);
   const { clock } = world.cluster;
   const random = seededRandom(`${seed} store`);
   const store = new SimulatedStore({ clock, random, lagMs: [1, pick(random, [5, 30, 300])] });
   const connections = new StoreConnections(world, store, plan.hasPeek);
-  const storeOf = (node: RudeNode) => connections.of(node);
+  const storeOf = (node: MisbehavingNode) => connections.of(node);
   const program = new LedgersProgram(world, store, storeOf);
   const registers = new RegistersProgram(world, storeOf);
   world.programs.push(program, registers);
@@ -46,7 +46,7 @@ async function play({ focus, seed }: StoredTask, onTrace?: (line: string) => voi
 
 async function perform(
   plan: StoredPlan,
-  world: RudeWorld,
+  world: MisbehavingWorld,
   steps: StoredSteps,
   steady: SteadyFaults,
   program: LedgersProgram,

@@ -1,20 +1,20 @@
 import type { SimulatedStore } from "@rollcall/testkit";
-import { pick } from "../rude/plan.ts";
-import type { RudeNode, RudeWorld } from "../rude/rude-world.ts";
-import { STORE_RULES } from "../rude/rules.ts";
+import type { MisbehavingNode, MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
+import { pick } from "../misbehaving/plan.ts";
+import { STORE_RULES } from "../misbehaving/rules.ts";
 import { REGISTERS, type RegistersProgram } from "./registers-program.ts";
 
 export const STEADY_FAULTS = ["long partition", "one node loses the store", "outage", "second cluster"] as const;
 
-type Call = (node: RudeNode, key: string) => Promise<boolean>;
+type Call = (node: MisbehavingNode, key: string) => Promise<boolean>;
 
 /** One fault at a time in a healthy cluster, for the promises of what goes on meanwhile. */
 export class SteadyFaults {
-  readonly #world: RudeWorld;
+  readonly #world: MisbehavingWorld;
   readonly #store: SimulatedStore;
   readonly #registers: RegistersProgram;
 
-  constructor(world: RudeWorld, store: SimulatedStore, registers: RegistersProgram) {
+  constructor(world: MisbehavingWorld, store: SimulatedStore, registers: RegistersProgram) {
     this.#world = world;
     this.#store = store;
     this.#registers = registers;
@@ -33,7 +33,7 @@ export class SteadyFaults {
     world.cluster.network.heal();
   }
 
-  async #partition(victim: RudeNode): Promise<void> {
+  async #partition(victim: MisbehavingNode): Promise<void> {
     const world = this.#world;
     const nodes = [victim, ...world.running.filter((node) => node !== victim)];
     const count = Math.floor(nodes.length / 2);
@@ -61,7 +61,7 @@ export class SteadyFaults {
     world.cluster.kill(stranger.system);
   }
 
-  async #cutOff(victim: RudeNode): Promise<void> {
+  async #cutOff(victim: MisbehavingNode): Promise<void> {
     const world = this.#world;
     this.#store.cutOff([victim.host]);
     await world.cluster.clock.advance(30_000);
@@ -72,7 +72,7 @@ export class SteadyFaults {
 
   async #outage(): Promise<void> {
     const world = this.#world;
-    const read = (node: RudeNode, key: string) => this.#registers.read(node, key);
+    const read = (node: MisbehavingNode, key: string) => this.#registers.read(node, key);
     this.#registers.isReadOnly = true;
     // The alarms fire, whose commits would fail.
     await world.cluster.clock.advance(8_000);
@@ -85,8 +85,8 @@ export class SteadyFaults {
     this.#registers.isReadOnly = false;
   }
 
-  async #requireOneSide(sides: readonly (readonly RudeNode[])[]): Promise<void> {
-    const write = (node: RudeNode, key: string) => this.#registers.write(node, key);
+  async #requireOneSide(sides: readonly (readonly MisbehavingNode[])[]): Promise<void> {
+    const write = (node: MisbehavingNode, key: string) => this.#registers.write(node, key);
     const [one, other] = await this.#confirmedOn(sides, write);
     for (const key of REGISTERS) {
       const count = Number(one?.has(key)) + Number(other?.has(key));
@@ -94,12 +94,12 @@ export class SteadyFaults {
     }
   }
 
-  async #confirmed(nodes: readonly RudeNode[], call: Call): Promise<ReadonlySet<string>> {
+  async #confirmed(nodes: readonly MisbehavingNode[], call: Call): Promise<ReadonlySet<string>> {
     return (await this.#confirmedOn([nodes], call))[0] as ReadonlySet<string>;
   }
 
   /** Calls each key from each side once a second, for a while. @returns the keys for which each side had success */
-  async #confirmedOn(sides: readonly (readonly RudeNode[])[], call: Call): Promise<ReadonlySet<string>[]> {
+  async #confirmedOn(sides: readonly (readonly MisbehavingNode[])[], call: Call): Promise<ReadonlySet<string>[]> {
     const world = this.#world;
     const confirmed = sides.map(() => new Set<string>());
     for (let round = 0; round < 10; round++) {

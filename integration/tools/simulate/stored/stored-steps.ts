@@ -1,7 +1,7 @@
 import { type SimulatedStore, seededRandom } from "@rollcall/testkit";
-import { between, type Plan, pick, type Strategy } from "../rude/plan.ts";
-import type { RudeNode, RudeWorld } from "../rude/rude-world.ts";
-import { RULES } from "../rude/rules.ts";
+import type { MisbehavingNode, MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
+import { between, type Plan, pick, type Strategy } from "../misbehaving/plan.ts";
+import { RULES } from "../misbehaving/rules.ts";
 import { STEADY_FAULTS } from "./steady-faults.ts";
 import type { StoreConnections } from "./store-connections.ts";
 
@@ -53,13 +53,13 @@ export function makeStoredPlan(seed: number, focus?: string): StoredPlan {
 
 /** Carries out the steps of a scenario. The next one may begin before the cluster has recovered. */
 export class StoredSteps {
-  readonly #world: RudeWorld;
+  readonly #world: MisbehavingWorld;
   readonly #store: SimulatedStore;
   readonly #connections: StoreConnections;
   /** The number of nodes that have to be up. */
   #size: number;
 
-  constructor(world: RudeWorld, store: SimulatedStore, connections: StoreConnections) {
+  constructor(world: MisbehavingWorld, store: SimulatedStore, connections: StoreConnections) {
     this.#connections = connections;
     this.#world = world;
     this.#store = store;
@@ -69,7 +69,7 @@ export class StoredSteps {
   async perform([event, fault]: Step): Promise<void> {
     const world = this.#world;
     const { active, cluster, random } = world;
-    const victim = pick<RudeNode | undefined>(random, active);
+    const victim = pick<MisbehavingNode | undefined>(random, active);
     world.tell(`step: ${event}`);
     // The fault of the store begins before or after the event.
     const timer = cluster.clock.schedule(between(random, 0, 3_000), () => this.#breakStore(fault));
@@ -94,7 +94,8 @@ export class StoredSteps {
   async recover(): Promise<boolean> {
     const world = this.#world;
     const since = world.now;
-    const isComplete = ({ system: { cluster } }: RudeNode) => cluster.membership.withStatus("up").length === this.#size;
+    const isComplete = ({ system: { cluster } }: MisbehavingNode) =>
+      cluster.membership.withStatus("up").length === this.#size;
     for (let agreedMs = 0; agreedMs < 3_000; ) {
       if (world.now - since > RECOVERY_MS) {
         world.violate(RULES.recovers, `${world.active.filter(isComplete).length} of ${this.#size} nodes see all`);
@@ -106,7 +107,7 @@ export class StoredSteps {
     return true;
   }
 
-  #strike(event: Step[0], victim: RudeNode): void {
+  #strike(event: Step[0], victim: MisbehavingNode): void {
     const world = this.#world;
     if (event === "kill") world.kill(victim);
     if (event === "kill all") for (const node of world.running) if (node.leavesAt === undefined) world.kill(node);

@@ -1,7 +1,7 @@
 import type { RecordWrite } from "@rollcall/core/store";
 import { FrameTrace, type SimulatedStore } from "@rollcall/testkit";
-import type { RudeWorld } from "../rude/rude-world.ts";
-import { STORE_RULES } from "../rude/rules.ts";
+import type { MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
+import { STORE_RULES } from "../misbehaving/rules.ts";
 
 /** What a ledger stores. */
 export interface Values {
@@ -24,7 +24,7 @@ const ALARM_LATE_MS = 60_000;
 export class WriteHistory {
   /** A hash of all writes, with their exact times. */
   readonly writes = new FrameTrace();
-  readonly #world: RudeWorld;
+  readonly #world: MisbehavingWorld;
   readonly #store: SimulatedStore;
   /** By the collection and the key. */
   readonly #records = new Map<string, Values>();
@@ -40,7 +40,7 @@ export class WriteHistory {
   readonly #superseded = new Map<string, number[]>();
   readonly #thrown = new Set<number>();
 
-  constructor(world: RudeWorld, store: SimulatedStore) {
+  constructor(world: MisbehavingWorld, store: SimulatedStore) {
     this.#world = world;
     this.#store = store;
     store.onWrite = (write) => /\/(job|register)$/.test(write.collection) || this.#onWrite(write);

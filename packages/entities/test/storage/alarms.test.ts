@@ -2,7 +2,7 @@ import { detached, sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { entities } from "../../src/index.js";
 import { nameOf, shardOf } from "../../src/shards/entity-name.js";
-import { readAll } from "../support/rude-world.js";
+import { readAll } from "../support/misbehaving-world.js";
 import { Box, keysUpTo, type StoredNode, StoredWorld, storeOf } from "../support/stored-world.js";
 
 const DAY_MS = 86_400_000;

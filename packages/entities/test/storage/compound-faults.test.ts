@@ -2,7 +2,7 @@ import { DiscoveryError } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { entities } from "../../src/index.js";
 import { Database, storeAt } from "../support/databases.js";
-import { readAll } from "../support/rude-world.js";
+import { readAll } from "../support/misbehaving-world.js";
 import { Box, StoredWorld, storeOf } from "../support/stored-world.js";
 
 describe("a write whose response is lost", () => {

@@ -3,7 +3,7 @@ import { isSafeToRepeat } from "@rollcall/cluster/actors";
 import { detached, sleep } from "@rollcall/core";
 import type { RecordId, Store } from "@rollcall/core/store";
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../support/rude-world.js";
+import { codeOf } from "../support/misbehaving-world.js";
 import { Box, keysUpTo, StoredWorld, storeOf } from "../support/stored-world.js";
 
 const stateOf = (values: object, migrations = 0) => JSON.stringify({ format: 1, migrations, values });

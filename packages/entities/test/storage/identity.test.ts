@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { rendezvous } from "../../src/index.js";
 import { Database, storeAt } from "../support/databases.js";
-import { readAll } from "../support/rude-world.js";
+import { readAll } from "../support/misbehaving-world.js";
 import { keysUpTo, type StoredNode, StoredWorld, storeOf } from "../support/stored-world.js";
 
 const KEYS = keysUpTo(40);

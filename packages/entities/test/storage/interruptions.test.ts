@@ -2,7 +2,7 @@ import { withOptions } from "@rollcall/cluster/actors";
 import { DiscoveryError } from "@rollcall/core";
 import type { RecordWrite } from "@rollcall/core/store";
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../support/rude-world.js";
+import { codeOf } from "../support/misbehaving-world.js";
 import { addMany, keysUpTo, type Script, type StoredNode, StoredWorld } from "../support/stored-world.js";
 
 type Fault = (apply: () => Promise<unknown>) => Promise<unknown>;

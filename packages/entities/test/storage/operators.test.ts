@@ -5,7 +5,7 @@ import { schedule } from "@rollcall/schedule";
 import { describe, expect, it } from "vitest";
 import { entities, rendezvous } from "../../src/index.js";
 import { Database, storeAt } from "../support/databases.js";
-import { codeOf, readAll } from "../support/rude-world.js";
+import { codeOf, readAll } from "../support/misbehaving-world.js";
 import { Box, keysUpTo, StoredWorld } from "../support/stored-world.js";
 
 const DAY_MS = 86_400_000;

@@ -3,7 +3,7 @@ import { DistributedActor } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { topic } from "@rollcall/topics";
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../support/rude-world.js";
+import { codeOf } from "../support/misbehaving-world.js";
 import { StoredWorld } from "../support/stored-world.js";
 
 class Witness extends DistributedActor.with("see") {

@@ -1,7 +1,7 @@
 import type { ActorStorage } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../support/rude-world.js";
+import { codeOf } from "../support/misbehaving-world.js";
 import { StoredWorld, storeOf } from "../support/stored-world.js";
 
 const LATER = 4e12;

@@ -5,7 +5,7 @@ import type { Store } from "@rollcall/core/store";
 import { topic } from "@rollcall/topics";
 import { describe, expect, it } from "vitest";
 import { entities, rendezvous } from "../../src/index.js";
-import { codeOf } from "../support/rude-world.js";
+import { codeOf } from "../support/misbehaving-world.js";
 import { addMany, addStranger, Box, hostsOf, keysUpTo, type StoredNode, StoredWorld } from "../support/stored-world.js";
 
 const STRATEGIES = { timeoutDowning, keepMajority, leaseMajority };

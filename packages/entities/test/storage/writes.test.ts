@@ -2,7 +2,7 @@ import { type ActorStorage, DistributedActor } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { entities } from "../../src/index.js";
-import { codeOf, readAll } from "../support/rude-world.js";
+import { codeOf, readAll } from "../support/misbehaving-world.js";
 import { Box, keysUpTo, StoredWorld, storeOf } from "../support/stored-world.js";
 
 describe("the writes of an entity", () => {

@@ -12,7 +12,7 @@ import type { Store } from "@rollcall/core/store";
 import type { SimulatedClusterOptions } from "@rollcall/testkit";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
 import { type EntityRefs, type EntitySpec, entities, type Placement } from "../../src/index.js";
-import { codeOf } from "./rude-world.js";
+import { codeOf } from "./misbehaving-world.js";
 
 /** The body of a method. Functions cannot be sent, so calls carry its number. */
 export type Script<Result = unknown> = (storage: ActorStorage, context: TimedActorContext) => Result;

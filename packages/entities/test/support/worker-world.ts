@@ -5,7 +5,7 @@ import { sleep } from "@rollcall/core";
 import type { SimulatedClusterOptions } from "@rollcall/testkit";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
 import { type WorkerSpec, type WorkerType, workers } from "../../src/index.js";
-import { codeOf } from "./rude-world.js";
+import { codeOf } from "./misbehaving-world.js";
 
 export interface Run {
   readonly key: string;

@@ -1,7 +1,12 @@
 import { DistributedActor, withOptions } from "@rollcall/cluster/actors";
 import { type EntityRefs, entities } from "@rollcall/entities";
+import {
+  failureOf,
+  type MisbehavingNode,
+  type MisbehavingProgram,
+  type MisbehavingWorld,
+} from "./misbehaving-world.ts";
 import { between } from "./plan.ts";
-import { failureOf, type RudeNode, type RudeProgram, type RudeWorld } from "./rude-world.ts";
 import { RULES } from "./rules.ts";
 
 const BURST = 100;
@@ -24,17 +29,17 @@ class Stock extends DistributedActor.with("reserve") {
 }
 
 /** Nodes make bursts of calls, most of which they abort or let time out. */
-export class BurstsProgram implements RudeProgram {
-  readonly #world: RudeWorld;
-  readonly #refs = new Map<RudeNode, EntityRefs<Stock>>();
+export class BurstsProgram implements MisbehavingProgram {
+  readonly #world: MisbehavingWorld;
+  readonly #refs = new Map<MisbehavingNode, EntityRefs<Stock>>();
   readonly #givenUp = new Map<number, { readonly atMs: number; readonly how: string }>();
   #calls = 0;
 
-  constructor(world: RudeWorld) {
+  constructor(world: MisbehavingWorld) {
     this.#world = world;
   }
 
-  start(node: RudeNode): void {
+  start(node: MisbehavingNode): void {
     const work = (key: string, call: number) => {
       this.#begun(key, call);
       return this.#world.sleep(node, WORK_MS);
@@ -46,7 +51,7 @@ export class BurstsProgram implements RudeProgram {
     this.#world.repeat(6_000, (node) => this.#burst(node));
   }
 
-  #burst(node: RudeNode): void {
+  #burst(node: MisbehavingNode): void {
     const world = this.#world;
     const stock = (this.#refs.get(node) as EntityRefs<Stock>).get(`stock.${Math.floor(world.random() * 5)}`);
     const patienceMs = Math.round(between(world.random, 100, 1_500));

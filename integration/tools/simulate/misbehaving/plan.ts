@@ -24,7 +24,7 @@ export type Step = (typeof MOVES)[number] | (typeof FAULTS)[number];
 export type Habit = (typeof HABITS)[number];
 export type Strategy = "timeoutDowning" | "keepMajority" | "leaseMajority";
 
-/** A scenario with rude programs. */
+/** A scenario with misbehaving programs. */
 export interface Plan {
   readonly seed: number;
   readonly about: string;

@@ -1,7 +1,7 @@
 import { DistributedActor } from "@rollcall/cluster/actors";
 import type { EntityHooks } from "@rollcall/entities";
+import { type MisbehavingNode, type MisbehavingWorld, Money } from "./misbehaving-world.ts";
 import { between } from "./plan.ts";
-import { Money, type RudeNode, type RudeWorld } from "./rude-world.ts";
 import { RULES, type Rule } from "./rules.ts";
 
 /** How the entity of a key behaves. A key is its manner, a dot and a number. */
@@ -34,13 +34,13 @@ export class KeyRecord {
   /** The state that the next instance has to receive. */
   count = 0;
   /** The node of the last instance that started, and when it did. */
-  last: { readonly node: RudeNode; readonly atMs: number } | undefined;
+  last: { readonly node: MisbehavingNode; readonly atMs: number } | undefined;
   /** Permitted losses of the state. The log of the node has to report each. */
-  readonly losses: { readonly node: RudeNode; readonly sinceMs: number }[] = [];
+  readonly losses: { readonly node: MisbehavingNode; readonly sinceMs: number }[] = [];
   /** The node on which a call or `onActivate` hangs. */
-  hangsOn: RudeNode | undefined;
+  hangsOn: MisbehavingNode | undefined;
   /** The nodes whose leave began an `onPassivate` that never succeeds. */
-  readonly lostInLeaveOf = new Set<RudeNode>();
+  readonly lostInLeaveOf = new Set<MisbehavingNode>();
   activations = 0;
   /** For keys that get one call at a time: the starts since it began, and when it ended. */
   starts = 0;
@@ -53,8 +53,8 @@ export class KeyRecord {
 }
 
 export interface CounterContext {
-  readonly world: RudeWorld;
-  readonly node: RudeNode;
+  readonly world: MisbehavingWorld;
+  readonly node: MisbehavingNode;
   readonly records: ReadonlyMap<string, KeyRecord>;
   /** The duration of slow hooks, in milliseconds. */
   readonly hookMs: number;
@@ -62,8 +62,8 @@ export interface CounterContext {
 
 /** An entity that counts its calls, hands over the count, and misbehaves as its key says. */
 export class Counter extends DistributedActor.with("add", "block") implements EntityHooks<number | Money> {
-  readonly #world: RudeWorld;
-  readonly #node: RudeNode;
+  readonly #world: MisbehavingWorld;
+  readonly #node: MisbehavingNode;
   readonly #record: KeyRecord;
   readonly #hookMs: number;
   #count = 0;

@@ -1,7 +1,7 @@
 import type { CountersProgram } from "./counters-program.ts";
 import type { JobsProgram } from "./jobs-program.ts";
+import type { MisbehavingNode, MisbehavingWorld } from "./misbehaving-world.ts";
 import { between, pick, type Step } from "./plan.ts";
-import type { RudeNode, RudeWorld } from "./rude-world.ts";
 import { RULES } from "./rules.ts";
 
 const LEAVE_MS = 12_000;
@@ -14,13 +14,13 @@ const RESET_MS = 50;
 
 /** Carries out the planned moves and the faults of a scenario, one after the other. */
 export class Steps {
-  readonly #world: RudeWorld;
+  readonly #world: MisbehavingWorld;
   readonly #counters: CountersProgram;
   readonly #jobs: JobsProgram;
   /** The number of nodes that have to be up. */
   #size: number;
 
-  constructor(world: RudeWorld, counters: CountersProgram, jobs: JobsProgram) {
+  constructor(world: MisbehavingWorld, counters: CountersProgram, jobs: JobsProgram) {
     this.#world = world;
     this.#counters = counters;
     this.#jobs = jobs;
@@ -76,7 +76,7 @@ export class Steps {
 
   #isComplete(): boolean {
     const { active } = this.#world;
-    const seesAll = ({ system: { cluster } }: RudeNode) => {
+    const seesAll = ({ system: { cluster } }: MisbehavingNode) => {
       const members = [...cluster.membership];
       return members.length === active.length && active.every((other) => statusOf(other, cluster) === "up");
     };
@@ -89,7 +89,7 @@ export class Steps {
     await this.#pass(between(this.#world.random, 100, 3_000));
   }
 
-  async #leave(node: RudeNode): Promise<void> {
+  async #leave(node: MisbehavingNode): Promise<void> {
     const world = this.#world;
     const { plan, random } = world;
     const leavesAt = world.now;
@@ -106,7 +106,7 @@ export class Steps {
     if (tookMs > LEAVE_MS + 50) world.violate(RULES.leaveEnds, `the leave of ${node.host} took ${tookMs} ms`);
   }
 
-  async #kill(node: RudeNode): Promise<void> {
+  async #kill(node: MisbehavingNode): Promise<void> {
     const world = this.#world;
     const others = world.active.filter((other) => other !== node);
     world.kill(node);
@@ -117,7 +117,7 @@ export class Steps {
     if (ended) world.violate(RULES.survives, `${ended.host} was downed after the crash of ${node.host}`);
   }
 
-  async #partition(node: RudeNode): Promise<void> {
+  async #partition(node: MisbehavingNode): Promise<void> {
     const world = this.#world;
     const { cluster, plan, random } = world;
     const hosts = [node, ...world.active.filter((other) => other !== node).toReversed()].map(({ host }) => host);
@@ -139,9 +139,10 @@ export class Steps {
   }
 
   /** Two nodes that are up, and not members to each other. Empty if there are none. */
-  #findStrangers(): RudeNode[] {
+  #findStrangers(): MisbehavingNode[] {
     const { active } = this.#world;
-    const ignores = (one: RudeNode, other: RudeNode) => (statusOf(other, one.system.cluster) ?? "down") === "down";
+    const ignores = (one: MisbehavingNode, other: MisbehavingNode) =>
+      (statusOf(other, one.system.cluster) ?? "down") === "down";
     for (const one of active) {
       const other = active.find((each) => ignores(one, each) && ignores(each, one));
       if (other !== undefined) return [one, other];
@@ -150,7 +151,7 @@ export class Steps {
   }
 
   /** The link is resolved if one of its nodes has ended, or if calls get through. */
-  async #breakLink(one: RudeNode): Promise<void> {
+  async #breakLink(one: MisbehavingNode): Promise<void> {
     const world = this.#world;
     const others = world.active.filter((node) => node !== one);
     const other = pick(world.random, others);
@@ -178,6 +179,6 @@ export class Steps {
   }
 }
 
-function statusOf({ system }: RudeNode, view: RudeNode["system"]["cluster"]): string | undefined {
+function statusOf({ system }: MisbehavingNode, view: MisbehavingNode["system"]["cluster"]): string | undefined {
   return view.membership.get(system.cluster.self.id)?.status;
 }

@@ -1,11 +1,17 @@
 import { withOptions } from "@rollcall/cluster/actors";
 import { type EntityRefs, entities } from "@rollcall/entities";
 import { Counter, KeyRecord, type Manner } from "./counter.ts";
+import {
+  type Failure,
+  failureOf,
+  type MisbehavingNode,
+  type MisbehavingProgram,
+  type MisbehavingWorld,
+} from "./misbehaving-world.ts";
 import { between, type Habit, pick } from "./plan.ts";
-import { type Failure, failureOf, type RudeNode, type RudeProgram, type RudeWorld } from "./rude-world.ts";
 import { RULES } from "./rules.ts";
 
-/** The keys that each habit adds. There are enough polite keys for some to share a shard with rude ones. */
+/** The keys that each habit adds. There are enough polite keys for some to share a shard with misbehaving ones. */
 const KEYS: Partial<Record<Habit, Partial<Record<Manner, number>>>> = {
   "slow hooks": { "slow-hooks": 1_200, "slow-call": 6 },
   "hanging calls": { "hanging-call": 24 },
@@ -19,15 +25,15 @@ const POLITE_KEYS = { planned: 400, faults: 40 };
 const PATIENT_MS = 60_000;
 
 /** Every node hosts and calls {@link Counter}s. */
-export class CountersProgram implements RudeProgram {
-  readonly #world: RudeWorld;
+export class CountersProgram implements MisbehavingProgram {
+  readonly #world: MisbehavingWorld;
   readonly #records = new Map<string, KeyRecord>();
   readonly #polite: KeyRecord[];
-  readonly #refs = new Map<RudeNode, EntityRefs<Counter>>();
+  readonly #refs = new Map<MisbehavingNode, EntityRefs<Counter>>();
   readonly #hookMs: number;
   readonly #idleMs: number;
 
-  constructor(world: RudeWorld) {
+  constructor(world: MisbehavingWorld) {
     const { plan, random } = world;
     this.#world = world;
     this.#hookMs = between(random, 300, 480);
@@ -38,7 +44,7 @@ export class CountersProgram implements RudeProgram {
     }
   }
 
-  start(node: RudeNode): void {
+  start(node: MisbehavingNode): void {
     const context = { world: this.#world, node, records: this.#records, hookMs: this.#hookMs };
     const spec = { actor: Counter, idleMs: this.#idleMs, hookTimeoutMs: 30_000 };
     this.#refs.set(node, entities(node.system).host("counter", spec, context));
@@ -47,10 +53,12 @@ export class CountersProgram implements RudeProgram {
   begin(): void {
     const world = this.#world;
     if (!world.plan.isPlanned) return;
-    const rude = [...this.#records.values()].filter(({ manner }) => manner !== "polite" && manner !== "slow-hooks");
+    const misbehaving = [...this.#records.values()].filter(
+      ({ manner }) => manner !== "polite" && manner !== "slow-hooks",
+    );
     world.repeat(250, (node) => {
       for (let count = 0; count < 4; count++) void this.#add(node, pick(world.random, this.#polite));
-      if (rude.length > 0) void this.#add(node, pick(world.random, rude));
+      if (misbehaving.length > 0) void this.#add(node, pick(world.random, misbehaving));
     });
   }
 
@@ -61,7 +69,7 @@ export class CountersProgram implements RudeProgram {
   }
 
   /** Calls each polite key, and waits for as long as a new owner can take. */
-  callAfterCrash(node: RudeNode, crashed: RudeNode): void {
+  callAfterCrash(node: MisbehavingNode, crashed: MisbehavingNode): void {
     for (const { key } of this.#polite) {
       void failureOf(withOptions(this.#of(node).get(key), { timeoutMs: PATIENT_MS }).add()).then((failure) => {
         if (failure === undefined || !this.#world.active.includes(node)) return;
@@ -72,7 +80,10 @@ export class CountersProgram implements RudeProgram {
   }
 
   /** Calls a key that another node owns. Resolves with undefined if it has none. */
-  async callAt(node: RudeNode, owner: RudeNode): Promise<(Failure & { readonly key: string }) | undefined> {
+  async callAt(
+    node: MisbehavingNode,
+    owner: MisbehavingNode,
+  ): Promise<(Failure & { readonly key: string }) | undefined> {
     const refs = this.#of(node);
     const key = this.#polite.find((each) => refs.ownerOf(each.key) === String(owner.system.cluster.self))?.key;
     if (key === undefined) return undefined;
@@ -81,7 +92,7 @@ export class CountersProgram implements RudeProgram {
   }
 
   /** Calls a method that blocks the event loop of its node. */
-  block(node: RudeNode, ms: number): void {
+  block(node: MisbehavingNode, ms: number): void {
     void failureOf(this.#of(node).get(pick(this.#world.random, this.#polite).key).block(ms));
   }
 
@@ -103,7 +114,7 @@ export class CountersProgram implements RudeProgram {
     }
   }
 
-  async #add(node: RudeNode, record: KeyRecord): Promise<void> {
+  async #add(node: MisbehavingNode, record: KeyRecord): Promise<void> {
     const world = this.#world;
     const { key, manner } = record;
     if (manner === "slow-call" || manner === "missing-row") {
@@ -127,7 +138,7 @@ export class CountersProgram implements RudeProgram {
   }
 
   /** Whether a key has to move away from a node. A node that keeps the shard for now counts as its owner. */
-  #hasToMove(key: string, { system }: RudeNode, caller: RudeNode): boolean {
+  #hasToMove(key: string, { system }: MisbehavingNode, caller: MisbehavingNode): boolean {
     if (this.#of(caller).ownerOf(key) !== String(system.cluster.self)) return true;
     return JSON.stringify(system.cluster.explain().actors?.extensions).includes(
       ` of counter ${JSON.stringify(JSON.stringify(key)).slice(1)}`,
@@ -140,7 +151,7 @@ export class CountersProgram implements RudeProgram {
     return records;
   }
 
-  #of(node: RudeNode): EntityRefs<Counter> {
+  #of(node: MisbehavingNode): EntityRefs<Counter> {
     return this.#refs.get(node) as EntityRefs<Counter>;
   }
 }

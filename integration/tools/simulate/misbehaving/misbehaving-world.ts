@@ -24,7 +24,7 @@ const MONEY = wireType({
 const STRATEGIES = { timeoutDowning, keepMajority, leaseMajority };
 
 /** One process. Times are virtual milliseconds. */
-export interface RudeNode {
+export interface MisbehavingNode {
   readonly system: ClusterSystem;
   readonly host: string;
   readonly knowsMoney: boolean;
@@ -37,8 +37,8 @@ export interface RudeNode {
 }
 
 /** What all nodes run. */
-export interface RudeProgram {
-  start(node: RudeNode): void;
+export interface MisbehavingProgram {
+  start(node: MisbehavingNode): void;
   /** Called once the first cluster has formed. */
   begin?(): void;
   /** Called when the cluster has rested after a fault, and after the last step. May advance the clock. */
@@ -46,19 +46,19 @@ export interface RudeProgram {
 }
 
 /** The nodes of a scenario, their supervisor, and the violations so far. */
-export class RudeWorld {
+export class MisbehavingWorld {
   readonly plan: Plan;
   readonly cluster: SimulatedCluster;
   readonly frames = new FrameTrace();
   readonly random: Random;
-  readonly programs: RudeProgram[] = [];
-  readonly nodes: RudeNode[] = [];
+  readonly programs: MisbehavingProgram[] = [];
+  readonly nodes: MisbehavingNode[] = [];
   readonly violations = new Map<Rule, Violation>();
   /** The nodes on which a program is to block the event loop, in the middle of a method. */
-  readonly blockNext = new Set<RudeNode>();
+  readonly blockNext = new Set<MisbehavingNode>();
   /** When the last pause of any node ended, or will end. */
   pausedUntil = Number.NEGATIVE_INFINITY;
-  /** Whether the steps are over. The programs begin nothing rude then. */
+  /** Whether the steps are over. The programs begin nothing misbehaving then. */
   isOver = false;
   readonly #onTrace: ((line: string) => void) | undefined;
   #hosts = 0;
@@ -66,7 +66,7 @@ export class RudeWorld {
   constructor(plan: Plan, onTrace?: (line: string) => void) {
     this.plan = plan;
     this.#onTrace = onTrace;
-    this.random = seededRandom(`${plan.seed} rude world`);
+    this.random = seededRandom(`${plan.seed} misbehaving world`);
     this.cluster = new SimulatedCluster({
       seed: plan.seed,
       discovery: true,
@@ -80,12 +80,12 @@ export class RudeWorld {
     return this.cluster.clock.now();
   }
 
-  get running(): RudeNode[] {
+  get running(): MisbehavingNode[] {
     return this.nodes.filter(({ system }) => this.cluster.isRunning(system));
   }
 
   /** The nodes that are up in their own view, and neither paused nor leaving. */
-  get active(): RudeNode[] {
+  get active(): MisbehavingNode[] {
     return this.running.filter(({ pausedUntil = -1, leavesAt, system: { cluster } }) => {
       const isUp = cluster.membership.get(cluster.self.id)?.status === "up";
       return isUp && leavesAt === undefined && pausedUntil < this.now;
@@ -97,7 +97,7 @@ export class RudeWorld {
    *
    * @param isStranger whether it forms a cluster of its own
    */
-  async start(host = `10.0.0.${++this.#hosts}`, isStranger = false): Promise<RudeNode> {
+  async start(host = `10.0.0.${++this.#hosts}`, isStranger = false): Promise<MisbehavingNode> {
     const { drift, habits, size } = this.plan;
     const strategy = isStranger ? "timeoutDowning" : this.plan.strategy;
     const knowsMoney = !habits.has("unreadable states") || this.nodes.length < size || this.random() < 0.3;
@@ -120,7 +120,7 @@ export class RudeWorld {
         settings.logger = { debug() {}, info() {}, warn: log("warn"), error: log("error") };
       },
     });
-    const node: RudeNode = { system, host, knowsMoney, errorsAt };
+    const node: MisbehavingNode = { system, host, knowsMoney, errorsAt };
     this.nodes.push(node);
     this.tell(`${host} starts${knowsMoney ? "" : " without the wire type"}`);
     for (const program of this.programs) program.start(node);
@@ -133,7 +133,7 @@ export class RudeWorld {
   }
 
   /** Kills a process. It restarts soon, or is replaced later on another host. */
-  kill(node: RudeNode): void {
+  kill(node: MisbehavingNode): void {
     this.tell(`${node.host} is killed`);
     this.cluster.kill(node.system);
     if (this.random() < 0.5) this.#restartLater(node);
@@ -141,7 +141,7 @@ export class RudeWorld {
   }
 
   /** Stops a process. Resolves when it continues, so a method that blocks the event loop awaits this. */
-  pause(node: RudeNode, ms: number): Promise<void> {
+  pause(node: MisbehavingNode, ms: number): Promise<void> {
     this.tell(`${node.host} stands still for ${Math.round(ms)} ms`);
     node.pausedUntil = Math.max(node.pausedUntil ?? 0, this.now + ms);
     this.pausedUntil = Math.max(this.pausedUntil, node.pausedUntil);
@@ -155,12 +155,12 @@ export class RudeWorld {
   }
 
   /** Never resolves if the process is killed. */
-  sleep({ system }: RudeNode, ms: number): Promise<void> {
+  sleep({ system }: MisbehavingNode, ms: number): Promise<void> {
     return new Promise((resolve) => void this.cluster.clockOf(system).schedule(ms, resolve));
   }
 
   /** Calls `act` again and again with a random active node, on average every `ms`, until the steps are over. */
-  repeat(ms: number, act: (node: RudeNode) => void): void {
+  repeat(ms: number, act: (node: MisbehavingNode) => void): void {
     this.cluster.clock.schedule(between(this.random, 0.5, 1.5) * ms, () => {
       if (this.isOver) return;
       const { active } = this;
@@ -180,7 +180,7 @@ export class RudeWorld {
     this.#onTrace?.(`${this.now.toFixed(1).padStart(9)}  ${what}`);
   }
 
-  #restartLater({ host }: RudeNode): void {
+  #restartLater({ host }: MisbehavingNode): void {
     this.cluster.clock.schedule(between(this.random, 500, 5_000), () => void this.start(host));
   }
 }

@@ -2,8 +2,8 @@ import type { Report, Task } from "../lib/protocol.ts";
 import { BurstsProgram } from "./bursts-program.ts";
 import { CountersProgram } from "./counters-program.ts";
 import { JobsProgram } from "./jobs-program.ts";
+import { MisbehavingWorld } from "./misbehaving-world.ts";
 import { makePlan, type Plan } from "./plan.ts";
-import { RudeWorld } from "./rude-world.ts";
 import type { Violation } from "./rules.ts";
 import { Steps } from "./steps.ts";
 import { StorageProgram } from "./storage-program.ts";
@@ -12,13 +12,13 @@ import { StreamsProgram } from "./streams-program.ts";
 /** The rest before programs are checked, in milliseconds. After planned moves, it outlasts the deadline of a move. */
 const REST_MS = { planned: 45_000, faults: 10_000 };
 
-/** Runs the scenario with rude programs of one seed to its end, and reports each rule that it violates. */
-export function runRude(task: Task, onTrace?: (line: string) => void): Promise<Report> {
+/** Runs the scenario with misbehaving programs of one seed to its end, and reports each rule that it violates. */
+export function runMisbehaving(task: Task, onTrace?: (line: string) => void): Promise<Report> {
   return report(task, (tell) => play(makePlan(task.seed), tell), onTrace);
 }
 
 /** A scenario that has ended. Two runs of a seed have the same digest. */
-export interface Played extends Pick<RudeWorld, "now"> {
+export interface Played extends Pick<MisbehavingWorld, "now"> {
   readonly violations: ReadonlyMap<string, Violation>;
   readonly plan: { readonly about: string };
   readonly frames: { readonly frames: number; readonly digest: string };
@@ -47,8 +47,8 @@ export async function report(
   return { kind: "failed", seed, invariant: first.invariant, others, message };
 }
 
-async function play(plan: Plan, onTrace?: (line: string) => void): Promise<RudeWorld> {
-  const world = new RudeWorld(plan, onTrace);
+async function play(plan: Plan, onTrace?: (line: string) => void): Promise<MisbehavingWorld> {
+  const world = new MisbehavingWorld(plan, onTrace);
   const [counters, jobs] = [new CountersProgram(world), new JobsProgram(world)];
   world.programs.push(counters, new StorageProgram(world), jobs);
   if (plan.habits.has("bursts")) world.programs.push(new BurstsProgram(world));

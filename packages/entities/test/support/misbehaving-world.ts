@@ -32,10 +32,10 @@ export interface Habit {
 
 export class Tally extends DistributedActor.with("add", "host", "ticks") {
   readonly #key: string;
-  readonly #world: RudeWorld;
+  readonly #world: MisbehavingWorld;
   #count = 0;
 
-  constructor(key: string, world: RudeWorld) {
+  constructor(key: string, world: MisbehavingWorld) {
     super();
     this.#key = key;
     this.#world = world;
@@ -76,7 +76,7 @@ export class Tally extends DistributedActor.with("add", "host", "ticks") {
   }
 }
 
-export interface RudeNode {
+export interface MisbehavingNode {
   readonly system: ClusterSystem;
   readonly tallies: EntityRefs<Tally>;
 }
@@ -85,7 +85,7 @@ export interface RudeNode {
 const ON_NEWEST: Placement = { name: "newest", choose: (_, nodes) => nodes.at(-1) as (typeof nodes)[0] };
 
 /** Nodes whose entities are as slow or broken as a test says. */
-export class RudeWorld extends Simulation {
+export class MisbehavingWorld extends Simulation {
   readonly habits = new Map<string, Habit>();
   /** The habit of all other keys. */
   usual: Habit = {};
@@ -114,7 +114,7 @@ export class RudeWorld extends Simulation {
   }
 
   /** Starts a node that joins the first one that runs, and gives it a second to take over. */
-  async add(types = [MONEY], afterMs = 1_000): Promise<RudeNode> {
+  async add(types = [MONEY], afterMs = 1_000): Promise<MisbehavingNode> {
     const [first] = this.running;
     const system = await this.start({ configure: ({ actors }) => void Object.assign(actors, { types }) });
     if (first !== undefined) await this.join([system], first);

@@ -1,7 +1,12 @@
 import { DistributedActor, withOptions } from "@rollcall/cluster/actors";
 import { type EntityHooks, type EntityRefs, entities } from "@rollcall/entities";
+import {
+  failureOf,
+  type MisbehavingNode,
+  type MisbehavingProgram,
+  type MisbehavingWorld,
+} from "./misbehaving-world.ts";
 import { between, pick } from "./plan.ts";
-import { failureOf, type RudeNode, type RudeProgram, type RudeWorld } from "./rude-world.ts";
 import { RULES } from "./rules.ts";
 
 const TICK_MS = 400;
@@ -11,15 +16,15 @@ const MAX_TICKS = 45;
 const ENDS_WITHIN_MS = 2_000;
 
 /** The node on which the generator of a key began, and whether it has ended. Each key has one stream. */
-type Generators = Map<string, { readonly node: RudeNode; isOpen: boolean }>;
+type Generators = Map<string, { readonly node: MisbehavingNode; isOpen: boolean }>;
 
 class Ticker extends DistributedActor.with("ticks", "news") implements EntityHooks<undefined> {
   readonly #key: string;
-  readonly #world: RudeWorld;
+  readonly #world: MisbehavingWorld;
   readonly #generators: Generators;
-  readonly #generator: { readonly node: RudeNode; isOpen: boolean };
+  readonly #generator: { readonly node: MisbehavingNode; isOpen: boolean };
 
-  constructor(key: string, world: RudeWorld, node: RudeNode, generators: Generators) {
+  constructor(key: string, world: MisbehavingWorld, node: MisbehavingNode, generators: Generators) {
     super();
     this.#key = key;
     this.#world = world;
@@ -64,19 +69,19 @@ class Ticker extends DistributedActor.with("ticks", "news") implements EntityHoo
 }
 
 /** Nodes read streams of entities to their end, or stop reading while the generator waits. */
-export class StreamsProgram implements RudeProgram {
-  readonly #world: RudeWorld;
-  readonly #refs = new Map<RudeNode, EntityRefs<Ticker>>();
+export class StreamsProgram implements MisbehavingProgram {
+  readonly #world: MisbehavingWorld;
+  readonly #refs = new Map<MisbehavingNode, EntityRefs<Ticker>>();
   readonly #generators: Generators = new Map();
   readonly #idleMs: number;
   #streams = 0;
 
-  constructor(world: RudeWorld) {
+  constructor(world: MisbehavingWorld) {
     this.#world = world;
     this.#idleMs = pick(world.random, [3_000, 120_000]);
   }
 
-  start(node: RudeNode): void {
+  start(node: MisbehavingNode): void {
     const options = { actor: Ticker, idleMs: this.#idleMs };
     this.#refs.set(node, entities(node.system).host("ticker", options, this.#world, node, this.#generators));
   }
@@ -88,7 +93,7 @@ export class StreamsProgram implements RudeProgram {
     });
   }
 
-  async #readAll(reader: RudeNode, key: string): Promise<void> {
+  async #readAll(reader: MisbehavingNode, key: string): Promise<void> {
     const world = this.#world;
     const refs = this.#refs.get(reader) as EntityRefs<Ticker>;
     const [atMs, count] = [world.now, Math.ceil(world.random() * MAX_TICKS)];
@@ -106,7 +111,7 @@ export class StreamsProgram implements RudeProgram {
     world.violate(rule, `the stream of ${key} on ${owner.host} ended after ${received} of ${count} values: ${end}`);
   }
 
-  async #readFirst(reader: RudeNode, key: string): Promise<void> {
+  async #readFirst(reader: MisbehavingNode, key: string): Promise<void> {
     const world = this.#world;
     const caller = new AbortController();
     const ticker = (this.#refs.get(reader) as EntityRefs<Ticker>).get(key);

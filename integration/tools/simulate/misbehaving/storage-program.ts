@@ -1,7 +1,12 @@
 import { DistributedActor, isActorError } from "@rollcall/cluster/actors";
 import { type EntityRefs, entities } from "@rollcall/entities";
+import {
+  failureOf,
+  type MisbehavingNode,
+  type MisbehavingProgram,
+  type MisbehavingWorld,
+} from "./misbehaving-world.ts";
 import { between, pick } from "./plan.ts";
-import { failureOf, type RudeNode, type RudeProgram, type RudeWorld } from "./rude-world.ts";
 import { RULES } from "./rules.ts";
 
 const KEYS = Array.from({ length: 40 }, (_, number) => `account.${number}`);
@@ -10,10 +15,10 @@ const ATTEMPTS = 5;
 
 /** The two statements of the page on fencing. */
 export class FencedStorage {
-  readonly #world: RudeWorld;
+  readonly #world: MisbehavingWorld;
   readonly #rows = new Map<string, { readonly fence: number; readonly loads: number }>();
 
-  constructor(world: RudeWorld) {
+  constructor(world: MisbehavingWorld) {
     this.#world = world;
   }
 
@@ -74,17 +79,17 @@ class Account extends DistributedActor.with("pay") {
 }
 
 /** Nodes on all sides of a partition write to a storage that compares fences. */
-export class StorageProgram implements RudeProgram {
-  readonly #world: RudeWorld;
+export class StorageProgram implements MisbehavingProgram {
+  readonly #world: MisbehavingWorld;
   readonly #storage: FencedStorage;
-  readonly #refs = new Map<RudeNode, EntityRefs<Account>>();
+  readonly #refs = new Map<MisbehavingNode, EntityRefs<Account>>();
 
-  constructor(world: RudeWorld) {
+  constructor(world: MisbehavingWorld) {
     this.#world = world;
     this.#storage = new FencedStorage(world);
   }
 
-  start(node: RudeNode): void {
+  start(node: MisbehavingNode): void {
     const roundTrip = () => this.#world.sleep(node, between(this.#world.random, 1, 10));
     this.#refs.set(node, entities(node.system).host("account", Account, this.#storage, roundTrip));
   }
@@ -109,7 +114,7 @@ export class StorageProgram implements RudeProgram {
     if (first) world.violate(RULES.writable, `${refused.size} keys cannot write, such as ${first.join(": ")}`);
   }
 
-  #pay(node: RudeNode, key: string): Promise<void> {
+  #pay(node: MisbehavingNode, key: string): Promise<void> {
     return (this.#refs.get(node) as EntityRefs<Account>).get(key).pay();
   }
 }

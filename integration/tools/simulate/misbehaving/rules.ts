@@ -1,4 +1,4 @@
-/** The invariants of scenarios with rude programs. Each name begins with its topic. */
+/** The invariants of scenarios with misbehaving programs. Each name begins with its topic. */
 export const RULES = Object.freeze({
   writable: "fences: after the healing, every entity can write again",
   jobWritable: "fences: after the healing, a job can write again",
@@ -9,7 +9,7 @@ export const RULES = Object.freeze({
   keepsUnreadable: "state: a state that one node cannot read is kept",
   namesUnreadable: "state: a call to an unreadable state fails with an error that names it",
   tellsLoss: "state: the log and terminated report each loss",
-  polite: "waits: polite keys are not affected by rude ones",
+  polite: "waits: polite keys are not affected by misbehaving ones",
   moveEnds: "waits: a call that never ends delays a move for a limited time",
   leaveEnds: "waits: a leave ends within 12 s",
   noLoop: "waits: an entity that stops itself does not restart in a loop",

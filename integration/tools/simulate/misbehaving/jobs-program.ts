@@ -1,5 +1,5 @@
 import { schedule } from "@rollcall/schedule";
-import type { RudeNode, RudeProgram, RudeWorld } from "./rude-world.ts";
+import type { MisbehavingNode, MisbehavingProgram, MisbehavingWorld } from "./misbehaving-world.ts";
 import { RULES, type Rule } from "./rules.ts";
 import { FencedStorage } from "./storage-program.ts";
 
@@ -8,7 +8,7 @@ const WROTE_WITHIN_MS = 10_000;
 const EXPORT_MS = 1_500;
 
 interface Run {
-  readonly node: RudeNode;
+  readonly node: MisbehavingNode;
   readonly atMs: number;
   blocks?: boolean;
   /** Whether it threw after its signal had aborted, which asks for a repetition. */
@@ -16,22 +16,22 @@ interface Run {
 }
 
 /** Every node schedules two jobs: a quick one that writes with its fence, and one that takes a while. */
-export class JobsProgram implements RudeProgram {
-  readonly #world: RudeWorld;
+export class JobsProgram implements MisbehavingProgram {
+  readonly #world: MisbehavingWorld;
   readonly #storage: FencedStorage;
   /** The last run of each time of each job. */
   readonly #runs = new Map<string, Run>();
   #blockMs: number | undefined;
   #wroteAt = 0;
   /** The node that ran the quick job last. */
-  owner: RudeNode | undefined;
+  owner: MisbehavingNode | undefined;
 
-  constructor(world: RudeWorld) {
+  constructor(world: MisbehavingWorld) {
     this.#world = world;
     this.#storage = new FencedStorage(world);
   }
 
-  start(node: RudeNode): void {
+  start(node: MisbehavingNode): void {
     const world = this.#world;
     schedule(node.system, "billing", "* * * * * *", async (context) => {
       const run = this.#record("billing", context.scheduledAt, node);
@@ -71,7 +71,7 @@ export class JobsProgram implements RudeProgram {
     this.#world.violate(RULES.jobWritable, `billing on ${this.owner?.host} has not written for ${agoMs} ms`);
   }
 
-  #record(job: string, scheduledAt: Date, node: RudeNode): Run {
+  #record(job: string, scheduledAt: Date, node: MisbehavingNode): Run {
     const { now, plan } = this.#world;
     const time = `${job} of ${scheduledAt.toISOString()}`;
     const [before, run] = [this.#runs.get(time), { node, atMs: now }];
