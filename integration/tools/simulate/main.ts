@@ -17,7 +17,7 @@ const HELP = `npm run simulate -- [options]
   --seeds 2000     runs the seeds 1 to 2000, or a range such as 501-700 (default: 200)
   --about TEXT     only scenarios whose description contains this: "first start", "actors", "keep-majority", "9 nodes"
   --planned        only scenarios without faults: rolling restarts, nodes that start or leave together
-  --misbehaving           scenarios whose programs hang, throw, block and give up; counts the kinds of violations
+  --misbehaving    scenarios whose programs hang, throw, block and give up; counts the kinds of violations
   --stored         scenarios whose actors and job have a store that stalls, fails and loses responses
   --sides          one partition or crash in a cluster of any size, whose supervisor restarts what ends
   --outages        one fault or two in a cluster with a backend; also checks that keys respond in time

@@ -56,7 +56,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: STORE_RULES.linearizable,
     fault: "a node without the store reads on although its members do not vouch for it",
-    focus: "cut while the store is cut off",
+    focus: "pause in a renewal while the store fails",
     file: `${TENURE}/witnesses.ts`,
     edits: [["if (id === self.id || !isLiving(member)) continue;", "if (id) continue;"]],
   },

@@ -4,7 +4,7 @@ import { storeBench } from "../support/store-bench.js";
 
 it("a record that was kept during an outage is loaded again if its permit is lost", async () => {
   const { clock, plant, queue } = storeBench();
-  vi.spyOn(queue, "available").mockReturnValue(new Promise(() => {}));
+  Object.assign(queue, { available: () => new Promise(() => {}) });
   const permit = { state: vi.fn(() => "valid") };
   const session = {
     requests: queue,
