@@ -1,0 +1,33 @@
+import { VirtualClock } from "@rollcall/testkit";
+import { expect, it, vi } from "vitest";
+import { exchange } from "../src/net/exchange.js";
+import { AddressBook } from "../src/resolve/address-book.js";
+import { findTargets } from "../src/resolve/targets.js";
+
+const reason = new Error("stopped");
+
+it("an exchange whose signal has aborted opens no socket", async () => {
+  const open = vi.fn(() => expect.unreachable());
+  await expect(exchange(AbortSignal.abort(reason), open)).rejects.toBe(reason);
+  expect(open).not.toHaveBeenCalled();
+});
+
+it("an exchange whose callback throws rejects, and closes its socket", async () => {
+  const close = vi.fn();
+  const exchanging = exchange(new AbortController().signal, ({ when }) => {
+    queueMicrotask(
+      when(() => {
+        throw reason;
+      }),
+    );
+    return close;
+  });
+  await expect(exchanging).rejects.toBe(reason);
+  expect(close).toHaveBeenCalledOnce();
+});
+
+it("an aborted query of a target is not taken for a target without addresses", async () => {
+  const clock = new VirtualClock();
+  const context = { book: new AddressBook(clock), clock, resolve: () => Promise.reject(reason) };
+  await expect(findTargets(["n1.example"], ["A"], [], context)).rejects.toBe(reason);
+});
