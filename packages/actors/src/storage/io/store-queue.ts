@@ -180,8 +180,7 @@ export class StoreQueue {
       this.problem = describeThrown(err);
       if (mayPass(err)) this.#outage.failed(err);
       else this.#outage.end();
-      if (this.#warn({ err }, "a request to the store failed, so calls that need it fail"))
-        this.#hasWarned = true;
+      if (this.#warn({ err }, "a request to the store failed, so calls that need it fail")) this.#hasWarned = true;
       throw err;
     }
   }
