@@ -1,24 +1,26 @@
-import type { LockOwner } from "./slot-lock.js";
+import { type LockOwner, UNUSED_MS } from "./slot-lock.js";
 
 /** After so many slots of a type had to be locked for their first actors, the node locks all others that it runs. */
 const MISSES = 4;
 /** The number of slots that one attempt locks ahead. */
 const AT_ONCE = { least: 32, most: 512 };
-/** An attempt is quick within this time, in milliseconds; or if its size has hardly made it slower than the last one. */
-const QUICK = { ms: 300, factor: 1.5 };
-/** No slot is locked ahead for so long after a request has failed, in milliseconds. */
+/** The time that the store may take to write the locks of one attempt, and all of them, beyond its latency. In milliseconds. */
+const COST_MS = { attempt: 300, all: 1_000 };
+/** No slot is locked ahead for so long after an obstacle, in milliseconds. */
 const REST_MS = 10_000;
 
 /**
  * Chooses the slots to lock before an actor needs them. A lock takes two requests, which would double the time of a key's
- * first call, and many locks take the same two. Calls wait for these requests too, so they grow only while they are quick.
+ * first call, and many locks take the same two. When slots move, calls wait until their locks are given back. So the node
+ * keeps the locks only if the store writes all of them quickly.
  */
 export class LocksAhead {
   readonly #misses = new Map<string, number>();
   /** The types that lock ahead now, with the slots that they have tried. */
   readonly #tried = new Map<LockOwner, Set<number>>();
   #atOnce = AT_ONCE.least;
-  #lastMs = Infinity;
+  #latencyMs = 0;
+  #spentMs = 0;
   #restUntil = -Infinity;
 
   get isDue(): boolean {
@@ -35,7 +37,9 @@ export class LocksAhead {
     const misses = (this.#misses.get(owner.name) ?? 0) + 1;
     if (now < this.#restUntil || owner.openSlots === undefined) return;
     this.#misses.set(owner.name, misses);
-    if (misses % MISSES === 0 && !this.#tried.has(owner)) this.#tried.set(owner, new Set());
+    if (misses % MISSES !== 0 || this.#tried.has(owner)) return;
+    if (!this.isDue) [this.#atOnce, this.#spentMs] = [AT_ONCE.least, 0];
+    this.#tried.set(owner, new Set());
   }
 
   /** Adds slots to the next attempt. @param acquire returns false if a slot needs no request */
@@ -51,16 +55,26 @@ export class LocksAhead {
     }
   }
 
-  attemptEnded(ms: number): void {
-    const isQuick = ms < QUICK.ms || ms < QUICK.factor * this.#lastMs;
-    const atOnce = this.isDue ? this.#atOnce * (isQuick ? 4 : 1 / 4) : 0;
-    this.#atOnce = Math.min(Math.max(atOnce, AT_ONCE.least), AT_ONCE.most);
-    this.#lastMs = ms;
+  /** A commit of locks that actors have waited for has taken so long. */
+  wroteOnDemand(ms: number): void {
+    this.#latencyMs = ms;
   }
 
-  failed(now: number): void {
+  wroteAhead(locks: number, ms: number, now: number): void {
+    const costMs = Math.max(ms - this.#latencyMs, 1);
+    const atOnce = Math.floor(locks * Math.min(COST_MS.attempt / costMs, 4));
+    this.#atOnce = Math.min(Math.max(atOnce, AT_ONCE.least), AT_ONCE.most);
+    this.#spentMs += costMs;
+    if (this.#spentMs < COST_MS.all) return;
+    this.reset();
+    // By then, the unused locks have been given back.
+    this.#restUntil = now + 2 * UNUSED_MS;
+  }
+
+  /** A request has failed, or another node still holds a slot. Further claims would fence its attempts to give slots back. */
+  rest(now: number): void {
     this.#tried.clear();
-    this.#restUntil = now + REST_MS;
+    this.#restUntil = Math.max(this.#restUntil, now + REST_MS);
   }
 
   reset(): void {

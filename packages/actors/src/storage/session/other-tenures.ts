@@ -109,7 +109,7 @@ export class OtherTenures {
     const errors = new Map<string, unknown>();
     for (const [at, key] of keys.entries()) {
       try {
-        const sighting = this.#see(key, records.parse(key, states[at] ?? null), !this.#isMember(key));
+        const sighting = this.#see(key, records.parse(key, states[at] ?? null), !this.isMember(key));
         if (sighting !== undefined) seen.set(key, sighting);
       } catch (error) {
         errors.set(key, error);
@@ -134,12 +134,12 @@ export class OtherTenures {
     await records.commit([{ key: tenure, version, state: record ? records.format({ ...record, asked }) : null }]);
   }
 
-  get #now(): number {
-    return this.#context.node.clock.now();
+  isMember(tenure: string): boolean {
+    return this.#context.node.standing(nodeIdOf(tenure)) === "member";
   }
 
-  #isMember(tenure: string): boolean {
-    return this.#context.node.standing(nodeIdOf(tenure)) === "member";
+  get #now(): number {
+    return this.#context.node.clock.now();
   }
 
   /** A read without `peek` fences the next renewal, so the node must get the time for two requests in between. */
@@ -152,7 +152,7 @@ export class OtherTenures {
     const states = tenures.length === 0 ? [] : await records.read(tenures);
     return tenures.flatMap((tenure, at) => {
       try {
-        const isForeign = this.#sightings.get(tenure)?.isForeign === true && !this.#isMember(tenure);
+        const isForeign = this.#sightings.get(tenure)?.isForeign === true && !this.isMember(tenure);
         const sighting = this.#see(tenure, records.parse(tenure, states[at] ?? null), isForeign);
         return sighting === undefined ? [] : [[tenure, sighting] as const];
       } catch {

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "@rollcall/core";
+import type { Holder } from "./tenure-records.js";
 import type { Term } from "./term.js";
 
 /** How long actors wait for a slot, which is less than a call does by default. In milliseconds. */
@@ -30,12 +31,16 @@ export interface LockOwner {
 /** A node of another cluster holds the slot, and goes on renewing its tenure. */
 export class KeptElsewhere extends Error {}
 
+/** The kinds of requests for locks. `watch` only reads, and a spare lock was taken ahead and never used. */
+export type Lane = "acquire" | "acquire ahead" | "watch" | "release" | "release spare";
+
 /** Actors that wait for a slot. */
 interface PendingAcquire extends PromiseWithResolvers<Term> {
   readonly since: number;
   attempts: number;
   /** The node that had the slot at the last attempt. */
   holder?: string | undefined;
+  watched?: Holder | undefined;
 }
 
 /** The lock of one slot, as this node knows it. `SlotLocks` makes the requests, and reports their results here. */
@@ -59,6 +64,7 @@ export class SlotLock {
   #pending: PendingAcquire | undefined;
   /** Whether the next attempt locks the slot although no actor waits for it. */
   #isAhead = false;
+  #isSpare = false;
   /** When this node last asked another cluster for the slot. */
   #askedAt = -Infinity;
   /** Set while the actors stop for another cluster. */
@@ -85,6 +91,20 @@ export class SlotLock {
     return this.#term === undefined ? "free" : "held";
   }
 
+  /** Undefined if the lock needs no request. */
+  get lane(): Lane | undefined {
+    if (this.#pending !== undefined) return this.watched === undefined ? "acquire" : "watch";
+    if (this.#isAhead) return "acquire ahead";
+    if (this.phase !== "releasing") return undefined;
+    // The version is unknown after a fenced attempt, which shows that another node wants the slot.
+    return this.#isSpare && this.#version !== undefined ? "release spare" : "release";
+  }
+
+  /** The member that is expected to give the slot back, while actors wait. */
+  get watched(): Holder | undefined {
+    return this.#pending?.watched;
+  }
+
   /** Whether this node has lately asked another cluster for the slot. */
   get wasAskedFor(): boolean {
     return this.#clock.now() - this.#askedAt < UNUSED_MS;
@@ -95,7 +115,7 @@ export class SlotLock {
     const now = this.#clock.now();
     this.#owner = owner;
     if (this.#refusal !== undefined && now < this.#refusal.until) throw this.#refusal.error;
-    this.#isUnwanted = false;
+    this.#isUnwanted = this.#isSpare = false;
     this.#users++;
     // After a restore, the term is over before the locks are told.
     if (this.#term?.isOver === false) return this.#term;
@@ -107,7 +127,7 @@ export class SlotLock {
   /** Tries once to lock the slot before an actor needs it. @returns false if there is nothing to try */
   acquireAhead(): boolean {
     if (this.phase !== "free" || this.#clock.now() < (this.#refusal?.until ?? -Infinity)) return false;
-    this.#isAhead = true;
+    this.#isAhead = this.#isSpare = true;
     this.#isUnwanted = false;
     this.#unusedSince = this.#clock.now();
     this.#onDue(this);
@@ -173,6 +193,10 @@ export class SlotLock {
     this.#term = undefined;
     this.released();
     if (wasHeld && this.#users > 0) this.#owner.lost(this.#slot);
+  }
+
+  watch(holder: Holder | undefined): void {
+    if (this.#pending !== undefined) this.#pending.watched = holder;
   }
 
   foundHolder(node: string | undefined): void {

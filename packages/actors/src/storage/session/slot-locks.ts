@@ -5,9 +5,9 @@ import type { ActorRuntimeContext } from "../../definition/actor-runtime-context
 import { BATCH_ENTRIES, isTimeout } from "../io/failed-requests.js";
 import { LocksAhead } from "./locks-ahead.js";
 import type { OtherTenures } from "./other-tenures.js";
-import { keyOf, type LockOwner, SlotLock, UNUSED_MS } from "./slot-lock.js";
+import { keyOf, type Lane, type LockOwner, SlotLock, UNUSED_MS } from "./slot-lock.js";
 import { RENEW_MS, type Tenure } from "./tenure.js";
-import type { Change, Records, SlotRecord } from "./tenure-records.js";
+import type { Change, Holder, Records, SlotRecord } from "./tenure-records.js";
 import type { Term } from "./term.js";
 
 /** The first and the longest pause before the record of a slot is read again, in milliseconds. */
@@ -26,7 +26,7 @@ export interface SlotLocksContext {
 
 /**
  * The slots in which one node may load records of one store. The node locks a slot if the slot's record names no holder,
- * or a holder whose tenure is over. All locks that are due share their requests.
+ * or a holder whose tenure is over. The locks that are due in one lane share their requests, and wait for no other lane.
  */
 export class SlotLocks {
   /** Number of actors that run or load. */
@@ -38,7 +38,9 @@ export class SlotLocks {
   readonly #ahead = new LocksAhead();
   readonly #alarm: Alarm;
   readonly #sweep: Alarm;
-  #pass: Promise<void> | undefined;
+  /** The attempts in progress, and their locks. A lock is in one attempt at a time. */
+  readonly #attempts = new Map<Lane, Promise<void>>();
+  readonly #busy = new Set<SlotLock>();
   #atOnce = BATCH_ENTRIES;
 
   constructor(context: SlotLocksContext) {
@@ -96,9 +98,9 @@ export class SlotLocks {
 
   /** Resolves when the locks that are due have had an attempt. */
   async settled(): Promise<void> {
-    await this.#pass;
+    await Promise.all(this.#attempts.values());
     this.#proceed();
-    await this.#pass;
+    await Promise.all(this.#attempts.values());
   }
 
   stop(): void {
@@ -125,35 +127,51 @@ export class SlotLocks {
   };
 
   #proceed(): void {
-    if (this.#pass !== undefined) return;
-    this.#ahead.fill((owner, slot) => this.#lockOf(owner, slot).acquireAhead());
+    if (!this.#attempts.has("acquire ahead"))
+      this.#ahead.fill((owner, slot) => this.#lockOf(owner, slot).acquireAhead());
     const now = this.#now;
-    const due = [...this.#dueAt].flatMap(([lock, at]) => (at <= now ? lock : [])).slice(0, this.#atOnce);
-    for (const lock of due) this.#dueAt.delete(lock);
-    this.#pass = detached(() => this.#attempt(due, now)).then(() => {
-      this.#pass = undefined;
-      if (due.length > 0) this.#ahead.attemptEnded(this.#now - now);
-      if (this.#ahead.isDue) this.#alarm.ringBy(now);
-      for (const at of this.#dueAt.values()) this.#alarm.ringBy(at);
-    });
+    const due: SlotLock[] = [];
+    for (const [lock, at] of this.#dueAt) {
+      if (at > now) this.#alarm.ringBy(at);
+      else if (!this.#busy.has(lock)) due.push(lock);
+    }
+    for (const [lane, locks] of Map.groupBy(due, (lock) => lock.lane)) {
+      if (lane === undefined) for (const lock of locks) this.#dueAt.delete(lock);
+      else if (!this.#attempts.has(lane)) this.#begin(lane, locks.slice(0, this.#atOnce), now);
+    }
   }
 
-  async #attempt(locks: readonly SlotLock[], begunAt: number): Promise<void> {
+  #begin(lane: Lane, locks: readonly SlotLock[], now: number): void {
+    for (const lock of locks) {
+      this.#dueAt.delete(lock);
+      this.#busy.add(lock);
+    }
+    const attempt = detached(() => this.#attempt(lane, locks, now)).then(() => {
+      this.#attempts.delete(lane);
+      for (const lock of locks) this.#busy.delete(lock);
+      if (this.#ahead.isDue || this.#dueAt.size > 0) this.#alarm.ringBy(now);
+    });
+    this.#attempts.set(lane, attempt);
+  }
+
+  async #attempt(lane: Lane, locks: readonly SlotLock[], begunAt: number): Promise<void> {
     const { node, others } = this.#context;
-    const acquiring = locks.filter(({ phase }) => phase === "acquiring");
-    const releasing = locks.filter(({ phase }) => phase === "releasing");
     const expiries = new Map<SlotLock, number>();
     let pauseMs = AGAIN_MS.first;
     this.#atOnce = Math.min(this.#atOnce + LEAST_AT_ONCE, BATCH_ENTRIES);
-    const fail = (error: unknown) => {
+    try {
+      if (lane === "watch") await this.#watch(locks);
+      else if (lane === "release" || lane === "release spare") await this.#release(locks);
+      else await this.#acquire(locks, expiries, lane === "acquire ahead");
+    } catch (error) {
       pauseMs = RENEW_MS;
       if (isTimeout(error)) this.#atOnce = Math.max(this.#atOnce >> 2, LEAST_AT_ONCE);
       others.forget();
-      this.#ahead.failed(this.#now);
+      this.#ahead.rest(this.#now);
       // What waits behind a request that has failed fails with it. Otherwise the waits of a stalled store would add up.
-      for (const lock of [...locks, ...this.#dueAt.keys()]) lock.fail(error);
-    };
-    await Promise.all([this.#release(releasing).catch(fail), this.#acquire(acquiring, expiries).catch(fail)]);
+      const behind = [...this.#dueAt.keys()].filter((lock) => lock.lane === lane);
+      for (const lock of [...locks, ...behind]) lock.fail(error);
+    }
     const now = this.#now;
     // Two nodes stop fencing each other only if one of them waits for longer than an attempt takes.
     const spread = 0.5 + node.random();
@@ -162,10 +180,28 @@ export class SlotLocks {
       if (lock.phase === "releasing") this.#due(lock, now + pauseMs);
       if (attempts === undefined) continue;
       const delayMs = backoffMs(attempts, AGAIN_MS.first, AGAIN_MS.most);
-      const againAt = now + spread * Math.max(delayMs, now - begunAt);
-      const expiresAt = expiries.get(lock) ?? Infinity;
-      // If the tenure had expired already, another node has fenced its revocation, and has removed it as a rule.
-      this.#due(lock, Math.min(againAt, expiresAt > begunAt ? expiresAt : now + spread * (now - begunAt + 1)));
+      if (lock.lane === "watch") this.#due(lock, begunAt + delayMs);
+      else if (lane === "watch") this.#due(lock);
+      else {
+        const againAt = now + spread * Math.max(delayMs, now - begunAt);
+        const expiresAt = expiries.get(lock) ?? Infinity;
+        // If the tenure had expired already, another node has fenced its revocation, and has removed it as a rule.
+        this.#due(lock, Math.min(againAt, expiresAt > begunAt ? expiresAt : now + spread * (now - begunAt + 1)));
+      }
+    }
+  }
+
+  /** Finds out whether members still hold the slots. A claim would fence the commit with which a member gives one back. */
+  async #watch(locks: readonly SlotLock[]): Promise<void> {
+    const { others, records } = this.#context;
+    const holders = locks.map(({ watched }) => watched as Holder);
+    const [states, standingOf] = await Promise.all([records.read(locks.map(({ key }) => key)), others.judge(holders)]);
+    for (const [at, lock] of locks.entries()) {
+      const holder = holders[at] as Holder;
+      const isHeld = () =>
+        records.parse(lock.key, states[at] ?? null)?.tenure === holder.tenure &&
+        standingOf(holder, lock.ownerName).kind === "unknown";
+      if (!others.isMember(holder.tenure) || !unlessUnreadable(lock, isHeld)) lock.watch(undefined);
     }
   }
 
@@ -185,8 +221,7 @@ export class SlotLocks {
   }
 
   /** @param expiries gets the times at which the tenures of the holders can be revoked */
-  async #acquire(locks: readonly SlotLock[], expiries: Map<SlotLock, number>): Promise<void> {
-    if (locks.length === 0) return;
+  async #acquire(locks: readonly SlotLock[], expiries: Map<SlotLock, number>, isAhead: boolean): Promise<void> {
     const { others, records, tenure } = this.#context;
     // A slot names only a term whose record exists. Otherwise another node would take that term for over.
     const term = await tenure.trusted();
@@ -204,29 +239,39 @@ export class SlotLocks {
     const taken = new Map<SlotLock, Change>();
     const asked: { readonly key: string; readonly holder: SlotRecord }[] = [];
     for (const { holder, lock, version } of found) {
+      // The slot may have moved on meanwhile.
+      if (lock.phase !== "acquiring") continue;
       const { key } = lock;
       const standing = holder && unlessUnreadable(lock, () => standingOf(holder, lock.ownerName));
       if (holder === undefined || standing?.kind === "over") {
         const isTaken = lock.wasAskedFor && { isTaken: true as const };
         taken.set(lock, { key, version, state: records.format({ tenure: tenure.key, term: term.number, ...isTaken }) });
-      } else if (standing?.kind === "unknown") expiries.set(lock, standing.expiresAt);
-      else if (standing && lock.contest(standing.node, tenure.side - standing.side, holder.isTaken === true)) {
+      } else if (standing?.kind === "unknown") {
+        expiries.set(lock, standing.expiresAt);
+        if (records.canPeek && others.isMember(holder.tenure)) {
+          lock.watch(holder);
+          this.#ahead.rest(this.#now);
+        }
+      } else if (standing && lock.contest(standing.node, tenure.side - standing.side, holder.isTaken === true)) {
         asked.push({ key, holder });
       }
       if (standing?.kind !== "over") lock.foundHolder(standing?.node);
     }
-    await this.#write(taken, term);
+    await this.#write(taken, term, isAhead);
     for (const slots of Map.groupBy(asked, ({ holder }) => `${holder.tenure} ${holder.term}`).values()) {
       const keys = slots.map(({ key }) => key);
       await others.ask((slots[0] as (typeof slots)[number]).holder, keys);
     }
   }
 
-  async #write(taken: ReadonlyMap<SlotLock, Change>, term: Term): Promise<void> {
-    if (term.isOver) return;
+  async #write(taken: ReadonlyMap<SlotLock, Change>, term: Term, isAhead: boolean): Promise<void> {
+    if (term.isOver || taken.size === 0) return;
+    const sentAt = this.#now;
     for (const lock of taken.keys()) lock.writing();
     this.#sweep.ringBy(this.#now + UNUSED_MS);
     const areWritten = await this.#context.records.commit([...taken.values()]);
+    if (isAhead) this.#ahead.wroteAhead(taken.size, this.#now - sentAt, this.#now);
+    else this.#ahead.wroteOnDemand(this.#now - sentAt);
     for (const [at, [lock, { version }]] of [...taken].entries()) {
       if (areWritten[at] && !term.isOver) lock.acquired(term, version + 1);
     }

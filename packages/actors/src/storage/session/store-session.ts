@@ -253,7 +253,7 @@ export class StoreSession {
       const timer = this.#node.clock.schedule(RETURN_MS, resolve);
       const end = () => resolve(timer.cancel());
       if (this.tenure.term === undefined || this.tenure.isUnavailable) end();
-      else void this.holds.settled().then(() => this.tenure.endIfUnused().then(end));
+      else void this.#giveBack().then(end);
     });
   }
 
@@ -280,6 +280,13 @@ export class StoreSession {
 
   get #mayHaveRival(): boolean {
     return this.#node.guard?.().mayHaveRival === true || this.#node.clock.now() < this.rivalAt + RIVAL_MS;
+  }
+
+  async #giveBack(): Promise<void> {
+    // The end of the tenure frees all slots with one write, so it does not wait for the records of the slots.
+    await Promise.all([this.holds.settled(), this.tenure.endIfUnused()]);
+    // An attempt that was in progress may have needed the tenure.
+    await this.tenure.endIfUnused();
   }
 
   #noteRival(other: string | undefined): void {

@@ -1,4 +1,5 @@
 import { Alarm, detached } from "@rollcall/core";
+import type { RecordId } from "@rollcall/core/store";
 import type { ActorServices } from "../../../lifecycle/actor-services.js";
 import type { StoreQueue } from "../../io/store-queue.js";
 import type { IdentityProbes } from "./identity-probes.js";
@@ -35,6 +36,8 @@ export class StoreAgreement {
   #isSettled = false;
   /** Whether a host of the expected database has not seen what this node has written. */
   #isCopy = false;
+  /** The copy that this node has signed last, until a proof uses it. The first calls of a node wait for that proof. */
+  #signed: RecordId | undefined;
   #lastAttempt: "succeeded" | "running" | "failed" = "succeeded";
   #nextAttemptAt = -Infinity;
   #wantedAt = Infinity;
@@ -138,16 +141,18 @@ export class StoreAgreement {
     );
   }
 
-  #sign() {
+  async #sign(): Promise<RecordId> {
     const { requests } = this.#context;
-    return requests.ask((_, request) => requests.store.sign(request));
+    this.#signed = await requests.ask((_, request) => requests.store.sign(request));
+    return this.#signed;
   }
 
   /** Writes to the store, and asks a host whether it reads that in its own. Rejects if that stays unknown. */
   async #prove(host: string, tag: Tag): Promise<void> {
     const { requests, services, probes, owner } = this.#context;
     const { id } = services.node.self;
-    const copy = await this.#sign();
+    const copy = this.#signed ?? (await this.#sign());
+    this.#signed = undefined;
     if ((await probes.signerOf(host, owner, copy)) === id) this.#own = tag;
     // Another node may have written the same copy meanwhile.
     else if ((await requests.ask((_, request) => requests.store.signerOf(copy, request))) === id) this.#isCopy = true;
