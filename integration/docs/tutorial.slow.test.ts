@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFailed, onTestFinished } from "vitest";
 import { examplesIn } from "../../scripts/lib/examples.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { freePort } from "../harness/ports.ts";
@@ -68,6 +68,7 @@ describe.each(DATABASES)("the service of the tutorial with $name", ({ name, isAv
           HOLD_MS: "20000",
         };
         const program = startProgram(join(folder, "main.ts"), { env });
+        onTestFailed(() => console.error(`stderr of the node at port ${port}:\n${program.stderr}`));
         const ready = () =>
           fetch(`http://127.0.0.1:${management}/ready`).then(
             ({ status }) => status,
