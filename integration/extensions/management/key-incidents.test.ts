@@ -134,8 +134,9 @@ describe.skipIf(!chromium || !postgres)("the operator of three processes with on
 
   it("is told of an outage of the database as one problem, until it is back", async () => {
     await database.stopImmediately();
-    const { more } = await seats.explains(...quotedFor("database down"));
-    expect(more).toMatch(/Failed calls to Show.book/);
+    // Calls wait for the database before they fail, so the finding is there before it lists them.
+    const details = async () => (await seats.explains(...quotedFor("database down"))).more;
+    await expect.poll(details, { interval: 500 }).toMatch(/Failed calls to Show.book/);
     await database.start();
     await seats.explains();
   });
