@@ -6,7 +6,7 @@ import { faultProxy } from "@rollcall/conformance";
 import { consulDiscovery, consulLease } from "@rollcall/consul";
 import { sleep, systemClock } from "@rollcall/core";
 import { etcdDiscovery, etcdLease } from "@rollcall/etcd";
-import { describe, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { ConsulClient } from "../../adapters/consul/consul-client.ts";
 import { consul } from "../../adapters/consul/program.ts";
 import { EtcdClient } from "../../adapters/etcd/etcd-client.ts";
@@ -48,10 +48,8 @@ const registries = [
 ];
 
 for (const { name, program, start, discovery, lease, leftOn } of registries) {
-  describe.skipIf(!program)(`the connections to ${name}`, { concurrent: true }, () => {
-    it("are closed after dispose, if the server hangs while a node is announced and holds a key", async ({
-      expect,
-    }) => {
+  describe.skipIf(!program)(`the connections to ${name}`, () => {
+    it("are closed after dispose, if the server hangs while a node is announced and holds a key", async () => {
       await using server = await start();
       await using door = await faultProxy({ port: server.port });
       const url = `http://127.0.0.1:${door.port}`;
@@ -64,7 +62,7 @@ for (const { name, program, start, discovery, lease, leftOn } of registries) {
       await expect.poll(() => door.connections, { timeout: 500 }).toBe(0);
     });
 
-    it("leave nothing on the server of attempts that are given up at any step", async ({ expect }) => {
+    it("leave nothing on the server of attempts that are given up at any step", async () => {
       await using server = await start();
       await using door = await faultProxy({ port: server.port });
       await using leases = lease(`http://127.0.0.1:${door.port}`);
@@ -78,7 +76,7 @@ for (const { name, program, start, discovery, lease, leftOn } of registries) {
       await expect.poll(() => leftOn(server.port), { timeout: 20_000 }).toEqual([]);
     });
 
-    it("do not pile up while the server hangs", async ({ expect }) => {
+    it("do not pile up while the server hangs", async () => {
       await using server = await start();
       await using door = await faultProxy({ port: server.port });
       await using leases = lease(`http://127.0.0.1:${door.port}`);
@@ -91,7 +89,7 @@ for (const { name, program, start, discovery, lease, leftOn } of registries) {
       expect(await leftOn(server.port)).toEqual([]);
     });
 
-    it("send the server name, and fail with a code while a certificate file is missing", async ({ expect }) => {
+    it("send the server name, and fail with a code while a certificate file is missing", async () => {
       const names: string[] = [];
       const SNICallback = (servername: string, done: (error: Error) => void) => {
         names.push(servername);
@@ -116,8 +114,8 @@ for (const { name, program, start, discovery, lease, leftOn } of registries) {
   });
 }
 
-describe("a time-out in the options", { concurrent: true }, () => {
-  it.skipIf(!etcd)("lets a lookup in etcd take longer than the default of discoveries", async ({ expect }) => {
+describe("a time-out in the options", () => {
+  it.skipIf(!etcd)("lets a lookup in etcd take longer than the default of discoveries", async () => {
     await using server = await EtcdServer.start(etcd as Program);
     await using door = await faultProxy({ port: server.port });
     await using ours = etcdDiscovery({ service, urls: `http://127.0.0.1:${door.port}`, requestTimeoutMs: 30_000 });
@@ -125,7 +123,7 @@ describe("a time-out in the options", { concurrent: true }, () => {
     expect(await ours.lookup()).toEqual([]);
   });
 
-  it.skipIf(!etcd || !consul)("lets a request of a lease take longer than five seconds", async ({ expect }) => {
+  it.skipIf(!etcd || !consul)("lets a request of a lease take longer than five seconds", async () => {
     await using etcdServer = await EtcdServer.start(etcd as Program);
     await using consulServer = await ConsulServer.start(consul as Program);
     await using toEtcd = await faultProxy({ port: etcdServer.port });
@@ -140,7 +138,7 @@ describe("a time-out in the options", { concurrent: true }, () => {
     expect(await checking).toMatchObject([{ status: "fulfilled" }, { status: "fulfilled" }]);
   });
 
-  it.skipIf(!consul)("ends the idle connections to a silent server of Consul, too", async ({ expect }) => {
+  it.skipIf(!consul)("ends the idle connections to a silent server of Consul, too", async () => {
     await using server = await ConsulServer.start(consul as Program);
     await using door = await faultProxy({ port: server.port });
     await using leases = consulLease({ service, url: `http://127.0.0.1:${door.port}` });
