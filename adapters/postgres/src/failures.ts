@@ -61,6 +61,11 @@ const RULES: readonly Rule[] = [
   [/^3D000/, "MISCONFIGURED", "Correct the database in the option url"],
   [/^The encoding/, "MISCONFIGURED", "Use a database that was created with ENCODING 'UTF8'"],
   [/^53100/, "UNAVAILABLE", "Free space on the disk of the server"],
+  [
+    /^57P0[12]/,
+    "UNAVAILABLE",
+    "A restart, a failover or an administrator has ended the session. The adapter connects again",
+  ],
   [/^57P03/, "UNAVAILABLE", "The server is starting or stopping, and responds when it is ready"],
   [/^57P05/, "UNAVAILABLE", "The adapter connects again. To avoid this, turn idle_session_timeout off for its user"],
   [
@@ -96,7 +101,24 @@ const RULES: readonly Rule[] = [
     "TIMED_OUT",
     "The pool has no free connection. Check that the server runs, or raise max of the pool",
   ],
-  [/time-?out/, "TIMED_OUT", "Check that this is a PostgreSQL server, and that it runs"],
+  [
+    /^All connections stayed busy/,
+    "TIMED_OUT",
+    "Earlier requests still wait for the server. Look for locks, or for a slow server or network",
+  ],
+  [
+    /the login did not end/,
+    "TIMED_OUT",
+    "A login that ends later serves the next request. If none does, check the load of PostgreSQL, its pooler and its port",
+  ],
+  [/time-?out/, "TIMED_OUT", "Check that the server runs, its address, and the network"],
+  [
+    /^(ECONNRESET|EPIPE|Connection terminated)/,
+    "UNAVAILABLE",
+    "The server or a proxy has closed the connection. If that goes on, check the log of PostgreSQL, and the port",
+  ],
+  // Only PostgreSQL and its poolers send an SQLSTATE.
+  [/^(\d[\dA-Z]|XX)[\dA-Z]{3} /, "UNAVAILABLE", "Check the log of the server"],
   [/^/, "UNAVAILABLE", "Check that the server runs, its address, and whether it is PostgreSQL"],
 ];
 

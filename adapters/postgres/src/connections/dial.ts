@@ -21,7 +21,8 @@ const SSL_REQUEST = Buffer.from("0000000804d2162f", "hex");
 
 /** The open sockets of an owner, in whatever state they are. */
 export class Sockets {
-  readonly #open = new Set<Socket>();
+  /** With the signal that destroys them. */
+  readonly #open = new Map<Socket, AbortSignal>();
   #isClosed = false;
 
   /**
@@ -59,16 +60,21 @@ export class Sockets {
     }
   }
 
+  /** The sockets that were dialled with this signal. */
+  of(signal: AbortSignal): Socket[] {
+    return [...this.#open].flatMap(([socket, own]) => (own === signal ? [socket] : []));
+  }
+
   /** Resolves when the sockets are closed. No further one is opened. */
   async destroy(): Promise<void> {
     this.#isClosed = true;
     // A socket with TLS is destroyed before the one beneath it.
-    await Promise.all([...this.#open].reverse().map((socket) => closed(socket.destroy())));
+    await Promise.all([...this.#open.keys()].reverse().map((socket) => closed(socket.destroy())));
   }
 
   #add(socket: Socket, signal: AbortSignal): Socket {
     const destroy = () => socket.destroy();
-    this.#open.add(socket);
+    this.#open.set(socket, signal);
     signal.addEventListener("abort", destroy);
     // The user of the socket has the error, too. Without a listener, it would end the process.
     socket.on("error", () => {});

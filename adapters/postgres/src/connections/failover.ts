@@ -1,7 +1,8 @@
 import { isDiscoveryError, shuffled } from "@rollcall/core";
 import type { Host, Role } from "../url/destination.js";
+import type { Attempts } from "./attempts.js";
 import { type Connection, type Dialer, logIn } from "./login.js";
-import { hangUp, limited } from "./sessions.js";
+import { hangUp } from "./sessions.js";
 
 /** For so long, a host that gave no response is tried last. A lease has no time to wait for it again and again. */
 const AVOIDED_MS = 30_000;
@@ -16,10 +17,10 @@ const CONDITIONS: Record<Exclude<Role, "any">, string> = {
 };
 
 /** Returns a function that connects to the first host that responds and has the role in `target_session_attrs`. */
-export function failover(): (dialer: Dialer, signal: AbortSignal) => Promise<Connection> {
+export function failover(attempts: Attempts): (dialer: Dialer, signal: AbortSignal) => Promise<Connection> {
   const avoidedUntil = new Map<Host, number>();
   return async (dialer, signal) => {
-    const { clock, random, connectTimeoutMs } = dialer.server;
+    const { clock, random } = dialer.server;
     const { hosts, isShuffled, role } = dialer.destination;
     const now = clock.now();
     const rank = (host: Host) => Math.max(now, avoidedUntil.get(host) ?? now);
@@ -28,20 +29,14 @@ export function failover(): (dialer: Dialer, signal: AbortSignal) => Promise<Con
     for (const wanted of role === "prefer-standby" ? ([role, "any"] as const) : [role]) {
       for (const host of order) {
         if (rank(host) > now && failures.has(host)) continue;
-        const attempt = (limit: AbortSignal) => {
-          const startedAt = clock.now();
-          limit.addEventListener("abort", () => {
-            // The caller may give up before the timeout. If it does so early, that says nothing about the host.
-            if (clock.now() - startedAt >= connectTimeoutMs / 4) avoidedUntil.set(host, clock.now() + AVOIDED_MS);
-          });
-          return connectAs(wanted, dialer, host, limit);
-        };
+        const connect = (limit: AbortSignal) => connectAs(wanted, dialer, host, limit);
         try {
-          const connection = await limited(clock, connectTimeoutMs, signal, "Connection timeout", attempt);
+          const connection = await attempts.run(dialer, host.address, signal, connect);
           avoidedUntil.delete(host);
           return connection;
         } catch (thrown) {
-          const error = thrown as Error & { code?: string };
+          const error = thrown as Error & { code?: string; isOverdue?: boolean };
+          if (error.isOverdue) avoidedUntil.set(host, clock.now() + AVOIDED_MS);
           // Like libpq, it does not try a refused password on further servers.
           if (signal.aborted || isDiscoveryError(error) || error.code === "28P01") throw error;
           failures.set(host, error);

@@ -18,7 +18,7 @@ export function sessionsTo(server: Server, max: number, shared?: Connections): S
   // The library has many files, so it is loaded before the first request.
   const library = import("pg");
   library.catch(() => {});
-  const connections = shared ?? new Connections();
+  const connections = shared ?? new Connections(1);
   const { open, sockets } = connections;
   const cancellations = new Cancellations(server);
   const waiting = new Set<() => void>();
@@ -32,7 +32,7 @@ export function sessionsTo(server: Server, max: number, shared?: Connections): S
         limit.addEventListener("abort", () => waiting.delete(resolve));
       });
     const timeoutMs = connectTimeoutMs * destination.hosts.length;
-    await limited(clock, timeoutMs, signal, "Connection timeout", wait, passTurn);
+    await limited(clock, timeoutMs, signal, "All connections stayed busy", wait, passTurn);
   };
   const passTurn = () => {
     const [next] = waiting;
@@ -71,12 +71,10 @@ export function sessionsTo(server: Server, max: number, shared?: Connections): S
     },
     async connect(signal) {
       await takeTurn(signal);
-      return connections
-        .take(server, signal, () => logIn(signal))
-        .then(lend, (error) => {
-          passTurn();
-          throw error;
-        });
+      return connections.take(server, signal, logIn).then(lend, (error) => {
+        passTurn();
+        throw error;
+      });
     },
     end: () => (shared === undefined ? connections.end(cancellations.end()) : cancellations.end()),
   };

@@ -30,7 +30,7 @@ export interface Sessions {
   readonly uses: Set<(reason: unknown) => void>;
   /** A connection that is free now, if the pool can tell. */
   takeIdle?(): Session | undefined;
-  /** @param signal ends an attempt to connect */
+  /** @param signal ends the wait for a connection */
   connect(signal: AbortSignal): Promise<Session>;
   /** Resolves when nothing that the adapter has opened is left. */
   end(): Promise<void>;
