@@ -19,13 +19,20 @@ const MAX_RETRIES = 8;
 export type Run = (signal: AbortSignal, text: string, ...values: Value[]) => Promise<Row[]>;
 export type Value = string | number | undefined;
 
+/** What the users of a table know of it. */
+interface Known {
+  hasSeenTable: boolean;
+  /** How often they have created it. Requests that overlap count once. */
+  creations?: number;
+}
+
 /**
  * Creates the table if it is missing, unless the options forbid that. A table of leases that has vanished is not created
  * again, because that would free keys that are held. Errors are DiscoveryErrors.
  *
  * @param known shared by all users of the table
  */
-export function statementsOn(sessions: Sessions, server: Server, known = { hasSeenTable: false }): Run {
+export function statementsOn(sessions: Sessions, server: Server, known: Known = { hasSeenTable: false }): Run {
   const { service, table, createTable } = server;
   const settings = settingsOf(server);
   const name = `${literal(table.sql)}::text`;
@@ -53,19 +60,28 @@ export function statementsOn(sessions: Sessions, server: Server, known = { hasSe
       return rows;
     };
     // A request that overlaps the creation may miss the table, although another one has seen it since.
-    const wasSeen = known.hasSeenTable;
+    const { creations, hasSeenTable: wasSeen } = known;
     return attempt(signal, run)
       .catch(async (error) => {
         if (error?.code !== "42P01") throw error;
         if (wasSeen && !table.isListing) throw new Error(`The table has vanished: ${table.sql}`);
         if (!createTable) throw error;
         await attempt(signal, (ask) => rowsOf(ask, `${LOCK} ${table.createSql}`, []));
+        if (known.creations === creations) {
+          known.creations = (creations ?? 0) + 1;
+          warnOfCreation(server);
+        }
         return attempt(signal, run);
       })
       .catch((error) => {
         throw toPostgresError(error, server);
       });
   };
+}
+
+function warnOfCreation({ address, name, table }: Server): void {
+  const message = `${name}: ${address}: created the table ${table.sql}. If this is not the first start, check the URL, and whether an ORM has dropped it.`;
+  process.emitWarning(message, { code: "ROLLCALL_POSTGRES_CREATED" });
 }
 
 /** The settings of each transaction. */

@@ -3,12 +3,13 @@
 
 import { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
+import { faultProxy } from "@rollcall/conformance";
 import { entities } from "@rollcall/entities";
 import { type PostgresBackendOptions, postgresBackend } from "@rollcall/postgres";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { PostgresServer } from "../../harness/servers/postgres.ts";
+import { ADMIN, PostgresServer } from "../../harness/servers/postgres.ts";
 import { postgres } from "./programs.ts";
-import { cart, clientOf, outcome, poolWith, storeWith, writesTo } from "./support.ts";
+import { cart, clientOf, discoveryWith, leaseWith, outcome, poolWith, storeWith, writesTo } from "./support.ts";
 
 class Counter extends DistributedActor.with("add") {
   add(): number {
@@ -109,6 +110,56 @@ describe.skipIf(!postgres)("a node on a PostgreSQL server that others run", asyn
       await times(2, (at) => store.claim([cart(at)], { logger: { warn } }));
     }
     expect(warn.mock.calls).toEqual([[expect.anything(), expect.stringMatching(/^created the tables.*ORM/)]]);
+  });
+
+  it("warns once when it creates the table of discovery or of leases", async () => {
+    const url = `${await userUrl("founder")}?options=-csearch_path%3Dfounder`;
+    using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+    for (const _ of [1, 2]) {
+      const [discovery, lease] = [discoveryWith({ url }), leaseWith({ url })];
+      await times(2, () => discovery.lookup());
+      await times(2, async () => lease.check?.());
+    }
+    const tables = warn.mock.calls.map(([message]) => /created the table "(\w+)"/.exec(String(message))?.[1]);
+    expect(tables).toEqual(["rollcall", "rollcall_lease"]);
+  });
+
+  it.each(["timeout", "request"])("uses a login that has outlasted its %s for the next request", async (what) => {
+    const [first, request] = [Promise.withResolvers<string>(), new AbortController()];
+    const password = vi.fn(() => new Promise<string>(() => {})).mockReturnValueOnce(first.promise);
+    const timeoutMs = what === "timeout" ? 2_000 : 600_000;
+    const store = storeWith({ url: await userUrl(`slow_${what}`), password, timeoutMs });
+    const failed = outcome(store.claim([cart(1)], { signal: request.signal }));
+    await expect.poll(() => password).toHaveBeenCalled();
+    if (what === "request") request.abort();
+    expect(await failed).toMatch(what === "timeout" ? /^TIMED_OUT/ : /aborted/);
+    const next = outcome(store.claim([cart(1)]));
+    await expect.poll(() => password).toHaveBeenCalledTimes(2);
+    first.resolve("secret");
+    expect(await next).toBe("fine");
+  });
+
+  it("says that a login is slow, lets only two go on, and ends them at dispose", async () => {
+    await using door = await faultProxy({ port: server.port });
+    door.stall();
+    const store = storeWith({ url: server.url(ADMIN, door.port), timeoutMs: 150 });
+    const claim = () => outcome(store.claim([cart(1)]));
+    for (const _ of [1, 2, 3, 4]) await expect.poll(claim).toMatch(/^TIMED_OUT.*login did not end within 150 ms/);
+    await expect.poll(() => door.connections).toBe(2);
+    await store[Symbol.asyncDispose]();
+    await expect.poll(() => door.connections, { timeout: 10_000 }).toBe(0);
+  });
+
+  // admin_shutdown: https://www.postgresql.org/docs/current/errcodes-appendix.html
+  it("says who may have ended its session", async () => {
+    const [admin, discovery] = [administrator(), discoveryWith({ url: await userUrl("ended"), schema: "ended" })];
+    await discovery.lookup();
+    await (await clientOf(server.url())).query("BEGIN; LOCK ended.rollcall");
+    const result = outcome(discovery.lookup());
+    const end =
+      "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'ended' AND wait_event_type = 'Lock'";
+    await expect.poll(async () => (await admin.query(end)).rowCount).toBe(1);
+    expect(await result).toMatch(/^UNAVAILABLE.*A restart, a failover or an administrator/);
   });
 
   it("gives the timeout of its backend to the store, even if that is too long for a lease", async () => {
