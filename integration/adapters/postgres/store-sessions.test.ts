@@ -6,6 +6,7 @@ import { createStoreTablesSql } from "@rollcall/postgres";
 import type pg from "pg";
 import { describe, expect, it, vi } from "vitest";
 import { ADMIN, PostgresServer } from "../../harness/servers/postgres.ts";
+import { exportOf } from "../store-export.ts";
 import { postgres } from "./programs.ts";
 import { cart, clientOf, outcome, poolWith, serverWithAdmin, storeWith, writesTo } from "./support.ts";
 
@@ -209,6 +210,19 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     await expect(store.commit(writes)).rejects.toMatchObject({ locked: [cart("j2")] });
   });
 
+  // CREATE INDEX takes the first mode, and ALTER TABLE the second: https://www.postgresql.org/docs/current/explicit-locking.html
+  it.each(["SHARE", "ACCESS EXCLUSIVE"])(
+    "name only writes with alarms while their table is in %s mode",
+    async (mode) => {
+      const store = storeWith({ url, timeoutMs: 3_000 });
+      const plain = await writesTo(store, [cart("t1"), cart("t2")], { state: "" });
+      const timed = await writesTo(store, [cart("t3")], { alarms: [{ name: "n", at: 1 }] });
+      await hold(`LOCK rollcall_alarms IN ${mode} MODE`);
+      await expect(store.commit([...plain, ...timed])).rejects.toMatchObject({ locked: [cart("t3")] });
+      expect(await store.commit(plain)).toEqual(["ok", "ok"]);
+    },
+  );
+
   it.each(["url", "pool"])("repeat a request whose idle connection turns out to be closed, with %s", async (kind) => {
     await using door = await faultProxy({ port: server.port });
     const through = server.url(ADMIN, door.port);
@@ -235,13 +249,19 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     expect(await store.claim([cart("g")])).toMatchObject([{ state: "written" }]);
   });
 
-  it("do not peek at a replica, whose states may be old", async () => {
+  // A standby allows cursors, but no row locks: https://www.postgresql.org/docs/current/hot-standby.html
+  it("read from a replica, whose states may be old, only for an export", async () => {
     await using replica = await PostgresServer.start(program);
     const pool = poolWith({ connectionString: replica.url() });
     await pool.query(createStoreTablesSql());
+    const primary = storeWith({ pool });
+    await primary.commit(await writesTo(primary, [cart(1)], { alarms: [{ name: "expire", at: 1 }] }));
+    expect(await exportOf(replica.url())).toContain("expire");
     await writeFile(join((await pool.query("SHOW data_directory")).rows[0].data_directory, "standby.signal"), "");
     await replica.kill();
     await replica.start();
+    expect(await exportOf(replica.url())).toContain("expire");
+    expect(await outcome(storeWith({ url: replica.url() }).read?.([cart(1)]))).toMatch(/name the primary/);
     expect(await outcome(storeWith({ url: replica.url() }).peek?.([cart(1)]))).toMatch(
       /^UNAVAILABLE.*name the primary/,
     );

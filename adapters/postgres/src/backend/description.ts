@@ -2,7 +2,7 @@ import type { AdapterDescription, AdapterUrl } from "@rollcall/core";
 import { applicationUrl, invalidUrl, partsOf, serviceMissing } from "@rollcall/core/adapter";
 import { postgresDiscovery } from "../discovery.js";
 import { POSTGRES_DEFAULTS } from "../options.js";
-import { postgresStore } from "../store/store.js";
+import { storeOn } from "../store/store.js";
 import { postgresBackend } from "./backend.js";
 
 const SHARED = ["password", "schema", "createTable"];
@@ -29,10 +29,10 @@ export const postgresAdapter: AdapterDescription = {
     const { url, service, options } = read(given, given.options.url === undefined ? "database" : "service");
     return postgresBackend({ url, ...options, ...(service && { service }) });
   },
-  store(given, { canCreate, timeoutMs }) {
+  store(given, { acceptsReplica, canCreate, timeoutMs }) {
     if (/\/./.test(given.path)) throw invalidUrl("the path of the URL has to be the name of the database alone");
     const { url, options } = applicationUrl(given, [...SHARED, "tablePrefix"]);
-    return postgresStore({ url, timeoutMs, ...options, createTable: canCreate });
+    return storeOn({ url, timeoutMs, ...options, createTable: canCreate }, undefined, acceptsReplica);
   },
   source(given) {
     const { url, service, options } = read(given, "service");

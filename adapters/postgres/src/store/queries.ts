@@ -6,7 +6,7 @@
 import { hash } from "node:crypto";
 import type { DueQuery, KeysQuery, RecordId, RecordWrite } from "@rollcall/core/store";
 import { type Request, setting, value } from "../connections/requests.js";
-import { SYNCHRONOUS, waitForStandbys } from "../server/durability.js";
+import { SYNCHRONOUS, waitForStandbys, waitUnlessReadOnly } from "../server/durability.js";
 import type { StoreTables } from "./tables.js";
 
 /** Versions follow this clock, so that they also grow after a row was deleted or restored from a backup. */
@@ -54,9 +54,15 @@ export function claimQuery(tables: StoreTables, ids: readonly RecordId[], maxByt
 }
 
 /** Rows: as {@link loadQuery}. */
-export function readQuery(tables: StoreTables, ids: readonly RecordId[], maxBytes: number | undefined): Query {
+export function readQuery(
+  tables: StoreTables,
+  ids: readonly RecordId[],
+  maxBytes: number | undefined,
+  needsPrimary: boolean,
+): Query {
   const select = `${fittingRecords(tables, "state")} ORDER BY place`;
-  return { ...loadQuery(ids, maxBytes, waitForStandbys(tables.states), select), needsPrimary: true };
+  const wait = needsPrimary ? waitForStandbys : waitUnlessReadOnly;
+  return { ...loadQuery(ids, maxBytes, wait(tables.states), select), needsPrimary };
 }
 
 /** Rows, for a prefix of `ids`: `version` or null for a missing record, `state`, and `alarms` as JSON or null. */
@@ -175,6 +181,16 @@ export function lockedQuery({ alarms, states }: StoreTables, ids: readonly Recor
   const text = `SELECT string_agg(place, ',') AS places FROM ${recordset(1, "place text")}
     WHERE ${hasLockedRow(states)} OR ${hasLockedRow(alarms)}`;
   return { settings: BY_INDEX, text, values: [withPlaces(ids)] };
+}
+
+/** One row if only the table of alarms is locked against writes. A lock that is still waited for stops them, too. */
+export function alarmsLockedQuery({ alarms, states }: StoreTables): Query {
+  const isLocked = (number: number) => `bool_or(relation = to_regclass(${value(number)}))`;
+  const text = `SELECT FROM pg_locks JOIN pg_database ON pg_database.oid = database
+    WHERE datname = current_database() AND locktype = 'relation'
+      AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')
+    HAVING ${isLocked(1)} AND NOT ${isLocked(2)}`;
+  return { settings: [], text, values: [alarms, states] };
 }
 
 /** Rows: `place` in `ids` and `state`, of the records that exist. */

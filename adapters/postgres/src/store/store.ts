@@ -4,6 +4,7 @@ import {
   type DefinedStore,
   defineStore,
   type RecordId,
+  type RecordWrite,
   type StoredRecord,
   type WriteResult,
 } from "@rollcall/core/store";
@@ -15,6 +16,7 @@ import { toPostgresError } from "../failures.js";
 import { type PostgresDiscoveryOptions, RULES } from "../options.js";
 import { type PostgresClient, serverOf } from "../server/server.js";
 import {
+  alarmsLockedQuery,
   claimQuery,
   collectionsQuery,
   commitQuery,
@@ -52,6 +54,9 @@ export const POSTGRES_STORE_DEFAULTS = Object.freeze({
   timeoutMs: 3_000,
 });
 
+/** A record of a claim or of a commit. */
+type Changed = RecordId & Partial<Pick<RecordWrite, "alarms">>;
+
 const OWNER = "postgresStore";
 /** The most connections for the records of actors, and for those of nodes. So a tenure never waits behind actors. */
 const CONNECTIONS = { actors: 5, nodes: 3 };
@@ -86,8 +91,11 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
   return storeOn(options);
 }
 
-/** @internal Its declaration would make users need the types of `pg`. */
-export function storeOn(options: PostgresStoreOptions, shared?: Connections): DefinedStore {
+/**
+ * @internal Its declaration would make users need the types of `pg`.
+ * @param acceptsReplica whether `read` works on a standby. Never for a node, which needs all confirmed writes
+ */
+export function storeOn(options: PostgresStoreOptions, shared?: Connections, acceptsReplica = false): DefinedStore {
   const checked = readAliasedOptions(OWNER, options, STORE_RULES, POSTGRES_STORE_DEFAULTS, { client: "pool" });
   const { pool, schema, tablePrefix, timeoutMs } = checked;
   for (const name of ["url", "password", "tls"] as const) {
@@ -102,20 +110,26 @@ export function storeOn(options: PostgresStoreOptions, shared?: Connections): De
   const ofNodes = pool ? ofActors : sessionsTo(server, CONNECTIONS.nodes, connections);
   const transact = transactionsOn(({ ids }) => (ids?.every(isOfNodes) ? ofNodes : ofActors), server, tables);
 
+  const findLocked = async (ids: readonly Changed[], request: Parameters<Transact>[0]) => {
+    const withAlarms = ids.filter(({ alarms }) => alarms?.length);
+    if (withAlarms.length > 0 && (await transact(request, alarmsLockedQuery(tables))).rowCount) {
+      return { found: withAlarms, what: `the table ${tables.alarms}` };
+    }
+    const found = placesIn(await transact(request, lockedQuery(tables, ids))).map((place) => ids[place] as RecordId);
+    const more = found.length > 1 ? ` and ${found.length - 1} more` : "";
+    return { found, what: `a row of ${JSON.stringify(found[0]?.key)} in ${found[0]?.collection}${more}` };
+  };
+
   /** Names the records that stay locked, so that one open transaction of a person does not fail all actors of a node. */
-  const change = async (ids: readonly RecordId[], ...[request, query, isProof]: Parameters<Transact>) => {
+  const change = async (ids: readonly Changed[], ...[request, query, isProof]: Parameters<Transact>) => {
     try {
       return await transact(request, query, isProof);
     } catch (error) {
       const { cause } = error as DiscoveryError;
       if (Object(cause).code !== LOCK_TIMEOUT || Object(error).isRejected) throw error;
-      const locked = placesIn(await transact(request, lockedQuery(tables, ids))).map((place) => {
-        const { collection, key } = ids[place] as RecordId;
-        return { collection, key };
-      });
-      if (locked.length === 0) throw error;
-      const more = locked.length > 1 ? ` and ${locked.length - 1} more` : "";
-      const what = `a row of ${JSON.stringify(locked[0]?.key)} in ${locked[0]?.collection}${more}`;
+      const { found, what } = await findLocked(ids, request);
+      if (found.length === 0) throw error;
+      const locked = found.map(({ collection, key }) => ({ collection, key }));
       const message = `${server.name}: ${server.address}: another transaction keeps ${what} locked. Look for an open one in pg_stat_activity, and end it.`;
       throw Object.assign(new DiscoveryError("UNAVAILABLE", message, { adapter: server.name, cause }), { locked });
     }
@@ -143,7 +157,7 @@ export function storeOn(options: PostgresStoreOptions, shared?: Connections): De
       throw Object.assign(toPostgresError(skipped, server), { isRejected: true });
     },
     read: async (ids, request) =>
-      (await transact(request, readQuery(tables, ids, request.maxBytes))).rows.map(recordOf),
+      (await transact(request, readQuery(tables, ids, request.maxBytes, !acceptsReplica))).rows.map(recordOf),
     async commit(writes, request) {
       // A commit is one transaction. So if a repeated one applies a write, the interrupted one has applied none.
       const applied = await change(writes, request, commitQuery(tables, writes), (again) => placesIn(again).length > 0);
