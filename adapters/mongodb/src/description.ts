@@ -2,7 +2,7 @@ import type { AdapterDescription } from "@rollcall/core";
 import { applicationUrl, partsOf, serviceMissing } from "@rollcall/core/adapter";
 import { mongodbBackend } from "./backend.js";
 import { MONGODB_DEFAULTS, mongodbDiscovery } from "./discovery.js";
-import { mongodbStore } from "./store/store.js";
+import { checkedStore } from "./store/store.js";
 
 /** Other parameters, such as `tls=true`, stay in the URL of the server. */
 const OPTIONS = /^(service|url|password|tls\..+|collectionPrefix|database|ttlMs|pollMs|timeoutMs)$/;
@@ -23,9 +23,9 @@ export const mongodbAdapter: AdapterDescription = {
     const { url, service, options } = applicationUrl(given, OPTIONS);
     return mongodbBackend({ url, ...options, ...(service && { service }) });
   },
-  store(given, { timeoutMs }) {
+  store(given, { acceptsReplica = false, timeoutMs }) {
     const { url, options } = applicationUrl(given, OPTIONS);
-    return mongodbStore({ url, timeoutMs, ...options });
+    return checkedStore({ url, timeoutMs, ...options }, acceptsReplica);
   },
   source(given) {
     const { url, service, options } = applicationUrl(given, OPTIONS);

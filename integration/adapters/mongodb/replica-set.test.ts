@@ -4,6 +4,7 @@ import { mongodbBackend, mongodbLease, mongodbStore } from "@rollcall/mongodb";
 import { afterAll, describe, expect, it } from "vitest";
 import { ReplicaSet } from "../../harness/servers/mongodb.ts";
 import { survivesForgottenConnections } from "../forgotten-connections.ts";
+import { exportOf } from "../store-export.ts";
 import { mongodb } from "./programs.ts";
 import { WEAK } from "./stores.ts";
 
@@ -88,6 +89,23 @@ describe.skipIf(!mongodb)("on a replica set, with weak concerns in the URL", () 
     await (await set.primary()).admin({ configureFailPoint: "failCommand", mode: { times: 1 }, data });
     await expect(store.commit([write])).rejects.toMatchObject({ code: "UNAVAILABLE" });
     expect(await store.read?.([ID])).toEqual([{ version: write.version + 1, state: "once", alarms: [] }]);
+  });
+
+  // 'Read Concern "linearizable"': only a primary has this level.
+  it("only an export reads from a secondary", async () => {
+    await using store = mongodbStore({ url: set.url("exported"), timeoutMs: 30_000 });
+    await store.commit([{ ...(await prepare(store, "")), state: null, alarms: [{ name: "expire", at: 1 }] }]);
+    const primary = await set.primary();
+    const database = primary.client.db("exported");
+    await database.command({ insert: "replicated", documents: [{}], writeConcern: { w: 3 } });
+    const direct = `mongodb://${set.members.find((member) => member !== primary)?.address}/exported?directConnection=true`;
+    await database.command({ profile: 2 });
+    for (const url of [direct, set.url("exported", "&readPreference=secondary")]) {
+      expect(await exportOf(url)).toContain("expire");
+    }
+    expect(await database.collection("system.profile").findOne({ ns: "exported.rollcall_states" })).toBeNull();
+    await using ofNode = mongodbStore({ url: direct });
+    await expect(ofNode.read?.([ID], { logger })).rejects.toThrow();
   });
 
   it("connections that a router has forgotten cost only one request", async () => {

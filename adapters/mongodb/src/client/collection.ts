@@ -1,7 +1,7 @@
 import { type Clock, systemClock } from "@rollcall/core";
 import type { Turns } from "@rollcall/core/adapter";
 import type { StoreRequest } from "@rollcall/core/store";
-import type { Db, Document } from "mongodb";
+import type { Db, Document, RunCommandOptions } from "mongodb";
 import type { Connection } from "./connection.js";
 import { toMongodbError } from "./failures.js";
 import { warn } from "./warnings.js";
@@ -45,6 +45,8 @@ export interface CollectionOptions {
   readonly name: string;
   readonly indexes: readonly Document[];
   readonly writeConcern: Document;
+  /** Whether reads follow the read preference of the client, and work on a secondary. Default false. */
+  readonly acceptsReplica?: boolean;
   readonly timeoutMs: number;
   readonly clock?: Clock | undefined;
 }
@@ -145,7 +147,7 @@ export class Requests {
   }
 
   command(command: Document): Promise<Document> {
-    return this.#inTurn((maxTimeMS) => this.#send({ ...command, maxTimeMS }));
+    return this.#inTurn((maxTimeMS) => this.#send({ ...command, maxTimeMS }, this.#preference));
   }
 
   adminCommand(command: Document): Promise<Document> {
@@ -156,6 +158,10 @@ export class Requests {
     const { msg, setName } = await this.command({ hello: 1 });
     this.#seen.isStandalone = setName === undefined && msg !== "isdbgrid";
     return this.#seen.isStandalone;
+  }
+
+  async readsSecondary(): Promise<boolean> {
+    return this.#options.acceptsReplica === true && (await this.command({ hello: 1 })).secondary === true;
   }
 
   /** @throws Error with `applied`, the number of changed documents, if the server has rejected one */
@@ -181,11 +187,12 @@ export class Requests {
     return (await this.write("update", { updates, ordered: false })).n;
   }
 
-  /** Reads from the primary. */
+  /** Reads from the primary, unless the level is "majority" and a replica is accepted. */
   aggregate(pipeline: Document[], { level = "local", hint }: ReadOptions = {}): Promise<Document[]> {
     return this.#inTurn((maxTimeMS) => {
       const limits = { batchSize: 10_000, maxTimeMS, signal: this.#signal };
-      const options = { ...OWN_SETTINGS, ...limits, readConcern: { level }, ...(hint && { hint }) };
+      const member = level === "majority" && this.#preference;
+      const options = { ...OWN_SETTINGS, ...member, ...limits, readConcern: { level }, ...(hint && { hint }) };
       return this.#database.collection(this.#options.name).aggregate(pipeline, options).toArray();
     });
   }
@@ -204,7 +211,7 @@ export class Requests {
         "CREATED",
         `created ${this.#fullName}. If this is not the first start, check the database, and what has dropped it`,
       );
-    } else if (indexes.length > 0) {
+    } else if (indexes.length > 0 && !this.#options.acceptsReplica) {
       // A large collection takes longer than a request may, and works without them.
       await this.write("createIndexes", { indexes, maxTimeMS: Math.ceil(this.#options.timeoutMs / 3) }).then(
         () => tell("CREATED", `created indexes of ${this.#fullName}: ${indexes.map(({ name }) => name).join(", ")}`),
@@ -238,8 +245,12 @@ export class Requests {
     return this.#turns ? this.#turns.take(this.#signal, begin) : begin();
   }
 
-  #send(command: Document): Promise<Document> {
-    return this.#database.command(command, { ...OWN_SETTINGS, signal: this.#signal });
+  get #preference(): Pick<RunCommandOptions, "readPreference"> {
+    return this.#options.acceptsReplica ? { readPreference: this.#database.readPreference } : {};
+  }
+
+  #send(command: Document, options?: RunCommandOptions): Promise<Document> {
+    return this.#database.command(command, { ...OWN_SETTINGS, ...options, signal: this.#signal });
   }
 
   async #durably(send: (concern: Document) => Promise<Document>): Promise<Document> {
@@ -281,7 +292,7 @@ export function lackOfIndexes(collection: string, indexes: readonly Document[]):
 }
 
 export interface ReadOptions {
-  readonly level?: "local" | "linearizable";
+  readonly level?: "local" | "majority" | "linearizable";
   /** The name of an index. */
   readonly hint?: string;
 }

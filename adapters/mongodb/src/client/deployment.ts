@@ -1,7 +1,8 @@
 import type { ReadOptions, Requests } from "./collection.js";
 
-/** How to read all confirmed writes. A primary may have been replaced without knowing it. */
+/** How to read all confirmed writes, or those that an accepted secondary has. A primary may have been replaced without knowing it. */
 export async function latestReads(requests: Requests): Promise<ReadOptions> {
+  if (await requests.readsSecondary()) return { level: "majority" };
   // A standalone server refuses this level.
   return { level: (await requests.isStandalone()) ? "local" : "linearizable" };
 }

@@ -33,11 +33,20 @@ const RULES: OptionRules<MongodbStoreOptions> = { ...SHARED_RULES, timeoutMs: ti
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
 export function mongodbStore(options: MongodbStoreOptions): DefinedStore {
-  const checked = checkOptions("mongodbStore", options, RULES, MONGODB_STORE_DEFAULTS);
-  return storeOn(connectionOf(checked, checked.timeoutMs), checked);
+  return checkedStore(options, false);
 }
 
-export function storeOn(connection: Connection, options: MongodbStoreOptions & { timeoutMs: number }): DefinedStore {
+/** @param acceptsReplica whether it reads from a secondary that the URL selects. Never for a node */
+export function checkedStore(options: MongodbStoreOptions, acceptsReplica: boolean): DefinedStore {
+  const checked = checkOptions("mongodbStore", options, RULES, MONGODB_STORE_DEFAULTS);
+  return storeOn(connectionOf(checked, checked.timeoutMs), checked, acceptsReplica);
+}
+
+export function storeOn(
+  connection: Connection,
+  options: MongodbStoreOptions & { timeoutMs: number },
+  acceptsReplica = false,
+): DefinedStore {
   const { clock, collectionPrefix, database, timeoutMs } = options;
   const collection = `${collectionPrefix}_states`;
   const name = `mongodb(${database === undefined ? "" : `${database}.`}${collection})`;
@@ -46,6 +55,7 @@ export function storeOn(connection: Connection, options: MongodbStoreOptions & {
     name: collection,
     indexes: INDEXES,
     writeConcern: DURABLE,
+    acceptsReplica,
     timeoutMs,
     clock,
   });
