@@ -1,6 +1,6 @@
 /** What the adapter assumes of the servers. The comments name the sections of their manuals. */
-import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
+import { ClusterSystem, quietLogger } from "@rollcall/cluster";
 import { faultProxy } from "@rollcall/conformance";
 import type { RecordWrite, Store } from "@rollcall/core/store";
 import { createTablesSql, type MysqlStoreOptions, mysqlBackend, mysqlLease, mysqlStore } from "@rollcall/mysql";
@@ -8,7 +8,7 @@ import { createConnection, createPool, type RowDataPacket } from "mysql2/promise
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { Authority } from "../../harness/certificates.ts";
 import { MysqlServer } from "../../harness/servers/mysql.ts";
-import { run } from "../../harness/servers/run.ts";
+import { exportOf } from "../store-export.ts";
 import { expectOneServiceAtATime } from "../two-services.ts";
 import { mariadb, mysql } from "./programs.ts";
 import { documentedRights } from "./registry.ts";
@@ -17,7 +17,6 @@ import { wiretap } from "./wiretap.ts";
 
 const idOf = (key: string) => ({ collection: "shop/cart", key });
 const failureOf = (asking: Promise<unknown>) => asking.then(() => expect.unreachable("It has succeeded."), Object);
-const CLI = fileURLToPath(new URL("../../../packages/cli/dist/bin.js", import.meta.url));
 const ALARM = [{ name: "expire", at: 1 }];
 
 async function prepare(store: Store, key: string, content: Partial<RecordWrite> = {}): Promise<RecordWrite> {
@@ -246,7 +245,7 @@ for (const program of [mariadb, mysql]) {
       await store.commit([await prepare(store, "a", { state: null, alarms: ALARM })]);
       await setGlobal("read_only = ON", "read_only = OFF");
       const url = `${server.url()}?tablePrefix=${tablePrefix}`;
-      expect(await run([process.execPath, CLI, "store", "export", url, "--system", "shop"])).toContain("expire");
+      expect(await exportOf(url)).toContain("expire");
     });
 
     // "Server System Variables", wait_timeout: it also ends a session that is in a transaction.
@@ -300,6 +299,21 @@ for (const program of [mariadb, mysql]) {
       expect((await failureOf(store.commit([write]))).message).toContain(wrong.split(" ")[0]);
       await server.run(`SET GLOBAL ${right}`);
       expect(await store.commit([write])).toEqual(["ok"]);
+    });
+
+    // "Server System Variables", max_prepared_stmt_count: 0 disables prepared statements.
+    it.each([
+      ["binlog_format", "STATEMENT", "ROW"],
+      ["max_prepared_stmt_count", "0", "DEFAULT"],
+    ])("a node does not join with %s = %s, and names the setting", async (name, wrong, usual) => {
+      await setGlobal(`${name} = ${wrong}`, `${name} = ${usual}`);
+      await using system = await ClusterSystem.start("shop", (settings) => {
+        settings.backend = mysqlBackend({ url: server.url(), tablePrefix: `t${++places}` });
+        settings.node.host = "127.0.0.1";
+        settings.node.port = 0;
+        settings.logger = quietLogger;
+      });
+      await expect.poll(() => system.cluster.joined({ withinMs: 200 }).catch(String)).toContain(name);
     });
 
     // "InnoDB Startup Options and System Variables"; "Binary Logging Options and Variables".

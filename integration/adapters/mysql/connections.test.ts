@@ -4,7 +4,7 @@ import { backendFromUrl } from "@rollcall/core";
 import type { RecordWrite, Store } from "@rollcall/core/store";
 import { createTablesSql, mysqlAdapter, mysqlBackend, mysqlStore } from "@rollcall/mysql";
 import { createPool } from "mysql2/promise";
-import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { MysqlServer } from "../../harness/servers/mysql.ts";
 import { mariadb } from "./programs.ts";
 import { semiSync } from "./replication.ts";
@@ -38,6 +38,21 @@ describe.skipIf(!mariadb)("the connections to MariaDB", () => {
     await expect.poll(() => sessionsOf("admin")).toHaveLength(1);
     await store.claim([idOf("a")]);
     expect(await abortedConnects()).toBe(before);
+  });
+
+  it.each(["password", "greeting"])("serve a later request if their %s comes long after their own", async (late) => {
+    await using door = await faultProxy({ port: server.port });
+    const [user, first] = [await account(`late_${late}`), Promise.withResolvers<string>()];
+    const password = vi.fn(() => new Promise<string>(() => {})).mockReturnValueOnce(first.promise);
+    await using store = mysqlStore({ url: server.url(user, door.port), password, timeoutMs: 2_000 });
+    door.stall();
+    if (late === "greeting") first.resolve(user.secret);
+    for (let count = late === "greeting" ? 2 : 1; count > 0; count--) {
+      await expect(store.claim([idOf("a")])).rejects.toMatchObject({ code: "TIMED_OUT" });
+    }
+    first.resolve(user.secret);
+    await door.open();
+    expect(await store.claim([idOf("a")])).toHaveLength(1);
   });
 
   it("share one login after a refusal, pause longer each time, and then use a new password", async () => {

@@ -70,12 +70,16 @@ export function borrowedSource(given: MysqlPool): Source {
 
 /**
  * The driver's pool cannot ask for a new password, or use TLS only where it is offered. A handshake outlives its request,
- * because the server blocks a machine that abandons too many.
+ * because the server blocks a machine that abandons too many. One attempt at a time also goes on waiting for its password
+ * or its greeting, so that slow logins serve later requests.
  */
 export function ownSource(destination: Destination, password: string | (() => string | PromiseLike<string>)): Source {
   const { files, host, limit, localAddress, login, mode, port, profile, socket: path } = destination;
   const { servername = host, ...tls } = destination.tls;
   const handshakes = new Set<() => void>();
+  /** Ends the patience of the one attempt that waits without its request. */
+  let patient: AbortController | undefined;
+  let isClosed = false;
 
   async function prepare() {
     const { default: driver } = await import("mysql2");
@@ -98,7 +102,26 @@ export function ownSource(destination: Destination, password: string | (() => st
     return { driver, options };
   }
 
-  async function open(signal: AbortSignal, timeoutMs: number): Promise<Connection> {
+  async function open(request: AbortSignal, timeoutMs: number): Promise<Connection> {
+    const attempt = new AbortController();
+    let timer: NodeJS.Timeout | undefined;
+    const goOn = () => {
+      if (patient || isClosed) return attempt.abort();
+      patient = attempt;
+      timer = setTimeout(() => attempt.abort(), HANDSHAKE_MS).unref();
+    };
+    if (request.aborted) attempt.abort();
+    request.addEventListener("abort", goOn);
+    try {
+      return await logIn(request, attempt.signal, timeoutMs);
+    } finally {
+      request.removeEventListener("abort", goOn);
+      clearTimeout(timer);
+      if (patient === attempt) patient = undefined;
+    }
+  }
+
+  async function logIn(request: AbortSignal, signal: AbortSignal, timeoutMs: number): Promise<Connection> {
     const givenUp = Object.assign(new Error("The connection attempt was given up"), { code: "GIVEN_UP" });
     const aborted = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve()));
     const prepared = await Promise.race([prepare(), aborted]);
@@ -107,6 +130,8 @@ export function ownSource(destination: Destination, password: string | (() => st
     // The driver names no IP address to Node.js, which would then check the certificate against `localhost`.
     stream.once("connect", () => Object.assign(stream, { _host: servername }));
     const giveUp = () => void stream.destroy(givenUp);
+    // A host that does not even accept the connection is gone, not slow.
+    request.addEventListener("abort", () => stream.connecting && giveUp());
     void aborted.then(() => {
       if (stream.connecting) giveUp();
       else if (stream.bytesRead === 0) setTimeout(() => stream.bytesRead === 0 && giveUp(), GREETING_MS).unref();
@@ -145,6 +170,8 @@ export function ownSource(destination: Destination, password: string | (() => st
       connection.stream.end(() => connection.stream.destroy());
     },
     close() {
+      isClosed = true;
+      patient?.abort();
       for (const giveUp of handshakes) setTimeout(giveUp, CLOSE_MS).unref();
     },
   };
