@@ -12,6 +12,9 @@ import { TakeoverWait } from "../sides/takeover-wait.js";
 import type { ClusterCore } from "./cluster-core.js";
 import type { Leaving } from "./leaving.js";
 
+/** Why a node is suspended although it misses no member. */
+const UNCONFIRMED = "the registry has not confirmed that this node may go on. Check the connection to the registry";
+
 const REMEMBERED_SILENT = 1_000;
 
 /** Tells the singletons, entities and jobs of a node when they may run, so that the old owner stops before a new one starts. */
@@ -162,7 +165,8 @@ export class NodeGuard implements OwnerGuard {
     this.#isOwed ||= hasGrown;
     if (work === before.work && isDown === before.isDown && !this.#isOwed) return;
     this.#told = { work, isDown };
-    const details = { missing: core.missing.size };
+    const missing = core.missing.size;
+    const details = missing > 0 || work === "running" ? { missing } : { because: UNCONFIRMED };
     if (work !== before.work && !isDown && this.#listeners.length > 0) {
       if (work === "running") logger.info(details, "this node resumes its singletons, entities and jobs");
       else if (work === "holding") logger.info(details, "this node may be cut off, and begins no work of what it owns");
