@@ -43,8 +43,14 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
   },
   actors: {
     packages: ["core", "membership"],
-    // Values use functions of `node:util` that detect their type.
-    builtins: ["calls/local-calls.ts", "interception/", "storage/alarms/instance-alarms.ts", "values/"],
+    // Values use functions of `node:util` that detect their type. Idempotency keys are hashed.
+    builtins: [
+      "calls/local-calls.ts",
+      "calls/once.ts",
+      "interception/",
+      "storage/alarms/instance-alarms.ts",
+      "values/",
+    ],
     closed: ["storage/"],
     external: { msgpackr: ["values/special-values.ts", "values/value-codec.ts"] },
     // Subscribers of the diagnostics channels learn when a call began. Nothing is decided by that.

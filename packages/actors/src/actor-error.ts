@@ -144,3 +144,26 @@ export class Refusal extends ActorError {
 export function isStoreRefusal(error: unknown): error is Refusal {
   return error instanceof Refusal && (error.code === "STORE_UNAVAILABLE" || error.code === "NOT_CONFIRMED");
 }
+
+/**
+ * Whether the method of a failed call had committed before it threw or was interrupted. Its writes up to that commit
+ * are stored, and are not undone. Such an error also has the property `hasCommitted`.
+ */
+export function hasCommitted(error: unknown): boolean {
+  try {
+    return Object(error).hasCommitted === true;
+  } catch {
+    // A method can throw a proxy that cannot be read.
+    return false;
+  }
+}
+
+/** Marks an error for {@link hasCommitted}. The property is enumerable, so that logs show it and it crosses nodes. */
+export function committed<Thrown>(error: Thrown): Thrown {
+  try {
+    Object.assign(Object(error), { hasCommitted: true });
+  } catch {
+    // A frozen error still has to reach its caller.
+  }
+  return error;
+}

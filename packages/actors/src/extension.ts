@@ -9,6 +9,7 @@ export type { ActorClass, ArgumentsOf, Sound, SpawnOptions } from "./definition/
 export type { AlarmAttempt, HostStorageOptions, StorageOptions } from "./definition/actor-storage.js";
 export { type ActorRef, type AnyActor, DistributedActor } from "./definition/distributed-actor.js";
 export type { StandardSchema } from "./definition/distributed-methods.js";
+export type { FailedSend } from "./definition/durable-storage.js";
 export { ActorId, type AnyActorRef } from "./definition/reference.js";
 export * from "./deprecated.js";
 export type {

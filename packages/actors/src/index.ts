@@ -13,6 +13,7 @@ export {
   ActorError,
   type ActorErrorCode,
   type ActorErrorDetails,
+  hasCommitted,
   isActorError,
   isSafeToRepeat,
   type RemoteFailure,
@@ -26,9 +27,13 @@ export type {
   AlarmAttempt,
   AlarmsExplanation,
   HostStorageOptions,
+  KeyNearLimit,
+  PendingSends,
+  SectionsInspection,
   StorageExplanation,
   StorageOptions,
   StoreExplanation,
+  StuckSend,
   TypedStorage,
 } from "./definition/actor-storage.js";
 export type {
@@ -36,6 +41,7 @@ export type {
   ActorRef,
   ActorTermination,
   AnyActor,
+  KeyedActorContext,
   MethodsOf,
   TerminationReason,
   TimedActorContext,
@@ -44,6 +50,7 @@ export type {
 export { DistributedActor } from "./definition/distributed-actor.js";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./definition/distributed-methods.js";
 export { type DistributedOptions, distributed } from "./definition/distributed-methods.js";
+export type { DurableStorage, FailedSend, ListsAndSends, Sender, StoredList } from "./definition/durable-storage.js";
 export {
   ActorId,
   type AnyActorRef,

@@ -45,7 +45,7 @@ export {
 export type { TroubledKey } from "./repairs/actor-troubles.js";
 export * from "./repairs/entity-operations.js";
 export type { JobLock, JobLock as LoneTenant, RecordChange } from "./storage/index.js";
-export { alarmOf, formatState, parseState, type SetAlarm } from "./storage/index.js";
+export { alarmOf, formatState, inspectSections, parseState, type SetAlarm, UPKEEP_ALARM } from "./storage/index.js";
 export { sizeOf } from "./values/check-size.js";
 export type { BatchReader, BatchWriter } from "./values/value-batch.js";
 export { Unreadable } from "./values/value-codec.js";

@@ -3,19 +3,23 @@ import {
   alarmOf,
   type EntityInspection,
   type InspectedAlarm,
+  inspectSections,
   parseState,
   type Repair,
   type SetAlarm,
   type Slot,
   type SlotGroup,
   titleOf,
+  UPKEEP_ALARM,
 } from "@rollcall/cluster/internal";
 import { describeThrown, wallTime } from "@rollcall/core";
 import type { StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import { keyOf } from "./shards/entity-name.js";
 
 /** The part of an inspection that depends on what is stored. */
-type Holdings = Pick<EntityInspection, "alarms" | "bytes" | "problem" | "values"> & { readonly exists?: boolean };
+type Holdings = Pick<EntityInspection, "alarms" | "bytes" | "lists" | "problem" | "receipts" | "sends" | "values"> & {
+  readonly exists?: boolean;
+};
 
 export interface DeskContext {
   readonly group: SlotGroup;
@@ -146,8 +150,9 @@ export class EntityAdmin extends DistributedActor.with("inspect", "restart", "fi
     const hasStore = this.#hasStore;
     const contents = slot.residents.get(name)?.stored?.contents;
     if (contents !== undefined) {
+      const sections = inspectSections(this.#context.group.storage, name, contents);
       const values = Object.fromEntries(Array.from(contents.values, ([field, { stored }]) => [field, stored]));
-      return { alarms: listAlarms(contents.alarms), bytes: hasStore ? contents.bytes : undefined, values };
+      return { alarms: listAlarms(contents.alarms), bytes: hasStore ? contents.bytes : undefined, values, ...sections };
     }
     // A read would wait behind that load.
     if (slot.residents.get(name)?.work === "loading") return { alarms: [], problem: "It waits for its store." };
@@ -169,13 +174,15 @@ export class EntityAdmin extends DistributedActor.with("inspect", "restart", "fi
     if (state === null)
       return { exists: alarms.length > 0, alarms: listStored(alarms, undefined), bytes: 0, values: {} };
     try {
-      const { attempts, migrations, values } = parseState(state);
+      const parsed = parseState(state);
+      const { attempts, migrations, values } = parsed;
+      const sections = inspectSections(storage, name, parsed);
       const sizes = Object.entries(values).map(([field, value]) => Buffer.byteLength(field + JSON.stringify(value)));
       const bytes = sizes.reduce((sum, size) => sum + size, 0);
       const known = Math.max(storage?.migrations.length ?? 0, storage?.readsUpToMigration ?? 0);
       const later = `A later release has put its state through migration ${migrations}, and this one reads up to ${known}.`;
       const problem = migrations > known && (sizes.length > 0 || alarms.length > 0) ? later : undefined;
-      return { exists: true, alarms: listStored(alarms, attempts), bytes, values, problem };
+      return { exists: true, alarms: listStored(alarms, attempts), bytes, values, problem, ...sections };
     } catch (error) {
       const problem = `Its state cannot be read: ${describeThrown(error)}.`;
       return { exists: true, alarms: listStored(alarms, undefined), bytes: Buffer.byteLength(state), problem };
@@ -184,7 +191,8 @@ export class EntityAdmin extends DistributedActor.with("inspect", "restart", "fi
 }
 
 function listStored(alarms: readonly StoredAlarm[], attempts: unknown): InspectedAlarm[] {
-  return listAlarms(alarms.map((alarm) => [alarm.name, alarmOf(alarm, attempts)]));
+  const own = alarms.filter(({ name }) => name !== UPKEEP_ALARM);
+  return listAlarms(own.map((alarm) => [alarm.name, alarmOf(alarm, attempts)]));
 }
 
 function listAlarms(alarms: Iterable<readonly [string, SetAlarm]>): InspectedAlarm[] {
@@ -194,7 +202,9 @@ function listAlarms(alarms: Iterable<readonly [string, SetAlarm]>): InspectedAla
 
 function hasNoValues(state: string | null): boolean {
   try {
-    return state === null || Object.keys(parseState(state).values).length === 0;
+    if (state === null) return true;
+    const { format, values } = parseState(state);
+    return format === 1 && Object.keys(values).length === 0;
   } catch {
     // A state that cannot be read stays.
     return false;

@@ -4,6 +4,7 @@ import {
   type ActorRef,
   type AlarmAttempt,
   type AnyActor,
+  type FailedSend,
   type HostStorageOptions,
   type OwnershipLimits,
   type SpawnOptions,
@@ -28,6 +29,8 @@ export interface EntityHooks<State = unknown> {
   onPassivate?(): State | Promise<State>;
   /** Called at the time of an alarm of `this.context.storage`, like a call. If it throws, it is called again later. */
   onAlarm?(name: string, attempt?: AlarmAttempt): void | Promise<void>;
+  /** Called like a call when the receiver of a `storage.send` has thrown an error. If it throws, it is called again later. */
+  onSendFailed?(send: FailedSend): void | Promise<void>;
 }
 
 /** Options of a type, the same on all nodes. */

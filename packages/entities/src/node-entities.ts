@@ -58,7 +58,12 @@ interface KnownType {
   host: EntityHost | undefined;
   /** The class of the latest references. */
   actor?: ActorClass;
+  get?: (key: string) => never;
 }
+
+/** Frameworks host a subclass of the program's class. */
+const isKindOf = (actor: ActorClass | undefined, wanted: unknown) =>
+  typeof wanted === "function" && (actor === wanted || actor?.prototype instanceof wanted);
 
 const BY_SERVICES = new WeakMap<object, NodeEntities>();
 
@@ -181,13 +186,14 @@ export class NodeEntities {
     const prefix = prefixOf(type);
     if (known.actor !== actor) this.#offerMethods(known, actor);
     const ask: AskShard = (shard, method, name) => this.#ask(known, shard, method, name, className);
+    known.get = (key) => {
+      const target = this.#target(known, nameOf(type, key, prefix));
+      target.className = className;
+      return shape.make(target) as AnyActorRef as never;
+    };
     return {
       ...this.#operationsOf(known),
-      get: (key) => {
-        const target = this.#target(known, nameOf(type, key, prefix));
-        target.className = className;
-        return shape.make(target) as AnyActorRef as never;
-      },
+      get: known.get,
       ownerOf: (key) => known.nodes.ownerOf(shardOf(nameOf(type, key)))?.toString(),
       has: async (key) => (await ask(shardOf(nameOf(type, key)), "has", nameOf(type, key))) === true,
       keys: () => listKeys(type, ask),
@@ -234,6 +240,7 @@ export class NodeEntities {
     services.provide({
       prefix: prefixOf(type),
       target: (name) => this.#target(known, name),
+      refsOf: (wanted) => (wanted === type || isKindOf(known.actor, wanted) ? known.get : undefined),
       deliver: (name, call, from) => {
         const slot = group()?.slotOf(name);
         if (slot === undefined) refuse(name, call);

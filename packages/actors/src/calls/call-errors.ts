@@ -4,6 +4,8 @@ import {
   ActorError,
   type ActorErrorCode,
   type ActorErrorDetails,
+  committed,
+  hasCommitted,
   isActorError,
   notBegun,
   Refusal,
@@ -73,7 +75,7 @@ export function unsentResult(error: unknown, method: string): ActorError {
 
 /** Encodes an error: `[error]` if its class is registered, otherwise a code, the message and further details. */
 export function toFailure(thrown: unknown, types: WireTypes, exposeStacks: boolean): unknown[] {
-  if (thrown instanceof Refusal) return [thrown.code, thrown.message];
+  if (thrown instanceof Refusal) return [thrown.code, thrown.message, ...(hasCommitted(thrown) ? [true] : [])];
   if (typeof thrown === "object" && thrown !== null && types.of(thrown) !== undefined) return [thrown];
   return withFields(toRemoteError(thrown, exposeStacks), () => [plainFields(Object(thrown)), remedyFor(thrown)]);
 }
@@ -107,6 +109,7 @@ function remedyFor(thrown: unknown): string | undefined {
 /** The error that the caller gets for a refusal of the actor's node. */
 export function refused(code: ActorErrorCode, message: string, details: ActorErrorDetails): ActorError {
   const error = new ActorError(code, message, details);
+  if (hasCommitted(details)) return committed(error);
   return code === "SHUT_DOWN" || code === "UNDECODABLE" ? notBegun(error) : error;
 }
 
@@ -132,7 +135,8 @@ export function fromFailure(failure: unknown, call: CallDetails): unknown {
     return undecodable("the failure is of an unknown kind", call);
   }
   const details = { actor: call.to.toString(), method: call.method };
-  if (code !== "REMOTE_ERROR") return refused(code as ActorErrorCode, message, details);
+  if (code !== "REMOTE_ERROR")
+    return refused(code as ActorErrorCode, message, name === true ? committed(details) : details);
   const hasFields = typeof fields === "object" && fields !== null && Object.keys(fields).length > 0;
   const remote = {
     name: typeof name === "string" ? name : "Error",
@@ -143,7 +147,10 @@ export function fromFailure(failure: unknown, call: CallDetails): unknown {
   };
   const more = remote.code === undefined || message.includes(String(remote.code)) ? "" : ` (${remote.code})`;
   const text = `${call.method} failed: ${remote.name}: ${message}${more}${typeof note === "string" ? ` (${note})` : ""}`;
-  return new ActorError(code, text, { ...details, remote });
+  if (!hasCommitted(fields)) return new ActorError(code, text, { ...details, remote });
+  return committed(
+    new ActorError(code, `${text} (it had committed early, so its earlier writes stay)`, { ...details, remote }),
+  );
 }
 
 /** The error for a response that this node cannot decode. */

@@ -8,7 +8,7 @@ import type { WireContext } from "../definition/wire-types.js";
 import { type CallContext, CallerContext, checkContext } from "../interception/call-context.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
-import { enterScope, type OutputScope } from "../interception/output-scope.js";
+import { enterScope, type Once, type OutputScope } from "../interception/output-scope.js";
 import { CALL_BYTES, checkSize, sizeOfCall } from "../values/check-size.js";
 import { copyValue } from "../values/value-codec.js";
 import { wholeBytes } from "../wire/outgoing.js";
@@ -23,6 +23,7 @@ import {
 } from "./call-errors.js";
 import { CallSignals } from "./call-signals.js";
 import type { CalledActors, Delivery } from "./delivery.js";
+import { onceOf } from "./once.js";
 import type { OutgoingTotals } from "./outgoing-totals.js";
 import { type CallSender, type PendingCall, PendingCalls } from "./pending-calls.js";
 import { handleCall } from "./received-calls.js";
@@ -78,8 +79,9 @@ export class LocalCalls implements Calls, CallSender, Work {
         const roughBytes = settings.copyLocalCalls ? Infinity : checkSize(wire, args, settings.maxMessageBytes);
         if (context !== undefined) checkContext(context, wholeBytes(settings.maxMessageBytes, maxFrameBytes));
         const timeoutMs = options?.timeoutMs ?? settings.callTimeoutMs;
+        const once = options && onceOf(this.#context, options, method, args);
         this.#waiting.push(
-          new LocalCall(this, number, to.name, method, given, context && { ...context }, timeoutMs, roughBytes),
+          new LocalCall(this, number, to.name, method, given, context && { ...context }, timeoutMs, roughBytes, once),
         );
         // Outside the caller's AsyncLocalStorage context, so that it does not leak into other work of the actor.
         if (!this.#isDelivering) detached(() => queueMicrotask(this.#begin));
@@ -134,7 +136,7 @@ export class LocalCalls implements Calls, CallSender, Work {
   handle(call: LocalCall, actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown {
     const { handling, self } = this.#context;
     if (scope !== undefined) enterScope(scope);
-    return handleCall(handling, self, call, actor, table, name);
+    return handleCall(handling, self, call, actor, table, name, scope);
   }
 
   work(steps: number): number {
@@ -166,6 +168,7 @@ class LocalCall extends CallerContext implements Delivery {
   readonly args: readonly unknown[];
   readonly context: CallContext | undefined;
   readonly timeoutMs: number;
+  readonly once: Once | undefined;
   waitsSince: number | undefined;
   readonly #calls: LocalCalls;
   readonly number: number;
@@ -180,8 +183,10 @@ class LocalCall extends CallerContext implements Delivery {
     context: CallContext | undefined,
     timeoutMs: number,
     roughBytes: number,
+    once: Once | undefined,
   ) {
     super();
+    this.once = once;
     if (roughBytes <= SMALL_BYTES) this.#heldBytes = CALL_BYTES + Math.ceil(roughBytes);
     this.timeoutMs = timeoutMs;
     this.actor = actor;

@@ -16,6 +16,7 @@ import { Outgoing, type OutgoingListener } from "../wire/outgoing.js";
 import { FRAME_HEADER_BYTES, type Position, positionOf } from "../wire/records.js";
 import { type CallDetails, fromFailure, fromUnreadable } from "./call-errors.js";
 import type { CalledActors, Delivery } from "./delivery.js";
+import { ONCE_MARK, onceOf } from "./once.js";
 import type { OutgoingTotals } from "./outgoing-totals.js";
 import { type CallSender, type PendingCall, PendingCalls } from "./pending-calls.js";
 import { Answers, RemoteCall } from "./received-calls.js";
@@ -84,7 +85,9 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
       if (number === 0) return;
       try {
         const timeoutMs = options?.timeoutMs ?? this.#context.settings.callTimeoutMs;
-        this.outgoing.call(number, to.name, method, args, context, timeoutMs);
+        const once = options && onceOf(this.#context, options, method, args);
+        if (once === undefined) this.outgoing.call(number, to.name, method, args, context, timeoutMs);
+        else this.outgoing.call(number, to.name, ONCE_MARK + method, [...args, once], context, timeoutMs);
         this.#silence ??= this.#listen();
       } catch (error) {
         this.pending.refuse(number, error);
@@ -162,7 +165,9 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
   onCall(number: number, actor: string, method: string, args: unknown, bytes: number, context?: CallContext): void {
     const { actors, onUndecodable } = this.#context;
     if (Array.isArray(args)) {
-      const call = new RemoteCall(this.#answers, number, actor, method, args, bytes, context, this.#peerTimeoutMs);
+      const once = method[0] === ONCE_MARK ? Object(args.pop()) : undefined;
+      const name = once === undefined ? method : method.slice(1);
+      const call = new RemoteCall(this.#answers, number, actor, name, args, bytes, context, this.#peerTimeoutMs, once);
       if (!actors.receive(actor, call, this.peer)) this.#hold(actor, call);
       if (call.state === "new") this.#answers.keep(call);
       return;

@@ -7,7 +7,7 @@ import { isGenerator } from "../definition/stream-part.js";
 import type { WireContext } from "../definition/wire-types.js";
 import { type CallContext, CallerContext } from "../interception/call-context.js";
 import type { Interception } from "../interception/interception.js";
-import { inScope, type OutputScope } from "../interception/output-scope.js";
+import { inScope, type Once, type OutputScope } from "../interception/output-scope.js";
 import { CALL_BYTES } from "../values/check-size.js";
 import type { Outbox } from "../wire/outbox.js";
 import type { Outgoing } from "../wire/outgoing.js";
@@ -16,6 +16,7 @@ import { toFailure, toUnsentFailure, unsentResult } from "./call-errors.js";
 import { CallSignals } from "./call-signals.js";
 import type { Delivery } from "./delivery.js";
 import { NumberedCalls } from "./numbered-calls.js";
+import { needsStore } from "./once.js";
 
 /** A call from another node to an actor of this node. */
 export class RemoteCall implements Delivery {
@@ -26,6 +27,7 @@ export class RemoteCall implements Delivery {
   readonly context: CallContext | undefined;
   readonly bytes: number;
   readonly timeoutMs: number | undefined;
+  readonly once: Once | undefined;
   waitsSince: number | undefined;
   readonly #answers: Answers;
   /** `open`: the answers keep the call, so that its caller can give it up. */
@@ -41,7 +43,9 @@ export class RemoteCall implements Delivery {
     bytes: number,
     context: CallContext | undefined,
     timeoutMs?: number,
+    once?: Once,
   ) {
+    this.once = once;
     this.timeoutMs = timeoutMs;
     this.method = method;
     this.bytes = CALL_BYTES + bytes;
@@ -55,7 +59,7 @@ export class RemoteCall implements Delivery {
   invoke(actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown {
     const { handling, peer } = this.#answers;
     if (scope === undefined) return handleCall(handling, peer, this, actor, table, name);
-    return inScope(scope, handleCall, handling, peer, this, actor, table, name);
+    return inScope(scope, handleCall, handling, peer, this, actor, table, name, scope);
   }
 
   get heldBytes(): number {
@@ -190,14 +194,16 @@ export class Answers {
 export function handleCall(
   handling: Interception,
   peer: UniqueNode,
-  call: Pick<RemoteCall, "args" | "context" | "isGivenUp" | "method">,
+  call: Pick<RemoteCall, "args" | "context" | "isGivenUp" | "method" | "once">,
   actor: Behaviour,
   table: MethodTable,
   name: string,
+  scope?: OutputScope,
 ): unknown {
-  const { args, method } = call;
-  const invoke = table.streams?.has(method) === true ? invokeGenerator : invokeMethod;
-  if (!handling.isActive) return adopt(invoke(actor, table, method, args));
+  const { args, method, once } = call;
+  const plain = table.streams?.has(method) === true ? invokeGenerator : invokeMethod;
+  const invoke = once === undefined ? plain : invokingOnce(once, name, scope);
+  if (!handling.isActive || (once !== undefined && "closes" in once)) return adopt(invoke(actor, table, method, args));
   const { context = {} } = call;
   const start = { peer, actor: name, actorClass: table.className, method, context };
   return handling.run(start, {}, () => {
@@ -218,6 +224,19 @@ function invokeMethod(actor: Behaviour, table: MethodTable, name: string, args: 
   if (schemas.length === 0) return actor[name]?.(...args);
   const checked = checkArguments(name, schemas, args);
   return checked instanceof Promise ? checked.then((all) => actor[name]?.(...all)) : actor[name]?.(...checked);
+}
+
+function invokingOnce(once: Once, name: string, scope: OutputScope | undefined): typeof invokeMethod {
+  return (actor, table, method, args) => {
+    if (scope === undefined) throw needsStore(name);
+    if (table.streams?.has(method)) {
+      throw new Refusal(
+        "INVALID_OPTION",
+        `${method} returns a stream, which cannot count once. Call it without a key.`,
+      );
+    }
+    return scope.once(once, method, () => adopt(invokeMethod(actor, table, method, args)));
+  };
 }
 
 const SCOPES = new WeakMap<object, CallerContext>();

@@ -15,7 +15,7 @@ interface StorageControl {
   getAlarm(name: string): number | undefined;
   /** Is a write, also if the alarm is not set. @returns whether it was set */
   deleteAlarm(name: string): boolean;
-  /** Deletes all values and all alarms. */
+  /** Deletes all values, lists and alarms. Sends are still delivered, and idempotency keys are still remembered. */
   clear(): void;
   /**
    * Commits the writes so far, and resolves when they are durable. Also without any, the store confirms that no other
@@ -74,9 +74,9 @@ export interface StorageOptions {
   /**
    * Functions that bring stored values to today's shape, oldest first. Each runs for each actor that was stored before it
    * was added, ahead of `onStart`. Its result is stored with the next write of the actor, so it can run again until then,
-   * unless it calls `flush()`. Only append to the list.
+   * unless it calls `flush()`. Only append to the list. To use lists, declare the parameter as `DurableStorage`.
    */
-  readonly migrations?: readonly ((storage: ActorStorage) => void | Promise<void>)[] | undefined;
+  readonly migrations?: readonly { migrate(storage: ActorStorage): void | Promise<void> }["migrate"][] | undefined;
   /**
    * The program also reads and writes states that a later release has put through this many migrations in all, so that
    * the later release can be rolled back. Default: the length of `migrations`.
@@ -84,6 +84,8 @@ export interface StorageOptions {
   readonly readsUpToMigration?: number | undefined;
   /** After so many attempts that have thrown or were interrupted, an alarm is deleted and logged. Default: never. */
   readonly maxAlarmAttempts?: number | undefined;
+  /** How long an actor remembers an `idempotencyKey` at least, in milliseconds. A minute or more. Default: 24 hours. */
+  readonly receiptLifetimeMs?: number | undefined;
 }
 
 /** {@link StorageOptions} as a program gives them when it hosts a type. */
@@ -102,6 +104,51 @@ export interface StorageExplanation {
   readonly alarms: readonly AlarmsExplanation[];
   /** The size of the values of the entities that run, and `settings.actors.maxLiveBytes`. */
   readonly live?: { readonly bytes: number; readonly maxBytes: number };
+  /** For each type, the oldest sends that have failed for more than 5 s. Absent if there are none. */
+  readonly stuckSends?: readonly StuckSend[];
+  /** For each type, the largest actors that use more than half of a limit. Absent if there are none. */
+  readonly nearLimit?: readonly KeyNearLimit[];
+}
+
+/** The sends of one actor to one receiver that are still stored. */
+export interface PendingSends {
+  /** Such as `wallet "bob"`. */
+  readonly to: string;
+  /** The method of the oldest send, and when it was made, in milliseconds since 1970. */
+  readonly method: string;
+  readonly since: number;
+  readonly count: number;
+  /** Whether the receiver has rejected the sends, so that they wait for `onSendFailed` of the sender. */
+  readonly isRejected: boolean;
+  /** Why the last attempt has failed. */
+  readonly problem?: string | undefined;
+}
+
+export interface StuckSend extends PendingSends {
+  /** The type of the sender, or the name of a singleton, which has no key. */
+  readonly type: string;
+  readonly key: string | undefined;
+  /** Number of senders of this type on this node that have stuck sends, up to 1,000. */
+  readonly senders: number;
+}
+
+export interface KeyNearLimit {
+  /** A type of entities, or the name of a singleton, which has no key. */
+  readonly type: string;
+  readonly key: string | undefined;
+  /** The bytes of its values against `maxStorageBytes`, or its number of receipts. */
+  readonly of: "values" | "receipts";
+  readonly used: number;
+  readonly limit: number;
+}
+
+/** What an actor has stored besides values and alarms. Each member is absent if the actor has no such thing. */
+export interface SectionsInspection {
+  readonly lists?: readonly { readonly name: string; readonly length: number; readonly pages: number }[] | undefined;
+  /** Number of receipts for idempotency keys. */
+  readonly receipts?: number | undefined;
+  /** The oldest first, for up to 100 receivers. */
+  readonly sends?: readonly PendingSends[] | undefined;
 }
 
 /** What one node has done with one store. */

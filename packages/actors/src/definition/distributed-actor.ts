@@ -1,6 +1,7 @@
 import type { Clock } from "@rollcall/core";
 import { ActorError } from "../actor-error.js";
 import type { ActorStorage } from "./actor-storage.js";
+import type { DurableStorage } from "./durable-storage.js";
 import type { ActorId, AnyActorRef } from "./reference.js";
 
 // Registered symbols, because two copies of this package may be installed.
@@ -19,7 +20,7 @@ declare const METHODS: unique symbol;
 export abstract class DistributedActor<Methods extends string = never> {
   declare readonly [METHODS]?: Methods;
   /** @internal */
-  [CONTEXT]: TimedActorContext | undefined = undefined;
+  [CONTEXT]: KeyedActorContext | undefined = undefined;
 
   /**
    * Creates a base class with these distributed methods, for programs without decorators.
@@ -38,7 +39,7 @@ export abstract class DistributedActor<Methods extends string = never> {
    *
    * @throws ActorError `INVALID_ACTOR` in the constructor, and in an object that was not spawned
    */
-  protected get context(): TimedActorContext {
+  protected get context(): KeyedActorContext {
     const context = this[CONTEXT];
     if (context !== undefined) return context;
     const message = `${this.constructor.name} has no context. It is available from onStart on, in spawned actors.`;
@@ -103,7 +104,7 @@ export interface ActorContext {
   stop(): Promise<void>;
 }
 
-/** `this.context`. Its time is that of the node: real time, or virtual time in `@rollcall/testkit`. */
+/** The time and the storage of `this.context`. Its time is that of the node: real time, or virtual time in `@rollcall/testkit`. */
 export interface TimedActorContext extends ActorContext {
   /** For durations and timers. A timer runs outside the mailbox; cancel it in `onStop`. */
   readonly clock: Clock;
@@ -111,6 +112,24 @@ export interface TimedActorContext extends ActorContext {
   now(): number;
   /** For singletons and entities: values and alarms that outlive the instance. @throws ActorError `INVALID_ACTOR` for others */
   readonly storage: ActorStorage;
+}
+
+/** `this.context`. */
+export interface KeyedActorContext extends TimedActorContext {
+  /** The key of this entity or worker. @throws ActorError `INVALID_ACTOR` for other actors */
+  readonly key: string;
+  /** For singletons and entities: what outlives the instance. @throws ActorError `INVALID_ACTOR` for other actors */
+  readonly storage: DurableStorage;
+  /**
+   * A reference to an entity of a type that this node hosts or has a proxy for: `this.context.entity(Wallet, "ada")`.
+   * If two classes use each other, import only the type, and pass its name: `this.context.entity<Wallet>("wallet", "ada")`.
+   *
+   * @throws ActorError `INVALID_OPTION` if the node knows no such type, or has several types with that class
+   */
+  entity<Actor extends AnyActor>(
+    type: string | (abstract new (...args: never[]) => Actor),
+    key: string,
+  ): ActorRef<Actor>;
 }
 
 /** Why an actor terminated. */

@@ -1,4 +1,4 @@
-import { checkOptionNames, parseEndpoint } from "@rollcall/core";
+import { checkOptionNames, describeValue, parseEndpoint } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
 import { ActorError } from "../actor-error.js";
 import type { ActorCall } from "../interception/call-channels.js";
@@ -66,9 +66,18 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
   /** Aborts the call with the signal's reason. A call that the actor has not begun by then is not begun. */
   readonly signal?: AbortSignal | undefined;
+  /**
+   * Makes a call to an entity or a singleton with a store count once. The actor stores the result in the call's own
+   * commit, and each later call with the same key gets that result instead of running the method. The reference repeats
+   * the call by itself until `timeoutMs` if the owner crashes or a commit is not confirmed.
+   *
+   * Use one key for one request, such as the id of an order. Another method or other arguments under the same key fail
+   * with `INVALID_ARGUMENTS`. The actor remembers a key for `receiptLifetimeMs`.
+   */
+  readonly idempotencyKey?: string | undefined;
 }
 
-const CALL_OPTIONS: readonly string[] = ["timeoutMs", "signal"];
+const CALL_OPTIONS: readonly string[] = ["timeoutMs", "signal", "idempotencyKey"];
 /** A reference does not know the logger of its system. */
 const PROCESS_WARNINGS = { warn: (_: object, message: string) => process.emitWarning(`@rollcall/cluster: ${message}`) };
 
@@ -266,14 +275,20 @@ export function actorId(ref: AnyActorRef): ActorId {
 
 /** A copy of a reference with options for its calls: `await withOptions(greeter, { timeoutMs: 200 }).greet("you")`. */
 export function withOptions<Ref extends AnyActorRef>(ref: Ref, options: CallOptions): Ref {
-  const { timeoutMs } = options;
+  const { idempotencyKey, timeoutMs } = options;
   checkOptionNames("withOptions", options, CALL_OPTIONS, PROCESS_WARNINGS);
   if (timeoutMs !== undefined && !(timeoutMs >= 0)) {
     const message = `timeoutMs is ${timeoutMs}; it has to be a number of milliseconds, at least 0.`;
     throw new ActorError("INVALID_OPTION", message);
   }
+  if (idempotencyKey !== undefined && (typeof idempotencyKey !== "string" || idempotencyKey === "")) {
+    const message = `idempotencyKey is ${describeValue(idempotencyKey)}; it has to be a string that is not empty.`;
+    throw new ActorError("INVALID_OPTION", message);
+  }
   const target = targetOf(ref);
-  return shapeOf(ref).make(target, options) as Ref;
+  // Other options are replaced. Code that only adds a timeout must not make a call count twice.
+  const key = idempotencyKey ?? (ref as unknown as Reference)[OPTIONS]?.idempotencyKey;
+  return shapeOf(ref).make(target, key === undefined ? options : { ...options, idempotencyKey: key }) as Ref;
 }
 
 /** @throws ActorError `INVALID_OPTION` if the value is not a reference */

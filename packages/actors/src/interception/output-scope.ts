@@ -1,10 +1,38 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { CallerContext } from "./call-context.js";
 
+/** A call with an `idempotencyKey`: the hashes of that key, and of the method with its arguments. */
+export interface KeyedCall {
+  readonly key: string;
+  readonly call: string;
+}
+
+/** Shows that a receiver remembers all channels that were closed since it gave the ticket out. */
+export type Ticket = readonly [instance: string, closed: number];
+
+/** One attempt to deliver a `storage.send`. */
+export interface SentCall {
+  readonly channel: string;
+  /** Counts the sends of the channel from 1. The sender has stored the outcomes of all up to `done`. */
+  readonly number: number;
+  readonly done: number;
+  readonly ticket: Ticket;
+}
+
+/** Asks for a ticket, or closes a channel. No method runs. */
+export interface ChannelControl {
+  readonly closes: string | null;
+}
+
+/** What makes a call count once. */
+export type Once = KeyedCall | SentCall | ChannelControl;
+
 /** A call or a hook of an actor with a storage. What it sends waits until the writes of the actor are durable. */
 export interface OutputScope {
   /** Calls `act` with the value, or later with a copy of it. Rejects if the writes are not confirmed. */
   send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result>;
+  /** @internal Calls `run` unless the storage shows that the call was handled. */
+  once(once: Once, method: string, run: () => unknown): unknown;
 }
 
 // Registered, because two copies of this package may be installed.

@@ -1,4 +1,4 @@
-import { describeThrown } from "@rollcall/core";
+import { describeThrown, describeValue } from "@rollcall/core";
 import { callSafely, disown } from "@rollcall/core/internal";
 import type { ClusterChange, UniqueNode } from "@rollcall/membership";
 import { isLiving } from "@rollcall/membership/internal";
@@ -44,6 +44,10 @@ export interface VirtualActors {
   readonly stopped?: (name: string) => void;
   /** The target of references to an actor, wherever it runs. Default: the node that the reference names. */
   readonly target?: (name: string) => Target;
+  /** @internal Like `target`, but only for sends. */
+  readonly receiver?: (name: string) => Target;
+  /** For `context.entity`: makes references by key. Undefined unless the actors have this type name or class. */
+  readonly refsOf?: (type: unknown) => ((key: string) => AnyActorRef) | undefined;
   /** The fence of an actor that runs on this node. Undefined if it has none, or none yet. */
   readonly fence?: (name: string) => number | undefined;
   /** Whether the program has said that the hooks of an actor take long, so that no warning is due. */
@@ -283,6 +287,18 @@ export abstract class ActorServices {
   /** @internal */
   virtual(name: string): VirtualActors | undefined {
     return this.#virtual.find(({ prefix }) => name.startsWith(prefix));
+  }
+
+  /** @internal @param type a name or a class @throws ActorError `INVALID_OPTION` */
+  entityRef(type: unknown, key: string): AnyActorRef {
+    const [refOf, other] = this.#virtual.flatMap(({ refsOf }) => refsOf?.(type) ?? []);
+    if (refOf !== undefined && other === undefined) return refOf(key);
+    const name = typeof type === "function" ? `the class ${type.name}` : `the name ${describeValue(type)}`;
+    const message =
+      refOf === undefined
+        ? `This node has no type of entities with ${name}. Call host() or proxy() of entities(system) for it first.`
+        : `This node has several types of entities with ${name}. Pass the name of the type instead.`;
+    throw new ActorError("INVALID_OPTION", message);
   }
 
   /** Tells all members a text about this node. @param text letters, digits and `_ - . : $` @returns ends that */

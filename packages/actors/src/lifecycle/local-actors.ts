@@ -2,20 +2,20 @@ import { type Clock, detached, wallTime } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/core/internal";
 import type { UniqueNode } from "@rollcall/membership";
 import { ActorError, isStoreRefusal, Refusal } from "../actor-error.js";
-import { titleOf } from "../actor-title.js";
+import { entityOf, titleOf } from "../actor-title.js";
 import { shutDown, unknownActor } from "../calls/call-errors.js";
 import type { CalledActors, Delivery, TerminationListener } from "../calls/delivery.js";
 import { adopt, scopeOf } from "../calls/received-calls.js";
 import type { ActorClass, SpawnOptions } from "../definition/actor-class.js";
-import type { ActorStorage } from "../definition/actor-storage.js";
 import {
   type ActorRef,
   type AnyActor,
   CONTEXT,
-  type TimedActorContext,
+  type KeyedActorContext,
   type Watch,
 } from "../definition/distributed-actor.js";
 import { type MethodTable, methodTable } from "../definition/distributed-methods.js";
+import type { DurableStorage } from "../definition/durable-storage.js";
 import { ActorId, type AnyActorRef, isActorName } from "../definition/reference.js";
 import { inScope } from "../interception/output-scope.js";
 import { ActorCell, type CellOwner } from "./actor-cell.js";
@@ -237,10 +237,10 @@ export class LocalActors implements CalledActors, CellOwner {
 const NEVER = new AbortController().signal;
 
 /** Without functions of its own, to take little memory for each actor. */
-class SpawnedContext implements TimedActorContext {
+class SpawnedContext implements KeyedActorContext {
   readonly #runtime: ActorServices;
   readonly #cell: ActorCell;
-  #storage: ActorStorage | undefined;
+  #storage: DurableStorage | undefined;
 
   constructor(runtime: ActorServices, cell: ActorCell) {
     this.#runtime = runtime;
@@ -249,6 +249,19 @@ class SpawnedContext implements TimedActorContext {
 
   get id(): ActorId {
     return new ActorId(this.#runtime.node.self, this.#cell.name);
+  }
+
+  get key(): string {
+    const entity = entityOf(this.#cell.name);
+    if (entity !== undefined) return entity.key;
+    throw new ActorError(
+      "INVALID_ACTOR",
+      `${titleOf(this.#cell.name)} has no key: it is neither an entity nor a worker.`,
+    );
+  }
+
+  entity<Actor extends AnyActor>(type: unknown, key: string): ActorRef<Actor> {
+    return this.#runtime.entityRef(type, key) as ActorRef<Actor>;
   }
 
   get signal(): AbortSignal {
@@ -263,9 +276,9 @@ class SpawnedContext implements TimedActorContext {
     return wallTime(this.#runtime.node.clock);
   }
 
-  get storage(): ActorStorage {
+  get storage(): DurableStorage {
     // Saves each read a look at the stored instance, which is rarely in the processor's cache.
-    this.#storage ??= this.#cell.storage?.handle;
+    this.#storage ??= this.#cell.storage?.handle as DurableStorage | undefined;
     if (this.#storage !== undefined) return this.#storage;
     const { name } = this.#cell;
     const why =

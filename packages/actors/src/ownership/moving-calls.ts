@@ -9,6 +9,7 @@ import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { sizeOfCall } from "../values/check-size.js";
 import { guardOf, whyGuarded } from "./guard.js";
+import { repeatKeyed } from "./keyed-calls.js";
 
 interface MadeCall {
   readonly number: number;
@@ -297,7 +298,13 @@ export class MovingTarget implements Target {
     if (intercepted === undefined && interception.isActive) {
       return tallied(intercept(interception, this, this.className, method, args, options), tally, this.name, options);
     }
-    return this.#calls.make(this, method, args, options, intercepted, tally);
+    if (options?.idempotencyKey === undefined) return this.#calls.make(this, method, args, options, intercepted, tally);
+    return tallied(this.#repeat(method, args, options, intercepted), tally, this.name, options);
+  }
+
+  #repeat(method: string, args: readonly unknown[], options: CallOptions, intercepted: ActorCall | undefined) {
+    const calls = this.#calls;
+    return repeatKeyed(calls.runtime, args, options, (same, rest) => calls.make(this, method, same, rest, intercepted));
   }
 
   tallyOf(method: string, likelyClass?: string): CallTally | undefined {

@@ -1,4 +1,5 @@
 /** Declared here, because the management offers these functions without depending on `@rollcall/entities`. */
+import type { SectionsInspection } from "../definition/actor-storage.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 
 /** Looks at one entity, and repairs it. Each function asks the owner of the key, and fails like a call. */
@@ -11,7 +12,12 @@ export interface EntityOperations {
   fireAlarm(key: string, name: string, options?: RepairOptions): Promise<boolean>;
   /** Stops the entity, and deletes an alarm. @returns false if there is no such alarm */
   deleteAlarm(key: string, name: string, options?: RepairOptions): Promise<boolean>;
-  /** Stops the entity, and deletes its state, values and alarms, even if they cannot be read. @returns whether it existed */
+  /**
+   * Stops the entity, and deletes all that it has stored, even if that cannot be read. This includes its lists, its
+   * receipts, and the sends that it has not delivered yet.
+   *
+   * @returns whether it existed
+   */
   erase(key: string, options?: RepairOptions): Promise<boolean>;
 }
 
@@ -26,7 +32,7 @@ export interface RepairOptions {
 }
 
 /** One entity, as its owner sees it. */
-export interface EntityInspection {
+export interface EntityInspection extends SectionsInspection {
   readonly type: string;
   readonly key: string;
   /** As `system@host:port#id`. */

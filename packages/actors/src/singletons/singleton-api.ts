@@ -1,6 +1,7 @@
 import type { ActorClass, ArgumentsOf, Sound, SpawnOptions } from "../definition/actor-class.js";
 import type { AlarmAttempt, HostStorageOptions, StorageOptions } from "../definition/actor-storage.js";
 import type { ActorRef } from "../definition/distributed-actor.js";
+import type { FailedSend } from "../definition/durable-storage.js";
 import type { OwnershipPhase } from "../ownership/machine-context.js";
 import type { OwnershipLimits } from "../ownership/slot-type.js";
 import type { SingletonAllocation } from "./allocation.js";
@@ -20,6 +21,8 @@ export interface SingletonHooks<State = unknown> {
   onPassivate?(): State | Promise<State>;
   /** Called at the time of an alarm of `this.context.storage`, like a call. If it throws, it is called again later. */
   onAlarm?(name: string, attempt?: AlarmAttempt): void | Promise<void>;
+  /** Called like a call when the receiver of a `storage.send` has thrown an error. If it throws, it is called again later. */
+  onSendFailed?(send: FailedSend): void | Promise<void>;
 }
 
 /** An actor class to host, with options. */

@@ -91,6 +91,7 @@ export class NodeSingletons {
     const groupOf = (actor: string) => this.#ownership.group(actor.slice(instanceName("").length));
     runtime.provide({
       prefix: instanceName(""),
+      receiver: (actor) => this.#find(actor.slice(instanceName("").length)).target,
       fence: (actor) => groupOf(actor)?.fenceOf(actor),
       hasSlowHooks: (actor) => groupOf(actor)?.hasSlowHooks === true,
       stopped: (actor) => groupOf(actor)?.slotOf(actor).ended(actor),

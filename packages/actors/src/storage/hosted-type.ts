@@ -7,6 +7,8 @@ export interface HostedGroup {
   readonly services: ActorServices;
   readonly type: HostedType;
   readonly slots: readonly HostedSlot[];
+  /** @internal */
+  readonly protocol: { readonly hosts: (type: string) => Iterable<string> };
   readonly troubles: {
     failed(name: string, during: string, error: unknown): void;
     end(name: string, kinds: readonly "alarm"[]): void;

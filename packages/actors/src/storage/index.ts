@@ -2,7 +2,9 @@
 
 export type { SlotStorage } from "./alarms/alarmed-type.js";
 export { type PackedAlarms, SlotAlarms } from "./alarms/slot-alarms.js";
+export { UPKEEP_ALARM } from "./gate/sections.js";
 export { alarmOf, formatState, LaterState, parseState, type SetAlarm } from "./gate/stored-state.js";
+export { inspectSections } from "./inspect-sections.js";
 export type { StoredInstance } from "./instance/stored-instance.js";
 export { JobLock, type JobLockContext } from "./job-lock.js";
 export { NodeStorage } from "./node-storage.js";

@@ -1,7 +1,7 @@
 import { Alarm } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import type { ClusterChange } from "@rollcall/membership";
-import type { AlarmsExplanation, StorageExplanation } from "../definition/actor-storage.js";
+import type { AlarmsExplanation, KeyNearLimit, StorageExplanation, StuckSend } from "../definition/actor-storage.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { StrayAlarm } from "./alarms/alarmed-type.js";
 import { LoneAttempt } from "./alarms/lone-attempt.js";
@@ -41,6 +41,8 @@ export class NodeStorage {
   /** @deprecated Always 0. */
   doubts = 0;
   readonly alarms = new Set<NodeAlarms>();
+  /** @internal */
+  readonly sections = new Set<{ stuckSends(): StuckSend[]; nearLimit(): KeyNearLimit[] }>();
   readonly live: LiveBytes;
   readonly lone: LoneAttempt;
   readonly suspected: SuspectedAlarms;
@@ -51,6 +53,7 @@ export class NodeStorage {
   readonly #witnesses: Witnesses;
   readonly #probes: IdentityProbes;
   readonly #tick: Alarm;
+  #ids = 0;
   #tickedAt: number;
   #quietSince = -Infinity;
 
@@ -62,7 +65,11 @@ export class NodeStorage {
   static explain(services: ActorServices): StorageExplanation | undefined {
     const storage = known.get(services);
     if (storage === undefined) return undefined;
+    const stuckSends = [...storage.sections].flatMap((type) => type.stuckSends());
+    const nearLimit = [...storage.sections].flatMap((type) => type.nearLimit());
     return {
+      ...(stuckSends.length > 0 && { stuckSends }),
+      ...(nearLimit.length > 0 && { nearLimit }),
       stores: [...storage.#sessions.values()].map((session) => session.explain()),
       alarms: [...storage.alarms].flatMap((alarms) => alarms.explain() ?? []),
       live: { bytes: storage.live.bytes, maxBytes: storage.live.limit },
@@ -100,6 +107,11 @@ export class NodeStorage {
       this.live.stop();
       for (const session of this.#sessions.values()) session.stop();
     });
+  }
+
+  /** @internal An id that no node has made before. The id of this node is random for each process. */
+  newId(): string {
+    return this.#services.node.self.id + (this.#ids++).toString(36);
   }
 
   /** @internal */

@@ -16,12 +16,14 @@ import { InstanceLoader } from "./instance-loader.js";
 import type { LiveBytes } from "./io/live-bytes.js";
 import type { StoreQueue } from "./io/store-queue.js";
 import { writeOnce } from "./io/write-once.js";
+import { eraseWithPages } from "./lists/erase.js";
 import { NodeStorage } from "./node-storage.js";
 import { memoryRecords } from "./records/memory-records.js";
 import { StoreRecords } from "./records/store-records.js";
 import { fromStoredKey, rosterKey, toStoredKey } from "./records/stored-key.js";
 import type { RecordChange, TypeRecords } from "./records/type-records.js";
 import { TypeLocks } from "./type-locks.js";
+import { TypeSections } from "./type-sections.js";
 
 /** Default of `maxStorageBytes`. */
 const MAX_STORAGE_BYTES = 1024 * 1024;
@@ -49,6 +51,8 @@ export class TypeStorage implements StoredType {
   readonly attemptRules: AttemptRules;
   /** The sizes of the largest states that were loaded, by actor. More than are shown, because some move away. */
   readonly largest = new Ranking(30);
+  /** @internal */
+  readonly sectionRules: TypeSections;
   readonly #group: HostedGroup;
   readonly #collection: string;
   readonly #records: TypeRecords;
@@ -84,7 +88,9 @@ export class TypeStorage implements StoredType {
     this.alarms = new TypeAlarms({ services, troubles, type, slots, nameOf, node, session, collection });
     this.attemptRules = this.alarms.rules;
     this.#loader = new InstanceLoader({ group, shared: this, records: this.#records, alarms: this.alarms });
+    this.sectionRules = new TypeSections(group, this, collection);
     node.alarms.add(this.alarms);
+    node.sections.add(this.sectionRules);
   }
 
   /** Why the last instance could not load its state. */
@@ -129,7 +135,9 @@ export class TypeStorage implements StoredType {
   async rewrite(name: string, change: (record: StoredRecord) => RecordChange): Promise<void> {
     const [key, slot] = [this.#loader.keyOf(name), this.#group.type.slotOf(name)];
     const written = await this.#rewrite(name, key, slot, `The repair of ${titleOf(name)}`, change);
-    if (written?.state === null) this.largest.set(name, 0);
+    if (written?.state !== null) return;
+    this.largest.set(name, 0);
+    this.sectionRules.erased(name);
   }
 
   /** Changes the list of the wanted workers of a slot. No earlier owner can write after `change` was called. */
@@ -162,6 +170,7 @@ export class TypeStorage implements StoredType {
   stop(): void {
     this.alarms.stop();
     this.node.alarms.delete(this.alarms);
+    this.node.sections.delete(this.sectionRules);
     this.#locks.stop();
     this.#records.stop();
     if (this.queue === undefined) return;
@@ -200,10 +209,16 @@ export class TypeStorage implements StoredType {
     try {
       const changed = change(record);
       if (changed === undefined) return undefined;
-      await writeOnce(record.commits, {
-        write: { ...record.id, version: record.version, shard, ...changed },
-        failure: (why) => new Refusal("NOT_CONFIRMED", `${what} was not confirmed; ${why}.`),
-      });
+      let { version } = record;
+      const write = (next: RecordChange) =>
+        writeOnce(record.commits, {
+          write: { ...record.id, version, shard, ...next },
+          failure: (why) => new Refusal("NOT_CONFIRMED", `${what} was not confirmed; ${why}.`),
+          onVersion: (written) => {
+            version = written;
+          },
+        });
+      await (changed.state === null ? eraseWithPages(record, changed, write, this.sectionRules) : write(changed));
       return changed;
     } finally {
       this.#records.close(shard);

@@ -1,21 +1,22 @@
 import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
 import {
   type ActorRef,
-  type ActorStorage,
   type AlarmAttempt,
   DistributedActor,
+  type DurableStorage,
+  type FailedSend,
+  type KeyedActorContext,
   type StoreExplanation,
-  type TimedActorContext,
 } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import type { SimulatedClusterOptions } from "@rollcall/testkit";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
-import { type EntityRefs, type EntitySpec, entities, type Placement } from "../../src/index.js";
+import { type EntitySpec, type EntityType, entities, type Placement } from "../../src/index.js";
 import { codeOf } from "./misbehaving-world.js";
 
 /** The body of a method. Functions cannot be sent, so calls carry its number. */
-export type Script<Result = unknown> = (storage: ActorStorage, context: TimedActorContext) => Result;
+export type Script<Result = unknown> = (storage: DurableStorage, context: KeyedActorContext) => Result;
 
 /** Runs the scripts of a test. */
 export class Box extends DistributedActor.with("run", "add", "follow") {
@@ -47,6 +48,10 @@ export class Box extends DistributedActor.with("run", "add", "follow") {
     return this.#world.onAlarm?.(storage, name, this.#key, attempt);
   }
 
+  onSendFailed(send: FailedSend): unknown {
+    return this.#world.onSendFailed?.(this.context.storage, send);
+  }
+
   run(script: number): unknown {
     return this.#world.scripts[script]?.(this.context.storage, this.context);
   }
@@ -68,7 +73,7 @@ export class Box extends DistributedActor.with("run", "add", "follow") {
 
 export interface StoredNode {
   readonly system: ClusterSystem;
-  readonly boxes: EntityRefs<Box>;
+  readonly boxes: EntityType<Box>;
 }
 
 /** All shards on the node that started last, so that each join moves all of them. */
@@ -86,7 +91,8 @@ export class StoredWorld extends Simulation {
   onActivate: Script | undefined;
   onPassivate: Script | undefined;
   onStop: Script | undefined;
-  onAlarm: ((storage: ActorStorage, name: string, key: string, attempt: AlarmAttempt) => unknown) | undefined;
+  onAlarm: ((storage: DurableStorage, name: string, key: string, attempt: AlarmAttempt) => unknown) | undefined;
+  onSendFailed: ((storage: DurableStorage, send: FailedSend) => unknown) | undefined;
   /** Stands between a node and the store. */
   wrap: (store: Store) => Store = (store) => store;
   readonly #spec: BoxSpec;
@@ -116,7 +122,7 @@ export class StoredWorld extends Simulation {
     return { system, boxes };
   }
 
-  host(system: ClusterSystem, spec: BoxSpec = {}): EntityRefs<Box> {
+  host(system: ClusterSystem, spec: BoxSpec = {}): EntityType<Box> {
     return entities(system).host(
       "box",
       { actor: Box, store: this.wrap(this.storeOf(system)), ...this.#spec, ...spec },
@@ -124,9 +130,25 @@ export class StoredWorld extends Simulation {
     );
   }
 
+  /** The argument of `run` for a script. */
+  script(script: Script): number {
+    return this.scripts.push(script) - 1;
+  }
+
+  /** The keys of the pages that the database has. */
+  pages(): Promise<readonly string[]> {
+    return this.clock.settle(
+      this.store.connect().keys({ collection: "simulated/box~pages", from: "", limit: 100_000 }),
+    );
+  }
+
+  recordOf(key: string) {
+    return this.store.read({ collection: "simulated/box", key });
+  }
+
   /** Begins a call that runs a script. */
   call<Result>(box: ActorRef<Box>, script: Script<Result>): Promise<Awaited<Result>> {
-    return box.run(this.scripts.push(script) - 1) as Promise<Awaited<Result>>;
+    return box.run(this.script(script)) as Promise<Awaited<Result>>;
   }
 
   /** The result of a script, or the code of its error. */

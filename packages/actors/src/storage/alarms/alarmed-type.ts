@@ -42,6 +42,8 @@ export interface AlarmedInstance extends Pick<OutputGate, "contents" | "failure"
   readonly alarms: InstanceAlarms;
   readonly attempts: AlarmAttempts;
   readonly nextAlarm: Waking | undefined;
+  /** @internal */
+  wakeUpkeep(): boolean;
 }
 
 /** An alarm that the store has under another shard than that of its key. */

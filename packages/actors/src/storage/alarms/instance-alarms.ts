@@ -4,6 +4,7 @@ import { ActorError } from "../../actor-error.js";
 import type { AlarmAttempt } from "../../definition/actor-storage.js";
 import { type OutputScope, outputScope } from "../../interception/output-scope.js";
 import type { Writable } from "../gate/output-gate.js";
+import { UPKEEP_ALARM } from "../gate/sections.js";
 import { type SetAlarm, setAlarm } from "../gate/stored-state.js";
 import type { AlarmAttempts } from "./alarm-attempts.js";
 
@@ -78,6 +79,7 @@ export class InstanceAlarms {
         `The name ${JSON.stringify(name)} of an alarm contains U+0000 or a lone surrogate, which databases refuse`,
       );
     }
+    if (name === UPKEEP_ALARM) throw invalid(`The name ${JSON.stringify(name)} of an alarm is reserved`);
     const example = "such as this.context.now() + 60_000";
     if (typeof at !== "number" || !(Math.abs(at) <= LAST_TIME)) {
       throw invalid(

@@ -147,6 +147,7 @@ export class TypeAlarms {
     if (this.#failing.has(instance.name)) this.#noteFailing(instance);
     this.#timers.set(instance.name, instance.nextAlarm);
     for (const { at } of instance.contents.sealedAlarms) this.#stored?.expect(at);
+    this.#stored?.expect(instance.contents.sections?.alarmAt ?? Infinity);
   }
 
   /** An operator has stopped an actor, so its backoff ends. @param alarms the present ones, if they have changed */
@@ -268,6 +269,12 @@ export class TypeAlarms {
       done({ next: undefined });
       return;
     }
+    // Upkeep needs no turn in the mailbox.
+    const running = slot.residents.get(name)?.stored;
+    if (running?.wakeUpkeep()) {
+      done({ next: running.nextAlarm });
+      return;
+    }
     slot.calls.resume(SENDER.id);
     if (!services.deliver(name, this.#delivery(name, slot, done), SENDER)) done({ retryWithinMs: LIST_SOON_MS });
   }
@@ -291,6 +298,7 @@ export class TypeAlarms {
         instance = slot.residents.get(name)?.stored;
         if (instance === undefined) throw new Error(`${titleOf(name)} has an alarm, but no method onAlarm(name).`);
         const running = instance;
+        running.wakeUpkeep();
         this.#slow.began(name);
         const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report, running.attempts));
         const fired = await firing.finally(() => this.#slow.ended(name));

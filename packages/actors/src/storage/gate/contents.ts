@@ -2,6 +2,8 @@ import { count } from "@rollcall/core/internal";
 import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import type { Stored } from "../../values/stored-values.js";
 import { costOf } from "../io/writer.js";
+import { DraftMap } from "./draft-map.js";
+import { Sections, UPKEEP_ALARM } from "./sections.js";
 import {
   alarmOf,
   formatAttempts,
@@ -25,60 +27,6 @@ export function storedValue(name: string, stored: Stored): StoredValue {
   return { stored, bytes: Buffer.byteLength(name) + Buffer.byteLength(json), json };
 }
 
-/** Shared, because most actors have either no alarms or no values, and an empty map takes 184 bytes. */
-const NONE: ReadonlyMap<string, never> = new Map<string, never>();
-
-/** A map whose latest changes can be undone. */
-class DraftMap<Value> {
-  #now: Map<string, Value> | undefined;
-  /** What the draft has replaced. Undefined without a draft. */
-  before: Map<string, Value | undefined> | undefined;
-
-  /** With the changes of the draft. */
-  get now(): ReadonlyMap<string, Value> {
-    return this.#now ?? NONE;
-  }
-
-  /** Changes the map outside the draft. */
-  load(name: string, value: Value | undefined): void {
-    this.#now ??= new Map();
-    putInto(this.#now, name, value);
-  }
-
-  put(name: string, value: Value | undefined): void {
-    this.before ??= new Map();
-    if (!this.before.has(name)) this.before.set(name, this.now.get(name));
-    this.load(name, value);
-  }
-
-  /** Begins a draft that has no changes yet. */
-  touch(): void {
-    this.before ??= new Map();
-  }
-
-  seal(): void {
-    this.before = undefined;
-  }
-
-  /** Without the changes of the draft. */
-  get sealed(): ReadonlyMap<string, Value> {
-    if (this.before === undefined) return this.now;
-    const sealed = new Map(this.now);
-    for (const [name, value] of this.before) putInto(sealed, name, value);
-    return sealed;
-  }
-
-  undo(): void {
-    for (const [name, value] of this.before ?? []) this.load(name, value);
-    this.before = undefined;
-  }
-}
-
-function putInto<Value>(map: Map<string, Value>, name: string, value: Value | undefined): void {
-  if (value === undefined) map.delete(name);
-  else map.set(name, value);
-}
-
 /**
  * The values and alarms of one actor. A change is first part of the *draft*, which can be undone. Sealing the draft makes
  * it part of the next write.
@@ -90,6 +38,8 @@ export class Contents {
   migrations: number;
   /** Whether the sealed changes are only those of migrations, which wait for the first write of the actor. */
   isDeferred = false;
+  /** @internal Undefined until the actor uses lists, receipts or sends. */
+  sections: Sections | undefined;
   readonly #ownMigrations: number;
   readonly #values = new DraftMap<StoredValue>();
   readonly #alarms = new DraftMap<SetAlarm>();
@@ -107,7 +57,9 @@ export class Contents {
   constructor({ alarms, state }: Omit<StoredRecord, "version">, migrations: number, readable = migrations) {
     const parsed: StoredState = state === null ? { migrations, values: {} } : parseState(state);
     const { attempts, migrations: done, values } = parsed;
-    const isEmpty = alarms.length === 0 && Object.keys(values).length === 0;
+    this.sections = Sections.of(parsed, alarms);
+    const own = this.sections === undefined ? alarms : alarms.filter(({ name }) => name !== UPKEEP_ALARM);
+    const isEmpty = own.length === 0 && Object.keys(values).length === 0 && !this.sections?.listNames.length;
     this.migrations = isEmpty ? migrations : done;
     this.#ownMigrations = migrations;
     if (this.migrations > Math.max(migrations, readable)) {
@@ -116,9 +68,9 @@ export class Contents {
         `it has been through ${count(done, "migration")}, and this node has ${migrations}. ${advice}`,
       );
     }
-    for (const alarm of alarms) this.#alarms.load(alarm.name, alarmOf(alarm, attempts));
+    for (const alarm of own) this.#alarms.load(alarm.name, alarmOf(alarm, attempts));
     this.#storedAttempts = state === null ? undefined : attempts === undefined ? "" : "unknown";
-    this.#areValuesChanged = isEmpty && state !== null;
+    this.#areValuesChanged = isEmpty && state !== null && this.sections === undefined;
     for (const [name, stored] of Object.entries(values)) {
       const value = storedValue(name, stored);
       value.json = undefined;
@@ -145,6 +97,33 @@ export class Contents {
     let next: [string, SetAlarm] | undefined;
     for (const entry of this.#alarms.sealed) if (next === undefined || entry[1].nextAt < next[1].nextAt) next = entry;
     return next;
+  }
+
+  /** @internal The memory that the sections take, roughly. */
+  get sectionBytes(): number {
+    return this.sections?.heldBytes ?? 0;
+  }
+
+  /** @internal Whether the record needs neither a state nor alarms. */
+  get isBare(): boolean {
+    return this.values.size + this.alarms.size === 0 && this.sections?.isEmpty !== false;
+  }
+
+  /** @internal Whether the sections have changes that no commit has taken. */
+  get hasAmendments(): boolean {
+    return this.sections !== undefined && this.#areValuesChanged && !this.isDeferred;
+  }
+
+  /** @internal */
+  useSections(): Sections {
+    this.sections ??= new Sections();
+    return this.sections;
+  }
+
+  /** @internal The sections have changed outside the draft. @param isDue false if that can wait for another write */
+  amended(isDue: boolean): void {
+    this.#areValuesChanged = true;
+    if (isDue) this.isDeferred = false;
   }
 
   hasDraft(): boolean {
@@ -185,12 +164,14 @@ export class Contents {
   undo(): void {
     this.#values.undo();
     this.#alarms.undo();
+    this.sections?.undo();
     this.bytes = this.#sealedBytes;
   }
 
   seal(): void {
     this.isDeferred = false;
-    this.#areValuesChanged ||= this.#values.before !== undefined;
+    this.#areValuesChanged ||= this.#values.before !== undefined || this.sections?.hasDraft === true;
+    this.sections?.seal();
     for (const name of this.#alarms.before?.keys() ?? []) {
       this.#changedAlarms ??= new Set();
       this.#changedAlarms.add(name);
@@ -199,19 +180,21 @@ export class Contents {
     this.#alarms.seal();
     this.#sealedBytes = this.bytes;
     // What the program writes next has its own shape, and not a later one.
+    if (this.migrations === this.#ownMigrations || this.sections?.listNames.length) return;
     if (this.values.size === 0 && this.alarms.size === 0) this.migrations = this.#ownMigrations;
   }
 
   /** @internal About what the next write will cost, with the draft. */
   get nextCost(): number {
     const alarms = (this.#changedAlarms?.size ?? 0) + (this.#alarms.before?.size ?? 0);
-    return costOf(this.#areValuesChanged || this.#values.before !== undefined ? this.bytes : 0, alarms);
+    const hasState = this.#areValuesChanged || this.#values.before !== undefined || this.sections?.hasDraft;
+    return costOf(hasState ? this.bytes + (this.sections?.bytes ?? 0) : 0, alarms);
   }
 
   /** @internal The sealed contents in the form of a record. */
   toRecord(): Omit<StoredRecord, "version"> {
     const alarms = Array.from(this.#alarms.sealed, ([name, { nextAt }]) => ({ name, at: nextAt }));
-    return { state: this.#state(this.#attempts()), alarms };
+    return { state: this.#state(this.#attempts()), alarms: [...alarms, ...(this.sections?.storedAlarms ?? [])] };
   }
 
   /** @internal Returns a function that tells whether a state has the values that are sealed now. */
@@ -232,6 +215,7 @@ export class Contents {
     const attempts = this.#attempts();
     const state = this.#areValuesChanged || attempts !== this.#storedAttempts ? this.#state(attempts) : undefined;
     const alarms = [...(this.#changedAlarms ?? [])].map((name) => ({ name, at: sealed.get(name)?.nextAt ?? null }));
+    if (this.sections !== undefined) alarms.push(...this.sections.takeAlarms());
     this.#storedAttempts = attempts;
     this.#areValuesChanged = false;
     this.#changedAlarms = undefined;
@@ -241,7 +225,8 @@ export class Contents {
   /** Undefined if the record needs no state. With alarms alone, a state still has to say which migrations have run. */
   #attempts(): string | undefined {
     const { sealed } = this.#alarms;
-    return sealed.size > 0 ? formatAttempts(sealed) : this.#values.sealed.size > 0 ? "" : undefined;
+    if (sealed.size > 0) return formatAttempts(sealed);
+    return this.#values.sealed.size > 0 || this.sections?.isEmpty === false ? "" : undefined;
   }
 
   #state(attempts: string | undefined): string | null {
@@ -251,6 +236,6 @@ export class Contents {
       values += `${values === "" ? "" : ","}${JSON.stringify(name)}:${value.json ?? JSON.stringify(value.stored)}`;
       value.json = undefined;
     }
-    return formatState(this.migrations, values, attempts);
+    return formatState(this.migrations, values, attempts, this.sections?.format());
   }
 }

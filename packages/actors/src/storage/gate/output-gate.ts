@@ -1,10 +1,10 @@
 import { disown } from "@rollcall/core/internal";
 import type { RecordId, RecordWrite, StoredRecord } from "@rollcall/core/store";
-import { Refusal } from "../../actor-error.js";
+import { committed, Refusal } from "../../actor-error.js";
 import { titleOf } from "../../actor-title.js";
 import type { CallEnd } from "../../calls/delivery.js";
 import { CallerContext } from "../../interception/call-context.js";
-import { inScope, type OutputScope, outputScope } from "../../interception/output-scope.js";
+import { inScope, type Once, type OutputScope, outputScope } from "../../interception/output-scope.js";
 import { snapshot } from "../../values/snapshot.js";
 import { isEmpty } from "../io/fenced-writes.js";
 import type { StoreQueue } from "../io/store-queue.js";
@@ -12,6 +12,7 @@ import type { Writer } from "../io/writer.js";
 import type { Permit, PermitWaiter } from "../session/permit.js";
 import { Term } from "../session/term.js";
 import type { Contents } from "./contents.js";
+import type { Sections } from "./sections.js";
 
 /** Something that leaves the actor when the writes before it are durable. */
 interface Output {
@@ -64,6 +65,9 @@ export class Turn implements CallEnd, Output, OutputScope {
   readonly #end: CallEnd;
   /** The result, while it waits. */
   #held: unknown;
+  #hasWritten = false;
+  #hasCommitted = false;
+  #onEarlyCommit: ((hasWritten: boolean) => void) | undefined;
 
   /** @param end undefined for the callback of a timer, which is no call */
   constructor(gate: OutputGate, end: CallEnd | undefined) {
@@ -80,6 +84,38 @@ export class Turn implements CallEnd, Output, OutputScope {
   /** @internal */
   readAfterEnd(): void {
     this.isStale = true;
+  }
+
+  /** @internal Whether a draft of the call was sealed while the call went on. */
+  get hasCommitted(): boolean {
+    return this.#hasCommitted;
+  }
+
+  /** @internal Whether the record has to say that the call has begun, before anything leaves the actor. */
+  get needsMark(): boolean {
+    return this.#onEarlyCommit !== undefined && !this.#hasCommitted;
+  }
+
+  /** @internal For a call that counts once. What the listener amends joins the early commit. */
+  watchCommits(listener: ((hasWritten: boolean) => void) | undefined): void {
+    this.#onEarlyCommit = listener;
+  }
+
+  /** @internal */
+  wrote(): void {
+    this.#hasWritten = true;
+  }
+
+  /** @internal The draft of this call is sealed. */
+  sealed(): void {
+    if (this.isOver) return;
+    this.#onEarlyCommit?.(this.#hasWritten);
+    this.#hasCommitted = true;
+  }
+
+  /** @internal */
+  once(once: Once, method: string, run: () => unknown): unknown {
+    return this.gate.handleOnce(this, once, method, run);
   }
 
   succeed(value: unknown): void {
@@ -101,7 +137,8 @@ export class Turn implements CallEnd, Output, OutputScope {
   fail(thrown: unknown): void {
     this.isOver = true;
     this.gate.undo(this);
-    this.gate.hold({ release: () => this.#end.fail(thrown), refuse: (error) => this.refuse(error) });
+    const release = () => this.#end.fail(this.#hasCommitted ? committed(thrown) : thrown);
+    this.gate.hold({ release, refuse: (error) => this.refuse(error) });
   }
 
   release(): void {
@@ -116,6 +153,7 @@ export class Turn implements CallEnd, Output, OutputScope {
   }
 
   send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result> {
+    if (this.needsMark) this.gate.mark(this);
     // A timer or a connection that the actor has created may outlive it, and serve others.
     if (this.gate.isOpen() || (this.isOver && this.gate.hasEnded && !this.isStale))
       return inScope(undefined, act, value);
@@ -183,6 +221,10 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   protected abstract alarmsChanged(): void;
   /** The instance has to stop, because it may differ from its record. */
   protected abstract drop(): void;
+  /** @internal A draft that has changed the sections is sealed. */
+  protected abstract sectionsChanged(): void;
+  /** @internal Calls `run` unless the record shows that the call was handled. */
+  abstract handleOnce(turn: Turn, once: Once, method: string, run: () => unknown): unknown;
 
   /** Why the instance can neither write nor send any more. */
   get failure(): Refusal | undefined {
@@ -250,13 +292,52 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     // An error in a timer would end the process, before `onStop` can cancel it. Nothing can learn of this write.
     if (this.#phase === "dropped" && author === undefined) return;
     if (this.failure !== undefined) throw this.failure;
-    if (this.#commits.problem !== undefined && author !== undefined) this.#rememberRecord();
-    if (author !== this.#author) this.#seal();
-    this.#author = author;
-    this.#isKnownOpen = false;
+    this.#draftFor(author);
+    author?.wrote();
     this.#changes++;
     change();
     if (author === undefined) this.#seal();
+  }
+
+  /** @internal Gives a call a draft, so that its next output commits it although it has written nothing. */
+  mark(turn: Turn): void {
+    if (this.#phase !== "running") return;
+    this.#draftFor(turn);
+    this.contents.touch();
+  }
+
+  /** @internal From now on, the draft cannot be undone. */
+  sealDraft(): void {
+    this.#seal();
+  }
+
+  /**
+   * @internal
+   * Changes the sections beside the draft, which stays open. So upkeep never commits half of a call.
+   *
+   * @param isDue false if the change can wait for another write, or for the end of the instance
+   * @throws the {@link failure}
+   */
+  amend(change: (sections: Sections) => void, isDue = true): void {
+    if (this.failure !== undefined) throw this.failure;
+    if (this.#commits.problem !== undefined) this.#rememberRecord();
+    change(this.contents.useSections());
+    this.contents.amended(isDue);
+    if (isDue) this.#commitSoon("write");
+  }
+
+  /** @internal Resolves when what is sealed now is durable, and the permit is valid. Leaves the draft open. */
+  durable(): Promise<void> {
+    return this.#waitAsOutput((output) => {
+      if (this.#due !== "nothing") this.#next.splice(this.#next.length - this.#drafted, 0, output);
+      else if (this.#inFlight === undefined) this.#release([output]);
+      else this.#inFlight.outputs.push(output);
+    });
+  }
+
+  /** @internal Resolves at a moment at which no later instance can have loaded the record. */
+  owned(): Promise<void> {
+    return this.#waitAsOutput((output) => this.#release([output]));
   }
 
   /** Undoes the writes of a call that has thrown. */
@@ -295,6 +376,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
 
   /** Like {@link flush}, but the store confirms the record also if nothing was written. */
   confirm(): Promise<void> {
+    const turn = this.#current();
+    if (turn?.needsMark) this.mark(turn);
     if (!this.contents.hasDraft()) this.verify();
     return this.flush();
   }
@@ -338,8 +421,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const unlessTold = (error: unknown) => (error === this.failure ? undefined : Promise.reject(error));
     await this.run(hook).catch((error) => (this.#changes > changes ? Promise.reject(error) : unlessTold(error)));
     // While the store is unavailable, the removal would only delay a move.
-    const isBare = contents.values.size + contents.alarms.size === 0 && !contents.isDeferred;
+    const isBare = contents.isBare && !contents.isDeferred;
     if (isBare && this.#commits.problem === undefined) this.#commitSoon("removal");
+    if (contents.hasAmendments && this.#commits.problem === undefined) this.#commitSoon("write");
     const flushed = this.flush();
     if (this.#phase === "running") this.#phase = "closing";
     this.#isKnownOpen = false;
@@ -354,7 +438,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   takeWrite(): RecordWrite | undefined {
     if (this.#inFlight !== undefined) return undefined;
     const due = this.#drafted > 0 ? "write" : this.#due;
-    if (this.#drafted > 0) this.contents.seal();
+    if (this.#drafted > 0) this.#sealContents();
     this.#drafted = 0;
     this.#due = "nothing";
     // A new list for each write would live long enough to burden the garbage collector.
@@ -425,9 +509,31 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     return scope instanceof Turn && scope.gate === this && !scope.isOver ? scope : undefined;
   }
 
+  #waitAsOutput(place: (output: Output) => void): Promise<void> {
+    return new Promise((release, refuse) => {
+      if (this.failure !== undefined) throw this.failure;
+      this.#commits.countWaiting(1);
+      place({ release, refuse });
+    });
+  }
+
+  #draftFor(author: Turn | undefined): void {
+    if (this.#commits.problem !== undefined && author !== undefined) this.#rememberRecord();
+    if (author !== this.#author) this.#seal();
+    this.#author = author;
+    this.#isKnownOpen = false;
+  }
+
+  #sealContents(): void {
+    const hasSections = this.contents.sections?.hasDraft;
+    this.#author?.sealed();
+    this.contents.seal();
+    if (hasSections) this.sectionsChanged();
+  }
+
   #seal(): void {
     if (!this.contents.hasDraft()) return;
-    this.contents.seal();
+    this.#sealContents();
     this.#author = undefined;
     this.#drafted = 0;
     this.#commitSoon("write");

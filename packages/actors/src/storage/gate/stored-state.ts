@@ -3,6 +3,8 @@ import type { StoredAlarm } from "@rollcall/core/store";
 import type { Stored } from "../../values/stored-values.js";
 
 const FORMAT = 1;
+/** Only for states with lists, receipts or sends, which earlier releases would drop. They refuse this format instead. */
+export const SECTIONS_FORMAT = 2;
 
 /** An alarm. Setting it again creates another object. */
 export interface SetAlarm {
@@ -20,6 +22,7 @@ export interface SetAlarm {
 export const setAlarm = (at: number): SetAlarm => ({ at, nextAt: at, failures: 0 });
 
 export interface StoredState {
+  readonly format?: number;
   readonly migrations: number;
   readonly values: Readonly<Record<string, Stored>>;
   readonly attempts?: unknown;
@@ -38,19 +41,21 @@ export function parseState(state: string): StoredState {
     throw new Error("it is not valid JSON");
   }
   const { format, migrations, values } = parsed;
-  if (typeof format === "number" && format > FORMAT) {
+  if (typeof format === "number" && format > SECTIONS_FORMAT) {
     throw new LaterState(`it has the format ${format} of a later release. Upgrade Rollcall on this node`);
   }
   const isObject = typeof values === "object" && values !== null && !Array.isArray(values);
-  if (format !== FORMAT || !isObject || !Number.isSafeInteger(migrations) || (migrations as number) < 0) {
+  const isKnown = format === FORMAT || format === SECTIONS_FORMAT;
+  if (!isKnown || !isObject || !Number.isSafeInteger(migrations) || (migrations as number) < 0) {
     throw new Error('it is not of the form {"format":1,"migrations":0,"values":{…}}');
   }
   return parsed as unknown as StoredState;
 }
 
 /** @param values the members of the object, as JSON. @param attempts from {@link formatAttempts} */
-export function formatState(migrations: number, values: string, attempts: string): string {
-  return `{"format":${FORMAT},"migrations":${migrations},"values":{${values}}${attempts}}`;
+export function formatState(migrations: number, values: string, attempts: string, sections = ""): string {
+  const format = sections === "" ? FORMAT : SECTIONS_FORMAT;
+  return `{"format":${format},"migrations":${migrations},"values":{${values}}${attempts}${sections}}`;
 }
 
 /** Empty if no alarm has been tried. */

@@ -1,15 +1,16 @@
 import type { ActorStorage } from "../../definition/actor-storage.js";
 import { InstanceAlarms } from "../alarms/instance-alarms.js";
 import type { OutputGate } from "../gate/output-gate.js";
-import { StorageHandle, type StorageRules } from "./storage-handle.js";
+import { DurableHandle, type DurableRules } from "./durable-handle.js";
 
 export type Migration = (storage: ActorStorage) => unknown;
 
 /**
  * Runs the migrations that the values have not been through. Their results are stored with the first write of the actor,
- * so that a release that has only read can be rolled back. They are stored at once if they change the next alarm.
+ * so that a release that has only read can be rolled back. They are stored at once if they change the next alarm
+ * or a list, or send.
  */
-export async function migrate(gate: OutputGate, migrations: readonly Migration[], rules: StorageRules): Promise<void> {
+export async function migrate(gate: OutputGate, migrations: readonly Migration[], rules: DurableRules): Promise<void> {
   const { contents, name } = gate;
   const pending = migrations.slice(contents.migrations);
   if (pending.length === 0) return;
@@ -25,13 +26,14 @@ export async function migrate(gate: OutputGate, migrations: readonly Migration[]
   alarms.started();
   try {
     for (const migration of pending) {
-      await migration(new StorageHandle(drafting, alarms, rules, name, true));
+      await migration(new DurableHandle(drafting, alarms, rules, name, true));
       contents.migrated();
     }
   } catch (error) {
     contents.undoMigrations(migrations.length - pending.length);
     throw error;
   }
+  isFlushed ||= contents.sections?.hasDraft === true;
   contents.seal();
   if (isFlushed || contents.nextAlarm?.[1].nextAt !== wakesAt) gate.write(() => contents.touch());
   else contents.defer();

@@ -66,7 +66,9 @@ export class StorageHandle implements ActorStorage {
     // A state from before a lower limit can still shrink.
     if (bytes > maxBytes && bytes > contents.bytes) {
       const size = `With ${JSON.stringify(name)}, the values of ${titleOf(this.#actor)} would have ${bytes} bytes`;
-      throw this.#tooLarge(`${size}, and maxStorageBytes allows ${maxBytes}. Keep less in one actor, or raise it.`);
+      throw this.#tooLarge(
+        `${size}, and maxStorageBytes allows ${maxBytes}. Keep what grows in storage.list(), or raise it.`,
+      );
     }
     this.#write(() => contents.putValue(name, value));
   }

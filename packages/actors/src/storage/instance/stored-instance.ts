@@ -3,6 +3,8 @@ import type { Ranking } from "@rollcall/core/internal";
 import { Refusal } from "../../actor-error.js";
 import { titleOf } from "../../actor-title.js";
 import type { CallEnd, CellStorage } from "../../calls/delivery.js";
+import { needsStore } from "../../calls/once.js";
+import type { Once } from "../../interception/output-scope.js";
 import type { ActorCell } from "../../lifecycle/actor-cell.js";
 import type { ActorServices } from "../../lifecycle/actor-services.js";
 import { snapshot } from "../../values/snapshot.js";
@@ -12,8 +14,10 @@ import { type AlarmHook, InstanceAlarms } from "../alarms/instance-alarms.js";
 import { Contents } from "../gate/contents.js";
 import { type OpenRecord, OutputGate, Turn } from "../gate/output-gate.js";
 import type { LiveBytes } from "../io/live-bytes.js";
+import { DurableHandle } from "./durable-handle.js";
 import { type Migration, migrate } from "./migrations.js";
-import { StorageHandle, type StorageRules } from "./storage-handle.js";
+import type { StorageHandle, StorageRules } from "./storage-handle.js";
+import { type SectionRules, Upkeep } from "./upkeep.js";
 
 /** Maximum number of responses and messages of one node that wait for one store. */
 const MAX_WAITING = 100_000;
@@ -29,6 +33,8 @@ export interface StoredType extends StorageRules {
   readonly migrations: readonly Migration[];
   readonly readsUpToMigration?: number | undefined;
   readonly attemptRules?: AttemptRules;
+  /** @internal */
+  readonly sectionRules: SectionRules;
   alarmsChanged(instance: StoredInstance): void;
   /** Stops the instance after its current call, without a state for the next one. */
   drop(instance: StoredInstance): void;
@@ -45,6 +51,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
   /** @internal The longest timeout of the calls whose writes wait. */
   timeoutMs: number | undefined;
   #attempts: AlarmAttempts | undefined;
+  #upkeep: Upkeep | undefined;
 
   /** @throws Error if the state cannot be read */
   constructor(type: StoredType, cell: ActorCell, actor: AlarmHook, record: OpenRecord) {
@@ -52,7 +59,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
     this.cell = cell;
     this.#type = type;
     this.alarms = new InstanceAlarms(this, type.clock);
-    this.handle = new StorageHandle(this, this.alarms, type, cell.name, typeof actor.onAlarm === "function");
+    this.handle = new DurableHandle(this, this.alarms, type, cell.name, typeof actor.onAlarm === "function");
   }
 
   get name(): string {
@@ -69,7 +76,27 @@ export class StoredInstance extends OutputGate implements CellStorage {
   }
 
   get nextAlarm(): Waking | undefined {
-    return this.contents.nextAlarm?.[1];
+    const own = this.contents.nextAlarm?.[1];
+    const at = this.contents.sections?.alarmAt;
+    return at === undefined || (own !== undefined && own.nextAt <= at) ? own : { at, nextAt: at };
+  }
+
+  /** @internal Created on first use, because most actors have no sections. */
+  get upkeep(): Upkeep {
+    this.#upkeep ??= new Upkeep(this, this.cell, this.#type.sectionRules);
+    return this.#upkeep;
+  }
+
+  /** @internal @returns whether the alarm of the sections was due */
+  wakeUpkeep(): boolean {
+    return this.contents.sections !== undefined && this.failure === undefined && this.upkeep.wake();
+  }
+
+  /** @internal */
+  handleOnce(turn: Turn, once: Once, method: string, run: () => unknown): unknown {
+    if (this.queue === undefined) throw needsStore(this.name);
+    this.#noteTimeout();
+    return this.upkeep.handle(turn, once, method, run);
   }
 
   get attempts(): AlarmAttempts {
@@ -91,14 +118,14 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   override write(change: () => void): void {
     const { bytes } = this.contents;
-    this.timeoutMs = Math.max(this.cell.call?.timeoutMs ?? 0, this.waiting > 0 ? (this.timeoutMs ?? 0) : 0);
+    this.#noteTimeout();
     super.write(change);
     if (this.contents.bytes !== bytes) this.#type.largest?.set(this.name, this.contents.bytes);
     this.#type.live.written(this);
   }
 
   holdsCalls(): boolean {
-    if (this.#type.live.holds(this)) return true;
+    if (this.#type.live.holds(this) || this.#upkeep?.holdsCalls() === true) return true;
     if (this.permit.state() !== "waiting") return false;
     this.permit.wait(this);
     return true;
@@ -122,6 +149,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
   override end(): void {
     if (this.hasEnded) return;
     super.end();
+    this.#upkeep?.stop();
     this.#type.live.remove(this);
     this.handle.ended();
     this.#type.ended(this);
@@ -155,6 +183,15 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   protected drop(): void {
     this.#type.drop(this);
+  }
+
+  /** @internal */
+  protected sectionsChanged(): void {
+    this.upkeep.review();
+  }
+
+  #noteTimeout(): void {
+    this.timeoutMs = Math.max(this.cell.call?.timeoutMs ?? 0, this.waiting > 0 ? (this.timeoutMs ?? 0) : 0);
   }
 
   #refuseUnowned(end: CallEnd): null {

@@ -15,11 +15,13 @@ const WARN_EVERY_MS = 60_000;
 
 /** The stored instance of an entity. */
 export interface SizedInstance {
-  readonly contents: { readonly bytes: number };
+  readonly contents: { readonly bytes: number; readonly sectionBytes?: number };
   /** Number of outputs that wait for the store. */
   readonly waiting: number;
   readonly cell: { readonly handled: number; readonly isStopping: boolean; release(): void };
 }
+
+const sizeOf = ({ bytes, sectionBytes = 0 }: SizedInstance["contents"]) => bytes + sectionBytes;
 
 export interface Evictable {
   readonly isIdle: boolean;
@@ -101,15 +103,15 @@ export class LiveBytes {
     const entry = { entity, sequence: ++this.#sequence, isBorrower, bytes: 0, handled: -1, usedAt: this.#sweeps };
     this.#entries.set(instance, entry);
     if (isBorrower) this.#borrowed.count++;
-    this.#resize(entry, instance.contents.bytes);
+    this.#resize(entry, sizeOf(instance.contents));
   }
 
   /** An instance has written. */
   written(instance: SizedInstance): void {
     const entry = this.#entries.get(instance);
-    if (entry === undefined || entry.bytes === instance.contents.bytes) return;
-    const growth = instance.contents.bytes - entry.bytes;
-    this.#resize(entry, instance.contents.bytes);
+    if (entry === undefined || entry.bytes === sizeOf(instance.contents)) return;
+    const growth = sizeOf(instance.contents) - entry.bytes;
+    this.#resize(entry, sizeOf(instance.contents));
     this.#growth = this.bytes > this.limit ? this.#growth + growth : 0;
     if (this.#growth <= GROWTH.share * this.limit) return;
     this.#hold ??= { instances: new Set(), until: this.#node.clock.now() + GROWTH.holdMs };
@@ -216,7 +218,7 @@ export class LiveBytes {
     let isCommitting = false;
     for (const [{ cell, contents, waiting }, entry] of this.#entries) {
       // A call that has thrown has taken back its writes.
-      this.#resize(entry, contents.bytes);
+      this.#resize(entry, sizeOf(contents));
       isCommitting ||= waiting > 0;
       if (cell.handled !== entry.handled) entry.usedAt = sweep;
       entry.handled = cell.handled;

@@ -38,6 +38,8 @@ export class StoreQueue {
   problem: string | undefined;
   readonly refusals = { fenced: 0, tooLarge: 0, congested: 0, unreadable: 0 };
   readonly store: IdentifiedStore;
+  /** @internal Pages of lists have queues of their own, so that no load and no write of an actor waits behind them. */
+  readonly pages: { readonly claims: LoadQueue<StoredRecord>; readonly commits: CommitQueue };
   readonly #totals = { loads: 0, commits: 0, writes: 0, bytes: 0, commitMs: 0, failures: 0 };
   readonly #node: Pick<ActorRuntimeContext, "clock" | "logger" | "settings">;
   readonly #stopping = new AbortController();
@@ -82,6 +84,7 @@ export class StoreQueue {
     const probe = () => this.ask((store, request) => store.claim([], request));
     this.#outage = new Outage({ clock, probe, stopped: this.stopped });
     this.#commits = { small: this.#commitQueue(16), large: this.#commitQueue(Infinity) };
+    this.pages = { claims: new LoadQueue({ clock, judge, load: claim }), commits: this.#commitQueue(Infinity) };
   }
 
   get name(): string {
@@ -198,6 +201,8 @@ export class StoreQueue {
     this.#reads?.stop(reason);
     this.#commits.small.stop();
     this.#commits.large.stop();
+    this.pages.claims.stop(reason);
+    this.pages.commits.stop();
   }
 
   async #commit(writes: readonly RecordWrite[], bytes: number): Promise<readonly WriteResult[]> {

@@ -7,6 +7,8 @@ export interface SingleWrite {
   readonly failure: (why: string, cause: unknown) => unknown;
   /** Set if the record has several writers, so that a fenced write is no fault. */
   readonly expectsConflicts?: boolean;
+  /** Receives the version that the record has after the write. */
+  readonly onVersion?: (version: number) => void;
   /** If it aborts before the commit begins, nothing is sent. */
   readonly signal?: AbortSignal;
 }
@@ -22,7 +24,10 @@ export function writeOnce(commits: { write(writer: Writer): void }, single: Sing
   return new Promise((resolve, reject) => {
     commits.write({
       takeWrite: () => (signal?.aborted ? void reject(signal.reason) : write),
-      written: () => resolve(true),
+      written: (version = write.version) => {
+        single.onVersion?.(version + 1);
+        resolve(true);
+      },
       notWritten: (why, cause) => reject(failure(why, cause)),
       ...(expectsConflicts && { fenced: () => resolve(false) }),
     });

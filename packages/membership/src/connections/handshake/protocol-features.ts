@@ -35,6 +35,8 @@ const FEATURES = Object.freeze({
   clients: 9,
   /** A pool can take a call back from a mailbox, for an actor that is idle. */
   recalls: 9,
+  /** Stored actors have lists, receipts and sends. */
+  sections: 9,
 });
 
 export type ProtocolFeature = keyof typeof FEATURES;

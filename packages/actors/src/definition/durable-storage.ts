@@ -1,0 +1,86 @@
+import type { ActorStorage, TypedStorage } from "./actor-storage.js";
+import type { AnyActorRef } from "./reference.js";
+
+/**
+ * A list that can grow without limit, such as the messages of a chat. Its cost does not depend on its length, because
+ * only the latest entries are in memory. Changes are synchronous, and commit with the call. Reads return copies, and can
+ * ask the store; they reject with `STORE_UNAVAILABLE` if it does not respond.
+ *
+ * Each entry has a *position*, which counts from 0 and stays the same when earlier entries are trimmed.
+ */
+export interface StoredList<Entry = unknown> extends AsyncIterable<Entry> {
+  /** The number of entries. */
+  readonly length: number;
+  /** The position of the first entry, which is the number of entries that were trimmed. */
+  readonly start: number;
+  /** The position that the next entry will get. */
+  readonly end: number;
+  /**
+   * Stores copies of the entries at the end of the list. An entry can be whatever a call can carry.
+   *
+   * @returns the position of the last entry
+   * @throws ActorError `NOT_SENDABLE`; `TOO_LARGE` for an entry above `maxStorageBytes`, or for more than 8 MiB in one commit
+   */
+  append(...entries: Entry[]): number;
+  /** Works like `slice` of an array: `slice(0, 10)` loads the first ten entries, and `slice(-50)` the last fifty. */
+  slice(start?: number, end?: number): Promise<Entry[]>;
+  /**
+   * Yields the entries with their positions, and loads a few pages at a time. Entries that are appended after this call
+   * are not included.
+   *
+   * @param options `from` is the position to begin with. The default is the first entry, or the last one with `reverse`
+   */
+  entries(options?: {
+    readonly from?: number | undefined;
+    readonly reverse?: boolean | undefined;
+  }): AsyncIterableIterator<[position: number, entry: Entry]>;
+  /** Keeps only the last `keep` entries. */
+  trim(keep: number): void;
+  /** Deletes the list. The next entry gets the position 0. */
+  delete(): void;
+}
+
+/** The methods of a receiver, as `storage.send` offers them. They return nothing, because they run later. */
+export type Sender<Ref> = {
+  readonly [Name in keyof Ref & string as Ref[Name] extends (...args: never) => Promise<unknown>
+    ? Name
+    : never]: Ref[Name] extends (...args: infer Args) => unknown ? (...args: Args) => void : never;
+};
+
+/** The argument of `onSendFailed`. `Args` are the parameters of the method that was sent. */
+export interface FailedSend<Args extends readonly unknown[] = readonly unknown[]> {
+  /** The type of the receiver, or the name of a singleton, which has no key. */
+  readonly type: string;
+  readonly key: string | undefined;
+  readonly method: string;
+  readonly args: Args;
+  /** What the receiver has thrown. It has its class only if that is in `settings.actors.types`. */
+  readonly error: unknown;
+  /**
+   * Whether the receiver has kept some of its writes, because its method had committed early. That never happens to a
+   * method without `await`.
+   */
+  readonly isPartial: boolean;
+}
+
+/** What a storage has besides values and alarms. These methods throw `INVALID_OPTION` if the type has no store. */
+export interface ListsAndSends {
+  /** The list with this name. It is empty until the first `append`. An actor can have 1,000 lists. */
+  list<Entry = unknown>(name: string): StoredList<Entry>;
+  /** The names of all lists, sorted. */
+  lists(): string[];
+  /**
+   * Stores a call to an entity or a singleton with a store: `storage.send(wallet).credit(10)`. The send commits with the
+   * current call, and is delivered afterwards. It takes effect once, after this actor's earlier sends to that receiver.
+   * If the receiver throws, this actor's `onSendFailed` is called.
+   *
+   * The methods throw `NOT_SENDABLE`, or `TOO_LARGE` if the undelivered sends would exceed `maxStorageBytes`.
+   */
+  send<Ref extends AnyActorRef>(receiver: Ref): Sender<Ref>;
+}
+
+/** `this.context.storage`: values, alarms, lists and sends. */
+export interface DurableStorage extends ActorStorage, ListsAndSends {
+  /** The same object, with the names and types of its values checked by the compiler. */
+  as<Values extends object>(): TypedStorage<Values> & ListsAndSends;
+}

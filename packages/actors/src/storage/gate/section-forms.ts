@@ -1,0 +1,95 @@
+/** What a state of format 2 has besides values; see docs/reference/stored-form.md. All of it is replaced, never changed. */
+import type { Stored } from "../../values/stored-values.js";
+
+/** The part of a list that is in the actor's record. */
+export interface ListHead {
+  /** Begins the keys of the list's pages. A list that is deleted and begun again gets another one. */
+  readonly generation: string;
+  /** The positions of the first entry, of the first entry that is in the record, and of the next entry. */
+  readonly start: number;
+  readonly paged: number;
+  readonly end: number;
+  /** The pages from `firstPage` and before `nextPage` are durable. The first one has the position `swept` or later. */
+  readonly firstPage: number;
+  readonly nextPage: number;
+  readonly swept: number;
+  /** The entries of the next pages. Their boundaries are committed first, so each owner writes the same bytes. */
+  readonly full: readonly (readonly Stored[])[];
+  readonly tail: readonly Stored[];
+  readonly tailBytes: number;
+}
+
+/** The pages from `from` and before `to`. */
+export interface PageRange {
+  readonly generation: string;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Receipts that expire together: the times of the first and the last one, and the ends of their two lists. */
+export interface Period {
+  readonly since: number;
+  readonly lastAt: number;
+  readonly receipts: number;
+  readonly results: number;
+}
+
+export interface Send {
+  readonly method: string;
+  readonly args: Stored;
+  readonly at: number;
+}
+
+/** The sends to one receiver. The first of the queue has the number `done + 1`. */
+export interface Channel {
+  readonly id: string;
+  readonly done: number;
+  readonly queue: readonly Send[];
+}
+
+export interface Rejection {
+  readonly error: Stored;
+  readonly isPartial: boolean;
+}
+
+export interface RejectedSend extends Send, Rejection {
+  readonly to: string;
+}
+
+/** What a receiver knows of a channel: the number of its last send, and the rejections that the sender may not know. */
+export interface Cursor {
+  readonly last: number;
+  readonly rejected: Readonly<Record<number, Rejection>>;
+}
+
+type Check = (value: unknown) => boolean;
+
+const whole: Check = Number.isSafeInteger;
+const text: Check = (value) => typeof value === "string";
+const list: Check = Array.isArray;
+const listOf =
+  (check: Check): Check =>
+  (value) =>
+    Array.isArray(value) && value.every(check);
+const fields =
+  (checks: Record<string, Check>): Check =>
+  (value) =>
+    typeof value === "object" &&
+    value !== null &&
+    Object.entries(checks).every(([name, check]) => check(Reflect.get(value, name)));
+
+const SEND = { method: text, args: list, at: whole };
+const POSITIONS = { start: whole, paged: whole, end: whole, firstPage: whole, nextPage: whole, swept: whole };
+const isHead = fields({ generation: text, ...POSITIONS, full: listOf(list), tail: list, tailBytes: whole });
+const isComplete = ({ end, full, paged, tail }: ListHead) => paged + full.flat().length + tail.length === end;
+
+/** By section, whether a member has its form. */
+export const FORMS = {
+  lists: (value) => isHead(value) && isComplete(value as ListHead),
+  dead: fields({ generation: text, from: whole, to: whole }),
+  periods: fields({ since: whole, lastAt: whole, receipts: whole, results: whole }),
+  sends: fields({ id: text, done: whole, queue: listOf(fields(SEND)) }),
+  rejected: fields({ ...SEND, to: text, error: list }),
+  closing: text,
+  received: fields({ last: whole, rejected: fields({}) }),
+} satisfies Record<string, Check>;

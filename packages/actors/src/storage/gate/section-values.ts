@@ -1,0 +1,53 @@
+import { type Clock, describeThrown } from "@rollcall/core";
+import { ActorError, Refusal } from "../../actor-error.js";
+import { titleOf } from "../../actor-title.js";
+import type { WireContext } from "../../definition/wire-types.js";
+import { fromStored, type Stored, toStored } from "../../values/stored-values.js";
+
+/** What the lists, receipts and sends of one type share. */
+export interface SharedRules {
+  readonly clock: Clock;
+  readonly wire: WireContext;
+  readonly maxDepth: number;
+  readonly maxBytes: number;
+  newId(): string;
+  /** Counts the refusal, too. */
+  tooLarge(actor: string, message: string): Refusal;
+}
+
+export interface Sized {
+  readonly stored: Stored;
+  readonly bytes: number;
+}
+
+export const sized = (stored: Stored): Sized => ({ stored, bytes: Buffer.byteLength(JSON.stringify(stored)) + 1 });
+
+/** @param what such as `the result of pay` @throws ActorError `NOT_SENDABLE` or `TOO_LARGE` */
+export function encode(rules: SharedRules, actor: string, what: string, value: unknown): Sized {
+  let encoded: Sized;
+  try {
+    encoded = sized(toStored(rules.wire, value, rules.maxDepth));
+  } catch (cause) {
+    throw new Refusal("NOT_SENDABLE", `${titleOf(actor)} cannot store ${what}: ${describeThrown(cause)}.`, {
+      actor,
+      cause,
+    });
+  }
+  if (encoded.bytes <= rules.maxBytes) return encoded;
+  throw rules.tooLarge(
+    actor,
+    `cannot store ${what}: that takes ${encoded.bytes} bytes, and maxStorageBytes allows ${rules.maxBytes}`,
+  );
+}
+
+/** @throws ActorError `UNDECODABLE` */
+export function decode({ wire }: SharedRules, actor: string, what: string, stored: Stored): unknown {
+  try {
+    return fromStored(wire, stored);
+  } catch (cause) {
+    throw new ActorError("UNDECODABLE", `${titleOf(actor)} cannot read ${what}: ${describeThrown(cause)}.`, {
+      actor,
+      cause,
+    });
+  }
+}

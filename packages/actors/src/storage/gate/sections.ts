@@ -1,0 +1,186 @@
+import type { RecordWrite, StoredAlarm } from "@rollcall/core/store";
+import { DraftMap } from "./draft-map.js";
+import {
+  type Channel,
+  type Cursor,
+  FORMS,
+  type ListHead,
+  type PageRange,
+  type Period,
+  type RejectedSend,
+} from "./section-forms.js";
+import { SECTIONS_FORMAT, type StoredState } from "./stored-state.js";
+
+/** U+FFFF is no character. It begins the names of the lists and the alarm that belong to Rollcall. */
+export const RESERVED = "\uffff";
+/** Starts an actor that has sends to deliver, pages to delete or receipts to forget. */
+export const UPKEEP_ALARM: string = `${RESERVED}upkeep`;
+export const RECEIPTS = `${RESERVED}receipts`;
+/** The memory that the index of the receipts takes for each one. */
+const RECEIPT_BYTES = 64;
+
+/** One member of a state. Its size is measured with each commit, and estimated between two. */
+class Section<Value> extends DraftMap<Value> {
+  readonly #name: keyof typeof FORMS;
+  #sealedBytes = 0;
+  #draftBytes = 0;
+
+  constructor(name: keyof typeof FORMS) {
+    super();
+    this.#name = name;
+  }
+
+  get bytes(): number {
+    return this.#sealedBytes + this.#draftBytes;
+  }
+
+  override put(name: string, value: Value | undefined, addedBytes = 0): void {
+    super.put(name, value);
+    this.#draftBytes += addedBytes;
+  }
+
+  override amend(name: string, change: (value: Value | undefined) => Value | undefined, addedBytes = 0): void {
+    super.amend(name, change);
+    this.#sealedBytes += addedBytes;
+  }
+
+  override seal(): void {
+    super.seal();
+    this.#sealedBytes = this.bytes;
+    this.#draftBytes = 0;
+  }
+
+  override undo(): void {
+    super.undo();
+    this.#draftBytes = 0;
+  }
+
+  read(state: object): void {
+    const members: unknown = Reflect.get(state, this.#name) ?? {};
+    if (typeof members !== "object" || !Object.values(members as object).every(FORMS[this.#name])) {
+      throw new Error(`its member "${this.#name}" is damaged`);
+    }
+    for (const [name, value] of Object.entries(members as object)) this.load(name, value);
+    this.format();
+  }
+
+  /** The sealed members as JSON, after a comma. Empty if there are none. */
+  format(): string {
+    const { sealed } = this;
+    const json = sealed.size === 0 ? "" : `,"${this.#name}":${JSON.stringify(Object.fromEntries(sealed))}`;
+    this.#sealedBytes = Buffer.byteLength(json);
+    return json;
+  }
+}
+
+/** Whether a trim may have left pages without a live entry. */
+export const needsSweep = ({ firstPage, full, nextPage, start, swept }: ListHead): boolean =>
+  start > swept && firstPage < nextPage + full.length;
+
+/** The lists, receipts and sends in the record of one actor. Calls change them in the draft, and upkeep amends them. */
+export class Sections {
+  readonly lists = new Section<ListHead>("lists");
+  /** Pages that have to be deleted. */
+  readonly dead = new Section<PageRange>("dead");
+  /** The oldest first. */
+  readonly periods = new Section<Period>("periods");
+  /** By the name of the receiver. */
+  readonly sends = new Section<Channel>("sends");
+  /** Sends that wait for `onSendFailed`. */
+  readonly rejected = new Section<RejectedSend>("rejected");
+  /** By channel, the receivers that have to be told that the channel has ended. */
+  readonly closing = new Section<string>("closing");
+  /** By channel. */
+  readonly received = new Section<Cursor>("received");
+  readonly #all = [this.lists, this.dead, this.periods, this.sends, this.rejected, this.closing, this.received];
+  #wakeAt: number | undefined;
+  #storedAt: number | undefined;
+
+  /** Undefined for a state without sections. @throws Error if they are damaged */
+  static of(state: StoredState, alarms: readonly StoredAlarm[] = []): Sections | undefined {
+    const at = alarms.find(({ name }) => name === UPKEEP_ALARM)?.at;
+    if (state.format !== SECTIONS_FORMAT && at === undefined) return undefined;
+    const sections = new Sections();
+    for (const section of sections.#all) section.read(state);
+    sections.#wakeAt = sections.#storedAt = at;
+    return sections;
+  }
+
+  /** Without the draft. */
+  get isEmpty(): boolean {
+    return this.#all.every(({ sealed }) => sealed.size === 0);
+  }
+
+  get hasDraft(): boolean {
+    return this.#all.some(({ before }) => before !== undefined);
+  }
+
+  get bytes(): number {
+    return this.#all.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  get heldBytes(): number {
+    return this.bytes + this.receipts * RECEIPT_BYTES;
+  }
+
+  get receipts(): number {
+    const { end = 0, start = 0 } = this.lists.now.get(RECEIPTS) ?? {};
+    return end - start;
+  }
+
+  /** The lists of the program. */
+  get listNames(): string[] {
+    return [...this.lists.now.keys()].filter((name) => !name.startsWith(RESERVED));
+  }
+
+  get hasSends(): boolean {
+    return this.sends.sealed.size + this.rejected.now.size + this.closing.now.size > 0;
+  }
+
+  get hasGarbage(): boolean {
+    return this.dead.sealed.size > 0 || [...this.lists.sealed.values()].some(needsSweep);
+  }
+
+  /** When upkeep is due, in milliseconds since 1970. Undefined if neither the sections nor the store need that. */
+  get alarmAt(): number | undefined {
+    return this.#hasWork() ? (this.#wakeAt ?? 0) : this.#storedAt === undefined ? undefined : this.#wakeAt;
+  }
+
+  get storedAlarms(): StoredAlarm[] {
+    return this.#storedAt === undefined ? [] : [{ name: UPKEEP_ALARM, at: this.#storedAt }];
+  }
+
+  /** Brings the alarm forward. It never moves back by this, so that most commits leave it alone. */
+  wakeBy(at: number): void {
+    this.#wakeAt = Math.min(this.#wakeAt ?? Infinity, Math.ceil(at));
+  }
+
+  /** @param at Infinity if nothing is left to do */
+  wakeAgain(at: number): void {
+    this.#wakeAt = at === Infinity ? undefined : Math.ceil(at);
+  }
+
+  seal(): void {
+    for (const section of this.#all) section.seal();
+  }
+
+  undo(): void {
+    for (const section of this.#all) section.undo();
+  }
+
+  format(): string {
+    return this.#all.reduce((json, section) => json + section.format(), "");
+  }
+
+  /** The change of the alarm for the next write. */
+  takeAlarms(): RecordWrite["alarms"] {
+    const [before, at] = [this.#storedAt, this.#hasWork() ? this.alarmAt : undefined];
+    this.#storedAt = at;
+    if (at === undefined && !this.hasDraft) this.#wakeAt = undefined;
+    return at === before ? [] : [{ name: UPKEEP_ALARM, at: at ?? null }];
+  }
+
+  #hasWork(): boolean {
+    return this.periods.now.size > 0 || this.hasSends || this.hasGarbage;
+  }
+}

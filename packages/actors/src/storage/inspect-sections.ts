@@ -1,0 +1,33 @@
+import type { SectionsInspection } from "../definition/actor-storage.js";
+import { Contents } from "./gate/contents.js";
+import type { ListHead } from "./gate/section-forms.js";
+import { Sections } from "./gate/sections.js";
+import type { StoredState } from "./gate/stored-state.js";
+import { pendingSends } from "./sends/stuck-sends.js";
+import type { TypeStorage } from "./type-storage.js";
+
+const MAX_RECEIVERS = 100;
+
+/** Describes the sections of a running actor, or of a record, without their values. @throws Error if they are damaged */
+export function inspectSections(
+  storage: TypeStorage | undefined,
+  actor: string,
+  from: Contents | StoredState,
+): SectionsInspection {
+  const sections = from instanceof Contents ? from.sections : Sections.of(from);
+  if (sections === undefined) return {};
+  const { receipts } = sections;
+  const lists = sections.listNames.sort().map((name) => {
+    const { end, firstPage, nextPage, start } = sections.lists.now.get(name) as ListHead;
+    return { name, length: end - start, pages: nextPage - firstPage };
+  });
+  const rejected = Map.groupBy(sections.rejected.now.values(), ({ to }) => to);
+  const sends = [
+    ...Array.from(sections.sends.sealed, ([to, { queue }]) => pendingSends(to, queue, false)),
+    ...Array.from(rejected, ([to, queue]) => pendingSends(to, queue, true)),
+  ]
+    .sort((one, other) => one.since - other.since)
+    .slice(0, MAX_RECEIVERS)
+    .map((pending) => ({ ...pending, problem: storage?.sectionRules.stuck.problemOf(actor, pending) }));
+  return { ...(lists.length > 0 && { lists }), ...(receipts > 0 && { receipts }), ...(sends.length > 0 && { sends }) };
+}

@@ -1,0 +1,46 @@
+import { describeThrown, wallTime } from "@rollcall/core";
+import type { StoredRecord } from "@rollcall/core/store";
+import { Refusal } from "../../actor-error.js";
+import type { PageRange } from "../gate/section-forms.js";
+import { Sections, UPKEEP_ALARM } from "../gate/sections.js";
+import { formatState, parseState } from "../gate/stored-state.js";
+import type { RecordChange } from "../records/type-records.js";
+import { nameOfRange, pagesOf } from "./list-head.js";
+import type { ListRules } from "./pages.js";
+
+/** If the node ends during an erasure, an alarm deletes the remaining pages after this time. In milliseconds. */
+const RESUME_MS = 60_000;
+
+/** Deletes the record of an actor that does not run. If it has pages, it first becomes a tombstone that names them. */
+export async function eraseWithPages(
+  record: StoredRecord,
+  erasure: RecordChange,
+  write: (change: RecordChange) => Promise<unknown>,
+  rules: ListRules,
+): Promise<unknown> {
+  const ranges = rangesOf(record.state ?? "");
+  if (ranges.length === 0) return await write(erasure);
+  const tombstone = new Sections();
+  for (const range of ranges) tombstone.dead.load(nameOfRange(range), range);
+  const alarms = erasure.alarms.filter(({ name }) => name !== UPKEEP_ALARM);
+  const resume = { name: UPKEEP_ALARM, at: Math.ceil(wallTime(rules.clock)) + RESUME_MS };
+  await write({ state: formatState(0, "", "", tombstone.format()), alarms: [...alarms, resume] });
+  try {
+    for (let rest of ranges as (PageRange | undefined)[])
+      while (rest !== undefined) rest = await rules.pages.deleteSome(rest);
+  } catch (cause) {
+    const message = `The record is erased, but pages of its lists are left until a later sweep: ${describeThrown(cause)}`;
+    throw new Refusal("NOT_CONFIRMED", message, { cause });
+  }
+  return await write({ ...erasure, alarms: [{ name: UPKEEP_ALARM, at: null }] });
+}
+
+function rangesOf(state: string): PageRange[] {
+  try {
+    const { dead, lists } = Sections.of(parseState(state)) ?? new Sections();
+    return [...dead.now.values(), ...[...lists.now.values()].flatMap((list) => pagesOf(list) ?? [])];
+  } catch {
+    // A damaged record can be erased, too. Its pages have its key, by which SQL finds them.
+    return [];
+  }
+}

@@ -1,0 +1,166 @@
+import { describeValue, wallTime } from "@rollcall/core";
+import { ActorError } from "../../actor-error.js";
+import type { StoredList } from "../../definition/durable-storage.js";
+import type { Stored } from "../../values/stored-values.js";
+import type { ListHead } from "../gate/section-forms.js";
+import { decode, encode } from "../gate/section-values.js";
+import { needsSweep, RESERVED, type Sections } from "../gate/sections.js";
+import { appended, emptyList, nameOfRange, pagesOf, SWEEP_MS, trimmed } from "./list-head.js";
+import { readList, type Span } from "./list-reader.js";
+import type { ListRules, Page } from "./pages.js";
+
+const MAX_LISTS = 1_000;
+const MAX_NAME = 256;
+/** Entries pass through the record, which can hold this much of them besides one of the largest size. */
+const MAX_UNPAGED_BYTES = 8 * 1024 * 1024;
+
+const NO_LIST = emptyList("");
+
+/** The storage of an actor, as its lists and sends use it. */
+export interface SectionAccess {
+  readonly actor: string;
+  read(): Sections | undefined;
+  /** Changes the draft. @param isGrowing whether the record can need the later format for that */
+  write(change: (sections: Sections) => void, isGrowing: boolean): void;
+}
+
+/** The result of `storage.list`. It keeps nothing, so a program can hold it in a field. */
+export class ListHandle<Entry> implements StoredList<Entry> {
+  readonly #name: string;
+  readonly #access: SectionAccess;
+  readonly #rules: ListRules;
+
+  constructor(name: string, access: SectionAccess, rules: ListRules) {
+    if (typeof name !== "string" || name.length > MAX_NAME || name.startsWith(RESERVED)) {
+      throw invalid(
+        "The name of a list",
+        name,
+        `a string of up to ${MAX_NAME} characters that does not begin with U+FFFF`,
+      );
+    }
+    this.#name = name;
+    this.#access = access;
+    this.#rules = rules;
+  }
+
+  get length(): number {
+    return this.end - this.start;
+  }
+
+  get start(): number {
+    return this.#head().start;
+  }
+
+  get end(): number {
+    return this.#head().end;
+  }
+
+  append(...entries: Entry[]): number {
+    const [name, rules] = [this.#name, this.#rules];
+    const encoded = entries.map((entry) => encode(rules, this.#access.actor, `an entry of the list "${name}"`, entry));
+    const bytes = encoded.reduce((sum, each) => sum + each.bytes, 0);
+    if (bytes === 0) return this.end - 1;
+    this.#requireRoom(bytes);
+    this.#access.write(({ lists }) => {
+      const before = lists.now.get(name) ?? emptyList(rules.newId());
+      lists.put(
+        name,
+        encoded.reduce((list, entry) => appended(list, entry, lists.now.size), before),
+        bytes,
+      );
+    }, true);
+    return this.end - 1;
+  }
+
+  async slice(start = 0, end = Infinity): Promise<Entry[]> {
+    const head = this.#head();
+    const positionOf = (index: number) => (whole("An index of slice", index) < 0 ? head.end : head.start) + index;
+    // The end of a list is found without a search.
+    const isReverse = positionOf(end) >= head.paged;
+    const pages: Entry[][] = [];
+    for await (const { entries } of this.#read({ from: positionOf(start), to: positionOf(end), isReverse })) {
+      pages.push(entries.map((entry) => this.#decode(entry)));
+    }
+    return (isReverse ? pages.reverse() : pages).flat() as Entry[];
+  }
+
+  entries(options: Parameters<StoredList["entries"]>[0] = {}): AsyncIterableIterator<[number, Entry]> {
+    if (typeof options !== "object" || options === null)
+      throw invalid("The argument of entries", options, "{ from, reverse }");
+    const { reverse: isReverse = false, from = isReverse ? Infinity : 0 } = options;
+    whole("The position from", from);
+    const span = isReverse ? { from: 0, to: Math.min(from + 1, this.end), isReverse } : { from, to: this.end };
+    return this.#each(this.#read(span), isReverse);
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Entry> {
+    for await (const [, entry] of this.entries()) yield entry;
+  }
+
+  trim(keep: number): void {
+    if (whole("The argument of trim", keep) < 0)
+      throw invalid("The argument of trim", keep, "the number of entries to keep");
+    this.#change((sections, before) => {
+      const list = trimmed(before, before.end - keep);
+      sections.lists.put(this.#name, list);
+      return needsSweep(list);
+    });
+  }
+
+  delete(): void {
+    this.#change(({ dead, lists }, list) => {
+      const pages = pagesOf(list);
+      lists.put(this.#name, undefined);
+      if (pages !== undefined) dead.put(nameOfRange(pages), pages);
+      return pages !== undefined;
+    });
+  }
+
+  /** @param change returns whether it has left pages to sweep */
+  #change(change: (sections: Sections, list: ListHead) => boolean): void {
+    this.#access.write((sections) => {
+      const list = sections.lists.now.get(this.#name);
+      if (list !== undefined && change(sections, list)) sections.wakeBy(wallTime(this.#rules.clock) + SWEEP_MS);
+    }, false);
+  }
+
+  #head(): ListHead {
+    return this.#access.read()?.lists.now.get(this.#name) ?? NO_LIST;
+  }
+
+  #read(span: Span): AsyncGenerator<Page> {
+    return readList(this.#rules.pages, this.#head(), span, () => this.#head());
+  }
+
+  async *#each(pages: AsyncIterable<Page>, isReverse: boolean): AsyncGenerator<[number, Entry]> {
+    for await (const { entries, from } of pages) {
+      for (const [at, entry] of isReverse ? [...entries.entries()].reverse() : entries.entries()) {
+        yield [from + at, this.#decode(entry)];
+      }
+    }
+  }
+
+  #decode(entry: Stored): Entry {
+    return decode(this.#rules, this.#access.actor, `an entry of the list "${this.#name}"`, entry) as Entry;
+  }
+
+  #requireRoom(bytes: number): void {
+    const [{ actor }, rules, sections] = [this.#access, this.#rules, this.#access.read()];
+    if (this.#head() === NO_LIST && (sections?.listNames.length ?? 0) >= MAX_LISTS) {
+      throw rules.tooLarge(actor, `has ${MAX_LISTS} lists, and can have no more. Use one entity for each`);
+    }
+    const limit = MAX_UNPAGED_BYTES + rules.maxBytes;
+    if ((sections?.lists.bytes ?? 0) + bytes <= limit) return;
+    throw rules.tooLarge(actor, `would append more than ${limit} bytes at once. Append them in several calls`);
+  }
+}
+
+/** Accepts the infinities, too. */
+function whole(what: string, value: number): number {
+  if (typeof value === "number" && Math.floor(value) === value) return value;
+  throw invalid(what, value, "a whole number");
+}
+
+function invalid(what: string, value: unknown, wanted: string): ActorError {
+  return new ActorError("INVALID_OPTION", `${what} is ${describeValue(value)}; it has to be ${wanted}.`);
+}

@@ -1,0 +1,130 @@
+import { isActorError } from "../../actor-error.js";
+import type { Stored } from "../../values/stored-values.js";
+import type { ListHead } from "../gate/section-forms.js";
+import type { Page, Pages } from "./pages.js";
+
+/** Number of pages that a reader loads at once: at first, because a loop may end early, and at most. */
+const AHEAD = { first: 16, most: 256 };
+
+/** The positions from `from` and before `to`. */
+export interface Span {
+  readonly from: number;
+  readonly to: number;
+  readonly isReverse?: boolean;
+}
+
+const endOf = ({ entries, from }: Page) => from + entries.length;
+
+/** Finds and loads the pages of one head. The head has no index of them, because that would grow with the list. */
+export class ListReader {
+  readonly #pages: Pages;
+  readonly #list: ListHead;
+  readonly #loaded = new Map<number, Promise<Page>>();
+  #ahead = AHEAD.first;
+
+  constructor(pages: Pages, list: ListHead) {
+    this.#pages = pages;
+    this.#list = list;
+  }
+
+  /** Yields the entries of a span, a page at a time. */
+  async *read({ from, isReverse, to }: Span): AsyncGenerator<Page> {
+    const { full, paged, tail } = this.#list;
+    const clip = (page: Page) => ({
+      from: Math.max(from, page.from),
+      entries: page.entries.slice(Math.max(0, from - page.from), to - page.from),
+    });
+    const inRecord = () => clip({ from: paged, entries: [...full, tail].flat() as Stored[] });
+    if (from >= to) return;
+    if (isReverse && to > paged) yield inRecord();
+    const last = Math.min(to, paged) - 1;
+    if (from <= last)
+      for await (const page of isReverse ? this.#walk(last, from) : this.#walk(from, last)) yield clip(page);
+    if (!isReverse && to > paged) yield inRecord();
+  }
+
+  /**
+   * The number of the page with a position. An interpolation search, in which each third step is a bisection, for lists
+   * whose entries differ in size.
+   *
+   * @param more the number of entries that are wanted after this one; negative for entries before it
+   */
+  async find(position: number, more = 0): Promise<number> {
+    let { firstPage: low, nextPage: high, paged: highAt, swept: lowAt } = this.#list;
+    for (let step = 1; low < high; step++) {
+      const perPage = Math.max(1, (highAt - lowAt) / (high - low));
+      const guess = step % 3 === 0 ? (high - low) / 2 : (position - lowAt) / perPage;
+      const number = Math.min(low + Math.max(0, Math.floor(guess)), high - 1);
+      const page = await this.#load(number, step === 1 ? more / perPage : 0);
+      if (position < page.from) [high, highAt] = [number, page.from];
+      else if (position >= endOf(page)) [low, lowAt] = [number + 1, endOf(page)];
+      else return number;
+    }
+    throw this.#pages.unreadable(this.#list.generation, Math.max(0, low - 1));
+  }
+
+  /** The pages from that of one position to that of another one, in either direction. */
+  async *#walk(first: number, last: number): AsyncGenerator<Page> {
+    const direction = last < first ? -1 : 1;
+    let number = await this.find(first, last - first);
+    for (let position = first, perPage = 1; (last - position) * direction >= 0; number += direction) {
+      // A page with few entries has large ones.
+      if (perPage < 4) this.#ahead = AHEAD.first;
+      const page = await this.#load(number, (last - position) / perPage);
+      const [near, far] = direction > 0 ? [page.from, endOf(page)] : [endOf(page) - 1, page.from - 1];
+      if (position !== first && position !== near) throw this.#pages.unreadable(this.#list.generation, number);
+      this.#loaded.delete(number);
+      [position, perPage] = [far, page.entries.length];
+      yield page;
+    }
+  }
+
+  /** @param more about how many pages after this one will be needed; negative for pages before it */
+  #load(number: number, more: number): Promise<Page> {
+    const { firstPage, generation, nextPage } = this.#list;
+    const known = this.#loaded.get(number);
+    if (known !== undefined) return known;
+    const count = Math.min(
+      Math.ceil(Math.abs(more)),
+      this.#ahead,
+      more < 0 ? number - firstPage : nextPage - 1 - number,
+    );
+    if (count === this.#ahead) this.#ahead = Math.min(2 * count, AHEAD.most);
+    for (let at = 0; at <= Math.max(0, count); at++) {
+      const next = number + at * Math.sign(more);
+      const page = this.#loaded.get(next) ?? this.#pages.read(generation, next);
+      // The reader gets the error if it comes to need this page.
+      page.catch(() => {});
+      this.#loaded.set(next, page);
+    }
+    return this.#loaded.get(number) as Promise<Page>;
+  }
+}
+
+/**
+ * Reads a span of a head. If pages are swept meanwhile, it goes on with the entries that the list still has.
+ *
+ * @param current returns the present head
+ */
+export async function* readList(
+  pages: Pages,
+  head: ListHead,
+  span: Span,
+  current: () => ListHead | undefined,
+): AsyncGenerator<Page> {
+  let { from, to } = span;
+  for (let list: ListHead | undefined = head; list?.generation === head.generation; list = current()) {
+    try {
+      const rest = { ...span, from: Math.max(from, list.start), to: Math.min(to, list.end) };
+      for await (const page of new ListReader(pages, list).read(rest)) {
+        if (span.isReverse) to = page.from;
+        else from = endOf(page);
+        yield page;
+      }
+      return;
+    } catch (error) {
+      const isSwept = current()?.generation !== list.generation || current()?.firstPage !== list.firstPage;
+      if (!isSwept || !isActorError(error) || error.code !== "UNDECODABLE") throw error;
+    }
+  }
+}

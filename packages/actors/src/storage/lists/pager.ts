@@ -1,0 +1,110 @@
+import type { Chore } from "../gate/chores.js";
+import type { OutputGate } from "../gate/output-gate.js";
+import type { ListHead, PageRange } from "../gate/section-forms.js";
+import { sized } from "../gate/section-values.js";
+import { needsSweep, type Sections } from "../gate/sections.js";
+import { nameOfRange, pagedOut } from "./list-head.js";
+import { ListReader } from "./list-reader.js";
+import type { Pages } from "./pages.js";
+
+/** Above this size of the lists in the record, calls wait until the full pages have left it. */
+const HOLD_BYTES = 512 * 1024;
+
+export interface PagerContext {
+  readonly gate: OutputGate;
+  readonly pages: Pages;
+  /** Calls that were held may go on. */
+  readonly release: () => void;
+  readonly onError: (error: unknown) => void;
+}
+
+/** Moves the full pages of one instance out of its record, and deletes dead pages. It never does both at a time. */
+export class Pager implements Chore {
+  readonly #context: PagerContext;
+  readonly #sections: Sections;
+  /** The lists that the present sweep has still to look at. Undefined between two sweeps. */
+  #unswept: string[] | undefined;
+  #isFailing = false;
+
+  constructor(context: PagerContext) {
+    this.#context = context;
+    this.#sections = context.gate.contents.useSections();
+  }
+
+  /** Reads go on while the store refuses pages. */
+  holdsCalls(): boolean {
+    return this.#sections.lists.bytes > HOLD_BYTES && !this.#isFailing && this.#withFullPages().length > 0;
+  }
+
+  beginSweep(): void {
+    if (this.#sections.hasGarbage) this.#unswept ??= [...this.#sections.lists.sealed.keys()];
+  }
+
+  isDue(): boolean {
+    return this.#unswept !== undefined || this.#withFullPages().length > 0;
+  }
+
+  async step(): Promise<void> {
+    const written = await Promise.allSettled(this.#withFullPages().map(([name, list]) => this.#pageOut(name, list)));
+    const failure = written.find((result) => result.status === "rejected");
+    this.#isFailing = failure !== undefined;
+    this.#context.release();
+    // Also after a failure, because the database may be full.
+    if (this.#unswept !== undefined) await this.#sweep();
+    if (failure !== undefined) throw failure.reason;
+  }
+
+  failed(error: unknown): void {
+    this.#context.onError(error);
+  }
+
+  #withFullPages(): [string, ListHead][] {
+    return [...this.#sections.lists.sealed].filter(([, { full }]) => full.length > 0);
+  }
+
+  async #pageOut(name: string, list: ListHead): Promise<void> {
+    const { gate, pages } = this.#context;
+    await gate.durable();
+    await pages.write(gate.id.key, list, () => gate.owned());
+    const change = ifSame(list, (now) => pagedOut(now, list.full.length));
+    const { lists } = this.#sections;
+    gate.amend(() => lists.amend(name, change, -Math.min(sized(list.full).bytes, lists.bytes)), false);
+  }
+
+  async #sweep(): Promise<void> {
+    const name = this.#unswept?.pop();
+    const [range] = this.#sections.dead.sealed.values();
+    if (name !== undefined) await this.#findDead(name);
+    else if (range !== undefined) await this.#delete(range);
+    else this.#unswept = undefined;
+  }
+
+  async #findDead(name: string): Promise<void> {
+    const { gate, pages } = this.#context;
+    const list = this.#sections.lists.sealedOf(name);
+    if (list === undefined || !needsSweep(list)) return;
+    const { firstPage: from, generation, nextPage, paged, start } = list;
+    const to = start >= paged ? nextPage : await new ListReader(pages, list).find(start);
+    const range = { generation, from, to };
+    gate.amend(({ dead, lists }) => {
+      lists.amend(
+        name,
+        ifSame(list, (now) => ({ ...now, firstPage: to, swept: Math.min(start, paged) })),
+      );
+      if (from < to) dead.amend(nameOfRange(range), () => range);
+    });
+  }
+
+  async #delete(range: PageRange): Promise<void> {
+    const { gate, pages } = this.#context;
+    // Until the record has the range, the next owner would need these pages.
+    await gate.durable();
+    const rest = await pages.deleteSome(range);
+    gate.amend(({ dead }) => dead.amend(nameOfRange(range), () => rest));
+  }
+}
+
+/** A call may have deleted the list meanwhile, and begun another one under its name. */
+function ifSame({ generation }: ListHead, change: (list: ListHead) => ListHead) {
+  return (now: ListHead | undefined) => (now?.generation === generation ? change(now) : now);
+}

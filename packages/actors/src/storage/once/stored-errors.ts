@@ -1,0 +1,36 @@
+/** Errors in a record, in the form that they have on the wire. */
+import { type ActorErrorCode, Refusal } from "../../actor-error.js";
+import { titleOf } from "../../actor-title.js";
+import { toFailure, toUnsentFailure } from "../../calls/call-errors.js";
+import { type Stored, toStored } from "../../values/stored-values.js";
+import { decode, type SharedRules, sized } from "../gate/section-values.js";
+
+/** A larger error keeps only its name and the beginning of its message. */
+const MAX = { bytes: 8_192, characters: 1_000 };
+
+/** Never throws. */
+export function storeError({ maxDepth, wire }: SharedRules, thrown: unknown): Stored {
+  try {
+    const { bytes, stored } = sized(toStored(wire, toFailure(thrown, wire.types, false).slice(0, 6), maxDepth));
+    if (bytes <= MAX.bytes) return stored;
+  } catch {
+    // It has a field that cannot be stored.
+  }
+  return toUnsentFailure(thrown, undefined)
+    .slice(0, 3)
+    .map((text) => String(text).slice(0, MAX.characters).toWellFormed());
+}
+
+export function reviveError(rules: SharedRules, actor: string, stored: Stored): unknown {
+  const failure = decode(rules, actor, "a stored error", stored) as [ActorErrorCode, string, ...unknown[]];
+  const [kind, message, name = "Error", , code, fields] = failure;
+  if (failure.length < 2) return kind;
+  if (kind !== "REMOTE_ERROR") return new Refusal(kind, message, { actor });
+  return Object.assign(new Error(message), fields, { name }, code !== undefined && { code });
+}
+
+/** Stands for the outcome of a method from its first early commit until its end. */
+export function interrupted(actor: string, method: string): Refusal {
+  const what = `${method} of ${titleOf(actor)} was interrupted after it had committed early, so it does not run again`;
+  return new Refusal("NOT_CONFIRMED", `${what}. Use storage.send() instead of awaiting a call.`, { actor, method });
+}

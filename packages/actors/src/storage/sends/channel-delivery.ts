@@ -1,0 +1,137 @@
+import { explainOldReceiver, type SendOptions } from "../../calls/once.js";
+import type { Target } from "../../definition/reference.js";
+import type { ActorCall } from "../../interception/call-channels.js";
+import type { Ticket } from "../../interception/output-scope.js";
+import type { Chore } from "../gate/chores.js";
+import type { OutputGate } from "../gate/output-gate.js";
+import type { Channel, Send } from "../gate/section-forms.js";
+import { decode, type SharedRules } from "../gate/section-values.js";
+import type { SendResponse } from "./receiver.js";
+import { pendingSends, type StuckSends } from "./stuck-sends.js";
+
+/** Number of sends to one receiver that are under way together: at first, and at most. */
+const WINDOW = { first: 4, most: 1_024 };
+/** The window shrinks if the receiver needs longer for it, because its other calls wait meanwhile. In milliseconds. */
+const WINDOW_MS = 100;
+
+export interface SendRules extends SharedRules {
+  readonly stuck: StuckSends;
+  /** @throws ActorError if this node cannot call the type */
+  targetOf(receiver: string): Target;
+  warn(actor: string, message: string, details: object): void;
+}
+
+/** Asks for a ticket, or closes a channel. Interceptors do not see that, because no method of the program runs. */
+function control(target: Target, closes: string | null): Promise<unknown> {
+  const options: SendOptions = { once: { closes } };
+  return target.call("a send", [], options, {} as ActorCall);
+}
+
+/** Delivers the sends of one instance to one receiver. */
+export class ChannelDelivery implements Chore {
+  readonly #gate: OutputGate;
+  readonly #rules: SendRules;
+  readonly #to: string;
+  readonly #onAmended: () => void;
+  #ticket: Ticket | undefined;
+  #window = WINDOW.first;
+
+  constructor(gate: OutputGate, rules: SendRules, to: string, onAmended: () => void) {
+    this.#gate = gate;
+    this.#rules = rules;
+    this.#to = to;
+    this.#onAmended = onAmended;
+  }
+
+  isDue(): boolean {
+    return this.#channel() !== undefined;
+  }
+
+  async step(): Promise<void> {
+    const target = this.#rules.targetOf(this.#to);
+    this.#ticket ??= (await control(target, null)) as Ticket;
+    const channel = this.#channel() as Channel;
+    // After the ticket: see `Receiver`.
+    await this.#gate.durable();
+    const results = await this.#send(target, channel, this.#ticket);
+    const responses: SendResponse[] = [];
+    for (const result of results) {
+      if (result.status === "rejected" || result.value === "again") break;
+      responses.push(result.value);
+    }
+    if (responses.length > 0) return this.#acknowledge(channel, responses);
+    throw results[0]?.status === "rejected" ? results[0].reason : new Error("the receiver has restarted");
+  }
+
+  failed(error: unknown): void {
+    this.#ticket = undefined;
+    this.#window = 1;
+    this.#rules.stuck.failed(
+      this.#gate.name,
+      pendingSends(this.#to, (this.#channel() as Channel).queue, false),
+      explainOldReceiver(error),
+    );
+  }
+
+  #channel(): Channel | undefined {
+    return this.#gate.contents.sections?.sends.sealedOf(this.#to);
+  }
+
+  async #send(target: Target, { done, id, queue }: Channel, ticket: Ticket) {
+    const { clock } = this.#rules;
+    let firstAt: number | undefined;
+    const calls = queue.slice(0, this.#window).map(async ({ args, method }, at) => {
+      const options: SendOptions = { once: { channel: id, number: done + 1 + at, done, ticket } };
+      const given = decode(this.#rules, this.#gate.name, `the arguments of ${method}`, args) as unknown[];
+      const response = await target.call(method, given, options);
+      firstAt ??= clock.now();
+      if (response === "done" || response === "again" || "isPartial" in Object(response))
+        return response as SendResponse;
+      throw new Error("an interceptor has replaced the response of the receiver");
+    });
+    const results = await Promise.allSettled(calls);
+    const fitting = Math.ceil((calls.length * WINDOW_MS) / Math.max(1, clock.now() - (firstAt ?? 0)));
+    this.#window = Math.min(fitting, calls.length === 1 ? 2 : 4 * calls.length, WINDOW.most);
+    return results;
+  }
+
+  #acknowledge({ done, id, queue }: Channel, responses: readonly SendResponse[]): void {
+    const to = this.#to;
+    const isOver = this.#channel()?.queue.length === responses.length;
+    // Sends that are only in the draft get a new channel.
+    const next = isOver ? { id: this.#rules.newId(), done: 0 } : { id, done: done + responses.length };
+    this.#gate.amend(({ closing, rejected, sends }) => {
+      sends.amend(to, (channel) => {
+        const rest = channel?.queue.slice(responses.length) ?? [];
+        return rest.length === 0 ? undefined : { ...next, queue: rest };
+      });
+      if (isOver) closing.amend(id, () => to);
+      for (const [at, response] of responses.entries()) {
+        if (typeof response === "object")
+          rejected.amend(`${id}.${done + 1 + at}`, () => ({ to, ...(queue[at] as Send), ...response }));
+      }
+    });
+    this.#rules.stuck.moved(this.#gate.name, pendingSends(to, queue, false));
+    this.#onAmended();
+  }
+}
+
+/** Tells a receiver that it can forget a channel. */
+export function channelClosing(gate: OutputGate, rules: SendRules, id: string, to: string): Chore {
+  const { closing } = gate.contents.useSections();
+  let failures = 0;
+  return {
+    isDue: () => closing.now.has(id),
+    async step() {
+      // Until the record says that the channel has ended, the next instance would repeat its sends.
+      await gate.durable();
+      await control(rules.targetOf(to), id);
+      gate.amend(() => closing.amend(id, () => undefined));
+    },
+    failed(error) {
+      const err = explainOldReceiver(error);
+      if (++failures >= 10)
+        rules.warn(gate.name, "sends were delivered, but their receiver cannot be told to forget them", { to, err });
+    },
+  };
+}

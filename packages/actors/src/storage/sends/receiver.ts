@@ -1,0 +1,104 @@
+import { isActorError, Refusal } from "../../actor-error.js";
+import type { SentCall, Ticket } from "../../interception/output-scope.js";
+import type { OutputGate, Turn } from "../gate/output-gate.js";
+import type { Cursor, Rejection } from "../gate/section-forms.js";
+import type { SharedRules } from "../gate/section-values.js";
+import { runOnce, Turns } from "../once/run-once.js";
+import { interrupted, storeError } from "../once/stored-errors.js";
+
+/** How long a closed channel stays in memory, in milliseconds. A shorter time would only make more tickets invalid. */
+const REMEMBER_MS = 10_000;
+
+/** `again`: the ticket is out of date, or an earlier send of the channel is missing. */
+export type SendResponse = "done" | "again" | Rejection;
+
+/**
+ * Lets each send to one instance take effect once, and in order. The record has a cursor for each open channel, until the
+ * sender closes the channel.
+ *
+ * A copy of a send can arrive even later, from a sender that was paused. So only a send with a valid *ticket* opens a
+ * channel. A sender gets its ticket before it confirms that it owns its record and that the send is pending. The channel
+ * is therefore closed later: by this instance, which remembers that, or by another instance, which refuses the ticket.
+ */
+export class Receiver {
+  readonly #gate: OutputGate;
+  readonly #rules: SharedRules;
+  readonly #id: string;
+  readonly #turns = new Turns();
+  /** When the latest channels were closed, and how many earlier ones there were. */
+  readonly #closed = new Map<string, number>();
+  #forgotten = 0;
+
+  constructor(gate: OutputGate, rules: SharedRules) {
+    this.#gate = gate;
+    this.#rules = rules;
+    this.#id = rules.newId();
+  }
+
+  ticket(): Ticket {
+    return [this.#id, this.#forgotten + this.#closed.size];
+  }
+
+  close(channel: string): void {
+    const now = this.#rules.clock.now();
+    for (const [id, at] of this.#closed) {
+      if (now < at + REMEMBER_MS) break;
+      this.#closed.delete(id);
+      this.#forgotten++;
+    }
+    if (!this.#closed.has(channel)) this.#closed.set(channel, now);
+    if (this.#cursorOf(channel) !== undefined)
+      this.#gate.amend(({ received }) => received.amend(channel, () => undefined));
+  }
+
+  receive(turn: Turn, sent: SentCall, method: string, run: () => unknown): unknown {
+    const { channel, done, number } = sent;
+    return this.#turns.take(channel, () => {
+      const cursor = this.#cursorOf(channel);
+      // A receiver that was erased goes on where the sender is.
+      const last = Math.max(cursor?.last ?? 0, done);
+      if ((cursor === undefined && !this.#mayOpen(sent)) || number > last + 1) return "again";
+      return number <= last ? (cursor?.rejected[number] ?? "done") : this.#run(turn, sent, method, run);
+    });
+  }
+
+  #mayOpen({ channel, ticket: [instance, closed] }: SentCall): boolean {
+    return instance === this.#id && closed >= this.#forgotten && !this.#closed.has(channel);
+  }
+
+  #run(turn: Turn, sent: SentCall, method: string, run: () => unknown): unknown {
+    let isPartial = false;
+    const reject = (error: unknown) => this.#store(sent, { error: storeError(this.#rules, error), isPartial });
+    return runOnce(turn, run, {
+      committing: (hasWritten) => {
+        isPartial = hasWritten;
+        reject(interrupted(this.#gate.name, method));
+      },
+      returned: () => this.#store(sent, undefined),
+      threw: (error) => {
+        if (!turn.hasCommitted && mayPass(error)) throw error;
+        return reject(error);
+      },
+    });
+  }
+
+  #store({ channel, done, number }: SentCall, rejection: Rejection | undefined): SendResponse {
+    const earlier = Object.entries(this.#cursorOf(channel)?.rejected ?? {});
+    const rejected = Object.fromEntries(earlier.filter(([each]) => Number(each) > done && Number(each) < number));
+    if (rejection !== undefined) rejected[number] = rejection;
+    this.#gate.amend(({ received }) => received.amend(channel, () => ({ last: number, rejected })));
+    return rejection ?? "done";
+  }
+
+  #cursorOf(channel: string): Cursor | undefined {
+    return this.#gate.contents.sections?.received.now.get(channel);
+  }
+}
+
+/** These errors are no decision of the receiver: a deploy can bring the method, and the store can come back. */
+function mayPass(error: unknown): boolean {
+  return (
+    isActorError(error) &&
+    (error.code === "STORE_UNAVAILABLE" || (error instanceof Refusal && error.code === "UNKNOWN_METHOD"))
+  );
+}

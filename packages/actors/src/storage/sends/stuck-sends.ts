@@ -1,0 +1,68 @@
+import { type Clock, describeThrown, wallTime } from "@rollcall/core";
+import { excerpt, MAX_MESSAGE, withoutSecrets } from "@rollcall/core/internal";
+import { titleOf } from "../../actor-title.js";
+import type { PendingSends } from "../../definition/actor-storage.js";
+import type { Send } from "../gate/section-forms.js";
+
+/** A send that fails at this age is stuck. A report lasts beyond the next start of its sender. In milliseconds. */
+const STUCK_MS = 5_000;
+const LASTS_MS = 60_000;
+const REMEMBERED = 1_000;
+
+interface Report {
+  readonly sender: string;
+  readonly sends: PendingSends;
+  readonly at: number;
+}
+
+/** @param queue not empty */
+export function pendingSends(to: string, queue: readonly Send[], isRejected: boolean): PendingSends {
+  const { at: since, method } = queue[0] as Send;
+  return { to: titleOf(to), method, since, count: queue.length, isRejected };
+}
+
+const keyOf = (sender: string, { isRejected, to }: PendingSends) => `${sender} ${isRejected} ${to}`;
+
+/** Why the sends of one type on this node fail, in bounded memory. */
+export class StuckSends {
+  readonly #clock: Clock;
+  readonly #onStuck: (sender: string, sends: PendingSends) => void;
+  readonly #reports = new Map<string, Report>();
+
+  constructor(clock: Clock, onStuck: (sender: string, sends: PendingSends) => void) {
+    this.#clock = clock;
+    this.#onStuck = onStuck;
+  }
+
+  failed(sender: string, pending: PendingSends, error: unknown): void {
+    const problem = excerpt(
+      withoutSecrets(describeThrown(error).slice(0, 4 * MAX_MESSAGE)),
+      2 * MAX_MESSAGE,
+    ).toWellFormed();
+    const report = { sender, sends: { ...pending, problem }, at: wallTime(this.#clock) };
+    this.moved(sender, pending);
+    this.#reports.set(keyOf(sender, pending), report);
+    if (this.#reports.size > REMEMBERED) this.#reports.delete(this.#reports.keys().next().value as string);
+    if (isStuck(report)) this.#onStuck(sender, report.sends);
+  }
+
+  moved(sender: string, pending: PendingSends): void {
+    this.#reports.delete(keyOf(sender, pending));
+  }
+
+  forget(sender: string): void {
+    for (const [key, report] of this.#reports) if (report.sender === sender) this.#reports.delete(key);
+  }
+
+  problemOf(sender: string, pending: PendingSends): string | undefined {
+    return this.#reports.get(keyOf(sender, pending))?.sends.problem;
+  }
+
+  /** The oldest first. */
+  list(): Report[] {
+    for (const [key, { at }] of this.#reports) if (wallTime(this.#clock) > at + LASTS_MS) this.#reports.delete(key);
+    return [...this.#reports.values()].filter(isStuck).sort((one, other) => one.sends.since - other.sends.since);
+  }
+}
+
+const isStuck = ({ at, sends }: Report) => at >= sends.since + STUCK_MS;

@@ -1,0 +1,131 @@
+import type { Clock } from "@rollcall/core";
+import type { Ranking } from "@rollcall/core/internal";
+import { lacks } from "@rollcall/membership/internal";
+import { ActorError, Refusal } from "../actor-error.js";
+import { entityOf, titleOf } from "../actor-title.js";
+import { needsUpgrade } from "../calls/once.js";
+import type { KeyNearLimit, StuckSend } from "../definition/actor-storage.js";
+import type { Target } from "../definition/reference.js";
+import type { WireContext } from "../definition/wire-types.js";
+import type { Sections } from "./gate/sections.js";
+import type { HostedGroup } from "./hosted-type.js";
+import type { StorageRules } from "./instance/storage-handle.js";
+import type { SectionRules } from "./instance/upkeep.js";
+import type { StoreQueue } from "./io/store-queue.js";
+import { Pages } from "./lists/pages.js";
+import { MAX_RECEIPTS } from "./once/receipts.js";
+import { StuckSends } from "./sends/stuck-sends.js";
+
+/** Default of `receiptLifetimeMs`. */
+const RECEIPT_LIFETIME_MS = 24 * 3_600_000;
+/** Minimum time between two warnings of one kind, in milliseconds. */
+const WARN_EVERY_MS = 60_000;
+/** Number of actors that a report names. */
+const NAMED = 4;
+
+interface Shared extends StorageRules {
+  readonly largest: Ranking;
+  readonly node: { newId(): string };
+}
+
+/** What the lists, receipts and sends of one type share on one node, and what `explain()` says of them. */
+export class TypeSections implements SectionRules {
+  readonly clock: Clock;
+  readonly wire: WireContext;
+  readonly maxDepth: number;
+  readonly maxBytes: number;
+  readonly receiptLifetimeMs: number;
+  readonly pages: Pages;
+  readonly stuck: StuckSends;
+  readonly #group: HostedGroup;
+  readonly #shared: Shared;
+  readonly #manyReceipts = new Map<string, number>();
+  readonly #warnedAt = new Map<string, number>();
+
+  constructor(group: HostedGroup, shared: Shared, collection: string) {
+    this.#group = group;
+    this.#shared = shared;
+    this.clock = shared.clock;
+    this.wire = shared.wire;
+    this.maxDepth = shared.maxDepth;
+    this.maxBytes = shared.maxBytes;
+    this.receiptLifetimeMs = group.type.storage?.receiptLifetimeMs ?? RECEIPT_LIFETIME_MS;
+    // An actor without a store is refused before it gets here.
+    this.pages = new Pages(shared.queue as StoreQueue, collection);
+    this.stuck = new StuckSends(shared.clock, (sender, { isRejected, ...sends }) => {
+      if (!isRejected) this.warn(sender, "a send cannot be delivered, and is tried again", sends);
+    });
+  }
+
+  newId(): string {
+    return this.#shared.node.newId();
+  }
+
+  requireFormat(actor: string, sections: Sections | undefined): void {
+    if (sections !== undefined && (sections.hasDraft || !sections.isEmpty)) return;
+    const { protocol, services, type } = this.#group;
+    const { member, minorVersion } = services.node;
+    const old = [...protocol.hosts(type.name)].find((nodeId) => lacks(minorVersion(nodeId), "sections"));
+    if (old !== undefined)
+      throw new Refusal("INVALID_OPTION", needsUpgrade(member(old)?.node.address ?? old), { actor });
+  }
+
+  targetOf(receiver: string): Target {
+    const actors = this.#group.services.virtual(receiver);
+    const target = (actors?.receiver ?? actors?.target)?.(receiver);
+    if (target !== undefined) return target;
+    const advice = `Call host() or proxy() for it on each node that hosts ${this.#group.type.name}`;
+    throw new ActorError(
+      "INVALID_OPTION",
+      `This node does not know ${entityOf(receiver)?.type ?? titleOf(receiver)}. ${advice}.`,
+    );
+  }
+
+  tooLarge(actor: string, message: string): Refusal {
+    this.#shared.queue?.countRefusal("tooLarge");
+    return new Refusal("TOO_LARGE", `${titleOf(actor)} ${message}.`, { actor });
+  }
+
+  warn(actor: string, message: string, details: object): void {
+    const now = this.clock.now();
+    if (now < (this.#warnedAt.get(message) ?? -Infinity) + WARN_EVERY_MS) return;
+    this.#warnedAt.set(message, now);
+    this.#group.services.node.logger.warn({ ...this.#group.type.about(actor), ...details }, message);
+  }
+
+  countReceipts(actor: string, count: number): void {
+    if (count > MAX_RECEIPTS / 2) this.#manyReceipts.set(actor, count);
+    else this.#manyReceipts.delete(actor);
+  }
+
+  erased(actor: string): void {
+    this.stuck.forget(actor);
+    this.countReceipts(actor, 0);
+  }
+
+  stuckSends(): StuckSend[] {
+    const reports = this.stuck.list().filter(({ sender }) => this.#isHere(sender));
+    const senders = new Set(reports.map(({ sender }) => sender)).size;
+    return reports.slice(0, NAMED).map(({ sender, sends }) => ({ ...this.#about(sender), ...sends, senders }));
+  }
+
+  nearLimit(): KeyNearLimit[] {
+    const near = (of: KeyNearLimit["of"], limit: number, sizes: Iterable<readonly [string, number]>) =>
+      [...sizes]
+        .filter(([actor, used]) => used > limit / 2 && this.#isHere(actor))
+        .slice(0, NAMED)
+        .map(([actor, used]) => ({ ...this.#about(actor), of, used, limit }));
+    return [
+      ...near("values", this.maxBytes, this.#shared.largest.entries),
+      ...near("receipts", MAX_RECEIPTS, this.#manyReceipts),
+    ];
+  }
+
+  #about(actor: string): Pick<StuckSend, "key" | "type"> {
+    return { type: this.#group.type.name, key: entityOf(actor)?.key };
+  }
+
+  #isHere(actor: string): boolean {
+    return this.#group.slots[this.#group.type.slotOf(actor)]?.runs === true;
+  }
+}
