@@ -20,8 +20,7 @@ export async function startCandidates(processes: Processes, url: string, withPee
     Rollcall: await fork("Rollcall").rollcall(url),
   };
   if (!withPeers) return ports;
-  const install = ["install", "--no-save", "--prefer-offline", "--ignore-scripts", "--prefix", PROJECT];
-  execFileSync("npm", install, { stdio: "inherit" });
+  installPeers();
   const effect = processes.fork<{ start(url: string, runnerPort: number): number }>(
     new URL("project/effect-cluster.ts", import.meta.url),
   );
@@ -32,7 +31,12 @@ export async function startCandidates(processes: Processes, url: string, withPee
   };
 }
 
-async function startWorkerd({ servers }: Processes): Promise<number> {
+export function installPeers(): void {
+  const install = ["install", "--no-save", "--prefer-offline", "--ignore-scripts", "--prefix", PROJECT];
+  execFileSync("npm", install, { stdio: "inherit" });
+}
+
+export async function startWorkerd({ servers }: Processes): Promise<number> {
   const program: string = createRequire(join(PROJECT, "package.json"))("workerd").default;
   const folder = await mkdtemp(join(tmpdir(), "rollcall-workerd-"));
   const flags = ["serve", "workerd.capnp", `--directory-path=disk=${folder}`, "--control-fd=3"];

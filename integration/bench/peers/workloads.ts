@@ -56,7 +56,7 @@ function callers(length: number, keyOf: () => string): Workload["rate"] {
 }
 
 /** @throws Error unless the response is a count */
-function write(port: number, key: string): Promise<void> {
+export function write(port: number, key: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const sent = request({ agent, host: "127.0.0.1", port, method: "POST", path: `/${key}` }, (response) => {
       let body = "";

@@ -1,0 +1,86 @@
+/** Each function starts a candidate in this process, and returns its port. The paths are `<operation>/<key>`. */
+import { randomBytes, randomUUID } from "node:crypto";
+import { DistributedActor, withOptions } from "@rollcall/cluster/actors";
+import { type EntityType, entities } from "@rollcall/entities";
+import { postgresStore } from "@rollcall/postgres";
+import pg from "pg";
+import { joinNode } from "../lib/start-node.ts";
+import { serve } from "../peers/serve.ts";
+
+/** 1 kB that does not compress. */
+const message = () => randomBytes(500).toString("hex");
+
+class Room extends DistributedActor.with("add", "append", "fill", "keep", "length", "last") {
+  add(): number {
+    const count = (this.context.storage.get<number>("count") ?? 0) + 1;
+    this.context.storage.set("count", count);
+    return count;
+  }
+
+  append(): number {
+    return this.context.storage.list("messages").append(message()) + 1;
+  }
+
+  fill(): number {
+    return this.context.storage.list("messages").append(...Array.from({ length: 1_000 }, (_, at) => `${at}`));
+  }
+
+  keep(): number {
+    this.context.storage.list("messages").trim(10);
+    return 1;
+  }
+
+  length(): number {
+    return this.context.storage.list("messages").length;
+  }
+
+  async last(): Promise<number> {
+    return (await this.context.storage.list("messages").slice(-50)).length;
+  }
+}
+
+let rooms: EntityType<Room>;
+
+export async function rollcall(url: string): Promise<number> {
+  const system = await joinNode([], (settings) => {
+    settings.leadership.minimumMembers = 1;
+    // Each restart of an entity is a warning.
+    settings.logger = { debug() {}, info() {}, warn() {}, error: console.error };
+  });
+  rooms = entities(system).host("room", { actor: Room, store: postgresStore({ url }) });
+  return serve((path) => {
+    const [operation, key] = path.split("/") as ["add" | "once", string];
+    if (operation !== "once") return rooms.get(key)[operation]();
+    return withOptions(rooms.get(key), { idempotencyKey: randomUUID() }).add();
+  });
+}
+
+/** The time of the first call to an entity that does not run, in milliseconds. */
+export async function start(key: string, hasKey: boolean): Promise<number> {
+  await rooms.restart(key);
+  const begunAt = performance.now();
+  await withOptions(rooms.get(key), { idempotencyKey: hasKey ? randomUUID() : undefined }).length();
+  return performance.now() - begunAt;
+}
+
+export async function plainPg(url: string): Promise<number> {
+  const pool = new pg.Pool({ connectionString: url, idleTimeoutMillis: 0 });
+  await pool.query(`CREATE TABLE counters (key text PRIMARY KEY, count integer NOT NULL);
+    CREATE TABLE messages (key text, id bigserial, text text, PRIMARY KEY (key, id));
+    CREATE TABLE receipts (key text, id uuid, count integer, PRIMARY KEY (key, id))`);
+  const add =
+    "INSERT INTO counters VALUES ($1, 1) ON CONFLICT (key) DO UPDATE SET count = counters.count + 1 RETURNING count";
+  const statements = {
+    add,
+    once: `WITH added AS (${add}) INSERT INTO receipts SELECT $1, gen_random_uuid(), count FROM added`,
+    append: "INSERT INTO messages (key, text) VALUES ($1, $2)",
+    fill: "INSERT INTO messages (key, text) SELECT $1, generate_series(1, 1000)",
+    keep: "DELETE FROM messages WHERE key = $1 AND id <= (SELECT max(id) - 10 FROM messages WHERE key = $1)",
+    last: "SELECT text FROM messages WHERE key = $1 ORDER BY id DESC LIMIT 50",
+  };
+  return serve(async (path) => {
+    const [operation, key] = path.split("/") as [keyof typeof statements, string];
+    await pool.query(statements[operation], operation === "append" ? [key, message()] : [key]);
+    return 1;
+  });
+}
