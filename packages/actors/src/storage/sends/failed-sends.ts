@@ -32,7 +32,7 @@ export class FailedSends implements Chore {
   }
 
   isDue(): boolean {
-    return this.#rejected().size > 0 && !this.#cell.isStopping;
+    return this.#rejected().size > 0;
   }
 
   async step(): Promise<void> {
