@@ -4,6 +4,7 @@ import type { StoredKey } from "./support/database.ts";
 import { historiesOf } from "./support/histories.ts";
 import type { Call, Outcome, Request, Result } from "./support/protocol.ts";
 import { findTooFew, findUnwritable } from "./support/round.ts";
+import { auditWallets } from "./support/wallet-audit.ts";
 
 const [LIST, REGISTER, FROM, TO] = ["list-1.0", "register-1.0", "account-1.0", "account-1.1"];
 const TRANSFER: Request = { method: "transfer", amount: 5, to: TO };
@@ -91,6 +92,35 @@ describe("the audit", () => {
     const run = (job: string, time: string, host: string) => ({ job, time, host });
     const runs = [run("x", "8:00", "a"), run("y", "8:00", "a"), run("x", "8:01", "a"), run("x", "8:01", "b")];
     expect(audit([], runs, stored({}), 9).doubleRuns).toEqual(["x at 8:01 on a and b"]);
+  });
+});
+
+describe("the audit of wallets", () => {
+  const ledger = { generation: "g", start: 0, firstPage: 0, nextPage: 1, full: [], tail: [{ id: "7" }] };
+  const lists = { ledger, recent: { ...ledger, generation: "trimmed", start: 2 } };
+  const page = JSON.stringify({ from: 0, entries: [{ id: "1" }, { id: "2" }] });
+  const right = { to: "a", balance: 0, entries: ["1", "2", "7"], credits: ["1", "2"], refunds: ["7"] };
+
+  it.for<[string, object, string[], object]>([
+    ["nothing in a correct wallet", {}, ["g.0"], {}],
+    ["money that is missing", { balance: -1 }, ["g.0"], { wrongSum: ["-1 instead of 0"] }],
+    ["credits in the wrong order", { credits: ["2", "1"] }, ["g.0"], { wrongSends: ["a"] }],
+    ["a double refund", { refunds: ["7", "7"] }, ["g.0"], { wrongSends: ["a"] }],
+    ["a missing page", {}, [], { wrongLedgers: ["a"] }],
+    ["a page of a deleted list", {}, ["g.0", "deleted.0"], { leftPages: ["deleted.0"] }],
+    ["a page with only trimmed entries", {}, ["g.0", "trimmed.0"], { leftPages: ["trimmed.0"] }],
+  ])("finds %s", ([, changes, pages, found]) => {
+    const rows = [
+      {
+        collection: "wallet",
+        key: "a",
+        state: JSON.stringify({ lists }),
+        values: { ...right, ...changes },
+        pending: [],
+      },
+      ...pages.map((key) => ({ collection: "wallet~pages", key, state: page, values: {}, pending: [] })),
+    ];
+    expect(auditWallets(rows)).toEqual({ wrongSum: [], wrongSends: [], wrongLedgers: [], leftPages: [], ...found });
   });
 });
 

@@ -33,6 +33,7 @@ describe.skipIf(!tools)("three processes with postgresStore, with the default st
     printSummary("Linearizability", trials);
     await expectNoViolations(trials);
     for (const { firedAlarms } of trials) expect(firedAlarms).toBeGreaterThan(0);
+    for (const { pages } of trials) expect(pages).toBeGreaterThan(0);
   });
 });
 

@@ -1,5 +1,6 @@
 import { isActorError, isSafeToRepeat } from "@rollcall/cluster/actors";
 import { seededRandom } from "@rollcall/testkit";
+import { until } from "../../../harness/until.ts";
 import {
   INSUFFICIENT_FUNDS,
   type Invocation,
@@ -51,8 +52,14 @@ export class Caller {
   }
 
   beginRound(round: number): void {
-    const keys = keysOf(round, this.#setup.strategy);
+    const keys = keysOf(round, this.#setup.strategy, this.#setup.hasWallets);
     this.#keys = keys.map((key) => ({ key, inFlight: new Set(), seen: "", hasUnknownDeletion: false }));
+  }
+
+  async endPayments(): Promise<void> {
+    const wallets = this.#keys.filter(({ key }) => typeOf(key) === "wallet");
+    this.#keys = this.#keys.filter((state) => !wallets.includes(state));
+    await until(() => wallets.every(({ inFlight }) => inFlight.size === 0), "the last payments end");
   }
 
   /** Makes calls until the process ends. */
@@ -79,6 +86,7 @@ export class Caller {
     const [type, dice] = [typeOf(key), this.#random()];
     if (type === "fenced") return { method: "append" };
     if (dice < 0.5) return { method: type === "account" ? "balance" : "read" };
+    if (type === "wallet") return { method: "append" };
     if (type === "list") {
       return { method: "append", alarmInMs: this.#random() < ALARM_SHARE ? this.#below(MAX_ALARM_MS) : undefined };
     }

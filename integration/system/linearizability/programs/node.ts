@@ -18,6 +18,7 @@ import {
   type NodeHandlers,
   type NodeLine,
   type NodeSetup,
+  nextWallet,
   now,
   type Result,
   SYSTEM,
@@ -26,13 +27,17 @@ import {
 import { Caller } from "./caller.ts";
 import { FencedList } from "./fenced-list.ts";
 import { Account, List, Registers } from "./stored-actors.ts";
+import { payTwice, Wallet } from "./wallet.ts";
 
 const setup = readSetup<NodeSetup>();
 const { host, strategy, url } = setup;
 const say = emitSync<NodeLine>;
 
 const caller = new Caller(setup, perform, say);
-serve({ beginRound: (round) => caller.beginRound(round) } satisfies NodeHandlers);
+serve({
+  beginRound: (round) => caller.beginRound(round),
+  endPayments: () => caller.endPayments(),
+} satisfies NodeHandlers);
 
 const backend = setup.backend && (await openAdapter<Backend>(setup.backend));
 const other = strategy === "record" ? undefined : backend?.open({ system: SYSTEM });
@@ -58,6 +63,7 @@ const accountOf = (key: string): ActorRef<Account> => accounts.get(key);
 const accounts = entities(system).host("account", { actor: Account, store }, accountOf);
 const registers = entities(system).host("register", { actor: Registers, store });
 const lists = entities(system).host("list", { actor: List, store });
+const wallets = entities(system).host("wallet", { actor: Wallet, store });
 const fencedLists = entities(system).host("fenced", FencedList, pool);
 const singleton = system.singleton.host("registers", { actor: Registers, store });
 
@@ -83,6 +89,7 @@ async function perform(call: Invocation): Promise<Result> {
   const register = () => (type === "singleton" ? singleton : registers.get(key));
   switch (call.method) {
     case "read":
+      if (type === "wallet") return { values: await wallets.get(key).read() };
       return type === "list" ? { values: await lists.get(key).read() } : { value: await register().read(key) };
     case "write":
       await register().write(key, id);
@@ -93,6 +100,7 @@ async function perform(call: Invocation): Promise<Result> {
       await register().delete(key);
       return {};
     case "append":
+      if (type === "wallet") return { number: await payTwice(wallets.get(key), id, nextWallet(key)) };
       if (type === "fenced") return { number: await fencedLists.get(key).append(id) };
       return { number: await lists.get(key).append(id, call.alarmInMs) };
     case "balance":

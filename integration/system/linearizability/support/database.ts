@@ -38,11 +38,16 @@ const READ = `
     FROM rollcall_states AS record WHERE collection = ANY ($1)
   UNION ALL ${READ_LISTS}`;
 
+const READ_STATES = `SELECT collection, key, state, coalesce(state::json -> 'values', '{}') AS values,
+  '{}'::text[] AS pending FROM rollcall_states WHERE collection = ANY ($1)`;
+
 const REGISTERS = [`${SYSTEM}/register`, `${SYSTEM}/singleton/registers`];
 
 export interface Row {
   readonly collection: string;
   readonly key: string;
+  /** The whole state, which the audit of lists and pages needs. */
+  readonly state?: string | null;
   readonly values: object;
   readonly pending: readonly string[];
 }
@@ -53,7 +58,7 @@ export async function createTables(server: PostgresServer): Promise<void> {
 
 /** Reads the documented stored form, without Rollcall. */
 export async function readStored(server: PostgresServer, other?: OtherDatabase): Promise<Stored> {
-  const collections = [...REGISTERS, `${SYSTEM}/list`, `${SYSTEM}/account`];
+  const collections = [...REGISTERS, `${SYSTEM}/list`, `${SYSTEM}/account`, `${SYSTEM}/wallet`];
   const rows = other
     ? [...(await other.read(collections)), ...(await query<Row>(server, READ_LISTS))]
     : await query<Row>(server, READ, [collections]);
@@ -62,6 +67,12 @@ export async function readStored(server: PostgresServer, other?: OtherDatabase):
       ? Object.entries(values).map(([name, value]) => [name, { value }])
       : [[key, { ...values, pending }]];
   return new Map(rows.flatMap(keysOfRow));
+}
+
+/** The records of the wallets and of their pages. */
+export function readWallets(server: PostgresServer, other?: OtherDatabase): Promise<Row[]> {
+  const collections = [`${SYSTEM}/wallet`, `${SYSTEM}/wallet~pages`];
+  return other?.read(collections) ?? query<Row>(server, READ_STATES, [collections]);
 }
 
 /** Connects each time, because the server restarts. */

@@ -7,6 +7,7 @@ const MODELS: Readonly<Record<KeyType, History["model"]>> = {
   singleton: "register",
   list: "list",
   fenced: "list",
+  wallet: "list",
   account: "account",
 };
 

@@ -9,7 +9,7 @@ const RESTART_MS = 500;
 
 export const MACHINES: readonly number[] = [1, 2, 3];
 
-export interface SharedSetup extends Omit<NodeSetup, "caller" | "host" | "round"> {
+export interface SharedSetup extends Omit<NodeSetup, "caller" | "hasWallets" | "host" | "round"> {
   /** The folder with the packages of a release. Default: today's packages. */
   readonly packages?: string | undefined;
 }
@@ -25,6 +25,8 @@ export class Nodes implements AsyncDisposable {
   readonly arbiters = new Set<string | undefined>();
   /** The number of processes so far. */
   started = 0;
+  /** Whether the nodes call wallets, which earlier releases cannot run. */
+  hasWallets: boolean;
   readonly #site: Site;
   readonly #setup: SharedSetup;
   readonly #onLog: (line: string) => void;
@@ -37,6 +39,7 @@ export class Nodes implements AsyncDisposable {
   constructor(site: Site, setup: SharedSetup, onLog: (line: string) => void) {
     this.#site = site;
     this.#setup = setup;
+    this.hasWallets = setup.packages === undefined;
     this.#onLog = onLog;
   }
 
@@ -60,6 +63,12 @@ export class Nodes implements AsyncDisposable {
     this.#round = round;
     // A process can end just before a round begins. Its successor has the round in its setup.
     for (const { current } of this.#supervisors.values()) current?.ask("beginRound", round).catch(() => {});
+  }
+
+  /** Ends the calls to wallets, and waits for those in flight. The calls to other keys go on. */
+  async endPayments(): Promise<void> {
+    this.hasWallets = false;
+    await Promise.allSettled([...this.#supervisors.values()].map(({ current }) => current?.ask("endPayments")));
   }
 
   /** Whether each machine has reported after this time that the same nodes, one for each machine, are up. */
@@ -86,7 +95,13 @@ export class Nodes implements AsyncDisposable {
 
   #launch(machine: number): Node {
     const { packages, ...shared } = this.#setup;
-    const setup: NodeSetup = { ...shared, host: addressOf(machine), caller: ++this.started, round: this.#round };
+    const setup: NodeSetup = {
+      ...shared,
+      host: addressOf(machine),
+      caller: ++this.started,
+      round: this.#round,
+      hasWallets: this.hasWallets,
+    };
     const onLog = (line: string) => this.#onLog(`${setup.host} ${line}`);
     const onEvent = (line: NodeLine) => this.#record(machine, line);
     const { prefix } = this.#site.machine(machine);

@@ -12,20 +12,32 @@ export type Strategy = "default" | "leaseMajority" | "record";
 
 /**
  * The number of keys of each type in a round. `singleton` is a register in the stored singleton. `fenced` is a list in a
- * table of the application, which `context.fence` protects instead of a store.
+ * table of the application, which `context.fence` protects instead of a store. To a `wallet`, an append is a payment to
+ * the next wallet of a ring, and a read returns its ledger.
  */
-const KEY_COUNTS = { register: 8, list: 6, account: 6, singleton: 1, fenced: 3 } as const;
+const KEY_COUNTS = { register: 8, list: 6, account: 6, singleton: 1, fenced: 3, wallet: 3 } as const;
 
 export type KeyType = keyof typeof KEY_COUNTS;
 
 /** The keys that only this round uses, such as `list-3.0`. Fences need a lease, so the default strategy has none. */
-export function keysOf(round: number, strategy: Strategy): string[] {
+export function keysOf(round: number, strategy: Strategy, hasWallets: boolean): string[] {
   return Object.entries(KEY_COUNTS)
     .filter(([type]) => type !== "fenced" || strategy !== "default")
+    .filter(([type]) => type !== "wallet" || hasWallets)
     .flatMap(([type, count]) => Array.from({ length: count }, (_, number) => `${type}-${round}.${number}`));
 }
 
 export const typeOf = (key: string) => key.slice(0, key.indexOf("-")) as KeyType;
+
+export const nextWallet = (key: string) => key.replace(/\d+$/, (at) => `${(Number(at) + 1) % KEY_COUNTS.wallet}`);
+
+/** Whether the receiver of this payment throws, so that the sender refunds it. */
+export const isRejected = (id: string) => id.endsWith("7");
+
+export interface LedgerEntry {
+  readonly id: string;
+  readonly padding: string;
+}
 
 export interface NodeSetup {
   readonly host: string;
@@ -38,6 +50,8 @@ export interface NodeSetup {
   readonly seed: string;
   /** The present round. Later ones begin with a request. */
   readonly round: number;
+  /** Whether the node calls wallets. */
+  readonly hasWallets: boolean;
   /** Breaks the store, to show that the trial notices it. */
   readonly ignoresVersions?: boolean | undefined;
 }
@@ -90,7 +104,7 @@ export interface JobRun {
   readonly host: string;
 }
 
-export type NodeHandlers = { beginRound(round: number): void };
+export type NodeHandlers = { beginRound(round: number): void; endPayments(): Promise<void> };
 
 /** The output of a node. */
 export type NodeLine =

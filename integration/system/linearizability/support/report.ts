@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { hasWritten, isRead } from "./protocol.ts";
+import { hasWritten, isRead, typeOf } from "./protocol.ts";
 import type { TrialResult } from "./trial.ts";
 
 /** Bypasses the reporter, which hides the console of a test that passes. */
@@ -35,6 +35,8 @@ export function printSummary(title: string, trials: readonly TrialResult[]): voi
     `rounds: ${ofEach((each) => each.rounds.length)}; ${rounds.filter(({ wasSplit }) => wasSplit).length} with two clusters`,
     `confirmed: ${reads.length} reads, ${calls.filter(hasWritten).length} writes`,
     `of those during faults: ${sum(rounds, (each) => each.readsInFault)} reads, ${sum(rounds, (each) => each.writesInFault)} writes`,
+    `wallets: ${calls.filter((call) => typeOf(call.key) === "wallet" && hasWritten(call)).length} payments, ` +
+      `${sum(trials, (each) => each.pages)} pages checked`,
     `lost writes: ${sum(trials, (each) => each.violations.lostWrites.length)}`,
     `open-ended operations: ${sum(open, (count) => count)}, at most ${Math.max(0, ...open)} for one key`,
     `failed calls: ${[...failures].map(([code, { length }]) => `${length} ${code}`).join(", ") || "none"}`,

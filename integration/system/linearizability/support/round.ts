@@ -38,7 +38,7 @@ export interface RoundResult {
 export async function playRound(world: World, options: RoundOptions): Promise<RoundResult> {
   const { fault, onLog, round, signal, strategy } = options;
   const { nodes } = world;
-  const [keys, earlierCalls] = [keysOf(round, strategy), nodes.calls.length];
+  const [keys, earlierCalls] = [keysOf(round, strategy, nodes.hasWallets), nodes.calls.length];
   const callsSince = (time: number) => nodes.calls.slice(earlierCalls).filter(({ calledAt }) => calledAt > time);
   function waitFor(what: string, findMissing: () => readonly string[]): Promise<void> {
     const holds = () => {

@@ -10,12 +10,13 @@ import { ADMIN, findPostgres, type Postgres, PostgresServer } from "../../../har
 import { IN_TIME_MS, WaitTimeoutError } from "../../../harness/timeouts.ts";
 import { audit, type Findings, hasSetAlarm, unfired } from "./audit.ts";
 import { check, type History, type Verdict } from "./checker.ts";
-import { createTables, type OtherDatabase, readStored } from "./database.ts";
+import { createTables, type OtherDatabase, readStored, readWallets } from "./database.ts";
 import type { Fault, World } from "./faults.ts";
 import { historiesOf } from "./histories.ts";
 import { MACHINES, Nodes, type SharedSetup } from "./nodes.ts";
 import { type Call, now, type Strategy } from "./protocol.ts";
 import { playRound, type RoundResult } from "./round.ts";
+import { auditWallets, isPage, type WalletFindings } from "./wallet-audit.ts";
 
 export interface Tools {
   readonly postgres: Postgres;
@@ -31,7 +32,7 @@ export interface TrialOptions extends Omit<SharedSetup, "url"> {
 }
 
 /** All are empty if the trial has passed. */
-export interface Violations extends Findings {
+export interface Violations extends Findings, WalletFindings {
   /** The keys whose histories Porcupine has refused, and those for which it has run out of time. */
   readonly refused: readonly string[];
   readonly undecided: readonly string[];
@@ -48,6 +49,8 @@ export interface TrialResult {
   readonly arbiters: readonly (string | undefined)[];
   readonly processes: number;
   readonly firedAlarms: number;
+  /** The pages of lists that the audit has seen. */
+  readonly pages: number;
   readonly jobRuns: number;
   /** The progress and the log lines of all nodes. Each line begins with the time, in the unit of the calls. */
   readonly log: readonly string[];
@@ -88,7 +91,9 @@ export async function runTrial(tools: Tools, options: TrialOptions): Promise<Tri
 
     // The nodes go on calling, so that they are killed under load.
     const dueAt = now();
+    await nodes.endPayments();
     await waitForAlarms(world, dueAt, signal);
+    await waitForWallets(world, signal);
     await nodes[Symbol.asyncDispose]();
     const { calls, runs } = nodes;
     const stored = await readStored(server, world.other);
@@ -96,7 +101,8 @@ export async function runTrial(tools: Tools, options: TrialOptions): Promise<Tri
     const verdicts = await check(tools.porcupine, histories);
     const keysWith = (wanted: Verdict["result"]) =>
       verdicts.flatMap(({ key, result }) => (result === wanted ? key : []));
-    const findings = audit(calls, runs, stored, dueAt);
+    const wallets = await readWallets(server, world.other);
+    const findings = { ...audit(calls, runs, stored, dueAt), ...auditWallets(wallets) };
     return {
       strategy,
       violations: { refused: keysWith("refused"), undecided: keysWith("timeout"), stalled, ...findings },
@@ -106,6 +112,7 @@ export async function runTrial(tools: Tools, options: TrialOptions): Promise<Tri
       arbiters: [...nodes.arbiters],
       processes: nodes.started,
       firedAlarms: calls.filter(hasSetAlarm).length - unfired(calls, stored).length,
+      pages: wallets.filter(isPage).length,
       jobRuns: runs.length,
       log,
     };
@@ -137,6 +144,14 @@ async function createWorld(
   const nodes = new Nodes(site, { ...setup, url, backend: other?.backend }, onLog);
   atEnd(() => nodes[Symbol.asyncDispose]());
   return { site, server, other, nodes };
+}
+
+/** Gives the wallets the time to deliver their sends and to delete pages. The audit reports what is left. */
+async function waitForWallets({ other, server }: World, signal: AbortSignal): Promise<void> {
+  for (const end = performance.now() + IN_TIME_MS; performance.now() < end; ) {
+    if (Object.values(auditWallets(await readWallets(server, other))).flat().length === 0) return;
+    await sleep(500, undefined, { signal });
+  }
 }
 
 /** Gives the alarms of the calls that were confirmed until then the time to fire. The audit reports those that do not. */
