@@ -45,6 +45,7 @@ async function startReplicaSet(site: Site, atEnd: Cleanup): Promise<OtherDatabas
       const found = states.find({ "_id.collection": { $in: collections } }, { readConcern: "snapshot" });
       return (await found.toArray()).map(({ _id, alarms = [], state }) => ({
         ..._id,
+        state: state ?? null,
         values: JSON.parse(state ?? "{}").values ?? {},
         pending: alarms.map(({ name }) => name),
       }));

@@ -29,11 +29,21 @@ async function startDatabase(program: Mysql, atEnd: Cleanup): Promise<OtherDatab
     backend: { module: "@rollcall/mysql", factory: "mysqlBackend", options: { url } },
     crash,
     async read(collections) {
-      const records = new Map<string, { collection: string; key: string; values: object; pending: string[] }>();
+      const records = new Map<
+        string,
+        { collection: string; key: string; state: string | null; values: object; pending: string[] }
+      >();
       for (const row of await primary().run(READ, [collections])) {
         const [collection, key] = [String(row.collection), String(row.key)];
+        const state = row.state === null ? null : String(row.state);
         const values = JSON.parse(String(row.state))?.values ?? {};
-        const record = records.get(`${collection} ${key}`) ?? { collection, key, values, pending: [] as string[] };
+        const record = records.get(`${collection} ${key}`) ?? {
+          collection,
+          key,
+          state,
+          values,
+          pending: [] as string[],
+        };
         if (row.name !== null) record.pending.push(String(row.name));
         records.set(`${collection} ${key}`, record);
       }
