@@ -22,7 +22,7 @@ export const OWN_OPTIONS = {
     restart: { type: "boolean", help: "Stop it, so that it is loaded again." },
     "fire-alarm": { type: "string", value: "NAME", help: "Set this alarm to now." },
     "delete-alarm": { type: "string", value: "NAME", help: "Delete this alarm." },
-    erase: { type: "boolean", help: "Delete its state and its alarms." },
+    erase: { type: "boolean", help: "Delete its state, lists, alarms and undelivered sends." },
     force: { type: "boolean", help: "Give up a call that does not end within 3 s." },
     escaped: { type: "boolean", help: "Read escapes such as \\u000a in the arguments." },
     ...YES,

@@ -7,13 +7,17 @@ import {
   isEmpty,
   isJob,
   JOBS,
+  pagesOf,
   readSystem,
+  readTypes,
   SHARED_KEY_PREFIX,
   SINGLETON_TYPE,
   typeIn,
   WORKER_TYPE,
   withoutPrefix,
 } from "./records/stored-form.js";
+import { renamer } from "./sections/receiver-names.js";
+import { withOwner, withReceivers } from "./sections/sections.js";
 
 const KINDS = { entity: ENTITY_TYPE, workers: WORKER_TYPE, singleton: SINGLETON_TYPE, job: /^job\/[\w.-]{1,100}$/ };
 type Kind = keyof typeof KINDS;
@@ -23,6 +27,8 @@ export interface Renaming {
   readonly toSystem: string;
   /** Undefined for all types of the system. */
   readonly type: { readonly kind: Kind; readonly from: string; readonly to: string } | undefined;
+  /** Where to look for sends to the type, if the store cannot list its types. */
+  readonly senderTypes?: readonly string[] | undefined;
 }
 
 /** Which records of one collection a rename takes, and where it puts them. */
@@ -30,6 +36,8 @@ export interface Move {
   ids(): AsyncIterable<RecordId[]> | Iterable<RecordId[]>;
   takes(entry: Entry): boolean;
   targetOf(id: RecordId): RecordId;
+  /** The state of the copy. Default: the same. */
+  stateOf?(entry: Entry): string | null;
 }
 
 interface Plan {
@@ -58,7 +66,7 @@ export function readRenaming(values: OptionValues): Renaming {
   if (from === to && toSystem === system) throw new UsageError("--from and --to are the same");
   if (to === JOBS && from !== to)
     throw new UsageError("--to: entities called job would share a collection with jobs; choose another name");
-  return { system, toSystem, type: { kind, from, to } };
+  return { system, toSystem, type: { kind, from, to }, senderTypes: readTypes(values.types) };
 }
 
 export async function movesOf(records: Records, { system, toSystem, type }: Renaming): Promise<Plan> {
@@ -67,17 +75,18 @@ export async function movesOf(records: Records, { system, toSystem, type }: Rena
   if (kind === "job") return movesOfJob(records, jobIds(system, typeIn(from)), jobIds(toSystem, typeIn(to)));
   const collection = `${toSystem}/${to}`;
   const isTargetUsed = await records.has(collection);
-  if (from === to) return { moves: [unchanged(records, `${system}/${from}`, collection)], isTargetUsed };
+  const source = `${system}/${from}`;
+  const pages = unchanged(records, pagesOf(source), pagesOf(collection));
+  if (from === to) return { moves: [pages, unchanged(records, source, collection)], isTargetUsed };
+  // The key of a singleton is its name.
+  const keyOf = (key: string) => (kind === "singleton" && key === typeIn(from) ? typeIn(to) : withoutPrefix(key));
   const move: Move = {
-    ids: () => records.ids(`${system}/${from}`),
+    ids: () => records.ids(source),
     takes: (entry) => !isJob(entry),
-    // The key of a singleton is its name.
-    targetOf: ({ key }) => ({
-      collection,
-      key: kind === "singleton" && key === typeIn(from) ? typeIn(to) : withoutPrefix(key),
-    }),
+    targetOf: ({ key }) => ({ collection, key: keyOf(key) }),
+    stateOf: (entry) => withReceivers(entry, renamer(from, to)),
   };
-  return { moves: [move], isTargetUsed };
+  return { moves: [{ ...pages, stateOf: (page) => withOwner(page, keyOf) }, move], isTargetUsed };
 }
 
 /** Takes all records to the same type of another system. */

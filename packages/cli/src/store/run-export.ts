@@ -1,34 +1,28 @@
 import { count, enumerate } from "@rollcall/core/internal";
+import type { RecordId } from "@rollcall/core/store";
 import { type OptionValues, UsageError } from "../command-line/command.js";
 import { addTo, headerLine, noTotals, recordLine, trailerLine } from "./file/export-format.js";
 import { openOutput } from "./file/export-output.js";
-import { ENTITY_TYPE, readSystem, SINGLETON_TYPE, WORKER_TYPE } from "./records/stored-form.js";
+import { Findings } from "./records/copy.js";
+import { describeId, isPages, pagesOf, readSystem, readTypes } from "./records/stored-form.js";
+import { hasSends } from "./sections/sections.js";
+import { withPages } from "./sections/with-pages.js";
 import type { Session } from "./session.js";
 
 interface ExportOptions {
   readonly system: string;
   readonly types: readonly string[] | undefined;
   readonly file: string | undefined;
+  readonly allowsMissingPages: boolean;
 }
 
 /** @throws UsageError */
 export function prepareExport(values: OptionValues): (session: Session) => Promise<void> {
   const system = readSystem("system", values.system);
-  const types =
-    values.types === undefined
-      ? undefined
-      : [
-          ...new Set(
-            String(values.types)
-              .trim()
-              .split(/\s*,\s*/),
-          ),
-        ];
-  if (types?.some((type) => ![ENTITY_TYPE, WORKER_TYPE, SINGLETON_TYPE].some((kind) => kind.test(type)))) {
-    throw new UsageError("--types has to be a list such as cart,singleton/billing,job; job stands for all jobs");
-  }
+  const types = readTypes(values.types);
+  const allowsMissingPages = values["allow-missing-pages"] === true;
   const file = values.file === undefined || values.file === "-" ? undefined : String(values.file);
-  return (session) => runExport(session, { system, types, file });
+  return (session) => runExport(session, { system, types, file, allowsMissingPages });
 }
 
 async function runExport(session: Session, options: ExportOptions): Promise<void> {
@@ -39,18 +33,37 @@ async function runExport(session: Session, options: ExportOptions): Promise<void
   if (!records.canRead) {
     progress.say(`${records.name} has no method read. The export claims the records, which restarts running actors.`);
   }
-  await output.write(headerLine({ system, types, isWhole: options.types === undefined }, new Date()));
+  const isWhole = options.types === undefined;
+  // Earlier releases import only the pages that the header lists.
+  const pages: string[] = [];
+  for (const type of types.map(pagesOf)) if (await records.has(`${system}/${type}`)) pages.push(type);
+  await output.write(headerLine({ system, types: [...types, ...pages], isWhole }, new Date()));
+  const [incomplete, sending] = [new Findings(), new Findings()];
+  const onMissing = (record: RecordId, page: RecordId) => {
+    if (options.allowsMissingPages) return incomplete.add(record);
+    const advice = "Restore it from a backup, or delete the list. To export all else, add --allow-missing-pages.";
+    throw new Error(`${describeId(record)} needs the page ${describeId(page)}, which is missing. ${advice}`);
+  };
   const totals = noTotals();
   const advance = progress.step("Exporting");
   for (const type of types) {
-    for await (const batch of records.all(`${system}/${type}`)) {
+    for await (const batch of withPages(records, `${system}/${type}`, onMissing)) {
       await output.write(batch.map(recordLine).join(""));
       for (const entry of batch) addTo(totals, entry);
+      for (const entry of batch.filter(hasSends)) sending.add(entry);
       advance(batch.length);
     }
   }
   await output.write(trailerLine(totals));
   await output.finish();
+  if (incomplete.count > 0) progress.say(`Warning: pages of ${incomplete} are missing.`);
+  if (sending.count > 0) {
+    const when = isWhole
+      ? "If nodes ran during the export"
+      : "If nodes ran during the export, or it lacks a sender or a receiver";
+    const advice = "Export all types while the nodes are stopped, or use a snapshot of the database.";
+    progress.say(`Warning: sends are under way in ${sending}. ${when}, a restore can double or lose sends. ${advice}`);
+  }
   const what = `${count(totals.records, "record")} with ${count(totals.alarms, "alarm")}`;
   progress.say(`Exported ${what} of ${system} from ${records.name}.`);
 }
@@ -58,7 +71,7 @@ async function runExport(session: Session, options: ExportOptions): Promise<void
 /** @throws Error if the names find nothing, so that a mistake gives no empty export */
 async function typesOf({ progress, records }: Session, options: ExportOptions): Promise<readonly string[]> {
   const { system, types: named } = options;
-  const types = named ?? (await records.types(system));
+  const types = named ?? (await records.types(system))?.filter((type) => !isPages(type));
   if (types === undefined) {
     throw new UsageError(`${records.name} cannot list its types. Name all of them: --types cart,singleton/billing,job`);
   }

@@ -6,7 +6,7 @@ import { ExportFile } from "./file/export-file.js";
 import { openInput } from "./file/export-input.js";
 import { copy, Findings, findDiffering } from "./records/copy.js";
 import { NOTHING, type Records } from "./records/records.js";
-import { readSystem } from "./records/stored-form.js";
+import { isPages, readSystem } from "./records/stored-form.js";
 import { RunningNodes } from "./running-nodes.js";
 import type { Session } from "./session.js";
 
@@ -14,6 +14,7 @@ interface ImportOptions {
   readonly system: string | undefined;
   readonly file: string | undefined;
   readonly mode: "add" | "merge" | "replace";
+  readonly allowsMissingPages: boolean;
 }
 
 /** @throws UsageError */
@@ -25,7 +26,8 @@ export function prepareImport(values: OptionValues, { stdin }: Terminal): (sessi
     throw new UsageError("the export is missing; give --file FILE, or pipe it to the command");
   }
   const mode = values.replace ? "replace" : values.merge ? "merge" : "add";
-  return (session) => runImport(session, { system, file, mode });
+  const allowsMissingPages = values["allow-missing-pages"] === true;
+  return (session) => runImport(session, { system, file, mode, allowsMissingPages });
 }
 
 async function runImport(session: Session, options: ImportOptions): Promise<void> {
@@ -33,9 +35,16 @@ async function runImport(session: Session, options: ImportOptions): Promise<void
   const { mode } = options;
   await using input = await openInput(options.file ?? (terminal.stdin as AsyncIterable<Buffer | string>), signal);
   const file = await ExportFile.check(input, options.system, progress.step("Checking the file"));
+  if (file.incomplete.count > 0) {
+    const lack = `the file lacks pages of ${file.incomplete}.`;
+    if (!options.allowsMissingPages) throw new Error(`${lack} Export it again, or add --allow-missing-pages.`);
+    progress.say(`Warning: ${lack}`);
+  }
   const nodes = await RunningNodes.requireNone(session, [file.system]);
   const used = await usedCollections(session, file);
-  if (mode !== "replace" && used.length > 0) await requireNoConflict(session, file, mode === "merge" ? [] : used);
+  // An equal record can have further pages, which its node was writing or deleting.
+  const exclusive = mode === "merge" ? [] : used.filter((collection) => !isPages(collection));
+  if (mode !== "replace" && used.length > 0) await requireNoConflict(session, file, exclusive);
 
   const counts = { added: 0, replaced: 0, equal: 0 };
   const advance = progress.step("Importing", file.records);
@@ -73,7 +82,7 @@ async function usedCollections({ progress, records }: Session, file: ExportFile)
 
 async function* notInFile(records: Records, file: ExportFile, collections: readonly string[]) {
   for (const collection of collections) {
-    for await (const ids of records.ids(collection)) yield ids.filter((id: RecordId) => !file.has(id));
+    for await (const ids of records.ids(collection)) yield ids.filter((id: RecordId) => !file.names(id));
   }
 }
 

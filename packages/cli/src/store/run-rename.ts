@@ -5,6 +5,7 @@ import { copy, Findings, findDiffering } from "./records/copy.js";
 import { NOTHING, type Records } from "./records/records.js";
 import { type Entry, isEmpty } from "./records/stored-form.js";
 import { RunningNodes } from "./running-nodes.js";
+import { findSenders, readdress } from "./senders.js";
 import type { Session } from "./session.js";
 
 /** @throws UsageError */
@@ -22,8 +23,10 @@ async function runRename(session: Session, renaming: Renaming, canMerge: boolean
   // This record tells the copies of an interrupted run from the records of another type.
   const marker = { collection: `${system}/$/renames`, key: `${from} ${to}` };
   const isResumed = (await records.states([marker]))[0] !== null;
+  const senders = await findSenders(session, renaming);
+  const hasMoves = await hasRecords(records, moves);
 
-  if (!isResumed && !(await hasRecords(records, moves))) {
+  if (!isResumed && !hasMoves && senders.length === 0) {
     if (isTargetUsed) return progress.say(`Nothing is left to rename: ${from} has no records, and ${to} has some.`);
     throw new Error(`${records.name} has no records of ${from}. ${await records.overview()}`);
   }
@@ -47,14 +50,20 @@ async function runRename(session: Session, renaming: Renaming, canMerge: boolean
       }
     }
   }
+  const readdressed = type === undefined ? 0 : await readdress(session, nodes, senders, type);
   await nodes.check();
   await records.overwrite([marker], NOTHING);
+  if (readdressed > 0) progress.say(`The sends of ${count(readdressed, "other record")} now go to ${to}.`);
   progress.say(`Renamed ${count(counts.added + counts.equal, "record")} from ${from} to ${to} in ${records.name}.`);
 }
 
 function copiesOf(move: Move, entries: readonly Entry[]): Entry[] {
   const taken = entries.filter((entry) => !isEmpty(entry) && move.takes(entry));
-  return taken.map((entry) => ({ ...move.targetOf(entry), state: entry.state, alarms: entry.alarms }));
+  return taken.map((entry) => ({
+    ...move.targetOf(entry),
+    state: move.stateOf?.(entry) ?? entry.state,
+    alarms: entry.alarms,
+  }));
 }
 
 /** A key with and without its prefix has one target. The later copy then meets the earlier one in the store. */

@@ -9,11 +9,14 @@ const WAIT = {
   help: "How long to wait for a store that is interrupted. Default: 30.",
 } as const;
 
+const MISSING_PAGES = { type: "boolean", help: "Continue although pages of lists are missing." } as const;
+
 export const STORE_OPTIONS = {
   export: {
     system: SYSTEM,
     file: { type: "string", short: "f", value: "FILE", help: "Write this file instead of the standard output." },
     types: { type: "string", short: "t", value: "LIST", help: "Only these types, such as cart,singleton/billing,job." },
+    "allow-missing-pages": MISSING_PAGES,
     wait: WAIT,
   },
   import: {
@@ -22,6 +25,7 @@ export const STORE_OPTIONS = {
     create: { type: "boolean", help: "Create the SQLite file or the tables if they are missing." },
     replace: { type: "boolean", help: "Overwrite records that differ, and delete those that are not in the file." },
     merge: { type: "boolean", help: "Keep records that are not in the file." },
+    "allow-missing-pages": MISSING_PAGES,
     wait: WAIT,
   },
   rename: {
@@ -34,6 +38,12 @@ export const STORE_OPTIONS = {
     to: { type: "string", value: "TYPE", help: "The new name, of the same kind." },
     "to-system": { type: "string", value: "NAME", help: "The new system; without --from and --to, for all types." },
     merge: { type: "boolean", help: "Continue although the new name has records with other keys." },
+    types: {
+      type: "string",
+      short: "t",
+      value: "LIST",
+      help: "The types that send to it, if the store cannot list its types.",
+    },
     wait: WAIT,
   },
 } satisfies Record<string, OptionSpecs>;
@@ -80,8 +90,9 @@ export const STORE_COMMANDS: readonly Command[] = [
   storeCommand(
     "export",
     "Write the states and alarms of a system as JSON Lines.",
-    `Exports entities, singletons and jobs with their alarms. Nodes may run meanwhile; each record is then consistent, but
-two records can be from different moments. --file replaces an earlier export only when the new one is complete.`,
+    `Exports entities, singletons and jobs with their alarms and lists. Nodes may run meanwhile; each record is then
+consistent, but two records can be from different moments, so a restore can double or lose sends.
+--file replaces an earlier export only when the new one is complete.`,
     async (values) => (await import("./run-export.js")).prepareExport(values),
   ),
   storeCommand(

@@ -1,20 +1,26 @@
 import type { RecordId } from "@rollcall/core/store";
+import { Findings } from "../records/copy.js";
+import { IdSet } from "../records/id-set.js";
 import { BATCH } from "../records/records.js";
-import { describeId, type Entry } from "../records/stored-form.js";
+import { describeId, type Entry, isPages, pagesOf } from "../records/stored-form.js";
+import { livePagesOf } from "../sections/sections.js";
 import { addTo, checkTrailer, LineError, noTotals, parseLine, readHeader, readRecord } from "./export-format.js";
 import type { ExportInput } from "./export-input.js";
-import { IdSet } from "./id-set.js";
 import { linesOf } from "./lines.js";
 
 /** An export that is complete and valid. */
 export class ExportFile {
   /** The system to import into. */
   system = "";
+  /** With the pages of each type, also if it had none when the export began. */
   types: ReadonlySet<string> = new Set();
   isWhole = false;
   records = 0;
+  /** The records that need pages which the file lacks. */
+  readonly incomplete = new Findings();
   readonly #input: ExportInput;
   readonly #ids = new IdSet();
+  readonly #missingPages = new IdSet();
 
   private constructor(input: ExportInput) {
     this.#input = input;
@@ -32,20 +38,34 @@ export class ExportFile {
     const checkIsNew = (entry: Entry) => {
       if (!file.#ids.add(entry)) throw new LineError(`repeats ${describeId(entry)}. Delete one of the two lines`);
     };
-    for await (const { length } of file.#read(checkIsNew)) {
-      file.records += length;
-      advance(length);
+    let needsPages = false;
+    for await (const batch of file.#read(checkIsNew)) {
+      needsPages ||= batch.some((entry) => livePagesOf(entry).length > 0);
+      file.records += batch.length;
+      advance(batch.length);
     }
+    if (needsPages) await file.#findMissingPages();
     return file;
   }
 
-  has(id: RecordId): boolean {
-    return this.#ids.has(id);
+  /** Whether the file has this record, or needs it as a page. */
+  names(id: RecordId): boolean {
+    return this.#ids.has(id) || (this.incomplete.count > 0 && this.#missingPages.has(id));
   }
 
   /** Reads the records again. */
   batches(): AsyncGenerator<Entry[]> {
     return this.#read(() => {});
+  }
+
+  async #findMissingPages(): Promise<void> {
+    for await (const batch of this.batches()) {
+      for (const entry of batch) {
+        const missing = livePagesOf(entry).filter((page) => !this.#ids.has(page));
+        for (const page of missing) this.#missingPages.add(page);
+        if (missing.length > 0) this.incomplete.add(entry);
+      }
+    }
   }
 
   async *#read(check: (entry: Entry) => void): AsyncGenerator<Entry[]> {
@@ -62,7 +82,8 @@ export class ExportFile {
           const fields = parseLine(text);
           if (part === "header") {
             const { isWhole, system, types } = readHeader(fields);
-            [this.system, this.types, this.isWhole] = [this.system || system, new Set(types), isWhole];
+            const all = types.flatMap((type) => (isPages(type) ? type : [type, pagesOf(type)]));
+            [this.system, this.types, this.isWhole] = [this.system || system, new Set(all), isWhole];
             part = "records";
           } else if ("end" in fields) {
             checkTrailer(fields, totals);

@@ -35,8 +35,8 @@ export class Records {
   readonly #store: Store;
   readonly #signal: AbortSignal;
   readonly #retries: Retries;
-  /** The number of ids in the next load. It follows the sizes so far, because a store may ignore `maxBytes`. */
-  #rows = 1;
+  /** By collection, the ids in the next load. They follow the sizes so far, because a store may ignore `maxBytes`. */
+  readonly #rows = new Map<string, number>();
 
   constructor(store: Store, signal: AbortSignal, retries: Retries) {
     this.#retries = retries;
@@ -72,6 +72,8 @@ export class Records {
 
   /** Lists a collection in pages. Records may be deleted meanwhile. */
   async *ids(collection: string): AsyncGenerator<RecordId[]> {
+    // The sizes at the end of an earlier pass say nothing about the first keys.
+    this.#rows.delete(collection);
     for (let last: string | undefined; ; ) {
       const query = { collection, from: last ?? "", limit: BATCH.rows };
       const keys = await this.#keys(query);
@@ -134,7 +136,9 @@ export class Records {
 
   async *#load(ids: readonly RecordId[], method: "claim" | "read"): AsyncGenerator<Loaded[]> {
     for (let done = 0; done < ids.length; ) {
-      const asked = ids.slice(done, done + this.#rows).map(({ collection, key }) => ({ collection, key }));
+      const first = ids[done] as RecordId;
+      const rows = this.#rows.get(first.collection) ?? 1;
+      const asked = ids.slice(done, done + rows).map(({ collection, key }) => ({ collection, key }));
       const request = { signal: this.#signal, maxBytes: BATCH.bytes };
       const found = (await this.#retries.run(() => this.#store[method]?.(asked, request))) ?? [];
       const batch = found.map((record, at): Loaded => {
@@ -143,7 +147,7 @@ export class Records {
         return { collection, key, version, state, alarms };
       });
       const bytes = batch.reduce((sum, entry) => sum + bytesOf(entry), 1);
-      this.#rows = Math.min(BATCH.rows, 2 * this.#rows, Math.ceil((batch.length * BATCH.bytes) / bytes));
+      this.#rows.set(first.collection, Math.min(BATCH.rows, 2 * rows, Math.ceil((batch.length * BATCH.bytes) / bytes)));
       done += batch.length;
       yield batch;
     }

@@ -24,6 +24,12 @@ export const SHARED_KEY_PREFIX = { entity: "\uffff2", job: "\uffff3" };
 export const systemIn = (collection: string) => collection.slice(0, collection.indexOf("/"));
 export const typeIn = (collection: string) => collection.slice(collection.indexOf("/") + 1);
 
+const PAGES = "~pages";
+
+/** Where a type or a collection has the pages of its lists. */
+export const pagesOf = (name: string) => name + PAGES;
+export const isPages = (name: string) => name.endsWith(PAGES);
+
 /** False for tenures, slots and the identity, which belong to one database and its running nodes. */
 export const isDataType = (type: string) => /^(?!\$\/|~)[!-~]{1,335}$/.test(type);
 
@@ -79,4 +85,14 @@ export function readSystem(option: string, value: unknown): string {
   if (value === undefined) throw new UsageError(`missing option: --${option} NAME`);
   if (typeof value === "string" && SYSTEM.test(value)) return value;
   throw new UsageError(`--${option} has to be the name that the nodes give to ClusterSystem.start, such as shop`);
+}
+
+/** @throws UsageError */
+export function readTypes(value: unknown): string[] | undefined {
+  if (value === undefined) return undefined;
+  const types = `${value}`.trim().split(/\s*,\s*/);
+  if (types.some((type) => ![ENTITY_TYPE, WORKER_TYPE, SINGLETON_TYPE].some((kind) => kind.test(type)))) {
+    throw new UsageError("--types has to be a list such as cart,singleton/billing,job; job stands for all jobs");
+  }
+  return [...new Set(types)];
 }
