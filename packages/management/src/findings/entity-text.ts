@@ -1,7 +1,8 @@
 /** The words in which the page and the commands show keys and entities. */
-import { addressOf, count, grouped } from "@rollcall/core/internal";
+import type { PendingSends } from "@rollcall/cluster/actors";
+import { addressOf, count, excerpt, grouped } from "@rollcall/core/internal";
 import type { EntityReport, KeyFigure, RepairReport, TypeKeys } from "../reports.js";
-import { keyTitle } from "./keys.js";
+import { keyTitle, quoted } from "./keys.js";
 import { duration, latency, size } from "./text.js";
 
 interface KeyList {
@@ -31,7 +32,7 @@ export const REPAIRS: readonly { readonly path: string; readonly warning?: (name
   {
     path: "erase",
     warning: ({ key, type }) =>
-      `The state and the alarms of ${keyTitle(type, key)} will be deleted. This cannot be undone.`,
+      `The state, lists, receipts and alarms of ${keyTitle(type, key)} will be deleted, and its undelivered sends will be lost. This cannot be undone.`,
   },
 ];
 
@@ -53,8 +54,14 @@ const STATUS: Readonly<Record<EntityReport["status"], string>> = {
   unknown: "not running",
 };
 
-/** All but the alarms and the values. */
-export function entityFacts(report: EntityReport): [name: string, text: string][] {
+type Fact = [name: string, text: string];
+
+/** Number of lists, and of receivers, that get a line each. */
+const MAX_LINES = 10;
+
+/** All but the alarms and the values. A name can occur several times. */
+export function entityFacts(report: EntityReport, now = Date.now()): Fact[] {
+  const { lists = [], receipts, sends = [] } = report;
   const { bytes, call, lastError, openStreams, owner, problem, status, waitingCalls } = report;
   const facts = {
     Status: STATUS[status],
@@ -66,8 +73,30 @@ export function entityFacts(report: EntityReport): [name: string, text: string][
     Streams: openStreams === 0 ? undefined : `${grouped(openStreams)} open`,
     "Last error": lastError && `${duration(lastError.agoMs)} ago, in ${lastError.during}: ${lastError.message}`,
     Size: bytes === undefined || status === "absent" ? undefined : size(bytes),
+    Receipts: receipts === undefined ? undefined : count(receipts, "idempotency key"),
   };
-  return Object.entries(facts).flatMap(([name, text]) => (text === undefined ? [] : [[name, text]]));
+  return [
+    ...Object.entries(facts).flatMap(([name, text]): Fact[] => (text === undefined ? [] : [[name, text]])),
+    ...firstLines("List", lists, listText),
+    ...firstLines("Sends", sends, (pending) => sendsText(pending, now)),
+  ];
+}
+
+function firstLines<Item>(name: string, items: readonly Item[], textOf: (item: Item) => string): Fact[] {
+  const texts = items.slice(0, MAX_LINES).map(textOf);
+  if (items.length > MAX_LINES) texts.push(`and at least ${grouped(items.length - MAX_LINES)} more`);
+  return texts.map((text) => [name, text]);
+}
+
+function listText({ length, name, pages }: NonNullable<EntityReport["lists"]>[number]): string {
+  return `${quoted(name)}: ${count(length, "entry", "entries")}${pages === 0 ? "" : `, ${count(pages, "page")}`}`;
+}
+
+function sendsText(sends: PendingSends, now: number): string {
+  const { isRejected, method, problem, since, to } = sends;
+  const where = isRejected ? `rejected by ${excerpt(to)}, waiting for onSendFailed` : `to ${excerpt(to)}`;
+  const error = problem === undefined ? "" : `. Error: ${problem}`;
+  return `${grouped(sends.count)} ${where}; the oldest is ${excerpt(method)}, ${duration(now - since)} ago${error}`;
 }
 
 export function alarmText({ at, attempts, nextAt }: EntityReport["alarms"][number], now = Date.now()): string {

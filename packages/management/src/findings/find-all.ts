@@ -11,6 +11,7 @@ import { lossFindings } from "./losses.js";
 import { mergeOutages, ofMembers } from "./outages.js";
 import { protectionFindings } from "./protection.js";
 import { reachabilityFindings } from "./reachability-findings.js";
+import { limitFindings, sendFindings } from "./sections.js";
 import { sideFindings } from "./sides.js";
 import { singletonFindings } from "./singletons.js";
 import { alarmFindings, storageFindings } from "./storage.js";
@@ -38,7 +39,9 @@ export function findAll(clusterReport: ClusterReport): Finding[] {
     ...entityFindings(clusterReport),
     ...workerFindings(clusterReport),
     ...callFindings(clusterReport),
+    ...sendFindings(clusterReport),
     ...alarmFindings(clusterReport),
+    ...limitFindings(clusterReport),
     ...leaseFindings(clusterReport),
     ...jobFindings(clusterReport),
     ...topicFindings(clusterReport),

@@ -98,7 +98,7 @@ export function keyTitle(type: string, key: string): string {
   return `${type} ${quoted(key)}`;
 }
 
-function quoted(key: string): string {
+export function quoted(key: string): string {
   const shown = key.replace(/[\n\r\t]/g, (control) => JSON.stringify(control).slice(1, -1));
   return `"${excerpt(shown, 60)}"`;
 }

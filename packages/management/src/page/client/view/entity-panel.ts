@@ -132,5 +132,8 @@ function factsView(report: EntityReport): HTMLElement {
     );
     return row(`alarm ${alarm.name}`, "Alarm", element("bdi", {}, `"${alarm.name}"`), ` ${alarmText(alarm)}`, buttons);
   });
-  return element("dl", {}, ...entityFacts(report).map(([name, text]) => row(name, name, text)), ...alarms);
+  const facts = [...Map.groupBy(entityFacts(report), ([name]) => name).values()].flatMap((lines) =>
+    lines.map(([name, text], at) => row(`${name} ${at}`, name, text)),
+  );
+  return element("dl", {}, ...facts, ...alarms);
 }
