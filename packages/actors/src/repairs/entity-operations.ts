@@ -13,8 +13,8 @@ export interface EntityOperations {
   /** Stops the entity, and deletes an alarm. @returns false if there is no such alarm */
   deleteAlarm(key: string, name: string, options?: RepairOptions): Promise<boolean>;
   /**
-   * Stops the entity, and deletes all that it has stored, even if that cannot be read. This includes its lists, its
-   * receipts, and the sends that it has not delivered yet.
+   * Stops the entity, and deletes all that it has stored: values, alarms, lists, receipts and undelivered sends. A record
+   * that cannot be read is deleted too, but the pages of its lists stay.
    *
    * @returns whether it existed
    */

@@ -26,7 +26,7 @@ export class Pages {
   readonly #queue: StoreQueue;
   readonly #collection: string;
 
-  /** @param collection that of the type. The pages sort after it, so an export has the pages of each record that it has read */
+  /** @param collection that of the type. The pages sort after it, so that the export of an older release reads them later */
   constructor(queue: StoreQueue, collection: string) {
     this.#queue = queue;
     this.#collection = `${collection}~pages`;
