@@ -5,7 +5,7 @@ import type { ActorCall } from "../interception/call-channels.js";
 import type { CallContext } from "../interception/call-context.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
-import { type OutputScope, outputScope } from "../interception/output-scope.js";
+import { inScope, type OutputScope, outputScope } from "../interception/output-scope.js";
 import { type CallerTime, StreamReader } from "./stream-reader.js";
 
 /** Identifies an actor: a name on one incarnation of a node. */
@@ -75,9 +75,15 @@ export interface CallOptions {
    * with `INVALID_ARGUMENTS`. The actor remembers a key for `receiptLifetimeMs`.
    */
   readonly idempotencyKey?: string | undefined;
+  /**
+   * For a lookup that an actor with a store makes: you promise that the called method changes nothing. The call then does
+   * not commit the calling method early, so that method stays atomic, and can run again after a crash. The call is sent
+   * at once, and can overtake calls that wait for a commit.
+   */
+  readonly readOnly?: boolean | undefined;
 }
 
-const CALL_OPTIONS: readonly string[] = ["timeoutMs", "signal", "idempotencyKey"];
+const CALL_OPTIONS: readonly string[] = ["timeoutMs", "signal", "idempotencyKey", "readOnly"];
 /** A reference does not know the logger of its system. */
 const PROCESS_WARNINGS = { warn: (_: object, message: string) => process.emitWarning(`@rollcall/cluster: ${message}`) };
 
@@ -260,7 +266,8 @@ export function readerOf(ref: Reference, name: string, call: () => Promise<unkno
 }
 
 function callIn(scope: OutputScope, ref: Reference, method: string, args: unknown[]): Promise<unknown> {
-  return scope.send(args, (held) => ref[TARGET].call(method, held, ref[OPTIONS]));
+  const call = (held: unknown[]) => ref[TARGET].call(method, held, ref[OPTIONS]);
+  return ref[OPTIONS]?.readOnly === true ? inScope(undefined, call, args) : scope.send(args, call);
 }
 
 /** Whether a value is a reference to an actor. Also recognises references of another copy of this package. */

@@ -23,6 +23,8 @@ export interface SingletonHooks<State = unknown> {
   onAlarm?(name: string, attempt?: AlarmAttempt): void | Promise<void>;
   /** Called like a call when the receiver of a `storage.send` has thrown an error. If it throws, it is called again later. */
   onSendFailed?(send: FailedSend): void | Promise<void>;
+  /** Finishes the work of an `onSendFailed` that has committed early and has not returned. It is called until it returns. */
+  onCompensationInterrupted?(send: FailedSend): void | Promise<void>;
 }
 
 /** An actor class to host, with options. */

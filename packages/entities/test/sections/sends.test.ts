@@ -1,4 +1,4 @@
-import { DistributedActor, type FailedSend } from "@rollcall/cluster/actors";
+import { DistributedActor, type FailedSend, withOptions } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { describe, expect, it, vi } from "vitest";
 import { entities } from "../../src/index.js";
@@ -128,6 +128,47 @@ describe("a send", () => {
       expect([world.stored("a"), stuckOf(node)]).toEqual([{ refunds: 1 }, undefined]);
     },
   );
+
+  it("stays stored if onSendFailed fails after an early commit, until another hook finishes it", async () => {
+    await using world = new StoredWorld();
+    const node = await world.add();
+    let runs = 0;
+    world.onSendFailed = async (storage) => {
+      storage.set("runs", ++runs);
+      await storage.flush();
+      throw new Error("a bug");
+    };
+    await world.run(
+      node.boxes.get("a"),
+      sendTo(
+        "b",
+        world.script(() => Promise.reject(new Error("closed"))),
+      ),
+    );
+    await world.clock.advance(12_000);
+    expect(stuckOf(node)?.[0]?.problem).toContain("needs a method onCompensationInterrupted");
+    class Mended extends Box {
+      onCompensationInterrupted({ key }: FailedSend): void {
+        this.context.storage.set("finished", key);
+      }
+    }
+    await world.add({ actor: Mended } as object);
+    await world.clock.advance(30_000);
+    expect(world.recordOf("a")?.state).toBe('{"format":1,"migrations":0,"values":{"runs":1,"finished":"b"}}');
+  });
+
+  it("is delivered again if a read-only lookup of its receiver times out, with the earlier writes undone", async () => {
+    await using world = new StoredWorld();
+    const { boxes } = await world.add();
+    void world.call(boxes.get("rates"), (_, { clock }) => sleep(clock, 2_000));
+    const credit = world.script(async (storage) => {
+      storage.set("count", (storage.get<number>("count") ?? 0) + 1);
+      storage.set("rate", await withOptions(boxes.get("rates"), { readOnly: true, timeoutMs: 500 }).add(0));
+    });
+    await world.run(boxes.get("a"), sendTo("b", credit));
+    await world.clock.advance(5_000);
+    expect(world.stored("b")).toEqual({ count: 1, rate: 0 });
+  });
 
   it("is shown as stuck while the receiver lacks its method, and arrives after the deploy", async () => {
     class Old extends DistributedActor.with("other") {

@@ -54,6 +54,8 @@ export interface Rejection {
 
 export interface RejectedSend extends Send, Rejection {
   readonly to: string;
+  /** Set once `onSendFailed` has committed writes for it. */
+  readonly isBegun?: true;
 }
 
 /** What a receiver knows of a channel: the number of its last send, and the rejections that the sender may not know. */

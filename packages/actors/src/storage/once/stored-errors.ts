@@ -32,5 +32,6 @@ export function reviveError(rules: SharedRules, actor: string, stored: Stored): 
 /** Stands for the outcome of a method from its first early commit until its end. */
 export function interrupted(actor: string, method: string): Refusal {
   const what = `${method} of ${titleOf(actor)} was interrupted after it had committed early, so it does not run again`;
-  return new Refusal("NOT_CONFIRMED", `${what}. Use storage.send() instead of awaiting a call.`, { actor, method });
+  const advice = "To avoid early commits, give lookups the option readOnly, and make other calls with storage.send()";
+  return new Refusal("NOT_CONFIRMED", `${what}. ${advice}.`, { actor, method });
 }

@@ -17,7 +17,7 @@ import { pendingSends } from "./stuck-sends.js";
 /** Number of rejections that wait in the mailbox together, and share a commit. */
 const AT_ONCE = 16;
 
-/** Passes rejected sends to `onSendFailed`. Each leaves the record with the first writes of the hook, so it counts once. */
+/** Passes rejected sends to `onSendFailed`. A send leaves the record with the last commit of that hook. */
 export class FailedSends implements Chore {
   readonly #gate: OutputGate;
   readonly #cell: ActorCell;
@@ -52,7 +52,9 @@ export class FailedSends implements Chore {
   async #tell(id: string, send: RejectedSend): Promise<void> {
     const remove = () => this.#gate.amend(({ rejected }) => rejected.amend(id, () => undefined));
     const outcomes = {
-      committing: (hasWritten: boolean) => void (hasWritten && remove()),
+      committing: (hasWritten: boolean) => {
+        if (hasWritten) this.#gate.amend(({ rejected }) => rejected.amend(id, () => ({ ...send, isBegun: true })));
+      },
       returned: remove,
       threw: (error: unknown) => Promise.reject(error),
     };
@@ -74,28 +76,27 @@ export class FailedSends implements Chore {
   #call(actor: Behaviour, send: RejectedSend): unknown {
     const { isPartial, method, to } = send;
     const error = reviveError(this.#rules, to, send.error);
-    if (actor.onSendFailed === undefined) {
-      throw new Error(
-        `the sender has no method onSendFailed(send) for the error of the receiver: ${describeThrown(error)}`,
-      );
+    // A second run of `onSendFailed` could repeat the writes that it has committed.
+    const hook = send.isBegun ? "onCompensationInterrupted" : "onSendFailed";
+    if (actor[hook] === undefined) {
+      const what = send.isBegun
+        ? "onSendFailed has committed early and has not returned"
+        : `the receiver has thrown: ${describeThrown(error)}`;
+      throw new Error(`the sender needs a method ${hook}(send), because ${what}`);
     }
     const args = decode(this.#rules, this.#gate.name, `the arguments of ${method}`, send.args) as unknown[];
     const receiver = entityOf(to) ?? { type: to.slice(to.indexOf(".") + 1), key: undefined };
-    return adopt(actor.onSendFailed({ ...receiver, method, args, error, isPartial } satisfies FailedSend));
+    return adopt(actor[hook]({ ...receiver, method, args, error, isPartial } satisfies FailedSend));
   }
 
   #report(id: string, { method, to }: RejectedSend, err: unknown): void {
     const { failure, name } = this.#gate;
     this.#tried.add(id);
-    if (failure !== undefined) return;
-    const isKept = this.#rejected().has(id);
-    if (isKept && this.#cell.isStopping) return;
-    const message = isKept
-      ? "a send was rejected, and stays stored until onSendFailed has handled it"
-      : "onSendFailed has thrown after it had committed early, and is not called again";
+    if (failure !== undefined || this.#cell.isStopping || !this.#rejected().has(id)) return;
+    const message = "a send was rejected, and stays stored until onSendFailed has handled it";
     this.#rules.warn(name, message, { to: titleOf(to), method, err });
     // Each report reads all rejections.
-    if (!isKept || this.#tried.size > AT_ONCE) return;
+    if (this.#tried.size > AT_ONCE) return;
     const same = [...this.#rejected().values()].filter((send) => send.to === to);
     this.#rules.stuck.failed(name, pendingSends(to, same, true), err);
   }

@@ -1,4 +1,4 @@
-import { isActorError, Refusal } from "../../actor-error.js";
+import { type ActorErrorCode, isActorError } from "../../actor-error.js";
 import type { SentCall, Ticket } from "../../interception/output-scope.js";
 import type { OutputGate, Turn } from "../gate/output-gate.js";
 import type { Cursor, Rejection } from "../gate/section-forms.js";
@@ -8,6 +8,18 @@ import { interrupted, storeError } from "../once/stored-errors.js";
 
 /** How long a closed channel stays in memory, in milliseconds. A shorter time would only make more tickets invalid. */
 const REMEMBER_MS = 10_000;
+
+const PASSING: ReadonlySet<ActorErrorCode> = new Set([
+  "UNKNOWN_METHOD",
+  "STORE_UNAVAILABLE",
+  "NOT_CONFIRMED",
+  "TIMED_OUT",
+  "NODE_DOWN",
+  "SHUT_DOWN",
+  "MAILBOX_FULL",
+  "TOO_MANY_CALLS",
+  "CONGESTED",
+]);
 
 /** `again`: the ticket is out of date, or an earlier send of the channel is missing. */
 export type SendResponse = "done" | "again" | Rejection;
@@ -95,10 +107,7 @@ export class Receiver {
   }
 }
 
-/** These errors are no decision of the receiver: a deploy can bring the method, and the store can come back. */
+/** These errors are no decision of the receiver: a deploy can bring the method, and a store or a node can come back. */
 function mayPass(error: unknown): boolean {
-  return (
-    isActorError(error) &&
-    (error.code === "STORE_UNAVAILABLE" || (error instanceof Refusal && error.code === "UNKNOWN_METHOD"))
-  );
+  return isActorError(error) && PASSING.has(error.code);
 }

@@ -28,10 +28,9 @@ export function senderOf(receiver: AnyActorRef, access: SectionAccess, rules: Sh
     const waiting = (sends?.bytes ?? 0) + (rejected?.bytes ?? 0);
     if (waiting + bytes > rules.maxBytes) {
       const why = `its undelivered sends have ${waiting} bytes, and maxStorageBytes allows ${rules.maxBytes}`;
-      throw rules.tooLarge(
-        actor,
-        `cannot send ${method} to ${titleOf(to)}: ${why}. rollcall explain shows sends that are stuck`,
-      );
+      const advice =
+        "Raise that option, or send the rest from an alarm. If earlier sends are stuck, rollcall explain shows them";
+      throw rules.tooLarge(actor, `cannot send ${method} to ${titleOf(to)}: ${why}. ${advice}`);
     }
     const at = Math.floor(wallTime(rules.clock));
     access.write((sections) => {
