@@ -79,6 +79,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: STORE_RULES.jobOnce,
     fault: "a job claims a time without comparing it with the stored one",
+    focus: "partition while the store is cut off",
     file: "packages/schedule/src/job-record.ts",
     edits: [["|| wanted.at > before", "|| true"]],
   },
