@@ -10,6 +10,7 @@ import { makePlan } from "./misbehaving/plan.ts";
 import { makeOutagePlan } from "./outages/outage-plan.ts";
 import { makeSidesPlan } from "./sides/sides-plan.ts";
 import { makeStoredPlan } from "./stored/stored-steps.ts";
+import { makeTransfersPlan } from "./transfers/run-transfers.ts";
 
 const HELP = `npm run simulate -- [options]
 
@@ -19,6 +20,7 @@ const HELP = `npm run simulate -- [options]
   --planned        only scenarios without faults: rolling restarts, nodes that start or leave together
   --misbehaving    scenarios whose programs hang, throw, block and give up; counts the kinds of violations
   --stored         scenarios whose actors and job have a store that stalls, fails and loses responses
+  --transfers      the faults of --stored, for wallets with lists, idempotency keys and sends
   --sides          one partition or crash in a cluster of any size, whose supervisor restarts what ends
   --outages        one fault or two in a cluster with a backend; also checks that keys respond in time
   --check TEXT     checks only the invariants whose name contains this text: "state", "no call"
@@ -41,6 +43,7 @@ const { values: options } = parseArgs({
     planned: { type: "boolean", default: false },
     misbehaving: { type: "boolean", default: false },
     stored: { type: "boolean", default: false },
+    transfers: { type: "boolean", default: false },
     sides: { type: "boolean", default: false },
     outages: { type: "boolean", default: false },
     check: { type: "string" },
@@ -71,7 +74,10 @@ async function main(): Promise<number> {
     twice: number;
   };
   try {
-    const { check, outages, planned, misbehaving, sides, stored } = options;
+    const { check, outages, planned, misbehaving, sides, stored, transfers } = options;
+    if (transfers && (outages || sides || misbehaving || planned || stored || options.nodes || options.steps)) {
+      throw new Error("--transfers excludes other kinds of scenarios, --nodes and --steps");
+    }
     if (outages && (sides || misbehaving || planned || stored || options.steps !== undefined)) {
       throw new Error("--outages excludes --sides, --misbehaving, --planned, --stored and --steps");
     }
@@ -98,6 +104,7 @@ async function main(): Promise<number> {
         ...(planned ? { plannedMoves: true } : {}),
         ...(misbehaving ? { misbehaving } : {}),
         ...(stored ? { stored } : {}),
+        ...(transfers ? { transfers } : {}),
         ...(sides ? { sides } : {}),
         ...(outages ? { outages } : {}),
         ...(check === undefined ? {} : { check }),
@@ -158,6 +165,7 @@ function chooseSeeds({ first, last }: SeedRange, about: string | undefined, task
 function describe(seed: number, task: StoryOptions): string {
   if (options.sides) return makeSidesPlan(seed, task.nodes as Task["nodes"]).about;
   if (options.outages) return makeOutagePlan(seed, task.nodes as Task["nodes"]).about;
+  if (options.transfers) return makeTransfersPlan(seed).about;
   if (options.stored) return makeStoredPlan(seed).about;
   return options.misbehaving ? makePlan(seed).about : describeStory(seed, task);
 }
@@ -165,7 +173,7 @@ function describe(seed: number, task: StoryOptions): string {
 /** The given options that a command needs to repeat a scenario. */
 function scenarioFlags(): string {
   const given = (["nodes", "steps", "shards"] as const).filter((name) => options[name] !== undefined);
-  const profile = (["misbehaving", "stored", "sides", "outages", "planned"] as const)
+  const profile = (["misbehaving", "stored", "transfers", "sides", "outages", "planned"] as const)
     .map((name) => (options[name] ? `--${name} ` : ""))
     .join("");
   return `${profile}${given.map((name) => `--${name} ${options[name]} `).join("")}--trace `;
@@ -198,6 +206,7 @@ async function runMutants(): Promise<number> {
     const kind =
       (mutant.plannedMoves && "planned moves") ||
       (mutant.stored && "with a store") ||
+      (mutant.transfers && "transfers") ||
       (mutant.sides && "sides") ||
       (mutant.outages && "outages");
     console.log(`| ${mutant.invariant} | ${mutant.fault} | ${detected}${kind ? ` (${kind})` : ""} |`);

@@ -25,6 +25,8 @@ export interface Mutant extends Patch {
   readonly stored?: boolean;
   /** The step that these scenarios repeat, if the fault is rare otherwise, such as `kill while the store fails`. */
   readonly focus?: string;
+  /** Whether scenarios with lists, idempotency keys and sends have to detect it. */
+  readonly transfers?: boolean;
   /** Whether scenarios with a supervisor have to detect it. */
   readonly sides?: boolean;
   /** Whether it needs a cluster with a backend. */

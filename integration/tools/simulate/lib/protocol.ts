@@ -10,6 +10,8 @@ export interface Task {
   readonly misbehaving?: boolean;
   /** Whether the actors have a store with faults. The seed alone decides the size and the steps then. */
   readonly stored?: boolean;
+  /** Like `stored`, for actors with lists, idempotency keys and sends. */
+  readonly transfers?: boolean;
   /** Whether one fault strikes a supervised cluster. The seed decides the steps then. */
   readonly sides?: boolean;
   /** Whether one fault or two strike a cluster with a backend. */

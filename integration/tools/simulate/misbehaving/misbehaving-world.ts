@@ -1,4 +1,11 @@
-import { type ClusterSystem, keepMajority, leaseMajority, type Termination, timeoutDowning } from "@rollcall/cluster";
+import {
+  type ClusterSettings,
+  type ClusterSystem,
+  keepMajority,
+  leaseMajority,
+  type Termination,
+  timeoutDowning,
+} from "@rollcall/cluster";
 import { isActorError, wireType } from "@rollcall/cluster/actors";
 import type { Random } from "@rollcall/core";
 import { FrameTrace, SimulatedCluster, seededRandom } from "@rollcall/testkit";
@@ -38,6 +45,7 @@ export interface MisbehavingNode {
 
 /** What all nodes run. */
 export interface MisbehavingProgram {
+  configure?(settings: ClusterSettings): void;
   start(node: MisbehavingNode): void;
   /** Called once the first cluster has formed. */
   begin?(): void;
@@ -109,7 +117,7 @@ export class MisbehavingWorld {
     const system = await this.cluster.start({
       host,
       clockRate: drift === undefined ? 1 : pick(this.random, [1 - drift, 1 + drift]),
-      configure(settings) {
+      configure: (settings) => {
         if (isStranger) {
           settings.discovery = settings.lease = undefined;
           settings.leadership.minimumMembers = 1;
@@ -118,6 +126,7 @@ export class MisbehavingWorld {
         if (strategy === "keepMajority") settings.formation.minimumMembers = Math.floor(size / 2) + 1;
         settings.actors.types = knowsMoney ? [MONEY] : [];
         settings.logger = { debug() {}, info() {}, warn: log("warn"), error: log("error") };
+        for (const program of this.programs) program.configure?.(settings);
       },
     });
     const node: MisbehavingNode = { system, host, knowsMoney, errorsAt };

@@ -44,7 +44,23 @@ export const STORE_RULES = Object.freeze({
   jobOnce: "store: no time of a job runs twice",
 });
 
-export type Rule = (typeof RULES)[keyof typeof RULES] | (typeof STORE_RULES)[keyof typeof STORE_RULES];
+/** The invariants of scenarios with lists, idempotency keys and sends. */
+export const TRANSFER_RULES = Object.freeze({
+  entries: "lists: no stored entry is lost, doubled or out of order",
+  reads: "lists: a read returns the entries of the list",
+  noOrphan: "lists: a record names each of its pages",
+  callOnce: "receipts: a call with a key takes effect once, and has one result",
+  committed: "sends: only a committed send takes effect",
+  inOrder: "sends: no send is doubled or out of order",
+  cursor: "sends: a receiver remembers what its sender may repeat",
+  whole: "sends: each transfer is credited or refunded, and the sum is whole",
+  tidy: "upkeep: no dead page, receipt, channel, cursor or alarm is left",
+});
+
+export type Rule =
+  | (typeof TRANSFER_RULES)[keyof typeof TRANSFER_RULES]
+  | (typeof RULES)[keyof typeof RULES]
+  | (typeof STORE_RULES)[keyof typeof STORE_RULES];
 
 /** The first violation of a rule in a scenario. */
 export interface Violation {

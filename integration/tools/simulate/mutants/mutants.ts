@@ -5,6 +5,7 @@ import { RECORD_MUTANTS } from "./record-mutants.ts";
 import { SIDE_MUTANTS } from "./side-mutants.ts";
 import { STORE_MUTANTS } from "./store-mutants.ts";
 import { TENURE_MUTANTS } from "./tenure-mutants.ts";
+import { TRANSFER_MUTANTS } from "./transfer-mutants.ts";
 
 /** At least one mutant for each invariant, which proves that each can fail. */
 export const MUTANTS: readonly Mutant[] = [
@@ -14,6 +15,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SIDE_MUTANTS,
   ...STORE_MUTANTS,
   ...TENURE_MUTANTS,
+  ...TRANSFER_MUTANTS,
   {
     invariant: "statuses only move forward, and to removed only from down",
     fault: "the last message wins instead of the latest status",

@@ -6,6 +6,7 @@ import { runScenario } from "../lib/run-scenario.ts";
 import { runOutages } from "../outages/run-outages.ts";
 import { runSides } from "../sides/run-sides.ts";
 import { runStored } from "../stored/run-stored.ts";
+import { runTransfers } from "../transfers/run-transfers.ts";
 
 export interface MutantTask {
   readonly lastSeed: number;
@@ -17,6 +18,7 @@ export interface MutantTask {
   readonly plannedMoves: boolean;
   /** Whether the actors have a store with faults. */
   readonly stored?: boolean;
+  readonly transfers?: boolean;
   readonly focus?: string | undefined;
   /** Whether one fault strikes a supervised cluster. */
   readonly sides?: boolean;
@@ -41,20 +43,18 @@ async function firstFailure({
   plannedMoves,
   sides,
   stored,
+  transfers,
   ...task
 }: MutantTask): Promise<Finding> {
   const scenario = plannedMoves
     ? ({ nodes: [3, 6], steps: 8, plannedMoves } as const)
     : ({ nodes: sides ? ([2, 30] as const) : outages ? ([2, 6] as const) : ([5, 9] as const), steps: 25 } as const);
+  const runWithStore = stored ? runStored : transfers ? runTransfers : undefined;
+  const run = runWithStore ?? (sides ? runSides : outages ? runOutages : runScenario);
   for (let turn = 0; turn <= lastSeed; turn++) {
     if (turn === knownSeed) continue;
     const seed = turn === 0 ? knownSeed : turn;
-    const report = await (stored ? runStored : sides ? runSides : outages ? runOutages : runScenario)({
-      ...scenario,
-      ...task,
-      seed,
-      shrinkAttempts: 0,
-    });
+    const report = await run({ ...scenario, ...task, seed, shrinkAttempts: 0 });
     if (report.kind === "failed") return { seed, invariant: report.invariant };
   }
   return {};

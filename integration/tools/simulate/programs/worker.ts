@@ -6,6 +6,7 @@ import { runMisbehaving } from "../misbehaving/run-misbehaving.ts";
 import { runOutages } from "../outages/run-outages.ts";
 import { runSides } from "../sides/run-sides.ts";
 import { runStored } from "../stored/run-stored.ts";
+import { runTransfers } from "../transfers/run-transfers.ts";
 
 // Ctrl-C reaches the whole process group. The parent decides when this process ends.
 process.on("SIGINT", () => {});
@@ -14,7 +15,8 @@ process.on("message", async (task: Task) => {
   // Scenarios make thousands of expected errors. Their stacks are only recorded when a failure is repeated.
   Error.stackTraceLimit = 0;
   const runSupervised = task.sides ? runSides : task.outages ? runOutages : undefined;
-  const runWhole = task.stored ? runStored : task.misbehaving ? runMisbehaving : runSupervised;
+  const runWithStore = task.stored ? runStored : task.transfers ? runTransfers : undefined;
+  const runWhole = task.misbehaving ? runMisbehaving : (runWithStore ?? runSupervised);
   let report = await (runWhole?.(task, task.trace ? console.log : undefined) ?? runScenario(task));
   if (runWhole === undefined && (task.trace || report.kind === "failed")) {
     Error.stackTraceLimit = 10;
