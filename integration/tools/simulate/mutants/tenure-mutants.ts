@@ -56,7 +56,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: STORE_RULES.linearizable,
     fault: "a node without the store reads on although its members do not vouch for it",
-    focus: "pause in a renewal while the store fails",
+    focus: "pause of an isolated node",
     file: `${TENURE}/witnesses.ts`,
     edits: [["if (id === self.id || !isLiving(member)) continue;", "if (id) continue;"]],
   },

@@ -5,6 +5,10 @@ import { STORE_RULES } from "../misbehaving/rules.ts";
 import { REGISTERS, type RegistersProgram } from "./registers-program.ts";
 
 export const STEADY_FAULTS = ["long partition", "one node loses the store", "outage", "second cluster"] as const;
+/** Three faults of one node, which random steps rarely combine. Only a focus selects it. */
+export const ISOLATED_PAUSE = "pause of an isolated node";
+
+export type SteadyFault = (typeof STEADY_FAULTS)[number] | typeof ISOLATED_PAUSE;
 
 type Call = (node: MisbehavingNode, key: string) => Promise<boolean>;
 
@@ -20,7 +24,7 @@ export class SteadyFaults {
     this.#registers = registers;
   }
 
-  async perform(fault: (typeof STEADY_FAULTS)[number]): Promise<void> {
+  async perform(fault: SteadyFault): Promise<void> {
     const world = this.#world;
     const victim = pick(world.random, world.active);
     world.tell(`step: ${fault}`);
@@ -28,6 +32,7 @@ export class SteadyFaults {
     if (fault === "one node loses the store") await this.#cutOff(victim);
     if (fault === "outage") await this.#outage();
     if (fault === "second cluster") await this.#secondCluster();
+    if (fault === ISOLATED_PAUSE) await this.#pauseIsolated(victim);
     world.tell("the fault is over");
     this.#store.recover();
     world.cluster.network.heal();
@@ -68,6 +73,23 @@ export class SteadyFaults {
     const written = await this.#confirmed([victim], (node, key) => this.#registers.write(node, key));
     const refused = REGISTERS.filter((key) => !written.has(key));
     if (refused.length > 0) world.violate(STORE_RULES.moves, `${refused} cannot write after 30 s`);
+  }
+
+  /** The node knows that it has lost the store. When it wakes, no member can tell it that its keys have moved. */
+  async #pauseIsolated(victim: MisbehavingNode): Promise<void> {
+    const world = this.#world;
+    const { clock, network } = world.cluster;
+    const read = (node: MisbehavingNode, key: string) => this.#registers.read(node, key);
+    this.#registers.isReadOnly = true;
+    await clock.advance(8_000);
+    this.#store.cutOff([victim.host]);
+    await clock.advance(3_000);
+    const others = world.running.filter((node) => node !== victim).map(({ host }) => host);
+    network.partition([victim.host], others);
+    void world.pause(victim, 20_000);
+    this.#registers.isReadOnly = false;
+    await clock.advance(20_500);
+    await this.#confirmed([victim], read);
   }
 
   async #outage(): Promise<void> {

@@ -2,7 +2,7 @@ import { type SimulatedStore, seededRandom } from "@rollcall/testkit";
 import type { MisbehavingNode, MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
 import { between, type Plan, pick, type Strategy } from "../misbehaving/plan.ts";
 import { RULES } from "../misbehaving/rules.ts";
-import { STEADY_FAULTS } from "./steady-faults.ts";
+import { ISOLATED_PAUSE, STEADY_FAULTS, type SteadyFault } from "./steady-faults.ts";
 import type { StoreConnections } from "./store-connections.ts";
 
 const EVENTS = [
@@ -28,23 +28,24 @@ type Step = readonly [event: (typeof EVENTS)[number], store: (typeof STORE_FAULT
 export interface StoredPlan extends Plan {
   readonly events: readonly Step[];
   /** Comes before them. */
-  readonly steady: (typeof STEADY_FAULTS)[number];
+  readonly steady: SteadyFault;
   readonly hasPeek: boolean;
 }
 
 const describe = ([event, store]: Step) => (store === "works" ? event : `${event} while the store ${store}`);
 
-/** In most scenarios, both sides of a partition go on. @param focus the description of the one step to repeat */
+/** In most scenarios, both sides of a partition go on. @param focus the description of a step to repeat, or a rare fault */
 export function makeStoredPlan(seed: number, focus?: string): StoredPlan {
   const random = seededRandom(`${seed} stored plan`);
   const strategy = pick<Strategy>(random, [...Array(4).fill("timeoutDowning"), "keepMajority", "leaseMajority"]);
   const size = pick(random, [3, 4, 4, 5]);
   const all = EVENTS.flatMap((event) => STORE_FAULTS.map((store): Step => [event, store]));
   const only = all.find((step) => describe(step) === focus);
-  if (focus !== undefined && only === undefined) throw new Error(`There is no step "${focus}".`);
+  if (focus !== undefined && focus !== ISOLATED_PAUSE && only === undefined)
+    throw new Error(`There is no step "${focus}".`);
   const events = Array.from({ length: STEPS }, (): Step => only ?? [pick(random, EVENTS), pick(random, STORE_FAULTS)]);
   const told = events.map(describe);
-  const steady = pick(random, STEADY_FAULTS);
+  const steady = focus === ISOLATED_PAUSE ? focus : pick(random, STEADY_FAULTS);
   const hasPeek = random() < 0.75;
   const about = `${size} nodes, ${strategy}${hasPeek ? "" : ", no peek"}; ${[steady, ...told].join(", ")}`;
   const plan = { seed, about, size, strategy, isPlanned: false, habits: new Set<never>(), steps: [], drift: 0.01 };
