@@ -95,6 +95,7 @@ const background = [
     simulation("planned moves", "--planned --seeds 200"),
     simulation("misbehaving programs", "--misbehaving --seeds 24 --twice 24"),
     simulation("stored actors", "--stored --seeds 16 --twice 16"),
+    simulation("transfers", "--transfers --seeds 8 --twice 8"),
   ),
 ];
 
@@ -104,6 +105,7 @@ const nightlySteps = [
     { name: "fuzzing", command: run("fuzz", "--", "--seconds", "5") },
     simulation("all shards", "--seeds 60 --shards 1024"),
     simulation("more stored actors", "--stored --seeds 17-200"),
+    simulation("more transfers", "--transfers --seeds 9-48"),
     simulation("more sides", "--sides --seeds 1000-1060 --nodes 12-200"),
     simulation("more outages", "--outages --seeds 1001-1100"),
     simulation("1,000 nodes", "--sides --seeds 6-6 --nodes 1000"),

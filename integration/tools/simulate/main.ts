@@ -10,7 +10,7 @@ import { makePlan } from "./misbehaving/plan.ts";
 import { makeOutagePlan } from "./outages/outage-plan.ts";
 import { makeSidesPlan } from "./sides/sides-plan.ts";
 import { makeStoredPlan } from "./stored/stored-steps.ts";
-import { makeTransfersPlan } from "./transfers/run-transfers.ts";
+import { makeTransfersPlan } from "./transfers/transfers-plan.ts";
 
 const HELP = `npm run simulate -- [options]
 

@@ -5,21 +5,15 @@ import { pick } from "../misbehaving/plan.ts";
 import type { Rule } from "../misbehaving/rules.ts";
 import { type Played, report } from "../misbehaving/run-misbehaving.ts";
 import { StoreConnections } from "../stored/store-connections.ts";
-import { makeStoredPlan, type StoredPlan, StoredSteps } from "../stored/stored-steps.ts";
+import { StoredSteps } from "../stored/stored-steps.ts";
 import { Audit } from "./audit.ts";
-import { type PageRequest, RequestFaults } from "./request-faults.ts";
+import { RequestFaults } from "./request-faults.ts";
 import { StoredWallets } from "./stored-wallets.ts";
+import { makeTransfersPlan } from "./transfers-plan.ts";
 import { RECEIPT_LIFETIME_MS, WalletsProgram } from "./wallets-program.ts";
 
 /** The longest time without calls at the end, in milliseconds. Receipts can last a quarter beyond their lifetime. */
 const REST_MS = 1.25 * RECEIPT_LIFETIME_MS + 60_000;
-
-/** The events of the scenario with a store. A late request for a page takes the place of its steady fault. */
-export function makeTransfersPlan(seed: number): StoredPlan & { readonly late: PageRequest } {
-  const plan = makeStoredPlan(seed);
-  const late = seed % 2 === 1 ? "claim" : "commit";
-  return { ...plan, late, about: plan.about.replace(plan.steady, `late ${late} of a page`) };
-}
 
 /** Runs the scenario with lists, idempotency keys and sends of one seed, and reports each rule that it violates. */
 export function runTransfers(task: Task, onTrace?: (line: string) => void): Promise<Report> {

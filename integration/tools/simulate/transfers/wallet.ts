@@ -61,7 +61,7 @@ export class Wallet extends DistributedActor.with(...METHODS) {
     if (this.#random() < 0.3) throw new Error("The wallet rejects the transfer.");
   }
 
-  override onSendFailed({ args: [call, amount] }: FailedSend<Parameters<Wallet["credit"]>>): void {
+  onSendFailed({ args: [call, amount] }: FailedSend<Parameters<Wallet["credit"]>>): void {
     this.#note((books) => {
       books.balance += amount;
       books.refunded.push(call);
