@@ -74,7 +74,8 @@ export interface ListsAndSends {
    * current call, and is delivered afterwards. It takes effect once, after this actor's earlier sends to that receiver.
    * If the receiver throws, this actor's `onSendFailed` is called.
    *
-   * The methods throw `NOT_SENDABLE`, or `TOO_LARGE` if the undelivered sends would exceed `maxStorageBytes`.
+   * The methods throw `NOT_SENDABLE`, or `TOO_LARGE` if the undelivered sends to one receiver would exceed
+   * `maxStorageBytes`, or those to all receivers four times as much.
    */
   send<Ref extends AnyActorRef>(receiver: Ref): Sender<Ref>;
 }

@@ -1,4 +1,4 @@
-import { DistributedActor, type FailedSend, withOptions } from "@rollcall/cluster/actors";
+import { type ActorRef, DistributedActor, type FailedSend, withOptions } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { describe, expect, it, vi } from "vitest";
 import { entities } from "../../src/index.js";
@@ -170,6 +170,33 @@ describe("a send", () => {
     expect(world.stored("b")).toEqual({ count: 1, rate: 0 });
   });
 
+  it("gets through although two receivers look each other up at the same moment", async () => {
+    await using world = new StoredWorld({}, { seed: 3 });
+    const { boxes } = await world.add();
+    const pay = (from: string, to: string) => {
+      const credit = world.script(async (storage, { clock }) => {
+        await sleep(clock, 100);
+        storage.set("seen", await withOptions(boxes.get(from), { readOnly: true }).add(0));
+      });
+      return world.call(boxes.get(from), sendTo(to, credit));
+    };
+    await world.outcome(Promise.all([pay("a", "b"), pay("b", "a")]));
+    await world.clock.advance(30_000);
+    expect([world.stored("a"), world.stored("b")]).toEqual([{ seen: 0 }, { seen: 0 }]);
+  });
+
+  it("to a healthy receiver has room beside a receiver that is stuck, within a limit for all", async () => {
+    await using world = new StoredWorld({ maxStorageBytes: 1_000 });
+    const { boxes, system } = await world.add();
+    const absent = entities(system).proxy("absent", Box);
+    const send = (to: ActorRef<Box>) => world.run(boxes.get("a"), (storage) => storage.send(to).add());
+    while ((await send(absent.get("b"))) !== "TOO_LARGE");
+    expect(await send(boxes.get("b"))).toBeUndefined();
+    const outcomes: unknown[] = [];
+    for (const key of keysUpTo(40)) outcomes.push(await send(absent.get(key)));
+    expect([outcomes.at(-1), world.stored("b")]).toEqual(["TOO_LARGE", { count: 1 }]);
+  });
+
   it("is shown as stuck while the receiver lacks its method, and arrives after the deploy", async () => {
     class Old extends DistributedActor.with("other") {
       other(): void {}
@@ -181,7 +208,7 @@ describe("a send", () => {
     const later = types.proxy("later", Box).get("b");
     const send = (count: number) =>
       world.run(node.boxes.get("a"), (storage) => void keysUpTo(count).map(() => storage.send(later).add()));
-    expect([await send(2), await send(4)]).toEqual([undefined, "TOO_LARGE"]);
+    expect([await send(2), await send(5)]).toEqual([undefined, "TOO_LARGE"]);
     await world.clock.advance(30_000);
     const pending = {
       to: 'later "b"',

@@ -1,8 +1,10 @@
 import { type Clock, detached, sleep } from "@rollcall/core";
 import { backoffMs, Queue } from "@rollcall/core/internal";
+import { hashText } from "@rollcall/membership/internal";
 
 /** Number of steps of one instance that run at a time. */
 const AT_ONCE = 128;
+const LAST_PAUSE_MS = 5_000;
 
 export interface Chore {
   /** Asked before each step. */
@@ -36,6 +38,7 @@ export class Chores {
 
   async #run(name: string, chore: Chore): Promise<void> {
     for (let failures = 0; this.#gate.failure === undefined && chore.isDue(); ) {
+      const begunAt = this.#clock.now();
       try {
         await this.#step(chore);
         failures = 0;
@@ -43,8 +46,11 @@ export class Chores {
         // The record has all that is left to do, and the next instance goes on.
         if (this.#gate.failure !== undefined) break;
         chore.failed(error);
+        // Two receivers that have timed out waiting for each other must not meet again.
+        const now = this.#clock.now();
+        const jitterMs = (Math.min(now - begunAt, LAST_PAUSE_MS) / 2) * ((hashText(name + now).low >>> 0) / 2 ** 32);
         // A signal of its own, because Node.js warns of many listeners on one.
-        await sleep(this.#clock, backoffMs(failures++, 20, 5_000), AbortSignal.any([this.#stopped]));
+        await sleep(this.#clock, backoffMs(failures++, 20, LAST_PAUSE_MS) + jitterMs, AbortSignal.any([this.#stopped]));
       }
     }
     this.#running.delete(name);
