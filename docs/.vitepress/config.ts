@@ -46,6 +46,8 @@ export default defineConfig({
         items: [
           { text: "Getting started", link: "/guide/getting-started" },
           { text: "Discovery", link: "/guide/node-discovery" },
+          { text: "Tutorial", link: "/guide/tutorial" },
+          { text: "Backends", link: "/guide/backends" },
           { text: "Platforms", link: "/guide/platforms" },
           { text: "Actors", link: "/guide/actors" },
           { text: "Entities and storage", link: "/guide/entities" },
@@ -70,8 +72,6 @@ export default defineConfig({
         text: "Setup",
         collapsed: true,
         items: [
-          { text: "From nothing to production", link: "/guide/tutorial" },
-          { text: "Backends", link: "/guide/backends" },
           { text: "Clients", link: "/guide/clients" },
           { text: "Installing", link: "/guide/installing" },
           { text: "Jest and bundlers", link: "/guide/projects" },
