@@ -3,6 +3,8 @@ import { isText } from "@rollcall/core/adapter";
 
 /** Metadata key with the id of an announced instance. */
 export const ID_KEY = "rollcall-id";
+/** Begins the name of the check of an announced instance. */
+export const CHECK_NAME = "Rollcall node";
 
 interface Located {
   readonly Meta?: Readonly<Record<string, unknown>> | null;
@@ -40,12 +42,23 @@ export function createdAt(entry: unknown): number {
   return Number((Object(entry) as HealthEntry).Service?.CreateIndex) || 0;
 }
 
-/** `expired`: only heartbeats are missing, as they are for all instances after a pause of their agent. */
+/** `expired`: only results are missing, as they are for all instances after a pause or a restart of their agent. */
 export function healthOf(entry: unknown): "expired" | "failing" | "passing" {
   const { Checks } = Object(entry) as HealthEntry;
   const failed = Array.isArray(Checks) ? Checks.filter((check) => Object(check).Status !== "passing") : [];
   if (failed.length === 0) return "passing";
-  return failed.every((check) => /^TTL expired/.test(Object(check).Output)) ? "expired" : "failing";
+  return failed.every(lacksResult) ? "expired" : "failing";
+}
+
+/**
+ * An agent that restarts makes its checks critical, without an output, until their next result. The TTL check of another
+ * program looks the same when that program fails it on purpose, so it counts as failed.
+ */
+function lacksResult(check: unknown): boolean {
+  const { Name, Output, Status, Type } = Object(check);
+  const isRunByAgent = ["tcp", "http", "grpc"].includes(Type);
+  const isRestored = Status === "critical" && Output === "" && (isRunByAgent || String(Name).startsWith(CHECK_NAME));
+  return isRestored || /^TTL expired/.test(Output);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { DiscoveryError, formatEndpoint, isHost, type ServiceInstance } from "@rollcall/core";
-import { ID_KEY } from "../health-entry.js";
+import { CHECK_NAME, ID_KEY } from "../health-entry.js";
 import type { CheckedOptions } from "../options.js";
 
 type Refuse = (why: string) => never;
@@ -55,7 +55,7 @@ export function serviceRecord(self: ServiceInstance, name: string, options: Chec
       port: self.port,
       tags: [tag].flat(),
       meta: metaOf(self, refuse),
-      check: { checkid: checkId, name: `Rollcall node ${self.id ?? formatEndpoint(self)}`, ...checkFor(self, options) },
+      check: { checkid: checkId, name: `${CHECK_NAME} ${self.id ?? formatEndpoint(self)}`, ...checkFor(self, options) },
     },
   };
 }
