@@ -58,7 +58,7 @@ export class RoomsRunner {
     for (const name of NAMES) this.#start(name);
     await allUp();
     if (!signal.aborted) emit({ event: "page", url: balancer.url, at: clock.now() });
-    for (const room of ROOMS) void announce(balancer.url, room, "This room moves with its messages.", signal);
+    await this.#greet();
     for (let turn = 0; !signal.aborted; turn++) {
       await this.#until(() => false, pauseMs);
       if (signal.aborted) return;
@@ -81,6 +81,19 @@ export class RoomsRunner {
   killAll(): void {
     this.#isEnding = true;
     for (const process of this.#running.values()) process.kill();
+  }
+
+  /** Writes a message into each room, so that the first restart has messages to move. */
+  async #greet(): Promise<void> {
+    const { balancer, signal } = this.#context;
+    let greeted = 0;
+    for (const room of ROOMS) {
+      void announce(balancer.url, room, "This room moves with its messages.", signal).then(() => {
+        greeted++;
+        this.#wait.check();
+      });
+    }
+    await this.#until(() => greeted === ROOMS.length, Infinity);
   }
 
   #start(name: Name): void {
