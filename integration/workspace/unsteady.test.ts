@@ -91,6 +91,7 @@ const IMPORTS = `
   import { Child } from ${from("integration/harness/processes/child.ts")};
   import { ServerProcess } from ${from("integration/harness/servers/server-process.ts")};
   import { check, within } from ${from("packages/conformance/src/verdict.ts")};
+  import { DiscoveryError } from "@rollcall/core";
   const never = () => new Promise(() => {});
 `;
 
@@ -99,6 +100,8 @@ const TESTS: [name: string, isExcusable: boolean, body: string][] = [
   ["expect.poll that runs out", true, "await expect.poll(() => 1, { timeout: 1 }).toBe(2)"],
   ["until that runs out", true, "await until(() => false, () => 'never', 1)"],
   ["a signal that times out", true, "throw new DOMException('late', 'TimeoutError')"],
+  ["a request that a server has not finished in time", true, "throw new DiscoveryError('TIMED_OUT', 'late')"],
+  ["a request that a server has refused", false, "throw new DiscoveryError('UNAVAILABLE', 'timed out')"],
   ["a wait of a conformance case", true, "await within(never(), 1, 'late')"],
   [
     "a line that a process does not print in time",

@@ -27,7 +27,9 @@ const POLL_TIMEOUT = "Matcher did not succeed in time.";
 
 /** Whether an error of a test, as vitest reports it, is a timeout or a server that did not start. */
 export function isExcusable(error: unknown): boolean {
-  const { cause, name, operator } = Object(error) as Record<string, unknown>;
+  const { cause, code, name, operator } = Object(error) as Record<string, unknown>;
+  // An adapter has waited for its server. The timeout of a call to an actor is not excused: the call may be lost.
+  if (name === "DiscoveryError") return code === "TIMED_OUT";
   // The conformance suites throw only assertion errors, and mark their waits with the operator.
   return EXCUSABLE_NAMES.includes(name) || operator === "timeout" || Object(cause).message === POLL_TIMEOUT;
 }
