@@ -11,7 +11,6 @@ export default {
     "@rollcall/.+",
     "msgpackr",
     // Tests start these as programs, or run examples of the documentation that import them.
-    "@arethetypeswrong/cli",
     "@grpc/proto-loader",
     "lib0",
     "mocha",

@@ -32,6 +32,7 @@ export class Consumer implements AsyncDisposable {
         types: ["node"],
         strict: true,
         skipLibCheck: false,
+        skipDefaultLibCheck: true,
         noEmit: true,
       },
     });

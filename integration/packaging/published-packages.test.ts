@@ -1,12 +1,12 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { checkPackage, createPackageFromTarballData } from "@arethetypeswrong/core";
 import { publint } from "publint";
 import { formatMessage } from "publint/utils";
 import { describe, expect, inject, it } from "vitest";
 import { entryPoints, REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { Consumer } from "./consumer.ts";
-import { run } from "./npm.ts";
-import { filesIn, NEST_APPLICATION, PACKED, TARBALLS } from "./packed-packages.ts";
+import { filesIn, NEST_APPLICATION, PACKED } from "./packed-packages.ts";
 
 const nodes = inject("nodes");
 
@@ -33,8 +33,8 @@ describe.concurrent.each(PACKED)("$manifest.name, packed", (pkg) => {
   });
 
   it("has types that work with every module resolution", async () => {
-    const attw = join(REPOSITORY, "node_modules/.bin/attw");
-    await run(TARBALLS, attw, [pkg.tarball, "--no-definitely-typed", "--format", "ascii"]);
+    const result = await checkPackage(createPackageFromTarballData(readFileSync(pkg.tarball)));
+    expect(result).toMatchObject({ types: { kind: "included" }, problems: [] });
   });
 
   it("type-checks and runs with import and require if no other package is installed", async () => {

@@ -8,17 +8,17 @@ export const WITH_REQUIRE =
 
 /** Makes esbuild use the sources of our packages, so that they need not be built first. */
 export function fromSources(): Plugin {
-  const sources = new Map(
+  const sources = Object.fromEntries(
     workspacePackages().flatMap((pkg) =>
       entryPoints(pkg).map(([specifier, source]) => [specifier, join(REPOSITORY, pkg.folder, source)] as const),
     ),
   );
   return {
     name: "sources of our packages",
-    setup({ initialOptions, onResolve }) {
+    setup({ initialOptions }) {
       // The files with side effects that package.json names are those of the build.
       initialOptions.ignoreAnnotations = true;
-      onResolve({ filter: /^@rollcall\// }, ({ path }) => ({ path: sources.get(path) ?? "" }));
+      initialOptions.alias = sources;
     },
   };
 }

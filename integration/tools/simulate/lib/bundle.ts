@@ -1,6 +1,6 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, type Plugin } from "esbuild";
 import { fromSources, WITH_REQUIRE } from "../../../../scripts/lib/from-sources.ts";
@@ -88,7 +88,8 @@ function patching({ file, edits }: Patch): Plugin {
             throw new Error(`${file} contains the text to replace ${times} times instead of once: ${find}`);
         }
       });
-      onLoad({ filter: /\.ts$/ }, async (args) => {
+      // esbuild asks this process about each file that the filter matches.
+      onLoad({ filter: new RegExp(`${basename(path)}$`) }, async (args) => {
         if (args.path !== path) return undefined;
         let contents = await readFile(path, "utf8");
         for (const [find, replace] of edits) contents = contents.replace(find, () => replace);
