@@ -4,6 +4,7 @@ import { defineConfig } from "vitest/config";
 import { results } from "./scripts/lib/results-reporter.ts";
 import { WITHOUT_VARIABLE } from "./scripts/lib/server-report.ts";
 import {
+  COMPUTING_TESTS,
   LONE_TESTS,
   NIGHTLY_TESTS,
   PACKED_TESTS,
@@ -134,10 +135,24 @@ export default defineConfig({
         test: {
           name: "servers-system",
           include: SERVER_TESTS,
-          exclude: [...LEFT_OUT, ...LONE_TESTS, SUITE_TESTS],
+          exclude: [...LEFT_OUT, ...LONE_TESTS, ...COMPUTING_TESTS, SUITE_TESTS],
           sequence: { groupOrder: 3 },
-          maxWorkers: Math.min(availableParallelism(), 4),
+          // Each file starts several processes, and the suites of adapters run at the same time.
+          maxWorkers: Math.min(Math.ceil(availableParallelism() / 2), 4),
           maxConcurrency: 8,
+        },
+      },
+      {
+        extends: true,
+        test: {
+          name: "servers-computing",
+          include: COMPUTING_TESTS,
+          exclude: LEFT_OUT,
+          sequence: { groupOrder: 4 },
+          maxWorkers: availableParallelism(),
+          // With their low priority, these tests can stand still for minutes.
+          testTimeout: 900_000,
+          hookTimeout: 900_000,
         },
       },
       {
@@ -146,7 +161,7 @@ export default defineConfig({
           name: "servers-alone",
           include: LONE_TESTS,
           exclude: LEFT_OUT,
-          sequence: { groupOrder: 4 },
+          sequence: { groupOrder: 5 },
           maxWorkers: 1,
         },
       },

@@ -1,18 +1,32 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { isIn, LONE_TESTS, NIGHTLY_TESTS, SERVER_TESTS, SUITES, suiteOf } from "../../scripts/lib/test-groups.ts";
+import {
+  COMPUTING_TESTS,
+  isIn,
+  LONE_TESTS,
+  NIGHTLY_TESTS,
+  SERVER_TESTS,
+  SUITES,
+  suiteOf,
+} from "../../scripts/lib/test-groups.ts";
 import { compareTests } from "../../scripts/lib/test-order.ts";
 import { filesOf, REPOSITORY } from "../../scripts/lib/workspace.ts";
 
 it.each([
   ["packages/a/test/b.test.ts", []],
-  ["packages/a/test/b.slow.test.ts", ["servers"]],
+  ["packages/a/test/b.slow.test.ts", ["servers", "computing"]],
+  ["packages/conformance/test/b.slow.test.ts", ["servers"]],
   ["integration/adapters/etcd/b.test.ts", ["servers"]],
   ["integration/b.nightly.test.ts", ["servers", "nightly"]],
   ["integration/b.alone.nightly.test.ts", ["servers", "nightly", "alone"]],
 ])("%s belongs to the groups %j", (file, expected) => {
-  const groups = Object.entries({ servers: SERVER_TESTS, nightly: NIGHTLY_TESTS, alone: LONE_TESTS });
+  const groups = Object.entries({
+    servers: SERVER_TESTS,
+    nightly: NIGHTLY_TESTS,
+    alone: LONE_TESTS,
+    computing: COMPUTING_TESTS,
+  });
   expect(groups.filter(([, group]) => isIn(group, file)).map(([name]) => name)).toEqual(expected);
 });
 

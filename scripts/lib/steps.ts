@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { constants, setPriority } from "node:os";
+import { constants, getPriority, setPriority } from "node:os";
 import { REPOSITORY } from "./workspace.ts";
 
 /** The variable with the name of the running step. Steps within a step keep the name of the outer one. */
@@ -11,6 +11,8 @@ export interface Step {
   readonly command: readonly [program: string, ...args: string[]];
   /** Whether a failure ends the run. Default false, so that one run shows all failures. */
   readonly essential?: boolean;
+  /** Whether the command gives way to other processes. It still comes before steps in the background. */
+  readonly givesWay?: boolean;
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -67,7 +69,10 @@ export function allPassed(results: readonly StepResult[]): boolean {
 }
 
 /** Finds programs on PATH, where npm puts node_modules/.bin first. */
-function run({ command: [program, ...args], env, name }: Step, output?: Buffer[]): Promise<number | undefined> {
+function run(
+  { command: [program, ...args], env, givesWay, name }: Step,
+  output?: Buffer[],
+): Promise<number | undefined> {
   return new Promise((resolve) => {
     const child = spawn(program, args, {
       cwd: REPOSITORY,
@@ -76,7 +81,10 @@ function run({ command: [program, ...args], env, name }: Step, output?: Buffer[]
       // On Windows npm's commands are .cmd files, which need a shell.
       shell: process.platform === "win32",
     });
-    if (output && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
+    const { PRIORITY_BELOW_NORMAL, PRIORITY_LOW } = constants.priority;
+    // Only root may raise a priority.
+    const priority = Math.max(getPriority(), output ? PRIORITY_LOW : PRIORITY_BELOW_NORMAL);
+    if ((output || givesWay) && child.pid !== undefined) setPriority(child.pid, priority);
     for (const stream of [child.stdout, child.stderr]) stream?.on("data", (chunk: Buffer) => output?.push(chunk));
     child.once("error", (error) => {
       console.error(`${program}: ${error.message}`);

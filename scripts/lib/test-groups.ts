@@ -32,6 +32,12 @@ export const NIGHTLY_TESTS = [
 /** Tests that send requests at a fixed rate, or need a processor for long. Beside others, they fall behind. */
 export const LONE_TESTS = ["**/*.alone.test.ts", "**/*.alone.nightly.test.ts"];
 
+/** Slow tests that only compute, most of them in virtual time. They get the processor time that the others leave. */
+export const COMPUTING_TESTS = [
+  "packages/!(conformance)/test/**/*.slow.test.ts",
+  "integration/tools/simulate/mutants.slow.test.ts",
+];
+
 /** The tests of `npm run test:servers`. They need a server, a network namespace, or much time. */
 export const SERVER_TESTS = [
   "**/*.slow.test.ts",

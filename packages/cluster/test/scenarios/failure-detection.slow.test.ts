@@ -290,4 +290,4 @@ it("with 5 % packet loss, none of thirty members is unreachable in ten minutes",
       .filter((event) => !event.startsWith("snapshot")),
   ).toEqual([]);
   expect(areUnited(systems)).toBe(true);
-}, 120_000);
+});

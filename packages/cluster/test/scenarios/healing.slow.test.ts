@@ -82,7 +82,7 @@ describe("a network that heals while its sides remove each other", () => {
     }
     expect(Math.min(...left)).toBeGreaterThan(0);
     expect(left.filter((count) => count < 2).length).toBeLessThanOrEqual(2);
-  }, 120_000);
+  });
 });
 
 describe("short splits", () => {

@@ -5,7 +5,7 @@ import { numbered, type Three, type WorkerNode, WorkerWorld } from "../support/w
 const SEEDS = seeds(6);
 
 // A seed with 20 nodes needs 20 s of a processor.
-describe("workers under faults", { timeout: 400_000 }, () => {
+describe("workers under faults", () => {
   it("10,000 of a killed node run again within 10 s", async () => {
     await using world = new WorkerWorld({ store: true });
     const [first] = (await world.add(1, { capacity: 1_000, startsPerSecond: 10_000 })) as [WorkerNode];
