@@ -3,7 +3,7 @@ import { etcdDiscovery } from "./discovery.js";
 import { etcdLease } from "./lease.js";
 import type { EtcdDiscoveryOptions, EtcdLeaseOptions } from "./options.js";
 
-/** Options of `etcdBackend`: those of `etcdDiscovery`, and these. */
+/** Options of `etcdBackend`, which also takes all options of `etcdDiscovery`. */
 export interface EtcdBackendOptions extends Omit<EtcdDiscoveryOptions, "service"> {
   /** Name of the service. Default: the name of the system. */
   readonly service?: string | undefined;

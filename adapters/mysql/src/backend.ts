@@ -10,7 +10,7 @@ import { MYSQL_STORE_DEFAULTS, storeOn } from "./store/store.js";
 export interface MysqlBackendOptions extends MysqlServerOptions {
   /** Name of the service, for discovery and leases. Default: the name of the system. */
   readonly service?: string;
-  /** Timeout for each request, in milliseconds. Leases use at most 2,500. Default: that of each part. */
+  /** Timeout for each request, in milliseconds. Leases use at most 2,500. By default, each part has its own. */
   readonly timeoutMs?: number;
 }
 

@@ -7,16 +7,16 @@ import type { DependencyContainer } from "tsyringe";
 import type { HostChoice } from "./host-choice.js";
 
 /**
- * Settings of a node. `ClusterSystem.start` passes them with the defaults to its `configure` function, for it to
- * change. Durations are milliseconds.
+ * The settings of a node. `ClusterSystem.start` passes the defaults to your `configure` function, which changes them.
+ * Durations are milliseconds.
  */
 export interface ClusterSettings extends MembershipSettings {
   /** The address of this node, and what it tells other nodes about itself. */
   node: {
     /**
-     * Host name or IP address at which other nodes reach this node. `auto` finds one of this machine's addresses.
-     * `{ subnet }`, `{ interface }` and `{ family }` do so among some of them; a subnet can also be a string such as
-     * `10.0.0.0/16`. Default `127.0.0.1`.
+     * Host name or IP address at which other nodes reach this node. With `auto`, the node chooses one of this machine's
+     * addresses. `{ subnet }`, `{ interface }` and `{ family }` limit that choice. You can also give a subnet as a
+     * string, such as `10.0.0.0/16`. Default `127.0.0.1`.
      */
     get host(): string;
     set host(value: string | HostChoice);
@@ -28,7 +28,10 @@ export interface ClusterSettings extends MembershipSettings {
     /** Port to listen on if it differs from `port`, as behind a port mapping. Default: `port`. */
     get bindPort(): number | undefined;
     set bindPort(value: number | string | undefined);
-    /** How long an automatic `host` waits for the network, or for a listing that decides. Default 15,000. */
+    /**
+     * How long a node that chooses its own `host` waits for the network, or for a listing that shows which address to
+     * use. Default 15,000.
+     */
     hostTimeoutMs?: number | undefined;
     /**
      * Data that this node sends in a handshake, for the `admission` hook of other nodes. At most 1,024 bytes as JSON.
@@ -36,46 +39,50 @@ export interface ClusterSettings extends MembershipSettings {
      */
     metadata: Record<string, string>;
     /**
-     * What this node is for, such as `worker`. All members see it as `member.attributes`, like `zone` and `version`. At
-     * most 16 texts of letters, digits, dots, dashes and underscores. Default: none.
+     * What this node is for, such as `worker`. All members see the roles in `member.attributes`, beside `zone` and
+     * `version`. At most 16 strings of letters, digits, dots, dashes and underscores. Default: none.
      */
     roles?: readonly string[] | undefined;
-    /** Where this node runs, such as `eu-central-1a`: a text like those of `roles`. Default: none. */
+    /** Where this node runs, such as `eu-central-1a`. The same characters are allowed as in `roles`. Default: none. */
     zone?: string | undefined;
     /**
-     * The version of your program, such as `1.4.2`. With it, a rolling update moves each entity, singleton and job once.
-     * Default: none.
+     * The version of your program, such as `1.4.2`. If it is set, a rolling update moves each entity, singleton and job
+     * only once. Default: none.
      */
     version?: string | undefined;
   };
-  /** Finds other nodes. Without it, they meet through `cluster.join`. The system does not dispose it. Default: none. */
+  /**
+   * Finds other nodes. Without a discovery, your program has to call `cluster.join`. The system does not dispose the
+   * discovery. Default: none.
+   */
   discovery: ServiceDiscovery | undefined;
   /**
-   * All that one server can do for the cluster, such as `postgresBackend({ url })`. It fills the settings for running
-   * safely that the program has not set, and has the store for `store: true`. The system disposes what it has opened.
-   * Default: none.
+   * One server that provides discovery and leases, such as `postgresBackend({ url })`. The backend chooses safe values
+   * for the settings that your program has not set. The backend of a database also provides the store for
+   * `store: true`. The system closes the connections that it has opened. Default: none.
    */
   backend?: Backend | undefined;
   /**
-   * Makes this node a client, for a script or a web tier. A client calls actors and uses topics. It hosts nothing, is not
-   * a member, and reconnects by itself. It ignores its ports, `announce`, and the settings by which members decide.
-   * Default `false`.
+   * Makes this node a client, for a script or a web tier. A client calls actors and uses topics. It hosts nothing, is
+   * not a member, and reconnects by itself. It ignores the settings for ports, for announcing, and for the decisions of
+   * members. Default `false`.
    */
   client?: boolean | undefined;
-  /** Whether the node announces itself through `discovery`, if that can announce. Default `true`. */
+  /** Whether the node registers itself with `discovery`, if the discovery supports announcing. Default `true`. */
   announce: boolean;
   /**
-   * A registry that gives leases, such as `etcdLease({ … })`, for `lease()`, for fencing tokens, and where other settings
-   * name none of their own. The system does not dispose it. Default: none.
+   * A registry that grants leases, such as `etcdLease({ … })`. The node uses this registry for `lease()`, for fencing
+   * tokens, and for each setting that needs a lease and names no other registry. The system does not dispose it.
+   * Default: none.
    */
   lease: Lease | undefined;
   /**
-   * A secret that all nodes of the system share. Both sides of a connection prove that they know it before they
-   * exchange anything else. It has at least 16 bytes that cannot be guessed, as `openssl rand -base64 32` makes them. A
-   * string counts as UTF-8; `{ file }` names a file that contains the secret. Of several secrets, the node proves the
-   * first and accepts all, so that the secret can be changed while the cluster runs. It encrypts nothing after the
-   * handshake: use `tls` for that. A backend takes it from `ROLLCALL_SECRET` or `ROLLCALL_SECRET_FILE`, and
-   * one with a store generates a secret otherwise. Default: none, and any process that reaches the port can join.
+   * A secret that all nodes of the system share. Both sides of a connection prove that they know the secret before they
+   * exchange anything else. It needs at least 16 random bytes: use `openssl rand -base64 32`. A string counts as UTF-8;
+   * `{ file }` names a file that contains the secret. To change the secret in a running cluster, give a list: the node
+   * proves the first secret and accepts all. A secret does not encrypt the traffic: use `tls` for that. A backend reads
+   * the secret from `ROLLCALL_SECRET` or `ROLLCALL_SECRET_FILE`. If neither is set, a backend with a store generates a
+   * secret. Default: none, and any process that reaches the port can join.
    */
   secret: Secret | undefined;
   /**
@@ -84,16 +91,16 @@ export interface ClusterSettings extends MembershipSettings {
    */
   tls: TlsSettings | undefined;
   /**
-   * Makes `secret` or `tls` optional, so that rolling restarts can add or remove it. The node uses the named protection
-   * where a peer has it, and meets the other peers as it would without that setting. With a backend, the default is the
+   * Makes `secret` or `tls` optional, so that rolling restarts can add or remove that protection. The node uses the
+   * protection with peers that have it, and also accepts peers that lack it. With a backend, the default is the
    * variable `ROLLCALL_TRANSITION`. Default: none.
    */
   transition?: "secret" | "tls" | undefined;
   /**
    * Allows the node to listen beyond this machine although neither `secret` nor `tls` restricts access. Otherwise such
-   * a node fails to start with `INSECURE`. It also turns off the secret that a backend with a store generates. A backend
-   * that generates none turns this on if it chooses `node.host`, unless the program assigns `secret` or `insecure`.
-   * Default `false`.
+   * a node fails to start with `INSECURE`. The setting also turns off the secret that a backend with a store generates.
+   * If a backend generates no secret and chooses `node.host`, it sets `insecure`, unless your program assigns `secret`
+   * or `insecure`. Default `false`.
    */
   insecure: boolean;
   /**
@@ -103,7 +110,10 @@ export interface ClusterSettings extends MembershipSettings {
   logger: Logger;
   /** Attempts to join the nodes that `discovery` lists. */
   join: {
-    /** Maximum number of join attempts at a time. More find a separate cluster sooner, and load it more. Default 3. */
+    /**
+     * Maximum number of join attempts at a time. With a higher number, the node finds a separate cluster sooner, but
+     * causes more load. Default 3.
+     */
     maxConcurrentJoins: number;
     /**
      * Delay after a failed join attempt. It starts low because at a cold start the other nodes are often not listening
@@ -128,7 +138,10 @@ export interface ClusterSettings extends MembershipSettings {
   };
   /** Subscriptions to the events of the cluster. */
   events: {
-    /** Maximum number of events that wait for a subscriber. Beyond it, the next event is `lagged`. Default 1,000. */
+    /**
+     * Maximum number of events that wait for a subscriber. A subscriber that falls further behind gets the event
+     * `lagged`. Default 1,000.
+     */
     buffered: number;
   };
   /** Calls to actors. */
@@ -138,13 +151,14 @@ export interface ClusterSettings extends MembershipSettings {
   /** How nodes exchange the actors that are registered with the receptionist. */
   receptionist: ReceptionistSettings;
   /**
-   * Replaces parts by registering `CLUSTER_TOKENS` or `JOIN_TOKENS` in the system's own container. Resolving a token there
-   * gives its default. Default: none.
+   * Replaces parts of the node by registering `CLUSTER_TOKENS` or `JOIN_TOKENS` in the system's own container. To wrap
+   * a default part, resolve its token in that container first. Default: none.
    */
   register: ((container: DependencyContainer) => void) | undefined;
   /**
-   * The tsyringe container of the application, also of another copy or version. The system's own container descends from
-   * it. Default: none, or with `register` the global container of Rollcall's copy of tsyringe.
+   * The tsyringe container of your application. It may come from another copy or version of tsyringe. The system
+   * creates its own container as a child of this container. Default: none, or with `register` the global container of
+   * Rollcall's copy of tsyringe.
    */
   container?: { createChildContainer(): unknown } | undefined;
 }

@@ -8,15 +8,16 @@ export type FurtherArguments<Class> = ArgumentsOf<Class> extends [key: string, .
 /** An actor class whose constructor takes the key first, or nothing. */
 export type EntityClass = new (key: string, ...args: never[]) => AnyActor;
 
-/** Actors that exist once in the cluster for each key. */
+/** An entity is an actor that exists once in the whole cluster for each key. */
 export interface Entities {
   /**
-   * Lets this node own entities of a type, as long as it is up.
+   * Makes this node a host of an entity type. While the node is up, it owns a share of the type's keys.
    *
-   * @param type the same on all nodes: letters, digits, `_` and `-`
-   * @param actor an actor class with options
-   * @param args the arguments of its constructor after the key
-   * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION`, `NAME_TAKEN` if the node hosts the type already, or `SHUT_DOWN`
+   * @param type the name of the type, which must be the same on all nodes: letters, digits, `_` and `-`
+   * @param actor an actor class with options, such as `{ actor: Room, store: true }`
+   * @param args the arguments that the constructor gets after the key
+   * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION`, `NAME_TAKEN` if the node hosts the type already, or
+   * `SHUT_DOWN`
    */
   host<Class extends EntityClass>(
     type: string,
@@ -25,27 +26,33 @@ export interface Entities {
   ): EntityType<InstanceType<Class>>;
   // TypeScript 5 and 6 cannot infer the class from this union if the options have a derived type.
   /**
-   * Lets this node own entities of a type, as long as it is up.
+   * Makes this node a host of an entity type. While the node is up, it owns a share of the type's keys.
    *
-   * @param type the same on all nodes: letters, digits, `_` and `-`
-   * @param actor an actor class, which may have the hooks of `EntityHooks`; or a class with options
-   * @param args the arguments of its constructor after the key
-   * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION`, `NAME_TAKEN` if the node hosts the type already, or `SHUT_DOWN`
+   * @param type the name of the type, which must be the same on all nodes: letters, digits, `_` and `-`
+   * @param actor an actor class, or a class with options. The class may have the hooks of `EntityHooks`
+   * @param args the arguments that the constructor gets after the key
+   * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION`, `NAME_TAKEN` if the node hosts the type already, or
+   * `SHUT_DOWN`
    */
   host<Class extends EntityClass>(
     type: string,
     actor: (Class & Sound<Class>) | EntitySpec<Class & Sound<Class>>,
     ...args: FurtherArguments<Class>
   ): EntityType<InstanceType<Class>>;
-  /** Calls entities of a type that other nodes host. @throws ActorError `INVALID_ACTOR` or `INVALID_OPTION` */
+  /**
+   * Lets this node call the entities of a type without hosting the type.
+   *
+   * @throws ActorError `INVALID_ACTOR` or `INVALID_OPTION`
+   */
   proxy<Class extends EntityClass>(
     type: string,
     actor: Class & Sound<Class>,
     options?: EntityTypeOptions,
   ): EntityType<InstanceType<Class>>;
   /**
-   * This node no longer hosts the type, and may host it again later. Its entities are passivated, and their states go to
-   * the next owners. Resolves then. References keep working.
+   * Stops hosting a type on this node. The node passivates its entities of that type, and hands their states to the
+   * next owners. The promise resolves when the handover is complete. References keep working, and the node may host the
+   * type again later.
    */
   stop(type: string): Promise<void>;
 }

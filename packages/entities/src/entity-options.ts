@@ -13,29 +13,41 @@ import { type EntityOperations, LIMIT_RULES, STORAGE_RULES } from "@rollcall/clu
 import { checkOptionNames, checkValues, optionRule } from "@rollcall/core";
 import type { Placement } from "./shards/placement.js";
 
-/** Optional hooks of entities, besides those of all actors. */
+/** The optional hooks of an entity. An entity can also have the hooks of an ordinary actor. */
 export interface EntityHooks<State = unknown> {
   /**
    * Called when the entity becomes active, after `onStart` and before any call.
    *
-   * @param state what `onPassivate` of the entity returned last; undefined the first time, and after a crash
+   * @param state the value that `onPassivate` last returned for this key. It is undefined at the first activation, and
+   * after a crash of the owner
    */
   onActivate?(state: State | undefined): void | Promise<void>;
   /**
-   * Called after the last call and before `onStop`: the entity was idle, moves to another node, or its node leaves. The
-   * returned state goes to `onActivate` when the entity is called again, on whichever node. If it throws, the
-   * entity goes on, and it is called again.
+   * Called when the entity is about to stop because it is idle, its key moves, or its node leaves. The hook runs after
+   * the last call and before `onStop`.
+   *
+   * The next instance gets the returned state in `onActivate`, even on another node. If the hook throws, the entity
+   * keeps running, and the node calls the hook again later.
    */
   onPassivate?(): State | Promise<State>;
-  /** Called at the time of an alarm of `this.context.storage`, like a call. If it throws, it is called again later. */
+  /**
+   * Called when an alarm of `this.context.storage` is due. The hook waits in the mailbox like a call. If the hook
+   * throws, the node calls it again later.
+   */
   onAlarm?(name: string, attempt?: AlarmAttempt): void | Promise<void>;
-  /** Called like a call when the receiver of a `storage.send` has thrown an error. If it throws, it is called again later. */
+  /**
+   * Called when the receiver of a `storage.send` has thrown an error. The hook waits in the mailbox like a call. If the
+   * hook throws, the node calls it again later.
+   */
   onSendFailed?(send: FailedSend): void | Promise<void>;
-  /** Finishes the work of an `onSendFailed` that has committed early and has not returned. It is called until it returns. */
+  /**
+   * Called if `onSendFailed` was interrupted after a part of its writes had been committed. Finish the compensation
+   * here. The node repeats this hook until the hook returns without an error.
+   */
   onCompensationInterrupted?(send: FailedSend): void | Promise<void>;
 }
 
-/** Options of a type, the same on all nodes. */
+/** The options of a type that must be the same on all nodes. */
 export interface EntityTypeOptions {
   /** Assigns keys to nodes. Default `rendezvous()`. */
   readonly placement?: Placement | undefined;
@@ -53,15 +65,21 @@ export interface EntitySpec<Class extends ActorClass>
   /** Time after which the state of a passivated entity is deleted, in milliseconds. Default: it is kept. */
   readonly expireMs?: number | undefined;
   /**
-   * Maximum number of entities that run on this node at the same time. Beyond it, one that has been idle for long is
-   * passivated for each new one. Default 100,000.
+   * The maximum number of entities that run on this node at the same time. At the limit, the node passivates an idle
+   * entity for each entity that it starts. Default 100,000.
    */
   readonly maxLive?: number | undefined;
-  /** Whether `inspect`, and clients of the management that have the token, may read stored values. Default false. */
+  /**
+   * Whether operators may read stored values, through `inspect` or with the token of the management server. Default
+   * false.
+   */
   readonly exposeValues?: boolean | undefined;
-  /** The share of the keys that this node gets, compared with the other nodes. Default 1. */
+  /** The weight of this node. A node with the capacity 2 gets twice as many keys as a node with 1. Default 1. */
   readonly capacity?: number | undefined;
-  /** Where this node runs, for a placement of your own: letters, digits and `. _ -`. Default: `settings.node.zone`. */
+  /**
+   * The zone of this node, which a custom placement can use: letters, digits and `. _ -`. Default:
+   * `settings.node.zone`.
+   */
   readonly zone?: string | undefined;
 }
 
@@ -77,11 +95,15 @@ export interface EntityRefs<Actor extends AnyActor> {
   get(key: string): ActorRef<Actor>;
   /** The node that owns a key, as this node sees it. Undefined if no node hosts the type. */
   ownerOf(key: string): string | undefined;
-  /** Whether the entity runs, or has left a state, stored values or alarms. Asks its owner like a call, and does not start it. */
+  /**
+   * Whether the key exists: its entity is running, or the key has a passivated state, stored values or alarms. The
+   * method asks the owner of the key, so it can fail like a call. It does not start the entity.
+   */
   has(key: string): Promise<boolean>;
   /**
-   * The keys for which {@link has} is true, in no particular order. Starts no entity. A key that exists throughout
-   * appears once, even if it moves meanwhile. Fails like a call if an owner does not respond.
+   * Lists the keys for which {@link has} is true, in no particular order, without starting their entities. A key that
+   * exists during the whole iteration appears exactly once, even if it moves. If an owner does not respond, the
+   * iteration fails like a call.
    */
   keys(): AsyncIterableIterator<string, undefined>;
 }

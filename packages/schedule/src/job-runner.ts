@@ -5,16 +5,20 @@ import { MAX_AHEAD_MS, MAX_UNFINISHED, type Progress, type RunOutcome } from "./
 import type { RunHistory } from "./run-history.js";
 import type { ResolvedOptions } from "./schedule-options.js";
 
-/** What a run of a job gets. */
+/** The argument that the function of a job gets for each run. */
 export interface ScheduledRun {
-  /** The time that the expression names. The run can begin later. A run that is repeated has the same time. */
+  /**
+   * The time of this occurrence, according to the cron expression. The run can begin later. A repeated run gets the
+   * same time.
+   */
   readonly scheduledAt: Date;
-  /** Aborts when the node leaves. If the function throws after that, another node runs it again. */
+  /** Aborts when the node leaves. If the function throws after the abort, another node repeats the run. */
   readonly signal: AbortSignal;
   /**
-   * The fencing token of the node that runs the job, for a storage to reject an earlier node. Store it before reading.
+   * The fencing token of the node that runs the job. Your database can use the token to reject writes from a node that
+   * ran the job earlier. Write the token to the database before you read from it.
    *
-   * @throws ActorError `NO_FENCE` if `settings.lease` is not set, or the registry has not answered yet
+   * @throws ActorError `NO_FENCE` if `settings.lease` is not set, or the registry has not responded yet
    */
   readonly fence: number;
 }

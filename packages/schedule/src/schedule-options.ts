@@ -4,39 +4,46 @@ import { storeOf } from "@rollcall/cluster/internal";
 import { checkOptionNames, checkValues, type OptionRules, optionRule } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 
-/** Options of a schedule, the same on all nodes. Durations are milliseconds. */
+/** The options of a schedule, which must be the same on all nodes. Durations are milliseconds. */
 export interface ScheduleOptions {
   /** The time zone of the expression, such as `Europe/Berlin`. Default `UTC`. */
   readonly timezone?: string | undefined;
   /**
-   * What happens to times that passed more than `lateMs` ago while no node could run the job. `skip`: nothing.
-   * `run-once`: the job runs once, for the last of them, unless a late run is due anyway. Default `skip`.
+   * What happens to missed occurrences. An occurrence is missed if no node could run it within `lateMs`. With `skip`,
+   * missed occurrences do not run. With `run-once`, the last missed occurrence runs, unless a late run is due anyway.
+   * Default `skip`.
    */
   readonly missed?: "skip" | "run-once" | undefined;
-  /** A time that passed at most this long ago is not missed: its run is late. At least 1,000. Default 60,000. */
+  /** How late a run may begin before its occurrence counts as missed. At least 1,000. Default 60,000. */
   readonly lateMs?: number | undefined;
-  /** Whether a run may start while another one is in progress. Otherwise its time is skipped. Default `false`. */
+  /**
+   * Whether a run may start while an earlier run is in progress. If not, the new occurrence is skipped. Default
+   * `false`.
+   */
   readonly overlap?: boolean | undefined;
   /**
-   * What happens to a run whose node crashes or is downed before it reports the end. Other nodes cannot know how far it
-   * came. `at-most-once`: nothing. `at-least-once`: the next node runs it again. Default `at-most-once`.
+   * What happens if a node crashes or is downed during a run. The other nodes cannot know how much of the run was done.
+   * With `at-most-once`, the run is not repeated. With `at-least-once`, the next node repeats the run. Default
+   * `at-most-once`.
    */
   readonly guarantee?: "at-most-once" | "at-least-once" | undefined;
-  /** How long a node that leaves waits for a run to end after it has aborted the run's signal. Default 5,000. */
+  /** A leaving node aborts the signal of a run, and then waits this long for the run to end. Default 5,000. */
   readonly stopWithinMs?: number | undefined;
   /**
-   * A run that takes longer is reported as overdue, in `explain()` and in the metrics. It is not aborted. Default: the
-   * interval between two runs, but 10 seconds to one hour; with `overlap`, one hour.
+   * If a run takes longer than this, `explain()` and the metrics report it as overdue. The run is not aborted. Default:
+   * the interval between two runs, but at least 10 seconds and at most one hour. With `overlap`, the default is one
+   * hour.
    */
   readonly overdueMs?: number | undefined;
   /**
-   * The last run that your program has stored. When a whole cluster starts again, later times count as missed. Default:
-   * none, and the schedule begins when the cluster starts.
+   * The time of the last run, if your program stores that time itself. After a restart of the whole cluster, the
+   * occurrences since that time count as missed. Default: none, and the schedule begins when the cluster starts.
    */
   readonly lastRun?: Date | undefined;
   /**
-   * `true` for that of `settings.backend`, or one that the program disposes. Each time is claimed there before it runs, so none runs twice in a partition, and the
-   * last run survives a restart of all nodes. While the store is away, the job does not run.
+   * Set `true` to use the backend's store, or pass a store that your program disposes itself. The node records each
+   * occurrence in the store before it runs the job. So no occurrence runs twice during a partition, and the time of the
+   * last run survives a restart of all nodes. While the store is unavailable, the job does not run.
    */
   readonly store?: Store | true | undefined;
 }

@@ -10,12 +10,13 @@ import { resolveOptions, type ScheduleOptions } from "./schedule-options.js";
 /** A schedule as this node sees it. */
 export interface Schedule {
   readonly name: string;
-  /** The time of the last run on any node. Undefined before the first one. */
+  /** The time of the last run on any node. Undefined before the first run. */
   readonly lastRun: Date | undefined;
   readonly nextRun: Date | undefined;
   /**
-   * Starts an additional run, on the node that runs the job. Resolves when it has begun, with false if another run is in
-   * progress and runs may not overlap. Rejects with `STORE_UNAVAILABLE` while the job cannot use its `store`.
+   * Starts an additional run on the node that runs the job, and resolves with true when the run has begun. Resolves
+   * with false if another run is in progress and runs may not overlap. Rejects with `STORE_UNAVAILABLE` while the job's
+   * store is unavailable.
    */
   runNow(): Promise<boolean>;
 }
@@ -23,8 +24,9 @@ export interface Schedule {
 /** What `schedule` returns. */
 export interface RunningSchedule extends Schedule {
   /**
-   * This node no longer runs the job; other nodes that have it go on. A run in progress here ends as if the node left.
-   * Resolves when the name is free for another `schedule`. Can be called more than once.
+   * Removes the job from this node. The other nodes that have scheduled the job keep running it. If a run is in
+   * progress on this node, the run ends as it would if the node left. The promise resolves when the name can be
+   * scheduled again. You can call this method more than once.
    */
   stop(): Promise<void>;
 }
@@ -33,12 +35,12 @@ export interface RunningSchedule extends Schedule {
 const known = new WeakMap<ActorRuntime, Map<string, NodeSchedule | undefined>>();
 
 /**
- * Runs a function at the times of a cron expression, once in the whole cluster. Call it on every node that may run the
- * function: one of them does, and another one continues when that node leaves or crashes.
+ * Runs a function at the times of a cron expression, once in the whole cluster. Call `schedule` on every node that may
+ * run the function. One of these nodes runs it, and another node takes over when that node leaves or crashes.
  *
- * @param name the same on all nodes: letters, digits and `_ - .`
- * @param expression five fields from minute to day of the week, or six with seconds first
- * @param job may throw: that is logged and reported, and the next run takes place as usual
+ * @param name the name of the job, which must be the same on all nodes: letters, digits and `_ - .`
+ * @param expression five fields from the minute to the day of the week, or six fields with the second first
+ * @param job the function. If it throws, the node logs and reports the error, and the next run takes place as usual
  * @throws ActorError `INVALID_OPTION`, `NAME_TAKEN` if this node has a schedule of that name, or `SHUT_DOWN`
  */
 export function schedule(

@@ -50,8 +50,9 @@ export class ClusterControl {
   }
 
   /**
-   * That this node is up, or why it is not, as in `explain()`. The code is `LEAVING` as soon as `system.shutdown()` is
-   * called, when the node still accepts calls, so that a health check can stop new requests.
+   * Says whether this node is up, and gives the reason if it is not. The code becomes `LEAVING` as soon as
+   * `system.shutdown()` is called. The node still accepts calls at that time, so a health check can use the code to
+   * stop new requests early.
    */
   get situation(): ClusterExplanation["situation"] {
     return this.#node.situation;
@@ -84,10 +85,11 @@ export class ClusterControl {
   }
 
   /**
-   * Marks a member as down for good: it is removed, and only a new incarnation can join at its address.
+   * Marks a member as down, which cannot be undone. The cluster then removes the member. Only a newly started node can
+   * join at its address.
    *
    * @param member a member, a node, an endpoint, or `host:port`
-   * @returns false if it is not a member, or already down
+   * @returns false if the node is not a member, or is already down
    * @throws ClusterError `INVALID_SETTING` on a client
    */
   down(member: Member | UniqueNode | Endpoint | string): boolean {
@@ -100,8 +102,9 @@ export class ClusterControl {
   }
 
   /**
-   * Waits until this node is up and, if the program uses actors, knows those that were registered before. In a
-   * rolling update, the members then also know what this node hosts. Rejects with `NODE_GONE` if the node can no longer become up.
+   * Waits until this node is up. If the program uses actors, the method also waits until this node knows the actors
+   * that other nodes have already registered. In a rolling update, it also waits until the members know what this node
+   * hosts. Rejects with `NODE_GONE` if the node can no longer become up.
    */
   joined(options?: WaitOptions): Promise<Member>;
   /** Waits until the member at an address is up. */
@@ -117,8 +120,8 @@ export class ClusterControl {
   }
 
   /**
-   * Waits until each of the nodes has a status. `joining` and `up` must match exactly; for the others, a later status
-   * counts too. An unknown node with a tombstone counts as removed.
+   * Waits until each of the given nodes has a status. The statuses `joining` and `up` must match exactly. For any other
+   * status, a later status also ends the wait. A node of which only a tombstone is left counts as removed.
    *
    * @param nodes endpoints, `host:port`, or incarnations
    * @throws ClusterError `WAIT_TIMED_OUT` with the members that were seen, `NODE_GONE` if a node is past the status,

@@ -131,7 +131,8 @@ export class ClusterSystem implements AsyncDisposable {
   }
 
   /**
-   * Stops an actor of this node after its current call, and resolves then. Calls that wait fail with `ACTOR_STOPPED`.
+   * Stops an actor of this node after its current call. The promise resolves when the actor has stopped. Calls that are
+   * still in the mailbox fail with `ACTOR_STOPPED`.
    *
    * @throws ActorError `NOT_LOCAL`
    */
@@ -149,11 +150,12 @@ export class ClusterSystem implements AsyncDisposable {
   }
 
   /**
-   * Returns a reference that chooses one of the actors registered under a key for each call: by default the one with the
-   * fewest calls of this node in flight. Calls wait while there is none, and go to another actor if they were not
-   * handled. The reference is cheap to create, and cannot be sent to another node.
+   * Returns a reference that spreads calls over all actors that are registered under a key. By default, the reference
+   * prefers the actors to which this node has the fewest calls in flight. While no actor is registered, calls wait. If
+   * an actor has not handled a call, the reference sends the call to another actor. The reference is cheap to create,
+   * and cannot be sent to another node.
    *
-   * @throws ActorError `INVALID_OPTION`, or `INVALID_ACTOR` if the key is not one of `receptionKey`
+   * @throws ActorError `INVALID_OPTION`, or `INVALID_ACTOR` if `receptionKey` has not created the key
    */
   pool<Actor extends AnyActor>(key: ReceptionKey<Actor>, options?: PoolOptions<NoInfer<Actor>>): ActorRef<Actor> {
     return this.#actorsFor(key).pool(key, options as PoolOptions | undefined) as ActorRef<Actor>;
@@ -164,8 +166,9 @@ export class ClusterSystem implements AsyncDisposable {
     /** The singletons that this node hosts or calls: where each one runs, or why it does not. */
     explain(): readonly SingletonExplanation[];
     /**
-     * This node no longer hosts the singleton, and may host it again later. An instance on it is passivated, and its
-     * state goes to the next one. Resolves then. References keep working.
+     * Stops hosting a singleton on this node. If the instance runs here, the node passivates it and hands its state to
+     * the next host. The promise resolves when the handover is complete. References keep working, and the node may host
+     * the singleton again later.
      */
     stop(name: string): Promise<void>;
   } {

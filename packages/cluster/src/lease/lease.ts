@@ -14,14 +14,15 @@ export interface LeasingSystem {
 }
 
 /**
- * Waits until this node is the only owner of a name among all nodes of the system, as `settings.lease` decides. While the
- * registry does not answer, it goes on trying. Release the lease after the work, or declare it with `await using`.
+ * Acquires a lock that only one node of the system can hold at a time. The registry of `settings.lease` grants the lock
+ * as a lease. The function waits while another node holds the lease, and keeps trying while the registry is
+ * unavailable. Release the lease after the work, or declare it with `await using`.
  *
- * `lost` aborts when the lease is lost, before another node can get it, and when this node begins to leave. The work has
- * to end then. A leaving node keeps the name until it is released, for a fifth of `ttlMs` or
- * `settings.leave.stepTimeoutMs`, whichever is longer.
+ * Stop the work when the signal `lost` aborts. If the lease is lost, the signal aborts before another node can acquire
+ * the lease. The signal also aborts when this node begins to leave. A leaving node waits for your program to release
+ * the lease, at most for a fifth of `ttlMs` or for `settings.leave.stepTimeoutMs`, whichever is longer.
  *
- * @param name a text of 1 to 200 characters
+ * @param name a string of 1 to 200 characters
  * @throws ClusterError `NO_LEASE`, `INVALID_SETTING` or `SHUT_DOWN`, or the reason of the signal
  * @throws DiscoveryError `INVALID_OPTION` if the registry cannot store the name, or `DISPOSED`
  */
