@@ -4,8 +4,9 @@ import type { ActorCall } from "../../interception/call-channels.js";
 import type { Ticket } from "../../interception/output-scope.js";
 import type { Chore } from "../gate/chores.js";
 import type { OutputGate } from "../gate/output-gate.js";
-import type { Channel, Send } from "../gate/section-forms.js";
+import type { Channel, Rejection, Send } from "../gate/section-forms.js";
 import { decode, type SharedRules } from "../gate/section-values.js";
+import { reviveError } from "../once/stored-errors.js";
 import type { SendResponse } from "./receiver.js";
 import { pendingSends, type StuckSends } from "./stuck-sends.js";
 
@@ -59,6 +60,7 @@ export class ChannelDelivery implements Chore {
       if (result.status === "rejected" || result.value === "again") break;
       responses.push(result.value);
     }
+    for (const [at, response] of responses.entries()) this.#count(target, channel.queue[at] as Send, response);
     if (responses.length > 0) return this.#acknowledge(channel, responses);
     throw results[0]?.status === "rejected" ? results[0].reason : new Error("the receiver has restarted");
   }
@@ -93,6 +95,21 @@ export class ChannelDelivery implements Chore {
     const fitting = Math.ceil((calls.length * WINDOW_MS) / Math.max(1, clock.now() - (firstAt ?? 0)));
     this.#window = Math.min(fitting, calls.length === 1 ? 2 : 4 * calls.length, WINDOW.most);
     return results;
+  }
+
+  /** A send counts as one call when its outcome is known. A rejection travels as a result, but is an error. */
+  #count(target: Target, { method }: Send, response: SendResponse): void {
+    const tally = target.tallyOf?.(method);
+    if (typeof response === "object") tally?.failed(this.#to, this.#errorOf(response), false);
+    else tally?.succeeded();
+  }
+
+  #errorOf({ error }: Rejection): unknown {
+    try {
+      return reviveError(this.#rules, this.#to, error);
+    } catch (undecodable) {
+      return undecodable;
+    }
   }
 
   #acknowledge({ done, id, queue }: Channel, responses: readonly SendResponse[]): void {
