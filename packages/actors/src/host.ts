@@ -8,6 +8,7 @@ import type { ClusterChange, FramePort, UniqueNode } from "@rollcall/membership"
 import { ActorError } from "./actor-error.js";
 import { type ActorRuntimeContext, RUNTIME, RUNTIME_VERSION } from "./definition/actor-runtime-context.js";
 import { DistributedActor } from "./definition/distributed-actor.js";
+import type { DrainingStreams } from "./lifecycle/open-streams.js";
 import type { ActorRuntime, ActorsExplanation, CreateActorRuntime } from "./runtime/actor-runtime.js";
 
 export { ActorError, type CreateActorRuntime, RUNTIME };
@@ -35,6 +36,7 @@ function ownRuntime(): CreateActorRuntime | undefined {
 
 /** The runtime as its node uses it. */
 interface RunningActors extends NonNullable<FramePort["running"]> {
+  beginDraining?(): DrainingStreams;
   changed(change: ClusterChange): void;
   /** @param onProgress is called for each part of a state that is handed over */
   leave(onProgress: () => void, deadline?: number): Promise<void>;

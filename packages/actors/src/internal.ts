@@ -16,6 +16,7 @@ export type { EarlierProtocol } from "./earlier-nodes/raw-messages.js";
 export type * from "./extensions/explanations.js";
 export type { ExtensionPort, VirtualActors } from "./lifecycle/actor-services.js";
 export { isClient, requireServer } from "./lifecycle/actor-services.js";
+export type { DrainingStreams } from "./lifecycle/open-streams.js";
 export { Candidacy } from "./ownership/candidacy.js";
 export { type ClaimMessage, type GrantMessage, type OwnershipMessage, viewOf } from "./ownership/claim.js";
 export {
@@ -44,6 +45,7 @@ export {
 } from "./ownership/slot-type.js";
 export type { TroubledKey } from "./repairs/actor-troubles.js";
 export * from "./repairs/entity-operations.js";
+export { afterInterruption } from "./storage/alarms/alarm-backoff.js";
 export type { JobLock, JobLock as LoneTenant, RecordChange } from "./storage/index.js";
 export { alarmOf, formatState, inspectSections, parseState, type SetAlarm, UPKEEP_ALARM } from "./storage/index.js";
 export { sizeOf } from "./values/check-size.js";

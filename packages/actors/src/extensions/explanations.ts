@@ -10,12 +10,29 @@ export interface ExtensionExplanations {
   /** Jobs with trouble come first. */
   readonly schedule: readonly ScheduleExplanation[];
   readonly topics: TopicsExplanation;
+  /** The pools that this node calls. */
+  readonly pools?: readonly PoolExplanation[];
+}
+
+/** Nodes of older releases report no numbers. */
+export interface PoolExplanation {
+  readonly key: string;
+  /** Number of registered actors. */
+  readonly actors?: number;
+  /** Number of calls of this node that wait for a response. */
+  readonly callsInFlight?: number;
+  /** Number of calls of this node that wait because no actor is available. */
+  readonly waitingCalls?: number;
+  /** The actors that get no calls, or fewer, and why. */
+  readonly leftOut: readonly { readonly actor: string; readonly why: string }[];
 }
 
 export interface EntityTypeExplanation {
   readonly hostedBy: readonly string[];
   /** The hosts that own nothing for now, because they wait to replace a host of another version. */
   readonly spares?: readonly string[];
+  /** Set if this node is a spare: the time until it takes a share of its own. */
+  readonly spareForMs?: number;
   /** Number of calls of this node that wait for an owner. */
   readonly waitingCalls: number;
   readonly problem: string | undefined;

@@ -82,7 +82,9 @@ export class GeneratorRun implements OpenStream {
 
   interrupt(): void {
     if (this.#onEnded === undefined || this.interruption !== undefined) return;
-    const { actor, method } = this.#context;
+    const { actor, method, streams } = this.#context;
+    // A stream that has not begun is opened again, and an aborted stream has no reader.
+    if (this.hasBegun && !this.signal.aborted) streams.countCut(method);
     const message = `${actor.name} has stopped or moved, which ended its stream ${method}. Open the stream again.`;
     this.interruption = new Refusal("ACTOR_STOPPED", message, { method });
     this.abort(this.interruption);

@@ -10,11 +10,27 @@ export interface Streaming {
   streamsEnded(): void;
 }
 
+/** The streams of a node that shuts down. */
+export interface DrainingStreams {
+  readonly hasOpen: boolean;
+  /** By method, the number of streams that have ended because their actor stopped. */
+  readonly cut: ReadonlyMap<string, number>;
+}
+
 /** The open streams of the actors of one node. They are not kept in the actors, because most actors have none. */
-export class OpenStreams {
+export class OpenStreams implements DrainingStreams {
+  readonly cut = new Map<string, number>();
   readonly #byActor = new Map<Streaming, Set<OpenStream>>();
   /** The actor whose generator is executing, until its next `await` or `yield`. */
   #running: { readonly actor: Streaming; readonly signal: AbortSignal } | undefined;
+
+  get hasOpen(): boolean {
+    return this.#byActor.size > 0;
+  }
+
+  countCut(method: string): void {
+    this.cut.set(method, (this.cut.get(method) ?? 0) + 1);
+  }
 
   count(actor: Streaming): number {
     return this.#byActor.get(actor)?.size ?? 0;

@@ -2,12 +2,16 @@ import { Candidate, Chooser, Level, type Outcome } from "@rollcall/core/traffic/
 import type { UniqueNode } from "@rollcall/membership";
 import { isLiving } from "@rollcall/membership/internal";
 import { ActorId, type AnyActorRef, actorId, STREAM_SUFFIX, shapeOf, type Target } from "../definition/reference.js";
+import type { PoolExplanation } from "../extensions/explanations.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { hashOf, highest } from "./affinity.js";
 import { pooledId } from "./withdrawal.js";
 
 /** Stricter than the rules for servers: most actors handle one call at a time, and their streams are no load. */
 const RULES = { overload: 1, maxShare: Infinity, prefersIdle: true, minReady: 1 };
+
+/** A node advertises this key from the beginning of its shutdown. Pools then treat the node as leaving. */
+export const DRAINING_KEY = "$draining";
 
 /** How a reference chooses. */
 export interface Preference {
@@ -27,7 +31,7 @@ export class PooledActor extends Candidate {
   readonly movable: Targets;
   /** For calls with an affinity. */
   readonly pinned: Targets;
-  /** Whether it can be called, and its node is not leaving. */
+  /** Whether it can be called, and its node is neither draining nor leaving. */
   isStaying = false;
 
   constructor(runtime: ActorServices, key: string, { name, node }: ActorId) {
@@ -128,8 +132,13 @@ export class PoolActors {
     return actor.load === 0 && actor.isStaying && this.#chooser.ejectedForMs(actor) === 0;
   }
 
-  /** The actors that get no calls, or fewer, and why. */
-  leftOut(): { readonly actor: string; readonly why: string }[] {
+  explain(): PoolExplanation {
+    const all = this.all();
+    const callsInFlight = all.reduce((sum, { load }) => sum + load, 0);
+    return { key: this.#key, actors: all.length, callsInFlight, leftOut: this.#leftOut() };
+  }
+
+  #leftOut(): PoolExplanation["leftOut"] {
     return this.all().flatMap((each) => {
       const actor = each.id.toString();
       if (!each.isStaying) return { actor, why: `its node is ${each.rotation ? "leaving" : "unreachable"}` };
@@ -154,6 +163,7 @@ export class PoolActors {
     if (listing !== this.#listing) this.#list(listing);
     const zoneOf = (node: UniqueNode) => member(node.id)?.attributes?.zone;
     const zone = zoneOf(self);
+    const draining = this.#runtime.advertised(DRAINING_KEY);
     const callable: Record<"near" | "staying" | "leaving", PooledActor[]> = { near: [], staying: [], leaving: [] };
     for (const actor of this.#actors.values()) {
       const { node } = actor.id;
@@ -161,7 +171,7 @@ export class PoolActors {
         this.#exclude(actor);
         continue;
       }
-      const status = member(node.id)?.status === "leaving" ? "leaving" : "staying";
+      const status = member(node.id)?.status === "leaving" || draining.has(node.id) ? "leaving" : "staying";
       actor.isStaying = status === "staying";
       const isNear = actor.isStaying && zone !== undefined && zoneOf(node) === zone;
       callable[status].push(actor);

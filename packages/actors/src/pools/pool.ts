@@ -2,6 +2,7 @@ import { limitWait, type OwnerGuard } from "@rollcall/membership/internal";
 import { ActorError, type ActorErrorCode, begun, isActorError, isSafeToRepeat, notBegun } from "../actor-error.js";
 import type { RepeatedCallOptions } from "../calls/pending-calls.js";
 import { ActorId, type CallOptions } from "../definition/reference.js";
+import type { PoolExplanation } from "../extensions/explanations.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
@@ -80,6 +81,10 @@ export class Pool {
   changed(): void {
     this.actors.invalidate();
     for (const wake of this.#waiting) wake();
+  }
+
+  explain(): PoolExplanation {
+    return { ...this.actors.explain(), waitingCalls: this.#waiting.size };
   }
 
   stop(): void {

@@ -9,7 +9,7 @@ import type { ReceptionKey } from "../receptionist/reception-key.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
 import { Mailboxes } from "./mailboxes.js";
 import { Pool } from "./pool.js";
-import { PoolActors } from "./pool-actors.js";
+import { DRAINING_KEY, PoolActors } from "./pool-actors.js";
 import { checkPoolOptions, type PoolOptions } from "./pool-options.js";
 import { poolReference } from "./pool-reference.js";
 import { withdraw } from "./withdrawal.js";
@@ -28,6 +28,7 @@ export class NodePools {
     this.#peers = peers;
     this.#mailboxes = new Mailboxes(runtime, peers, local, (key) => this.#pools.get(key)?.stealing);
     guardOf(runtime.node).onChange(() => this.changed());
+    receptionist.observe(DRAINING_KEY, () => this.changed());
     runtime.onChange((change) => {
       this.changed();
       if (change.kind === "reachability" && change.member.reachability === "unreachable") {
@@ -59,9 +60,7 @@ export class NodePools {
     }
     const actors = new PoolActors(this.#runtime, key.id, () => this.#receptionist.lookup(key));
     const pool = new Pool(this.#runtime, key.id, actors, this.#mailboxes);
-    this.#runtime.explainWith("pools", () =>
-      Array.from(this.#pools, ([id, each]) => ({ key: id, leftOut: each.actors.leftOut() })),
-    );
+    this.#runtime.explainWith("pools", () => Array.from(this.#pools.values(), (each) => each.explain()));
     this.#pools.set(key.id, pool);
     this.#receptionist.observe(key.id, () => pool.changed());
     this.#runtime.onStop(() => pool.stop());

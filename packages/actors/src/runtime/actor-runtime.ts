@@ -30,8 +30,10 @@ import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { CallObserver } from "../lifecycle/actor-group.js";
 import { ActorServices } from "../lifecycle/actor-services.js";
 import { LocalActors } from "../lifecycle/local-actors.js";
+import type { DrainingStreams } from "../lifecycle/open-streams.js";
 import { Departure } from "../ownership/departure.js";
 import { POOL_TOPIC } from "../pools/mailboxes.js";
+import { DRAINING_KEY } from "../pools/pool-actors.js";
 import type { PoolOptions } from "../pools/pool-options.js";
 import { NodePools } from "../pools/pools.js";
 import type { ReceptionistExplanation, ReceptionKey } from "../receptionist/reception-key.js";
@@ -355,6 +357,14 @@ export class ActorRuntime extends ActorServices {
     // The last answers must be sent before the other nodes learn that this node is down, which fails pending calls.
     await this.peers.sent();
     this.peers.finish();
+  }
+
+  /** @internal The process begins to shut down. From now on, pools avoid this node, and cut streams are counted. */
+  beginDraining(): DrainingStreams {
+    const mayBePooled = this.#receptionist !== undefined && !this.node.isClient && this.#state === "running";
+    if (mayBePooled) this.advertise(DRAINING_KEY, "yes");
+    this.#actors.streams.cut.clear();
+    return this.#actors.streams;
   }
 
   /** @internal Called by the node before it begins to leave. Resolves when its slots can move, or the time is up. */

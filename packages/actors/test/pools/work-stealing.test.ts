@@ -60,5 +60,7 @@ it("explain() names the actors that a pool has ejected", async () => {
   a.desk.isBroken = true;
   await clock.settle(outcomes(12, () => caller.pool(WORKERS).work()));
   const leftOut = [{ actor: expect.stringMatching(/a$/), why: expect.stringContaining("3 calls in a row") }];
-  expect(caller.cluster.explain().actors?.extensions?.pools).toEqual([{ key: "workers", leftOut }]);
+  expect(caller.cluster.explain().actors?.extensions?.pools).toEqual([
+    { key: "workers", actors: 3, callsInFlight: 0, waitingCalls: 0, leftOut },
+  ]);
 });

@@ -1,4 +1,5 @@
 import type { ActorHost } from "@rollcall/actors/host";
+import type { DrainingStreams } from "@rollcall/actors/internal";
 import { type Clock, formatEndpoint, type Timer } from "@rollcall/core";
 import { TurnScheduler } from "@rollcall/core/internal";
 import type { HeldLease } from "@rollcall/core/lease";
@@ -41,6 +42,8 @@ export interface Stopping {
   readonly downed: Promise<void>;
   /** Whether the leave has given up a call or a hook of an actor. */
   hasCutActors(): boolean;
+  /** Tells pools to avoid this node. Returns undefined if the node has no actors. */
+  beginDraining?(): DrainingStreams | undefined;
   /** Whether another member is up. */
   isSurvived(): boolean;
   /** Like `shutdown`, with a deadline. */
@@ -146,6 +149,7 @@ export class RunningNode {
       isStopping: false,
       downed,
       hasCutActors,
+      beginDraining: () => this.actors.running?.beginDraining?.(),
       isSurvived,
       leave: (withinMs) => this.shutdown(withinMs),
     };

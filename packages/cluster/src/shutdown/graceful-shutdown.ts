@@ -86,6 +86,7 @@ class ProcessShutdown implements GracefulShutdown {
       // A downed node keeps its `onDown.delayMs`.
       mayLeave: () => Promise.all([this.#started, this.#requested.promise]),
       leave: (withinMs) => this.#leave(withinMs),
+      beginDraining: () => this.#system?.stopping.beginDraining?.(),
     };
     this.#steps = new ShutdownSteps(options, node);
     if ("then" in system) {

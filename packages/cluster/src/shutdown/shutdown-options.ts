@@ -13,6 +13,11 @@ export interface ShutdownOptions {
    * Unless `exit` is false, the other HTTP/1 servers of the process are drained too.
    */
   readonly servers?: readonly ShutdownServer[] | undefined;
+  /**
+   * How long open streams of this node's actors may continue after the drain, in milliseconds. The wait ends earlier if
+   * the time for requests is over. Default: 30 % of `graceMs`. Set it to 0 if your streams never end by themselves.
+   */
+  readonly streamsMs?: number | undefined;
   /** Closes what requests and actors need, such as database pools. Called after the node has left. */
   readonly close?: (() => unknown) | undefined;
   /**
@@ -63,6 +68,7 @@ const isCatchable = (name: unknown) =>
 const RULES: OptionRules<ShutdownOptions> = {
   graceMs: optionRule.between(500, 86_400_000, "a number of milliseconds"),
   servers: { what: "an array of servers", holds: Array.isArray },
+  streamsMs: optionRule.atLeast(0, "a number of milliseconds"),
   close: optionRule.callable,
   drainMs: optionRule.atLeast(0, "a number of milliseconds"),
   signals: {

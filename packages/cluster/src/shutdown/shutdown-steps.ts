@@ -1,3 +1,4 @@
+import type { DrainingStreams } from "@rollcall/actors/internal";
 import { systemClock as clock, sleep } from "@rollcall/core";
 import type { Logger } from "@rollcall/membership";
 import type { Termination } from "../node/node-ending.js";
@@ -12,6 +13,8 @@ const CHECK_MS = 10;
 const SETTLE_MS = 500;
 /** Maximum time to accept the connections that wait in the kernel, as a share of the time that is left. */
 const BACKLOG_SHARE = 0.25;
+/** The default of `streamsMs`, as a share of `graceMs`. */
+const STREAMS_SHARE = 0.3;
 /** Number of cut requests or promises that the log names. */
 const NAMED = 10;
 const MORE_TIME = "Raise the platform's grace period and graceMs";
@@ -20,6 +23,8 @@ const MORE_TIME = "Raise the platform's grace period and graceMs";
 export interface ShutdownReport extends Termination {
   /** Number of requests that got no complete response, or whose handler was cut. */
   readonly cutRequests: number;
+  /** Number of streams of this node's actors that were ended while they had a reader. Missing if there are none. */
+  readonly cutStreams?: number;
   /** What failed or ran out of time: the steps `servers[0]`, `leave` and `close`, calls or hooks of `actors`, and the names given to `waitUntil`. */
   readonly unfinished: readonly string[];
 }
@@ -27,6 +32,8 @@ export interface ShutdownReport extends Termination {
 /** The node, which may still be starting. */
 export interface StoppingNode {
   readonly logger: Logger;
+  /** Tells pools to avoid the node. Returns undefined if the node has no actors. */
+  beginDraining(): DrainingStreams | undefined;
   /** Resolves when the node may begin to leave. */
   mayLeave(): Promise<unknown>;
   /** @param withinMs returns the time that is left */
@@ -76,6 +83,7 @@ export class ShutdownSteps {
     const deadlines = deadlinesOf(graceMs);
     this.#startedAt = clock.now();
     this.work.watchFailures();
+    const streams = this.#node.beginDraining();
 
     this.step = "the load balancer";
     this.#traffic.drain(() => this.#servers(), exit);
@@ -83,6 +91,7 @@ export class ShutdownSteps {
 
     this.step = "requests";
     const cutting = this.#closeServers(deadlines);
+    await this.#finishStreams(streams, deadlines.requests, hurry);
     await this.#within(deadlines.requests, Promise.all([cutting, this.#node.mayLeave()]));
     await this.#idle(deadlines.requests);
     this.#report(
@@ -107,7 +116,7 @@ export class ShutdownSteps {
     await this.#finishLateWork(deadlines.close);
     if (!exit) this.#traffic.stopWatching();
     const unfinished = [...new Set([...this.#unfinished, ...this.work.failed])];
-    return { ...termination, cutRequests: this.#cutRequests, unfinished };
+    return { ...termination, cutRequests: this.#cutRequests, ...this.#reportCutStreams(streams), unfinished };
   }
 
   /** Gives up the requests and the work that are running, and logs them. @returns whether there were any */
@@ -152,6 +161,25 @@ export class ShutdownSteps {
     // Listeners for the end of a connection run in a later turn, and may add work.
     await sleep(clock, CHECK_MS);
     await this.#finishLateWork(deadline);
+  }
+
+  /** Streams have a limit of their own, because a subscription never ends. */
+  async #finishStreams(streams: DrainingStreams | undefined, deadline: number, hurry: AbortSignal): Promise<void> {
+    const { graceMs, streamsMs = STREAMS_SHARE * graceMs } = this.#options;
+    const until = clock.now() + Math.min(streamsMs, this.#until(deadline));
+    while (streams?.hasOpen && !hurry.aborted && clock.now() < until) await sleep(clock, CHECK_MS);
+  }
+
+  /** Not an error: the reader of a subscription opens it again. */
+  #reportCutStreams(streams: DrainingStreams | undefined): Pick<ShutdownReport, "cutStreams"> {
+    const byMethod = [...(streams?.cut ?? [])];
+    const cutStreams = byMethod.reduce((sum, [, cut]) => sum + cut, 0);
+    if (cutStreams === 0) return {};
+    this.#node.logger[this.#options.streamsMs === 0 ? "info" : "warn"](
+      { streams: cutStreams, methods: Object.fromEntries(byMethod.slice(0, NAMED)) },
+      "the shutdown has cut streams of actors. Raise streamsMs and graceMs, or set streamsMs to 0 if they never end",
+    );
+    return { cutStreams };
   }
 
   async #finishLateWork(deadline: number): Promise<void> {
