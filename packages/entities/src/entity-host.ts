@@ -77,7 +77,7 @@ export class EntityHost {
     });
     this.#supervisor = supervise?.(this.group);
     const idle = new IdleEntities(this.group, idleMs, maxLive);
-    const candidacy = new Candidacy(() => nodes.host({ capacity, zone }));
+    const candidacy = new Candidacy(() => nodes.host({ capacity, zone, spareMs: spec.spareMs }));
     this.withdraw = () => candidacy.withdraw();
     this.group.review();
   }

@@ -77,6 +77,11 @@ export interface EntitySpec<Class extends ActorClass>
   /** The weight of this node. A node with the capacity 2 gets twice as many keys as a node with 1. Default 1. */
   readonly capacity?: number | undefined;
   /**
+   * How long this node waits as a spare if the other hosts have another `settings.node.version`, in milliseconds. The
+   * node then takes the share that `capacity` gives it. Set it to 0 on a canary. Default 600,000.
+   */
+  readonly spareMs?: number | undefined;
+  /**
    * The zone of this node, which a custom placement can use: letters, digits and `. _ -`. Default:
    * `settings.node.zone`.
    */
@@ -119,6 +124,7 @@ export const RULES = Object.freeze({
   idleMs: optionRule.atLeast(1, "a number of milliseconds"),
   maxLive: optionRule.atLeast(1),
   capacity: optionRule.between(0.001, 1_000),
+  spareMs: optionRule.between(0, 86_400_000, "a number of milliseconds"),
   mailboxSize: optionRule.atLeast(1),
   reentrant: optionRule.flag,
   exposeValues: optionRule.flag,

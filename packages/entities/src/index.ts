@@ -14,4 +14,5 @@ export { type Entities, type EntityClass, entities, type FurtherArguments } from
 export type { EntityHooks, EntityRefs, EntitySpec, EntityType, EntityTypeOptions } from "./entity-options.js";
 export { type EntityNode, type Placement, rendezvous } from "./shards/placement.js";
 export type { WorkerHooks, WorkerSpec, WorkerType } from "./worker-options.js";
+export { FINISHED } from "./workers/finished.js";
 export { type WorkerClass, type Workers, workers } from "./workers.js";

@@ -37,6 +37,8 @@ import { HostDirectory } from "./shards/host-directory.js";
 import { type Placement, rendezvous } from "./shards/placement.js";
 import { type AskShard, listKeys, shardPrefixOf } from "./shards/shard-keys.js";
 import { ShardRoute } from "./shards/shard-route.js";
+import { CrashCounts } from "./workers/crash-counts.js";
+import { isInRunOf } from "./workers/current-run.js";
 import { Supervisor, type WorkerLimits } from "./workers/supervisor.js";
 import { WORKER_PLACEMENT, WorkerPlan } from "./workers/worker-plan.js";
 
@@ -56,6 +58,8 @@ interface KnownType {
   /** Set for workers. */
   readonly plan: WorkerPlan | undefined;
   host: EntityHost | undefined;
+  /** Set once this node has hosted the type as workers. */
+  crashes?: CrashCounts;
   /** The class of the latest references. */
   actor?: ActorClass;
   get?: (key: string) => never;
@@ -128,7 +132,11 @@ export class NodeEntities {
 
   /** Must follow {@link proxyWorkers}. */
   hostWorkers(type: string, spec: EntitySpec<ActorClass>, args: readonly unknown[], limits: WorkerLimits): void {
-    this.#host(type, spec, args, (group) => new Supervisor(group, this.#types.get(type)?.plan as WorkerPlan, limits));
+    const known = this.#types.get(type) as KnownType;
+    this.#host(type, spec, args, (group) => {
+      known.crashes ??= new CrashCounts(this.#services, type);
+      return new Supervisor(group, known.plan as WorkerPlan, known.crashes, limits);
+    });
   }
 
   proxyWorkers(type: string, actor: ActorClass) {
@@ -138,7 +146,8 @@ export class NodeEntities {
     const change = (method: string, timeoutMs?: number) => async (key: string) => {
       const name = nameOf(type, key);
       const target = Object.assign(this.#shard(known, known.shardOf(name)), { className: actor.name });
-      return (await target.call(method, [name], { timeoutMs }, undefined, target.tallyOf(`${method}()`))) === true;
+      const args = isInRunOf(this.#services, name) ? [name, true] : [name];
+      return (await target.call(method, args, { timeoutMs }, undefined, target.tallyOf(`${method}()`))) === true;
     };
     return { ...refs, add: change("add"), remove: change("remove", REMOVE_MS) };
   }
@@ -216,7 +225,11 @@ export class NodeEntities {
         const hostedBy = nodes.nodes.map(({ node }) => node.toString());
         const spares = nodes.nodes.filter(({ isWaiting }) => isWaiting).map(({ node }) => node.toString());
         const all = { hostedBy, spares, waitingCalls: waiting, problem: nodes.problem, host: host?.explain() };
-        return [type, { ...all, ...(plan && { wantedWorkers: plan.total }) }];
+        const { spareForMs } = nodes;
+        return [
+          type,
+          { ...all, ...(spareForMs !== undefined && { spareForMs }), ...(plan && { wantedWorkers: plan.total }) },
+        ];
       }),
     );
   }
@@ -239,7 +252,8 @@ export class NodeEntities {
       call.fail(new Refusal("UNKNOWN_ACTOR", `${self} does not host ${type}.`, { actor: name }));
     services.provide({
       prefix: prefixOf(type),
-      target: (name) => this.#target(known, name),
+      target: (name) =>
+        Object.assign(this.#target(known, name), { className: known.actor && methodTable(known.actor).className }),
       refsOf: (wanted) => (wanted === type || isKindOf(known.actor, wanted) ? known.get : undefined),
       deliver: (name, call, from) => {
         const slot = group()?.slotOf(name);

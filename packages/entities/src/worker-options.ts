@@ -9,6 +9,7 @@ export interface WorkerHooks<State = unknown> extends EntityHooks<State> {
   /**
    * The work. It begins after `onActivate`, runs beside the calls, and has to last until the signal aborts. The next
    * instance starts after it has ended. If it throws or returns earlier, a new instance follows after a backoff.
+   * To end the worker for good, return `FINISHED`.
    */
   run(signal: AbortSignal): Promise<unknown>;
 }
@@ -39,6 +40,7 @@ export interface WorkerType<Actor extends AnyActor> extends EntityType<Actor> {
   add(key: string): Promise<boolean>;
   /**
    * Ends the worker of a key for good. Resolves when it has stopped. Its stored values stay until `erase`.
+   * If the worker's own `run` calls it, it resolves as soon as the key is removed.
    *
    * @returns false if the key was not wanted
    * @throws ActorError like {@link add}

@@ -2,7 +2,7 @@ import type { ActorServices } from "@rollcall/cluster/extension";
 import { lacks } from "@rollcall/cluster/internal";
 import { type PlacedNode, type SeatClaim, seatOfAddress } from "./seating.js";
 
-/** How long a spare waits for a vacant seat. Then it takes a share of its own, as a canary has to. */
+/** How long a spare waits for a vacant seat by default. Then it takes a share of its own, as a canary has to. */
 const SPARE_MS = 10 * 60_000;
 
 /** Reads the last field of an advert. */
@@ -16,12 +16,14 @@ export class HostAdvert {
   readonly #services: ActorServices;
   readonly #key: string;
   readonly #fields: string;
+  readonly #spareMs: number;
   #text: string | undefined;
   #withdraw = () => {};
   #waitsUntil = Number.POSITIVE_INFINITY;
 
   /** @param fields all fields before the seat */
-  constructor(services: ActorServices, key: string, fields: string) {
+  constructor(services: ActorServices, key: string, fields: string, spareMs = SPARE_MS) {
+    this.#spareMs = spareMs;
     this.#services = services;
     this.#key = key;
     this.#fields = fields;
@@ -36,9 +38,9 @@ export class HostAdvert {
   follow(self: PlacedNode): void {
     const now = this.#services.node.clock.now();
     let claim: SeatClaim = self.seat === seatOfAddress(self.node.address) ? undefined : self.seat;
-    if (self.isWaiting && now < this.#waitsUntil) claim = "spare";
+    if (self.isWaiting && this.#spareMs > 0 && now < this.#waitsUntil) claim = "spare";
     if (claim !== undefined && !this.#allKnowSeats()) claim = undefined;
-    this.#waitsUntil = claim === "spare" ? Math.min(this.#waitsUntil, now + SPARE_MS) : Number.POSITIVE_INFINITY;
+    this.#waitsUntil = claim === "spare" ? Math.min(this.#waitsUntil, now + this.#spareMs) : Number.POSITIVE_INFINITY;
     const text = claim === undefined ? this.#fields : `${this.#fields}:${claim}`;
     if (text === this.#text) return;
     this.#text = text;

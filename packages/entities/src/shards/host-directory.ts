@@ -15,6 +15,7 @@ const RESOLVED = Promise.resolve();
 export interface HostingOptions {
   readonly capacity: number;
   readonly zone: string | undefined;
+  readonly spareMs?: number | undefined;
 }
 
 /** The nodes that own the entities of one type, as this node sees them, and which of them owns each shard. */
@@ -74,6 +75,12 @@ export class HostDirectory {
     this.#review();
   }
 
+  /** The time until this node takes a share of its own. Undefined unless it is a spare. */
+  get spareForMs(): number | undefined {
+    const until = this.#advert?.nextAt ?? Infinity;
+    return until === Infinity ? undefined : Math.max(0, Math.round(until - this.#services.node.clock.now()));
+  }
+
   get #keptKey(): string {
     return `${hostsKey(this.#type)}/kept`;
   }
@@ -119,9 +126,9 @@ export class HostDirectory {
    *
    * @returns a function that ends that
    */
-  host({ capacity, zone = "" }: HostingOptions): () => void {
+  host({ capacity, spareMs, zone = "" }: HostingOptions): () => void {
     let isOver = false;
-    const advert = new HostAdvert(this.#services, hostsKey(this.#type), `${this.#rules}:${capacity}:${zone}`);
+    const advert = new HostAdvert(this.#services, hostsKey(this.#type), `${this.#rules}:${capacity}:${zone}`, spareMs);
     void this.#services.caughtUp().then(() => {
       const member = this.#services.node.member(this.#services.node.self.id);
       if (isOver || member === undefined) return;

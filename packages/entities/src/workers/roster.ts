@@ -25,6 +25,8 @@ export class Roster {
   readonly #onChange: () => void;
   /** Those that no write has yet. */
   readonly #changes: Change[] = [];
+  /** The workers that have finished, and wait for their last writes. */
+  readonly #finishing = new Set<string>();
   /** The record's state when it was last seen. */
   #state: string | null = null;
   #isWriting = false;
@@ -45,9 +47,21 @@ export class Roster {
   /** @returns whether the keys have changed */
   change(name: string, isWanted: boolean): Promise<boolean> {
     const change = { name, isWanted, ...Promise.withResolvers<boolean>() };
+    this.#finishing.delete(name);
     this.#changes.push(change);
     this.load();
     return change.promise;
+  }
+
+  /** Removes a key after the last writes of its worker, unless the key is added again meanwhile. */
+  async finish(name: string, written: Promise<void> | undefined): Promise<void> {
+    this.#finishing.add(name);
+    try {
+      await written;
+      if (this.#finishing.has(name) && !this.#isEnded) await this.change(name, false);
+    } finally {
+      this.#finishing.delete(name);
+    }
   }
 
   /** Resolves with {@link names} once they are known. */

@@ -10,6 +10,11 @@ import {
   type TaskEnd,
 } from "@rollcall/cluster/internal";
 import type { Backoff } from "@rollcall/core";
+import { count } from "@rollcall/core/internal";
+import { type CrashCounts, PROBATION_MS } from "./crash-counts.js";
+import { asRunOf } from "./current-run.js";
+import { FINISHED } from "./finished.js";
+import type { Roster } from "./roster.js";
 import type { StartQueue } from "./start-queue.js";
 
 /** The sender of starts. A slot that refuses one must not hold back the calls of this node. */
@@ -20,6 +25,13 @@ const AGAIN_MS = 100;
 const STORE_BACKOFF_MS = 2_000;
 /** How long a worker does not start in a slot that tries to move, in milliseconds. It would delay the move. */
 const MOVE_MS = 5_000;
+/** Time for the announcement of a start to leave the process, which the start may end. In milliseconds. */
+const ANNOUNCE_MS = 10;
+const RETURNED = "run() returned before its signal aborted, and did not return FINISHED";
+
+interface Runnable {
+  run(signal: AbortSignal): unknown;
+}
 
 /** What the workers of one type share on a node. */
 export interface Supervision {
@@ -28,7 +40,10 @@ export interface Supervision {
   readonly backoff: Backoff;
   /** A worker that has run for so long has no failures in a row any more. */
   readonly maxBackoffMs: number;
+  readonly crashes: CrashCounts;
   mayStartIn(slot: Slot): boolean;
+  /** Undefined with a fixed count. */
+  rosterOf(slot: Slot): Roster | undefined;
   /** A worker has begun to run (1), or has ceased to (-1). */
   counted(change: 1 | -1): void;
   failed(worker: SupervisedWorker, error: unknown, againInMs: number): void;
@@ -49,6 +64,8 @@ export class SupervisedWorker {
   #mayDelayMove = true;
   /** Number of failures up to the last one that an outage of the store has caused. They raise no later backoff. */
   #excused = 0;
+  /** Whether the last run has returned `FINISHED`. */
+  #hasFinished = false;
 
   constructor(supervision: Supervision, slot: Slot, name: string) {
     this.#supervision = supervision;
@@ -64,6 +81,7 @@ export class SupervisedWorker {
 
   /** An operator has stopped it, so its backoff ends. */
   repaired(): void {
+    this.#supervision.crashes.forget(this.name);
     this.failures = this.#excused = 0;
     if (this.state === "backoff") this.#enqueue();
   }
@@ -72,6 +90,7 @@ export class SupervisedWorker {
   end(): void {
     const isActive = this.state === "running" || this.state === "starting";
     this.#become("ended");
+    this.#supervision.crashes.stopped(this.name);
     this.#supervision.queue.delete(this);
     if (isActive) this.#slot.residents.get(this.name)?.passivate();
   }
@@ -79,18 +98,49 @@ export class SupervisedWorker {
   /** Its turn has come. @returns whether it has used that */
   start(): boolean {
     const slot = this.#slot;
+    const { crashes } = this.#supervision;
+    const backoff = crashes.backoffOf(this.name);
     if (!this.#supervision.mayStartIn(slot)) this.#become("owner");
+    else if (backoff !== undefined) this.#suspect(backoff.crashes, backoff.delayMs);
     else if (slot.move.isPending && this.#mayDelayMove) {
       this.#mayDelayMove = false;
       this.#pause("owner", MOVE_MS);
     } else {
       this.#mayDelayMove = true;
       this.#become("starting");
-      slot.calls.resume(SENDER.id);
-      if (!slot.host.services.deliver(this.name, this.#delivery(), SENDER)) this.#pause("starting", AGAIN_MS);
+      if (crashes.watches(this.name, this.since)) this.#launchOnProbation();
+      else this.#launch();
       return true;
     }
     return false;
+  }
+
+  #launch(): void {
+    const slot = this.#slot;
+    slot.calls.resume(SENDER.id);
+    if (!slot.host.services.deliver(this.name, this.#delivery(), SENDER)) this.#pause("starting", AGAIN_MS);
+  }
+
+  #launchOnProbation(): void {
+    const { crashes, group } = this.#supervision;
+    const step = this.#step;
+    const launch = () => {
+      if (step !== this.#step) return;
+      if (this.#supervision.mayStartIn(this.#slot)) this.#launch();
+      else this.#become("owner");
+    };
+    const survived = crashes.announce(this.name, () => group.later(ANNOUNCE_MS, launch));
+    group.later(PROBATION_MS, survived);
+  }
+
+  /** Waits, and reports the crashes of earlier owners as failures of this worker. */
+  #suspect(crashes: number, delayMs: number): void {
+    const what = `it may crash its process: ${count(crashes, "node")} went down soon after starting it`;
+    const error = new Error(`${what}. Look for an uncaught error in a timer or a listener`);
+    this.failures = Math.max(this.failures, crashes);
+    this.#supervision.group.troubles.failed(this.name, "run", error);
+    this.#pause("backoff", delayMs);
+    this.#supervision.failed(this, error, delayMs);
   }
 
   get #now(): number {
@@ -132,7 +182,7 @@ export class SupervisedWorker {
         const resident = this.#slot.residents.get(this.name) as Resident;
         if (resident.cell.isStopping) return this.#pause("starting", AGAIN_MS);
         this.#become("running");
-        const run = (signal: AbortSignal) => (actor as unknown as { run(signal: AbortSignal): unknown }).run(signal);
+        const run = (signal: AbortSignal) => this.#run(actor as unknown as Runnable, resident, signal);
         new ResidentTask(resident, run, (end) => this.#ended(resident, end));
       },
       succeed: () => {},
@@ -143,6 +193,23 @@ export class SupervisedWorker {
         else this.#failed("start", isStopped ? error.cause : error);
       },
     };
+  }
+
+  /** The removal of a finished key is part of the task, so that a move of the slot waits for it. */
+  async #run(actor: Runnable, { stored }: Resident, signal: AbortSignal): Promise<void> {
+    const roster = this.#supervision.rosterOf(this.#slot);
+    const run = () => actor.run(signal);
+    this.#hasFinished = false;
+    const result = await (roster === undefined ? run() : asRunOf(this.#slot.host.services, this.name, run));
+    // A loop that the signal has ended reaches the same `return` as a loop that has done all its work.
+    if (result !== FINISHED || signal.aborted) return;
+    if (roster === undefined) {
+      throw new Error(
+        "run() returned FINISHED, but its type has a fixed count. Host it with a store and without count",
+      );
+    }
+    await roster.finish(this.name, stored?.handle.flush());
+    this.#hasFinished = true;
   }
 
   #ended(resident: Resident, { thrown, wasAborted }: TaskEnd): void {
@@ -161,7 +228,10 @@ export class SupervisedWorker {
       // It has ended before its slot gave up the attempt to move, so it does not delay the next attempt either.
       this.#mayDelayMove = this.#slot.isOpen;
       this.#enqueue();
-    } else this.#failed("run", thrown ? thrown.error : new Error("run() returned before its signal aborted"));
+    } else if (this.#hasFinished) {
+      // Its key was added again.
+      this.#enqueue();
+    } else this.#failed("run", thrown ? thrown.error : new Error(RETURNED));
     if (!wasAborted) resident.passivate();
   }
 

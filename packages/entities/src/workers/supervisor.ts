@@ -1,6 +1,7 @@
 import type { MissingWorker, Slot, SlotGroup, WorkersExplanation } from "@rollcall/cluster/internal";
 import { type Backoff, exponentialBackoff } from "@rollcall/core";
 import { keyOf, nameOf, SHARDS } from "../shards/entity-name.js";
+import type { CrashCounts } from "./crash-counts.js";
 import { Roster } from "./roster.js";
 import { StartQueue } from "./start-queue.js";
 import { SupervisedWorker, type Supervision } from "./supervised-worker.js";
@@ -33,6 +34,7 @@ export class Supervisor implements Supervision, WorkerCensus {
   readonly group: SlotGroup;
   readonly queue: StartQueue<SupervisedWorker>;
   readonly backoff: Backoff;
+  readonly crashes: CrashCounts;
   readonly maxBackoffMs: number;
   readonly count: number | undefined;
   readonly #plan: WorkerPlan;
@@ -48,10 +50,12 @@ export class Supervisor implements Supervision, WorkerCensus {
   constructor(
     group: SlotGroup,
     plan: WorkerPlan,
+    crashes: CrashCounts,
     { count, maxBackoffMs, minBackoffMs, startsPerSecond }: WorkerLimits,
   ) {
     this.group = group;
     this.#plan = plan;
+    this.crashes = crashes;
     this.count = count;
     this.queue = new StartQueue(group, startsPerSecond, (worker) => worker.start());
     this.backoff = exponentialBackoff({ initialMs: minBackoffMs, factor: 2, maxMs: maxBackoffMs });
@@ -76,6 +80,10 @@ export class Supervisor implements Supervision, WorkerCensus {
 
   sizeOf(shard: number): number | undefined {
     return this.#shards.get(shard)?.roster?.names?.size;
+  }
+
+  rosterOf({ number }: Slot): Roster | undefined {
+    return this.#shards.get(number)?.roster;
   }
 
   /** A worker waits for the plan, which may assign its shard to another node. */
@@ -173,7 +181,12 @@ export class Supervisor implements Supervision, WorkerCensus {
     shard.mayStart = this.mayStartIn(slot);
     shard.weight = this.#plan.weightOf(slot.number);
     const wanted = roster === undefined ? this.#numbered(slot.number) : roster.names;
-    for (const [name, worker] of workers) if (!wanted?.has(name) && workers.delete(name)) worker.end();
+    for (const [name, worker] of workers) {
+      if (wanted?.has(name)) continue;
+      workers.delete(name);
+      this.crashes.forget(name);
+      worker.end();
+    }
     for (const name of wanted ?? []) {
       if (!workers.has(name)) workers.set(name, new SupervisedWorker(this, slot, name));
       if (shard.mayStart) workers.get(name)?.resume();

@@ -32,9 +32,11 @@ export class WorkerKeys extends DistributedActor.with("has", "page", "add", "rem
     return this.#whileOwned(this.#roster("add").change(name, true));
   }
 
-  async remove(name: string): Promise<boolean> {
+  /** @param isOwnRun whether the run of this worker asks, which would otherwise wait for its own end */
+  async remove(name: string, isOwnRun?: boolean): Promise<boolean> {
     const wasWanted = await this.#whileOwned(this.#roster("remove").change(name, false));
-    await this.#context.slot.residents.get(name)?.task?.stop();
+    const stopped = this.#context.slot.residents.get(name)?.task?.stop();
+    if (isOwnRun !== true) await stopped;
     return wasWanted;
   }
 

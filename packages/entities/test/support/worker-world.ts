@@ -43,12 +43,13 @@ export class Pump extends DistributedActor.with("instances") {
     return this.#instances;
   }
 
-  async run(signal: AbortSignal): Promise<void> {
+  async run(signal: AbortSignal): Promise<unknown> {
     const world = this.#world;
     const end = world.began({ key: this.#key, system: this.#system, at: world.clock.now() });
     try {
-      await world.work(signal, this.#key, this.context);
+      const result = await world.work(signal, this.#key, this.context);
       if (signal.aborted && world.windDownMs > 0) await sleep(this.context.clock, world.windDownMs);
+      return result;
     } finally {
       end();
     }
