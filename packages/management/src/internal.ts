@@ -7,4 +7,5 @@
 export { outcomesOf, summariseCalls } from "./findings/calls.js";
 export { alarmText, entityFacts, KEY_LISTS, REPAIRS, repairText } from "./findings/entity-text.js";
 export { extensionsOf, jobsOf } from "./findings/reported.js";
+export { spareNotes } from "./findings/spares.js";
 export { refusalsText } from "./findings/storage.js";

@@ -7,7 +7,6 @@ import { formatExplanation } from "../explain/format-explanation.js";
 import type { Palette } from "../terminal/terminal.js";
 import { wrap } from "../terminal/text.js";
 import { EXIT_CODES } from "./connection/live-failure.js";
-import type { ManagementClient } from "./connection/management-client.js";
 import type { LiveSession } from "./live-session.js";
 
 export async function explain(session: LiveSession, { all, node }: OptionValues): Promise<number> {
@@ -23,12 +22,6 @@ export async function explain(session: LiveSession, { all, node }: OptionValues)
     return all === true ? `${text}\n\n${formatExplanation(shown.explanation, { palette: paint })}` : text;
   });
   return findings.some(isProblem) ? EXIT_CODES.wrong : EXIT_CODES.fine;
-}
-
-/** The findings of the management page, for the members as one node sees them. */
-export async function fetchFindings(client: ManagementClient, cluster: MembersReport): Promise<Finding[]> {
-  const { leftOut, nodes } = await client.get<NodesReport>("nodes");
-  return findAll({ cluster, reports: nodes, leftOut });
 }
 
 /** The members as the explained node sees them, which may not be the one that answers. */

@@ -1,13 +1,15 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { count, indent } from "@rollcall/core/internal";
-import type { MembersReport } from "@rollcall/management";
+import type { MembersReport, NodesReport } from "@rollcall/management";
+import { findAll } from "@rollcall/management/findings";
+import { spareNotes } from "@rollcall/management/internal";
 import { type OptionValues, UsageError } from "../command-line/command.js";
 import { columns, systemOf, wrap } from "../terminal/text.js";
 import { EXIT_CODES, LiveFailure } from "./connection/live-failure.js";
 import type { ManagementClient } from "./connection/management-client.js";
 import { readNumber } from "./live-options.js";
 import type { LiveSession } from "./live-session.js";
-import { fetchFindings, isProblem } from "./run-explain.js";
+import { isProblem } from "./run-explain.js";
 
 const ASK_EVERY_MS = 500;
 
@@ -18,11 +20,16 @@ export async function showMembers(session: LiveSession, values: OptionValues): P
   const view =
     wanted === undefined ? await fetchView(session) : await waitFor(session, wanted, performance.now() + timeoutMs);
   const { client, report } = view;
-  const found = (await fetchFindings(client, report)).filter(isProblem).map(({ what }) => what);
+  const { leftOut, nodes: reports } = await client.get<NodesReport>("nodes");
+  const found = findAll({ cluster: report, reports, leftOut })
+    .filter(isProblem)
+    .map(({ what }) => what);
   // A deployment that waits for its members must not fail on other problems: it may be their repair.
   const hasFailed = wanted === undefined ? found.length > 0 : view.problems.length > 0;
   const problems = wanted === undefined ? found : [...view.problems, ...found];
-  session.print({ ...report, problems }, (shown) => membersText(shown, shown.problems, session));
+  session.print({ ...report, problems }, (shown) =>
+    membersText(shown, shown.problems, spareNotes({ reports }), session),
+  );
   return hasFailed ? EXIT_CODES.wrong : EXIT_CODES.fine;
 }
 
@@ -71,12 +78,19 @@ function problemsOf({ leader, members }: MembersReport): string[] {
   ];
 }
 
-function membersText(report: MembersReport, problems: readonly string[], session: LiveSession): string {
+function membersText(
+  report: MembersReport,
+  problems: readonly string[],
+  spares: ReadonlyMap<string, string>,
+  session: LiveSession,
+): string {
   const { paint } = session;
   const { members, self } = report;
-  const rows = members.map(({ address, attributes, isLeader, isSelf, isSilent, reachability, status }) => {
+  const rows = members.map(({ address, attributes, isLeader, isSelf, isSilent, node, reachability, status }) => {
     const { roles = [], zone, version } = attributes ?? {};
-    const notes = [isLeader && "leader", isSelf && "this node", ...roles, zone, version].filter(Boolean);
+    const notes = [isLeader && "leader", isSelf && "this node", ...roles, zone, version, spares.get(node)].filter(
+      Boolean,
+    );
     const shown = isSilent ? "not responding" : reachability;
     const cells = [address, status, shown, notes.join(", ")];
     return status === "up" && shown === "reachable" ? cells : cells.map((cell) => paint("yellow", cell));

@@ -3,9 +3,10 @@ import type { ClusterReport } from "./cluster-report.js";
 
 /** The calls of all members during the last minutes: the outcomes as callers got them, the times as actors took them. */
 export interface CallSummary {
+  /** The sums of `methods`. */
   readonly calls: number;
   readonly errors: number;
-  /** Oldest first, without gaps. */
+  /** Oldest first, without gaps. Lacks the calls whose callers give no report, such as clients. */
   readonly minutes: readonly MinuteFigures[];
   /** Methods with errors first, then by number of calls. */
   readonly methods: readonly MethodFigures[];
@@ -18,15 +19,16 @@ const OWN_ACTOR = "ManagementActor";
 export function summariseCalls({ reports }: Pick<ClusterReport, "reports">): CallSummary {
   const figures = reports.flatMap((report) => outcomesOf(report) ?? []);
   const minutes = sumMinutes(figures.flatMap((each) => each.minutes));
-  const handled = byMethod(reports.flatMap(({ calls }) => calls ?? []));
+  const handled = byMethod(reports.flatMap(({ calls }) => calls?.methods ?? []));
+  const made = byMethod(figures.flatMap((each) => each.methods).map((each) => withClass(each, handled)));
   // A method whose callers give no report has only the figures of its actors.
-  const methods = Array.from(new Map([...handled, ...byMethod(figures)]), ([name, counted]) => {
+  const methods = Array.from(new Map([...handled, ...made]), ([name, counted]) => {
     const { maxMs = 0, meanMs = 0 } = handled.get(name) ?? {};
     return { ...counted, meanMs, maxMs };
   });
   return {
-    calls: sum(minutes, ({ calls }) => calls),
-    errors: sum(minutes, ({ errors }) => errors),
+    calls: sum(methods, ({ calls }) => calls),
+    errors: sum(methods, ({ errors }) => errors),
     minutes,
     methods: methods.sort((a, b) => b.errors - a.errors || b.calls - a.calls),
   };
@@ -37,8 +39,15 @@ export function outcomesOf({ calls, madeCalls }: NodeReport): CallFigures | unde
   return madeCalls ?? calls;
 }
 
-function byMethod(figures: readonly CallFigures[]): Map<string, MethodFigures> {
-  const all = figures.flatMap(({ methods }) => methods).filter(({ actorClass }) => actorClass !== OWN_ACTOR);
+/** A caller may not have the class of an actor. Its calls would then count twice: as made, and as handled. */
+function withClass(made: MethodFigures, handled: ReadonlyMap<string, MethodFigures>): MethodFigures {
+  if (made.actorClass !== "unknown") return made;
+  const [only, other] = [...handled.values()].filter(({ method }) => method === made.method);
+  return only === undefined || other !== undefined ? made : { ...made, actorClass: only.actorClass };
+}
+
+function byMethod(figures: readonly MethodFigures[]): Map<string, MethodFigures> {
+  const all = figures.filter(({ actorClass }) => actorClass !== OWN_ACTOR);
   const groups = Map.groupBy(all, ({ actorClass, method }) => `${actorClass}.${method}`);
   return new Map(Array.from(groups, ([name, same]) => [name, sumMethod(same)]));
 }

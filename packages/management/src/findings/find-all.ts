@@ -14,6 +14,7 @@ import { reachabilityFindings } from "./reachability-findings.js";
 import { limitFindings, sendFindings } from "./sections.js";
 import { sideFindings } from "./sides.js";
 import { singletonFindings } from "./singletons.js";
+import { spareFindings } from "./spares.js";
 import { alarmFindings, storageFindings } from "./storage.js";
 import { suspensionFindings } from "./suspensions.js";
 import { enumerate } from "./text.js";
@@ -48,6 +49,7 @@ export function findAll(clusterReport: ClusterReport): Finding[] {
     ...loadFindings(clusterReport),
     ...certificateFindings(clusterReport),
     ...registryFindings(clusterReport),
+    ...spareFindings(clusterReport),
     ...protectionFindings(clusterReport),
   ];
   const rank = ({ severity }: Finding) => SEVERITIES.indexOf(severity);

@@ -48,8 +48,8 @@ function cut(line: string, width: number): string {
 function nodeRow(report: NodeReport): string[] {
   const { error, eventLoopDelayMs = 0, explanation, memory, node, uptimeMs = 0 } = report;
   if (error !== undefined || explanation === undefined) return [addressOf(node), "no report"];
-  // The last minute is not over yet, and its errors must show at once.
-  const minutes = outcomesOf(report)?.minutes.slice(-2) ?? [];
+  // The same minutes as in the table of methods.
+  const minutes = outcomesOf(report)?.minutes ?? [];
   const sum = (name: "calls" | "errors") => minutes.reduce((total, minute) => total + minute[name], 0);
   return [
     addressOf(node),

@@ -2,7 +2,7 @@ import { count, grouped } from "@rollcall/core/internal";
 import { type CallSummary, summariseCalls } from "../../../findings/calls.js";
 import type { ClusterReport } from "../../../findings/cluster-report.js";
 import { clockTime, latency } from "../../../findings/text.js";
-import type { MethodFigures, MinuteFigures } from "../../../reports.js";
+import type { MethodFigures } from "../../../reports.js";
 import { type Child, element } from "./dom.js";
 import { type Column, table } from "./table.js";
 
@@ -15,17 +15,12 @@ const BAD_SHARE = 0.01;
 export function callsView(clusterReport: ClusterReport): Child[] {
   const summary = summariseCalls(clusterReport);
   if (summary.methods.length === 0) return [element("p", {}, "The members made no calls in the last minutes.")];
-  const { methods, minutes } = summary;
+  const { methods } = summary;
   const keyOf = ({ actorClass, method }: MethodFigures) => `${actorClass}.${method}`;
   const caption = "Methods of actors";
   const rest = methods.slice(SHOWN);
   return [
-    element(
-      "div",
-      { class: "charts" },
-      ...chart("Calls", minutes, ({ calls }) => calls),
-      ...chart("Errors", minutes, ({ errors }) => errors),
-    ),
+    element("div", { class: "charts" }, ...chart("Calls", summary, "calls"), ...chart("Errors", summary, "errors")),
     element("p", { class: "quiet" }, period(summary)),
     table({ caption, columns: COLUMNS, rows: methods.slice(0, SHOWN), keyOf }),
     rest.length > 0 &&
@@ -63,7 +58,10 @@ function period({ calls, errors, methods, minutes }: CallSummary): string {
   const expected = methods.reduce((sum, { expectedErrors = 0 }) => sum + expectedErrors, 0);
   const apart =
     expected === 0 ? "" : ` Not counted as errors: ${count(expected, "expected one")}, such as a status 404.`;
-  return `${count(calls, "call")} and ${count(errors, "error")}${since}.${apart}`;
+  const uncharted = calls - minutes.reduce((sum, minute) => sum + minute.calls, 0);
+  const lacking =
+    uncharted > 0 ? ` The bars leave out ${count(uncharted, "call")} that no member reports as its own.` : "";
+  return `${count(calls, "call")} and ${count(errors, "error")}${since}. Each bar is a minute.${lacking}${apart}`;
 }
 
 const SVG = "http://www.w3.org/2000/svg";
@@ -72,9 +70,9 @@ const HEIGHT = 28;
 /** A node keeps ten minutes and the current one. Younger nodes leave the first places empty. */
 const PLACES = 11;
 
-/** A name, a bar for each minute on a scale of its own, and the newest complete figure. */
-function chart(name: string, minutes: readonly MinuteFigures[], of: (minute: MinuteFigures) => number): Child[] {
-  const figures = minutes.map(of);
+/** A name, a bar for each minute on a scale of its own, and the total of the table below. */
+function chart(name: string, summary: CallSummary, field: "calls" | "errors"): Child[] {
+  const figures = summary.minutes.map((minute) => minute[field]);
   const highest = Math.max(1, ...figures);
   const clusterReport = document.createElementNS(SVG, "svg");
   const description = `${name} by minute: ${figures.map(grouped).join(", ")}`;
@@ -87,8 +85,7 @@ function chart(name: string, minutes: readonly MinuteFigures[], of: (minute: Min
     set(bar, { x: (places - figures.length + index) * WIDTH + 1, y: HEIGHT - height, width: WIDTH - 2, height });
     clusterReport.append(bar);
   }
-  const newest = figures.at(-2) ?? figures.at(-1) ?? 0;
-  return [element("span", {}, name), clusterReport, element("span", { class: "number" }, `${grouped(newest)}/min`)];
+  return [element("span", {}, name), clusterReport, element("span", { class: "number" }, grouped(summary[field]))];
 }
 
 function set(target: Element, attributes: Readonly<Record<string, string | number>>): void {

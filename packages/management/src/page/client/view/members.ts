@@ -4,6 +4,7 @@ import { entitiesOf } from "../../../findings/entities.js";
 import { causeOf } from "../../../findings/history.js";
 import { isTrouble, type ReachabilityMatrix } from "../../../findings/reachability.js";
 import { findSingletons } from "../../../findings/singletons.js";
+import { spareNotes } from "../../../findings/spares.js";
 import { clockTime, duration, latency, megabytes } from "../../../findings/text.js";
 import type { MemberReport, NodeReport } from "../../../reports.js";
 import { type Child, element } from "./dom.js";
@@ -20,6 +21,8 @@ interface Row {
   readonly reachedBy: number;
   readonly singletons: readonly string[];
   readonly hasLeft: boolean;
+  /** Undefined unless it is a spare. */
+  readonly spare: string | undefined;
   /** Undefined if it does not lead, or has led since before the page was opened. */
   readonly leaderSince: number | undefined;
 }
@@ -31,6 +34,7 @@ export function membersView(
   leaderSince: number | undefined,
 ): Child[] {
   const singletons = Map.groupBy(findSingletons(clusterReport), ({ runsOn }) => runsOn);
+  const spares = spareNotes(clusterReport);
   const rows = clusterReport.cluster.members.map((member, index): Row => {
     const seen = sights.map((row) => row[index]).filter((sight) => sight !== "self" && sight !== "unknown");
     return {
@@ -39,6 +43,7 @@ export function membersView(
       observers: seen.length,
       reachedBy: seen.filter((sight) => !isTrouble(sight)).length,
       singletons: (singletons.get(member.address) ?? []).map(({ name }) => name),
+      spare: spares.get(member.node),
       hasLeft: member.status === "down" && causeOf(clusterReport, member.node) === "left",
       leaderSince: member.isLeader ? leaderSince : undefined,
     };
@@ -59,11 +64,12 @@ export function membersView(
   ];
 }
 
-function isSpecial({ member, observers, reachedBy, report, singletons }: Row): boolean {
+function isSpecial({ member, observers, reachedBy, report, singletons, spare }: Row): boolean {
   const { isLeader, isSelf, status } = member;
   return (
     isLeader ||
     isSelf ||
+    spare !== undefined ||
     status !== "up" ||
     reachedBy < observers ||
     report?.error !== undefined ||
@@ -74,12 +80,13 @@ function isSpecial({ member, observers, reachedBy, report, singletons }: Row): b
 const COLUMNS: readonly Column<Row>[] = [
   {
     title: "Member",
-    cell: ({ member, leaderSince }) => [
+    cell: ({ member, leaderSince, spare }) => [
       element("span", { class: "address", title: member.node }, member.address),
       member.isLeader &&
         element("span", { class: "tag" }, leaderSince ? `leader since ${clockTime(leaderSince)}` : "leader"),
       member.isSelf && element("span", { class: "tag quiet" }, "this node"),
       ...attributesOf(member).map((text) => element("span", { class: "tag quiet" }, text)),
+      spare !== undefined && element("span", { class: "tag" }, spare),
     ],
   },
   { title: "Status", cell: ({ hasLeft, member }) => (hasLeft ? "left" : status(member)) },

@@ -1,7 +1,8 @@
-import { count, excerpt, grouped, MAX_MESSAGE } from "@rollcall/core/internal";
+import { addressOf, count, excerpt, grouped, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport } from "../../../findings/cluster-report.js";
 import { findJobs, type JobSummary } from "../../../findings/jobs.js";
 import { findLeases, isRecent, type LeaseSummary } from "../../../findings/leases.js";
+import { findPools, type PoolSummary } from "../../../findings/pools.js";
 import {
   type AlarmsSummary,
   findAlarms,
@@ -19,13 +20,16 @@ const SHOWN = 8;
 const MAX_ROWS = 100;
 /** A node's report has at most this many jobs or keys. */
 const REPORTED = 20;
+/** Number of left-out actors that are named for each pool. */
+const NAMED = 3;
 
-/** A section each for stores, alarms, jobs, leases and topics, if the members use them. */
+/** A section each for stores, alarms, jobs, pools, leases and topics, if the members use them. */
 export function workView(clusterReport: ClusterReport): Child[] {
   return [
     section({ caption: "Stores", columns: STORES, rows: findStores(clusterReport), keyOf: ({ name }) => name }),
     section({ caption: "Alarms", columns: ALARMS, rows: findAlarms(clusterReport), keyOf: ({ type }) => type }),
     section({ caption: "Jobs", columns: JOBS, rows: findJobs(clusterReport), keyOf: ({ name }) => name }),
+    section({ caption: "Pools", columns: POOLS, rows: findPools(clusterReport), keyOf: ({ key }) => key }),
     section({ caption: "Leases", columns: LEASES, rows: findLeases(clusterReport), keyOf: ({ key }) => key }),
     section({ caption: "Topics", columns: TOPICS, rows: findTopics(clusterReport), keyOf: ({ name }) => name }),
   ];
@@ -103,6 +107,24 @@ function result({ here, lastResult }: JobSummary): Child[] {
     error !== undefined && detail(error),
   ];
 }
+
+const POOLS: readonly Column<PoolSummary>[] = [
+  { title: "Pool", cell: ({ key }) => given(key) },
+  { title: "Actors", cell: ({ actors }) => (actors === 0 ? bad("none") : figure(actors)) },
+  {
+    title: "Left out",
+    cell: ({ leftOut }) =>
+      leftOut.length > 0 && [
+        bad(grouped(leftOut.length)),
+        ...leftOut
+          .slice(0, NAMED)
+          .map(({ actor, why }) => detail(`${actor.split("/").at(-1)} on ${addressOf(actor)}: ${why}`)),
+      ],
+  },
+  { title: "Calling nodes", isNumber: true, cell: ({ callers }) => grouped(callers) },
+  { title: "Calls in flight", isNumber: true, cell: ({ callsInFlight }) => grouped(callsInFlight) },
+  { title: "Waiting for an actor", isNumber: true, cell: ({ waitingCalls }) => grouped(waitingCalls) },
+];
 
 const LEASES: readonly Column<LeaseSummary>[] = [
   { title: "Lease", cell: ({ key }) => given(key) },
