@@ -14,6 +14,7 @@ export { STREAM_SUFFIX } from "./definition/reference.js";
 export { integer, list, text } from "./definition/wire-types.js";
 export type { EarlierProtocol } from "./earlier-nodes/raw-messages.js";
 export type * from "./extensions/explanations.js";
+export { asRunOf, isInRunOf } from "./interception/current-run.js";
 export type { ExtensionPort, VirtualActors } from "./lifecycle/actor-services.js";
 export { isClient, requireServer } from "./lifecycle/actor-services.js";
 export type { DrainingStreams } from "./lifecycle/open-streams.js";
@@ -45,9 +46,16 @@ export {
 } from "./ownership/slot-type.js";
 export type { TroubledKey } from "./repairs/actor-troubles.js";
 export * from "./repairs/entity-operations.js";
-export { afterInterruption } from "./storage/alarms/alarm-backoff.js";
 export type { JobLock, JobLock as LoneTenant, RecordChange } from "./storage/index.js";
-export { alarmOf, formatState, inspectSections, parseState, type SetAlarm, UPKEEP_ALARM } from "./storage/index.js";
+export {
+  afterInterruption,
+  alarmOf,
+  formatState,
+  inspectSections,
+  parseState,
+  type SetAlarm,
+  UPKEEP_ALARM,
+} from "./storage/index.js";
 export { sizeOf } from "./values/check-size.js";
 export type { BatchReader, BatchWriter } from "./values/value-batch.js";
 export { Unreadable } from "./values/value-codec.js";

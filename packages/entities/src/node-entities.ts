@@ -12,6 +12,7 @@ import {
   countStates,
   type Delivery,
   hostsKey,
+  isInRunOf,
   MovingTarget,
   methodTable,
   Ownership,
@@ -38,7 +39,6 @@ import { type Placement, rendezvous } from "./shards/placement.js";
 import { type AskShard, listKeys, shardPrefixOf } from "./shards/shard-keys.js";
 import { ShardRoute } from "./shards/shard-route.js";
 import { CrashCounts } from "./workers/crash-counts.js";
-import { isInRunOf } from "./workers/current-run.js";
 import { Supervisor, type WorkerLimits } from "./workers/supervisor.js";
 import { WORKER_PLACEMENT, WorkerPlan } from "./workers/worker-plan.js";
 

@@ -1,6 +1,7 @@
 import type { UniqueNode } from "@rollcall/cluster";
 import { isActorError } from "@rollcall/cluster/actors";
 import {
+  asRunOf,
   type Delivery,
   type MissingWorker,
   type Resident,
@@ -12,7 +13,6 @@ import {
 import type { Backoff } from "@rollcall/core";
 import { count } from "@rollcall/core/internal";
 import { type CrashCounts, PROBATION_MS } from "./crash-counts.js";
-import { asRunOf } from "./current-run.js";
 import { FINISHED } from "./finished.js";
 import type { Roster } from "./roster.js";
 import type { StartQueue } from "./start-queue.js";

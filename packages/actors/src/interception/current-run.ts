@@ -1,10 +1,9 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { ActorServices } from "@rollcall/cluster/extension";
 
-const runs = new AsyncLocalStorage<{ readonly services: ActorServices; readonly name: string; isOver: boolean }>();
+const runs = new AsyncLocalStorage<{ readonly services: object; readonly name: string; isOver: boolean }>();
 
 /** Marks `run`, and all code that it starts, as the run of a worker. */
-export async function asRunOf(services: ActorServices, name: string, run: () => unknown): Promise<unknown> {
+export async function asRunOf(services: object, name: string, run: () => unknown): Promise<unknown> {
   const current = { services, name, isOver: false };
   try {
     return await runs.run(current, run);
@@ -14,7 +13,7 @@ export async function asRunOf(services: ActorServices, name: string, run: () => 
 }
 
 /** Whether the calling code belongs to the run of this worker, and so cannot wait for the end of that run. */
-export function isInRunOf(services: ActorServices, name: string): boolean {
+export function isInRunOf(services: object, name: string): boolean {
   const current = runs.getStore();
   return current?.services === services && current.name === name && !current.isOver;
 }
