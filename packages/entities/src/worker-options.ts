@@ -7,9 +7,10 @@ import type { WorkerLimits } from "./workers/supervisor.js";
 /** What a worker has besides the hooks of entities. */
 export interface WorkerHooks<State = unknown> extends EntityHooks<State> {
   /**
-   * The work. It begins after `onActivate`, runs beside the calls, and has to last until the signal aborts. The next
-   * instance starts after it has ended. If it throws or returns earlier, a new instance follows after a backoff.
-   * To end the worker for good, return `FINISHED`.
+   * Does the work. The node calls `run` after `onActivate`, and the worker keeps handling calls meanwhile.
+   *
+   * `run` must keep running until the signal aborts. If `run` throws or returns earlier, a new instance starts after a
+   * backoff. To end the worker for good, return `FINISHED`. The next instance starts only after `run` has ended.
    */
   run(signal: AbortSignal): Promise<unknown>;
 }
@@ -17,32 +18,39 @@ export interface WorkerHooks<State = unknown> extends EntityHooks<State> {
 /** An actor class for workers, with options. */
 export interface WorkerSpec<Class extends ActorClass> extends Omit<EntitySpec<Class>, "placement" | "maxLive"> {
   /**
-   * A fixed number of workers, with the keys `"0"`, `"1"` and so on. If hosts differ, the oldest one decides. Without
-   * it, `add` and `remove` change the keys, and `store` keeps them.
+   * A fixed number of workers, with the keys `"0"`, `"1"` and so on. If the hosts have different values, the value of
+   * the oldest host applies. Without `count`, you manage the keys with `add` and `remove`, which needs a store.
    */
   readonly count?: number | undefined;
   /** Maximum number of workers that this node starts in a second. May be below 1. Default 1,000. */
   readonly startsPerSecond?: number | undefined;
-  /** Delay after the first failure of a worker, in milliseconds. It doubles with each further one. Default 1,000. */
+  /**
+   * The delay after the first failure of a worker, in milliseconds. The delay doubles with each further failure.
+   * Default 1,000.
+   */
   readonly minBackoffMs?: number | undefined;
-  /** Maximum of that delay. A worker that has run for this long begins with the minimum again. Default 30,000. */
+  /**
+   * The longest delay after a failure, in milliseconds. Once a worker has run for this long, its delay returns to
+   * `minBackoffMs`. Default 30,000.
+   */
   readonly maxBackoffMs?: number | undefined;
 }
 
 /** What `host` and `proxy` return. */
 export interface WorkerType<Actor extends AnyActor> extends EntityType<Actor> {
   /**
-   * From now on, a worker runs for this key. Resolves when that is stored, and does not wait for the start.
+   * Adds a key, so that the cluster keeps a worker running for it. The promise resolves when the key is stored, and
+   * does not wait for the worker to start.
    *
    * @returns false if the key had been added before
    * @throws ActorError `INVALID_OPTION` if the type has a `count`, and the errors of a call to a stored entity
    */
   add(key: string): Promise<boolean>;
   /**
-   * Ends the worker of a key for good. Resolves when it has stopped. Its stored values stay until `erase`.
-   * If the worker's own `run` calls it, it resolves as soon as the key is removed.
+   * Removes a key, and resolves when its worker has stopped. The stored values of the worker stay until you call
+   * `erase`. If a worker removes its own key in `run`, the promise resolves as soon as the key is removed.
    *
-   * @returns false if the key was not wanted
+   * @returns false if the key was not there
    * @throws ActorError like {@link add}
    */
   remove(key: string): Promise<boolean>;

@@ -22,7 +22,10 @@ export interface Workers {
   ): WorkerType<InstanceType<Class>>;
   /** Adds, removes and calls workers that other nodes host. @throws ActorError `INVALID_ACTOR` or `INVALID_OPTION` */
   proxy<Class extends WorkerClass>(type: string, actor: Class & Sound<Class>): WorkerType<InstanceType<Class>>;
-  /** This node no longer hosts the type. Resolves when its workers have stopped. They go on on the other hosts. */
+  /**
+   * Stops hosting a type on this node, and resolves when the node's workers of that type have stopped. The other hosts
+   * take over these workers.
+   */
   stop(type: string): Promise<void>;
 }
 

@@ -1,14 +1,27 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
-const runs = new AsyncLocalStorage<{ readonly services: object; readonly name: string; isOver: boolean }>();
+interface WorkerRun {
+  readonly services: object;
+  readonly name: string;
+  /** Called for an uncaught error of code that the run has started, before that error ends the process. */
+  readonly onUncaught: (error: unknown) => void;
+}
+
+const runs = new AsyncLocalStorage<WorkerRun & { isOver: boolean }>();
+let running = 0;
+
+/** Node.js calls monitors in the context of the code that has thrown. A monitor does not keep the process from ending. */
+const monitor = (error: unknown) => runs.getStore()?.onUncaught(error);
 
 /** Marks `run`, and all code that it starts, as the run of a worker. */
-export async function asRunOf(services: object, name: string, run: () => unknown): Promise<unknown> {
-  const current = { services, name, isOver: false };
+export async function asRunOf(worker: WorkerRun, run: () => unknown): Promise<unknown> {
+  const current = { ...worker, isOver: false };
+  if (running++ === 0) process.on("uncaughtExceptionMonitor", monitor);
   try {
     return await runs.run(current, run);
   } finally {
     current.isOver = true;
+    if (--running === 0) process.off("uncaughtExceptionMonitor", monitor);
   }
 }
 

@@ -198,9 +198,11 @@ export class SupervisedWorker {
   /** The removal of a finished key is part of the task, so that a move of the slot waits for it. */
   async #run(actor: Runnable, { stored }: Resident, signal: AbortSignal): Promise<void> {
     const roster = this.#supervision.rosterOf(this.#slot);
-    const run = () => actor.run(signal);
+    const { services, type } = this.#slot.host;
+    const onUncaught = (err: unknown) =>
+      services.node.logger.error({ ...type.about(this.name), err }, "a worker has caused an uncaught error");
     this.#hasFinished = false;
-    const result = await (roster === undefined ? run() : asRunOf(this.#slot.host.services, this.name, run));
+    const result = await asRunOf({ services, name: this.name, onUncaught }, () => actor.run(signal));
     // A loop that the signal has ended reaches the same `return` as a loop that has done all its work.
     if (result !== FINISHED || signal.aborted) return;
     if (roster === undefined) {
