@@ -120,6 +120,11 @@ export function begun<Thrown>(error: Thrown): Thrown {
   return error;
 }
 
+/** Whether {@link begun} has marked an error. */
+export function isPassedOn(error: ActorError): boolean {
+  return Reflect.get(error, MAY_HAVE_RUN) === true;
+}
+
 /** Marks the error of a call that was never written to a connection, so that it can be repeated. */
 export function unwritten(error: ActorError): ActorError {
   return Object.defineProperty(error, UNWRITTEN, { value: true });

@@ -14,6 +14,7 @@ import {
 import { callTitle, titleAt } from "../actor-title.js";
 import type { ActorId } from "../definition/reference.js";
 import { Encoded, type WireTypes } from "../definition/wire-types.js";
+import { describeCauses, restoreCauses } from "../diagnosis/error-causes.js";
 import type { Unreadable } from "../values/value-codec.js";
 import { plainFields } from "./error-fields.js";
 
@@ -27,6 +28,8 @@ export interface CallDetails {
 const MAX_NAME = 200;
 /** Length of an encoded error that has only a code and a message. */
 const BASICS = 2;
+/** Begins an encoded error that has causes: `[WITH_CAUSES, error, causes]`. */
+const WITH_CAUSES = 0;
 
 export function shutDown(call?: CallDetails): ActorError {
   const message = "The system is shutting down, or has shut down.";
@@ -80,6 +83,17 @@ export function toFailure(thrown: unknown, types: WireTypes, exposeStacks: boole
   return withFields(toRemoteError(thrown, exposeStacks), () => [plainFields(Object(thrown)), remedyFor(thrown)]);
 }
 
+/** Like {@link toFailure}, with the causes of the error. Nodes of older releases cannot read the result. */
+export function toCausedFailure(thrown: unknown, types: WireTypes, exposeStacks: boolean): unknown[] {
+  const failure = toFailure(thrown, types, exposeStacks);
+  const causes = thrown instanceof Refusal ? [] : describeCauses(thrown, exposeStacks);
+  return causes.length === 0 ? failure : [WITH_CAUSES, failure, causes];
+}
+
+function splitCauses(failure: unknown): unknown[] {
+  return Array.isArray(failure) && failure[0] === WITH_CAUSES ? failure.slice(1) : [failure];
+}
+
 /** Encodes an error that could not be sent as it is. Never throws. @param cause why not */
 export function toUnsentFailure(thrown: unknown, cause: unknown): unknown[] {
   const described = toRemoteError(thrown, false);
@@ -127,7 +141,12 @@ function toRemoteError(thrown: unknown, exposeStacks: boolean): unknown[] {
 }
 
 /** Decodes the error for the caller. */
-export function fromFailure(failure: unknown, call: CallDetails): unknown {
+export function fromFailure(encoded: unknown, call: CallDetails): unknown {
+  const [failure, causes] = splitCauses(encoded);
+  return restoreCauses(toError(failure, call), causes);
+}
+
+function toError(failure: unknown, call: CallDetails): unknown {
   if (!Array.isArray(failure) || failure.length === 0) return undecodable("the failure has an invalid format", call);
   if (failure.length === 1) return failure[0];
   const [code, message, name, stack, own, fields, note] = failure as unknown[];
@@ -155,11 +174,12 @@ export function fromFailure(failure: unknown, call: CallDetails): unknown {
 
 /** The error for a response that this node cannot decode. */
 export function fromUnreadable({ encoded, why }: Unreadable, call: CallDetails): unknown {
-  const [thrown] = Array.isArray(encoded) ? encoded : [];
+  const [failure, causes] = splitCauses(encoded);
+  const [thrown] = Array.isArray(failure) ? failure : [];
   if (!(thrown instanceof Encoded)) return undecodable(why, call);
   const described = { name: thrown.type.name, message: "", ...Object(thrown.wire) };
   const note = `the error has lost its class: ${why}`;
-  return fromFailure([...toRemoteError(described, false), plainFields(described), note], call);
+  return restoreCauses(toError([...toRemoteError(described, false), plainFields(described), note], call), causes);
 }
 
 function undecodable(why: string, { method, to }: CallDetails): ActorError {

@@ -27,6 +27,8 @@ export interface Delivery extends CallEnd {
   readonly timeoutMs?: number | undefined;
   /** @internal When the first queue of this node accepted the call. Further queues do not refuse it for its size. */
   waitsSince?: number | undefined;
+  /** @internal Set if the node notes which calls the method makes. The method has to start within `run`. */
+  follower?: { run(method: () => unknown): unknown; end(): void } | undefined;
   /** Aborts when the caller does not wait for the answer any more. Undefined for notifications. */
   readonly signal?: AbortSignal;
   /**
@@ -74,6 +76,8 @@ export interface CalledActors {
   find(
     name: string,
   ): { whyDelayed(waitedMs: number): string | undefined; noteGivenUp(isAborted?: boolean): void } | undefined;
+  /** @internal Logs what a method has thrown. */
+  logThrown(name: string, table: MethodTable, method: string, thrown: unknown): void;
   /** Removes the calls that were given up from all mailboxes. */
   dropGivenUp(): void;
   /** Calls `listener` when the actor stops, or soon if it does not exist. @returns a function that ends the watch */

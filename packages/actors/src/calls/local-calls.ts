@@ -17,7 +17,7 @@ import {
   fromFailure,
   refused,
   shutDown,
-  toFailure,
+  toCausedFailure,
   toUnsentFailure,
   unsentResult,
 } from "./call-errors.js";
@@ -111,7 +111,7 @@ export class LocalCalls implements Calls, CallSender, Work {
     const { settings, wire } = this.#context;
     if (!settings.copyLocalCalls) return begun(thrown);
     try {
-      return fromFailure(copyValue(wire, toFailure(thrown, wire.types, settings.exposeStacks), settings), call);
+      return fromFailure(copyValue(wire, toCausedFailure(thrown, wire.types, settings.exposeStacks), settings), call);
     } catch (error) {
       // The error is of a registered class but contains something that cannot be sent, or it is too large.
       return fromFailure(toUnsentFailure(thrown, error), call);
@@ -134,9 +134,8 @@ export class LocalCalls implements Calls, CallSender, Work {
 
   /** Runs a call. The current context has to be its own. */
   handle(call: LocalCall, actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown {
-    const { handling, self } = this.#context;
     if (scope !== undefined) enterScope(scope);
-    return handleCall(handling, self, call, actor, table, name, scope);
+    return handleCall(this.#context, this.#context.self, call, actor, table, name, scope);
   }
 
   work(steps: number): number {
@@ -170,6 +169,7 @@ class LocalCall extends CallerContext implements Delivery {
   readonly timeoutMs: number;
   readonly once: Once | undefined;
   waitsSince: number | undefined;
+  follower: Delivery["follower"];
   readonly #calls: LocalCalls;
   readonly number: number;
   #heldBytes: number | undefined;

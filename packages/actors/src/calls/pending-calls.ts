@@ -5,6 +5,9 @@ import { callTitle, entityOf, titleAt } from "../actor-title.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ActorSettings } from "../definition/actor-settings.js";
 import type { ActorId, CallOptions } from "../definition/reference.js";
+import type { CallChains } from "../diagnosis/call-chains.js";
+import { rejectWithCaller } from "../diagnosis/caller-stack.js";
+import { type Chain, describeChain } from "../diagnosis/chain-text.js";
 import type { CallTally } from "../interception/call-tally.js";
 import { type CallDetails, unsent } from "./call-errors.js";
 import { NumberedCalls } from "./numbered-calls.js";
@@ -25,6 +28,10 @@ export class PendingCall implements CallDetails {
   /** Removes the timer and the abort listener of the call's options. Undefined for most calls. */
   release: (() => void) | undefined;
   tally: CallTally | undefined;
+  /** The open calls of the method that made this call, if the node follows that method. */
+  siblings: ReturnType<CallChains["made"]>;
+  /** What the call waits for, as far as that is known. */
+  chain: Chain | undefined;
 
   constructor(
     number: number,
@@ -43,6 +50,7 @@ export class PendingCall implements CallDetails {
   }
 
   succeed(value: unknown): void {
+    this.siblings?.delete(this);
     this.tally?.succeeded();
     this.resolve(value);
   }
@@ -51,6 +59,7 @@ export class PendingCall implements CallDetails {
 export interface PendingCallsContext extends Pick<ActorRuntimeContext, "clock" | "turns"> {
   readonly settings: Pick<ActorSettings, "callTimeoutMs">;
   readonly totals: OutgoingTotals;
+  readonly chains?: CallChains;
 }
 
 /** For a call that has waited already, so that `timeoutMs` is the rest of its time limit. */
@@ -114,6 +123,7 @@ export class PendingCalls {
     const number = this.#calls.last + 1;
     const call = new PendingCall(number, to, method, resolve, reject, this.#turn);
     call.tally = tally;
+    call.siblings = this.#context.chains?.made(call);
     this.#calls.add(call);
     if (options === undefined) this.#timer ??= clock.schedule(settings.callTimeoutMs, this.#expireSoon);
     else call.release = this.#arm(call, options);
@@ -156,7 +166,10 @@ export class PendingCalls {
   reject(call: PendingCall, error: unknown, code?: string): void {
     this.#context.totals.failed(error, code);
     call.tally?.failed(call.to.name, error, code === "ABORTED");
-    call.reject(error);
+    call.siblings?.delete(call);
+    // `MovingCalls` has to learn of a refusal at once. It adds the caller's line itself, unless it repeats the call.
+    if (code === "ABORTED" || call.to.name.startsWith("$")) call.reject(error);
+    else rejectWithCaller(call, error);
   }
 
   fail(toError: (call: PendingCall) => unknown, first = 0): void {
@@ -187,7 +200,7 @@ export class PendingCalls {
     const { clock, settings, turns } = this.#context;
     const { signal, timeoutMs = settings.callTimeoutMs, wholeMs = timeoutMs } = options;
     const expire = () => {
-      if (this.take(call.number) !== undefined) turns.each([call], () => this.#timeOut(call, wholeMs));
+      if (this.#takeExpired(call)) turns.each([call], () => this.#timeOut(call, wholeMs));
     };
     const timeOut = () => void clock.schedule(0, expire);
     return limitWait(clock, timeoutMs, timeOut, signal, () => {
@@ -216,10 +229,23 @@ export class PendingCalls {
         this.#timer = clock.schedule(expiresAt - now, this.#expireSoon);
         break;
       }
-      if (this.take(call.number) !== undefined) expired.push(call);
+      if (this.#takeExpired(call)) expired.push(call);
     }
     turns.each(expired, (call) => this.#timeOut(call, settings.callTimeoutMs));
   };
+
+  #takeExpired(call: PendingCall): boolean {
+    // The calls of a deadlock expire together, and the first one that fails breaks the chain of the others.
+    if (call.siblings !== undefined) call.chain = this.#context.chains?.of(call);
+    return this.take(call.number) !== undefined;
+  }
+
+  #whyLate(call: PendingCall, timeoutMs: number): string {
+    const chain = call.chain ?? this.#context.chains?.of(call) ?? [];
+    const delay = this.#sender.delayOf?.(call.to, timeoutMs);
+    if (chain.length < 2) return delay ?? guessDelay(call.to);
+    return delay === undefined ? describeChain(chain) : `${delay} ${describeChain(chain)}`;
+  }
 
   #timeOut(call: PendingCall, timeoutMs: number): void {
     const { method, to } = call;
@@ -227,7 +253,7 @@ export class PendingCalls {
     const [what, whom, within] = [callTitle(to.name, method), titleAt(to), `within ${Math.round(timeoutMs)} ms`];
     const text = isUnwritten
       ? `${what} could not be sent to ${whom} ${within}, so it was not handled. Its node is unreachable or busy. If that lasts, look for refused handshakes in the log.`
-      : `${whom} did not respond to ${what} ${within}. It may still have handled the call. ${this.#sender.delayOf?.(to, timeoutMs) ?? guessDelay(to)}`;
+      : `${whom} did not respond to ${what} ${within}. It may still have handled the call. ${this.#whyLate(call, timeoutMs)}`;
     this.#sender.onCallGivenUp(call, false);
     const error = new ActorError("TIMED_OUT", text, { actor: to.toString(), method });
     this.reject(call, isUnwritten ? notBegun(error) : error);

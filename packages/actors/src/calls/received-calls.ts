@@ -1,5 +1,5 @@
 import type { UniqueNode } from "@rollcall/membership";
-import { lacks } from "@rollcall/membership/internal";
+import { lacks, supports } from "@rollcall/membership/internal";
 import { ActorError, isActorError, isStoreRefusal, Refusal } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import { type Behaviour, checkArguments, type MethodTable } from "../definition/distributed-methods.js";
@@ -12,9 +12,9 @@ import { CALL_BYTES } from "../values/check-size.js";
 import type { Outbox } from "../wire/outbox.js";
 import type { Outgoing } from "../wire/outgoing.js";
 import { Backpressure } from "./backpressure.js";
-import { toFailure, toUnsentFailure, unsentResult } from "./call-errors.js";
+import { toCausedFailure, toFailure, toUnsentFailure, unsentResult } from "./call-errors.js";
 import { CallSignals } from "./call-signals.js";
-import type { Delivery } from "./delivery.js";
+import type { CalledActors, Delivery } from "./delivery.js";
 import { NumberedCalls } from "./numbered-calls.js";
 import { needsStore } from "./once.js";
 
@@ -29,6 +29,7 @@ export class RemoteCall implements Delivery {
   readonly timeoutMs: number | undefined;
   readonly once: Once | undefined;
   waitsSince: number | undefined;
+  follower: Delivery["follower"];
   readonly #answers: Answers;
   /** `open`: the answers keep the call, so that its caller can give it up. */
   state: "new" | "open" | "answered" | "given up" = "new";
@@ -57,9 +58,9 @@ export class RemoteCall implements Delivery {
   }
 
   invoke(actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown {
-    const { handling, peer } = this.#answers;
-    if (scope === undefined) return handleCall(handling, peer, this, actor, table, name);
-    return inScope(scope, handleCall, handling, peer, this, actor, table, name, scope);
+    const { handler, peer } = this.#answers;
+    if (scope === undefined) return handleCall(handler, peer, this, actor, table, name);
+    return inScope(scope, handleCall, handler, peer, this, actor, table, name, scope);
   }
 
   get heldBytes(): number {
@@ -97,15 +98,22 @@ export class RemoteCall implements Delivery {
   }
 }
 
-export interface AnswersContext extends Pick<ActorRuntimeContext, "clock" | "minorVersion" | "settings" | "turns"> {
-  readonly wire: WireContext;
+/** The node that handles a call. */
+interface CallHandler {
   readonly handling: Interception;
+  readonly actors: CalledActors;
+}
+
+export interface AnswersContext
+  extends CallHandler,
+    Pick<ActorRuntimeContext, "clock" | "minorVersion" | "settings" | "turns"> {
+  readonly wire: WireContext;
 }
 
 /** Answers to the calls of one other node. */
 export class Answers {
   readonly peer: UniqueNode;
-  readonly handling: Interception;
+  readonly handler: CallHandler;
   readonly backpressure: Backpressure;
   readonly signals = new CallSignals();
   /** Whether the node that calls is down. The calls of a node that has left are still handled. */
@@ -121,7 +129,7 @@ export class Answers {
   constructor(peer: UniqueNode, context: AnswersContext, outgoing: Outgoing, outbox: Outbox) {
     const { clock, turns } = context;
     this.peer = peer;
-    this.handling = context.handling;
+    this.handler = context;
     this.backpressure = new Backpressure({ clock, turns, isFull: () => outbox.isFull(outgoing.backlog.answerBytes) });
     this.#context = context;
     this.#outgoing = outgoing;
@@ -162,12 +170,10 @@ export class Answers {
     // An older node knows neither code. It gets REMOTE_ERROR, with the code and the message in `remote`.
     const isUnknown = isStoreRefusal(error) && lacks(this.#context.minorVersion(this.peer.id), "storage");
     const thrown = isUnknown ? new ActorError(error.code, error.message) : error;
+    const encode = supports(this.#context.minorVersion(this.peer.id), "diagnoses") ? toCausedFailure : toFailure;
     this.#outgoing.attempt(() => {
       try {
-        this.#outgoing.failure(
-          number,
-          toFailure(thrown, this.#context.wire.types, this.#context.settings.exposeStacks),
-        );
+        this.#outgoing.failure(number, encode(thrown, this.#context.wire.types, this.#context.settings.exposeStacks));
       } catch (error) {
         if (isActorError(error) && error.code === "CONGESTED") this.#late.push(number);
         // The error is of a registered class but contains something that cannot be sent, or it is too large.
@@ -192,17 +198,18 @@ export class Answers {
  * @throws ActorError `UNKNOWN_METHOD` or `INVALID_ARGUMENTS`, and what the method throws
  */
 export function handleCall(
-  handling: Interception,
+  { actors, handling }: CallHandler,
   peer: UniqueNode,
-  call: Pick<RemoteCall, "args" | "context" | "isGivenUp" | "method" | "once">,
+  call: Pick<RemoteCall, "args" | "context" | "follower" | "isGivenUp" | "method" | "once">,
   actor: Behaviour,
   table: MethodTable,
   name: string,
   scope?: OutputScope,
 ): unknown {
-  const { args, method, once } = call;
+  const { args, follower, method, once } = call;
   const plain = table.streams?.has(method) === true ? invokeGenerator : invokeMethod;
-  const invoke = once === undefined ? plain : invokingOnce(once, name, scope);
+  const counted = once === undefined ? plain : invokingOnce(once, name, scope, actors);
+  const invoke = follower === undefined ? counted : following(follower, counted);
   if (!handling.isActive || (once !== undefined && "closes" in once)) return adopt(invoke(actor, table, method, args));
   const { context = {} } = call;
   const start = { peer, actor: name, actorClass: table.className, method, context };
@@ -226,7 +233,16 @@ function invokeMethod(actor: Behaviour, table: MethodTable, name: string, args: 
   return checked instanceof Promise ? checked.then((all) => actor[name]?.(...all)) : actor[name]?.(...checked);
 }
 
-function invokingOnce(once: Once, name: string, scope: OutputScope | undefined): typeof invokeMethod {
+function following(follower: NonNullable<Delivery["follower"]>, invoke: typeof invokeMethod): typeof invokeMethod {
+  return (...args) => follower.run(() => invoke(...args));
+}
+
+function invokingOnce(
+  once: Once,
+  name: string,
+  scope: OutputScope | undefined,
+  actors: CalledActors,
+): typeof invokeMethod {
   return (actor, table, method, args) => {
     if (scope === undefined) throw needsStore(name);
     if (table.streams?.has(method)) {
@@ -235,7 +251,18 @@ function invokingOnce(once: Once, name: string, scope: OutputScope | undefined):
         `${method} returns a stream, which cannot count once. Call it without a key.`,
       );
     }
-    return scope.once(once, method, () => adopt(invokeMethod(actor, table, method, args)));
+    // The storage turns the error of a send into a response, so the actor's cell does not see that error.
+    const log = (thrown: unknown) => actors.logThrown(name, table, method, thrown);
+    return scope.once(once, method, () => {
+      try {
+        const result = adopt(invokeMethod(actor, table, method, args));
+        if (result instanceof Promise) result.catch(log);
+        return result;
+      } catch (thrown) {
+        log(thrown);
+        throw thrown;
+      }
+    });
   };
 }
 

@@ -1,6 +1,7 @@
 import { checkOptionNames, describeValue, parseEndpoint } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
 import { ActorError } from "../actor-error.js";
+import { withCaller } from "../diagnosis/caller-stack.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import type { CallContext } from "../interception/call-context.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";
@@ -167,7 +168,10 @@ export function intercept(
     target.call(method, args, timeoutMs === undefined ? options : { ...options, timeoutMs }, call),
   ) as Promise<unknown>;
   // Interceptors have seen the promise, so Node.js would not report an error that the caller ignores.
-  return outcome.then();
+  // For the same reason, V8 could not find the caller from the promise of the call.
+  return outcome.catch((error: unknown) => {
+    throw withCaller(error, options?.signal);
+  });
 }
 
 /** Calls to the actors of this node, or to those of others. */

@@ -1,6 +1,7 @@
 import type { Clock } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/core/internal";
 import { ActorError, begun, isActorError, isUnwritten } from "../actor-error.js";
+import { withFrames } from "../diagnosis/caller-stack.js";
 import { CallerContext } from "../interception/call-context.js";
 import { type LastPart, READ_MS, type StreamPart } from "./stream-part.js";
 
@@ -46,6 +47,8 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
   readonly #options: ReadOptions | undefined;
   /** The `AsyncLocalStorage` context in which the method was called. All requests are made in it. */
   readonly #scope = new CallerContext();
+  /** Has the stack of the call. Requests run ahead of the reader, so nothing may await the one that fails. */
+  readonly #place = {};
   #source: Promise<CallSource> | undefined;
   /** Undefined as the result if the request has failed: the reads then fail too, with their own error. */
   #last: Promise<LastPart | undefined> | undefined;
@@ -73,6 +76,7 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
     this.#method = method;
     this.#open = open;
     this.#options = options;
+    Error.captureStackTrace(this.#place, StreamReader);
   }
 
   next(): Promise<IteratorResult<unknown, undefined>> {
@@ -123,7 +127,8 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
       this.#values = [];
       this.#failure = undefined;
       this.#isDone = true;
-      throw this.#opened === undefined ? this.#named(error) : begun(this.#named(error));
+      const named = this.#opened === undefined ? this.#named(error) : begun(this.#named(error));
+      throw signal?.aborted ? named : withFrames(named, this.#place);
     }
     return { done: false, value: this.#values[this.#at++] };
   }

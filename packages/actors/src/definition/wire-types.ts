@@ -77,6 +77,8 @@ function privateState(error: Error, prototype: object): Record<string, unknown> 
 /** Resolves references and registered types while values are encoded and decoded. */
 export interface WireContext {
   readonly types: WireTypes;
+  /** @internal Warns if an object that is passed on or stored does not keep its class. */
+  readonly checkClass?: (value: object) => void;
   /** @throws ActorError `INVALID_ID` */
   readonly toRef: (id: string, shapeKey: string) => AnyActorRef;
 }

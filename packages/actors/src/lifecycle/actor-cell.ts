@@ -28,6 +28,10 @@ export interface CellOwner {
   readonly hooks: { began(cell: ActorCell): void; ended(cell: ActorCell): void };
   readonly streams: OpenStreams;
   readonly onStopped: (cell: ActorCell, error: unknown) => void;
+  /** @internal Notes which calls the method of a call makes. */
+  follow(cell: ActorCell, call: Delivery): void;
+  /** @internal A method has thrown. @returns the error for its caller */
+  threw(cell: ActorCell, call: Delivery, error: unknown): unknown;
   /** Runs a generator for the caller. @returns what the caller reads it with */
   readonly stream: (cell: ActorCell, generator: AsyncGenerator, call: Delivery) => unknown;
   /** Passes calls that wait for an actor that stops to its next instance. @returns the calls that have to fail */
@@ -158,6 +162,16 @@ export class ActorCell implements Work {
     return this.#intake?.waiting ?? 0;
   }
 
+  /** @internal The calls in the mailbox. */
+  get queued(): Iterable<Delivery> {
+    return this.#intake?.queued ?? [];
+  }
+
+  /** @internal The call that keeps the calls in the mailbox from starting. */
+  get blocker(): Delivery | undefined {
+    return this.#reentrant ? undefined : this.call;
+  }
+
   /** @internal The longest timeout of the calls in the mailbox. */
   get timeoutMs(): number | undefined {
     return this.#intake?.longestTimeoutMs();
@@ -216,7 +230,10 @@ export class ActorCell implements Work {
 
   /** The caller of a call to this actor has given up. The call leaves the mailbox, at the latest when that is full. */
   noteGivenUp(isAborted = false): void {
-    if (!isAborted) this.#keptWaiting();
+    if (!isAborted) {
+      this.group.followAgain();
+      this.#keptWaiting();
+    }
     this.#intake?.noteGivenUp();
     this.#dropUnusedIntake();
   }
@@ -379,6 +396,7 @@ export class ActorCell implements Work {
     this.current = delivery.method;
     this.call = delivery;
     this.#startedInTurn = this.#owner.turns.turn;
+    if (this.group.followsNext()) this.#owner.follow(this, delivery);
     let result: unknown;
     try {
       result = delivery.invoke(this.#actor, this.group.table, this.name, scope);
@@ -411,7 +429,7 @@ export class ActorCell implements Work {
   #fail(delivery: Delivery, end: CallEnd, error: unknown): void {
     this.#ended(delivery);
     this.group.watcher?.failed(this.name, delivery.method, error);
-    end.fail(error);
+    end.fail(this.#owner.threw(this, delivery, error));
   }
 
   #keptWaiting(): void {
@@ -424,6 +442,7 @@ export class ActorCell implements Work {
   }
 
   #ended(delivery: Delivery): void {
+    delivery.follower?.end();
     if (--this.#active > 0) {
       this.#calls?.delete(delivery);
       return;

@@ -30,6 +30,9 @@ export interface GroupWatcher {
   keptWaiting(cell: { readonly name: string; readonly current: string; readonly isOverloaded: boolean }): void;
 }
 
+/** To follow a call takes about as long as the call itself. So a node follows only this many calls of a class in a row. */
+const FOLLOWED_CALLS = 1_000;
+
 /** The actors of one class on this node. */
 export class ActorGroup {
   readonly table: MethodTable;
@@ -41,11 +44,24 @@ export class ActorGroup {
   guard: { mayBegin(): boolean } | undefined;
   /** Set for singletons and entities. */
   watcher: GroupWatcher | undefined;
+  #callsToFollow = FOLLOWED_CALLS;
   #observer: CallObserver | undefined;
   readonly #methods = new Map<string, ObservedMethod>();
 
   constructor(table: MethodTable) {
     this.table = table;
+  }
+
+  /** @internal Whether to note which calls the next method makes. Counts that method. */
+  followsNext(): boolean {
+    if (this.#callsToFollow === 0) return false;
+    this.#callsToFollow--;
+    return true;
+  }
+
+  /** @internal A call has timed out. If that happens again, its error should name the chain. */
+  followAgain(): void {
+    this.#callsToFollow = FOLLOWED_CALLS;
   }
 
   /** @internal @param change negative for actors that have stopped */

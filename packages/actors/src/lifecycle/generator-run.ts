@@ -24,6 +24,8 @@ export interface GeneratorRunContext {
   readonly method: string;
   /** The `AsyncLocalStorage` context of the call that opened the stream. */
   readonly scope: CallerContext;
+  /** The generator has thrown. @returns the error for the reader */
+  readonly threw: (error: unknown) => unknown;
   /** Whether the node has stopped, so that nothing waits for the generator. */
   readonly isNodeStopped: () => boolean;
 }
@@ -75,7 +77,9 @@ export class GeneratorRun implements OpenStream {
         (result) => storage.pass(result),
         async (error: unknown) => Promise.reject(await storage.pass(error)),
       );
-    const settled = (durable ?? produced).then(settle, (error) => settle(undefined, error));
+    const settled = (durable ?? produced).then(settle, (error) =>
+      settle(undefined, this.signal.aborted ? error : this.#context.threw(error)),
+    );
     const step: Step = { settled, isSettled: false, result: undefined, error: undefined };
     return step;
   }

@@ -49,6 +49,10 @@ export class Intake {
     return this.#mailbox === undefined ? 0 : this.#mailbox.length;
   }
 
+  get queued(): Iterable<Delivery> {
+    return this.#mailbox ?? [];
+  }
+
   longestTimeoutMs(): number {
     return [...(this.#mailbox ?? [])].reduce((longest, { timeoutMs = 0 }) => Math.max(longest, timeoutMs), 0);
   }

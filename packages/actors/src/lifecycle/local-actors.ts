@@ -17,6 +17,9 @@ import {
 import { type MethodTable, methodTable } from "../definition/distributed-methods.js";
 import type { DurableStorage } from "../definition/durable-storage.js";
 import { ActorId, type AnyActorRef, isActorName } from "../definition/reference.js";
+import { CallChains, CHAIN_TOPIC } from "../diagnosis/call-chains.js";
+import { withOuterCall } from "../diagnosis/chain-text.js";
+import { ErrorLog } from "../diagnosis/error-log.js";
 import { inScope } from "../interception/output-scope.js";
 import { ActorCell, type CellOwner } from "./actor-cell.js";
 import { ActorGroup, type CallObserver } from "./actor-group.js";
@@ -35,10 +38,12 @@ export class LocalActors implements CalledActors, CellOwner {
   readonly callTimeoutMs: number;
   readonly streams = new OpenStreams();
   readonly hooks: SlowHooks<ActorCell>;
+  readonly chains: CallChains;
   observer: CallObserver | undefined;
   /** Whether calls of other nodes are refused. */
   isLeaving = false;
   readonly #runtime: ActorServices;
+  readonly #errors: ErrorLog;
   readonly #cells = new Map<string, ActorCell>();
   /** By class. Without those that have no actors. */
   readonly #groups = new Map<MethodTable, ActorGroup>();
@@ -50,6 +55,12 @@ export class LocalActors implements CalledActors, CellOwner {
     this.clock = runtime.node.clock;
     this.waitingBytes = runtime.waitingBytes;
     this.callTimeoutMs = runtime.node.settings.callTimeoutMs;
+    this.#errors = new ErrorLog(runtime.node, runtime.wire.types);
+    this.chains = new CallChains({
+      node: runtime.node,
+      find: (name) => this.find(name),
+      send: (to, message) => runtime.send(to, CHAIN_TOPIC, message),
+    });
     this.hooks = new SlowHooks<ActorCell>(runtime.node.clock, (cell, afterMs) => {
       if (runtime.virtual(cell.name)?.hasSlowHooks?.(cell.name)) return;
       const details = { actor: cell.name, hook: this.workOf(cell), afterMs };
@@ -171,11 +182,34 @@ export class LocalActors implements CalledActors, CellOwner {
   stop(): void {
     this.#isStopped = true;
     this.hooks.stop();
+    this.chains.stop();
     for (const cell of this.all) {
       void cell.stop();
       this.streams.interrupt(cell);
       cell.watchers.clear();
     }
+  }
+
+  follow(cell: ActorCell, call: Delivery): void {
+    if (!this.#isStopped && this.#isProgramCall(cell, call)) call.follower = this.chains.follow(cell.name, call);
+  }
+
+  threw(cell: ActorCell, call: Delivery, error: unknown): unknown {
+    return this.#isProgramCall(cell, call) ? this.#methodThrew(cell, call.method, error) : error;
+  }
+
+  logThrown(actor: string, { className }: MethodTable, method: string, thrown: unknown): void {
+    this.#errors.note({ actor, actorClass: className, method }, thrown);
+  }
+
+  #methodThrew({ group, name }: ActorCell, method: string, error: unknown): unknown {
+    this.logThrown(name, group.table, method, error);
+    return withOuterCall(error, name, method);
+  }
+
+  /** False for alarms and other notifications, which report their own errors, and for the requests of a stream. */
+  #isProgramCall(cell: ActorCell, call: Delivery): boolean {
+    return call.number !== undefined && !this.isStream(cell);
   }
 
   stream(cell: ActorCell, generator: AsyncGenerator, { from, method }: Delivery): unknown {
@@ -188,7 +222,8 @@ export class LocalActors implements CalledActors, CellOwner {
     }
     if (this.#isStopped) throw shutDown();
     const isNodeStopped = () => this.#isStopped;
-    const context = { node: runtime.node, streams: this.streams, actor: cell, method, scope, isNodeStopped };
+    const threw = (error: unknown) => this.#methodThrew(cell, method, error);
+    const context = { node: runtime.node, streams: this.streams, actor: cell, method, scope, isNodeStopped, threw };
     // Not `runtime.spawn`, which throws while a leaving node handles its last calls.
     const { group, name } = detached(() =>
       this.spawn(StreamSource, {}, [new GeneratorRun(generator, context), runtime, from]),

@@ -3,6 +3,7 @@ import { ActorError, type ActorErrorCode, isActorError, isUnwritten, notBegun } 
 import { callTitle } from "../actor-title.js";
 import type { RepeatedCallOptions } from "../calls/pending-calls.js";
 import { type ActorId, type CallOptions, intercept, type Target } from "../definition/reference.js";
+import { rejectWithCaller, withCaller } from "../diagnosis/caller-stack.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import { CallerContext } from "../interception/call-context.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";
@@ -117,7 +118,9 @@ export class MovingCalls {
       .call(method, args, options, intercepted, tally?.ofAttempt)
       .then(this.#answered, (error: unknown) => {
         const call = { number, to, method, args, options, intercepted };
-        const waiting = this.#isRefused(error, place, to) ? this.#defer(call, begunAt) : Promise.reject(error);
+        const waiting = this.#isRefused(error, place, to)
+          ? this.#defer(call, begunAt)
+          : Promise.reject(withCaller(error, options?.signal));
         this.#answered();
         return tallied(waiting, tally, to.name, options);
       });
@@ -139,7 +142,7 @@ export class MovingCalls {
     this.#stopped = true;
     for (const call of this.#waiting.splice(0)) {
       call.release?.();
-      call.reject(this.#shutDown(call.to, call.method));
+      rejectWithCaller(call, this.#shutDown(call.to, call.method));
     }
   }
 
@@ -165,7 +168,8 @@ export class MovingCalls {
       },
       (error: unknown) => {
         if (this.#isRefused(error, place, to)) this.#wait(call);
-        else call.reject(error);
+        else if (options?.signal?.aborted) call.reject(error);
+        else rejectWithCaller(call, error);
         this.#answered();
       },
     );
@@ -312,8 +316,8 @@ export class MovingTarget implements Target {
   }
 }
 
-function fail({ method, reject, to }: MovingCall, code: ActorErrorCode, message: string): void {
-  reject(notBegun(new ActorError(code, message, { actor: to.name, method })));
+function fail(call: MovingCall, code: ActorErrorCode, message: string): void {
+  rejectWithCaller(call, notBegun(new ActorError(code, message, { actor: call.to.name, method: call.method })));
 }
 
 /** Whether the instance itself did not handle the call, and not another actor that it called. */

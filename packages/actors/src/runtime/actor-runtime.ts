@@ -25,6 +25,8 @@ import {
   targetOf,
 } from "../definition/reference.js";
 import { type WireContext, WireTypes } from "../definition/wire-types.js";
+import { CHAIN_TOPIC } from "../diagnosis/call-chains.js";
+import { warnOfLostClasses } from "../diagnosis/lost-classes.js";
 import { Interception } from "../interception/interception.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { CallObserver } from "../lifecycle/actor-group.js";
@@ -105,8 +107,10 @@ export class ActorRuntime extends ActorServices {
     const { logger, self, settings, turns } = node;
     this.self = self;
     this.deadLetters = new DeadLetters(settings.deadLettersBuffered, turns);
+    const types = new WireTypes(settings.types);
     this.wire = {
-      types: new WireTypes(settings.types),
+      types,
+      checkClass: warnOfLostClasses(types, logger),
       toRef: (id, key) => this.refTo(parseActorId(id, self.system, node.toNode), refShape(key)),
     };
     this.#actors = new LocalActors(this);
@@ -114,6 +118,7 @@ export class ActorRuntime extends ActorServices {
       ...node,
       wire: this.wire,
       actors: this.#actors,
+      chains: this.#actors.chains,
       handling: new Interception("handle", node),
       totals: this.#outgoing,
     };
@@ -124,7 +129,8 @@ export class ActorRuntime extends ActorServices {
         if (topic === RECEPTIONIST_TOPIC) void this.receptionist;
         else if (topic === SINGLETON_TOPIC || topic === HANDOVER_TOPIC) void this.singletons;
         else if (topic === POOL_TOPIC) this.#usePools();
-        this.received(from, topic, message);
+        if (topic !== CHAIN_TOPIC) this.received(from, topic, message);
+        else this.#actors.chains.receive(message, (number) => this.peers.find(from.id)?.pending.get(number));
       },
       onProgress: (bytes) => this.sent(bytes),
       onLateAnswer: (from, number) => {

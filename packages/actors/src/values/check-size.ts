@@ -11,11 +11,17 @@ const LEVELS = 32;
 const UNIT_BYTES = 3;
 const NUMBER_BYTES = 9;
 
+/** The classes whose parts are sent as they are. By name, for objects of another realm and without a prototype. */
+const CONTAINERS: ReadonlySet<string | undefined> = new Set(["Object", "Map", "Set", undefined]);
+
 /** Approximate memory use of a call without its arguments. */
 export const CALL_BYTES = 256;
 
 let steps = 0;
 let unitBytes = UNIT_BYTES;
+
+/** Gets the outermost objects of classes. What such an object contains may never be sent. */
+type CheckClass = WireContext["checkClass"];
 
 /** The approximate size of a value, in bytes. Much cheaper than encoding it. */
 export function sizeOf(value: unknown): number {
@@ -38,6 +44,7 @@ export function sizeOfCall(context: WireContext, args: readonly unknown[], maxBy
 /**
  * Refuses a value that stays on this node if it would be too large for another one. Encodes it only if an estimate is
  * above the limit. What cannot be encoded passes, because values stay on a node by reference.
+ * Also warns of the classes that the value would lose on another node.
  *
  * @returns the estimate, which counts three bytes for each character
  * @throws ActorError `TOO_LARGE`
@@ -45,7 +52,7 @@ export function sizeOfCall(context: WireContext, args: readonly unknown[], maxBy
 export function checkSize(context: WireContext, value: unknown, maxBytes: number): number {
   steps = STEPS;
   unitBytes = UNIT_BYTES;
-  const estimated = estimate(value, LEVELS);
+  const estimated = estimate(value, LEVELS, context.checkClass);
   if (estimated <= maxBytes) return estimated;
   let bytes = 0;
   try {
@@ -58,38 +65,47 @@ export function checkSize(context: WireContext, value: unknown, maxBytes: number
 }
 
 /** In bytes. Of long collections, the first elements stand for the rest. */
-function estimate(value: unknown, levels: number): number {
+function estimate(value: unknown, levels: number, check?: CheckClass): number {
   steps--;
   if (typeof value === "string") return unitBytes * value.length + NUMBER_BYTES;
   if (typeof value !== "object" || value === null || levels === 0) return NUMBER_BYTES;
-  if (Array.isArray(value)) return ofList(value, levels);
+  if (Array.isArray(value)) return ofList(value, levels, check);
   if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) return value.byteLength + NUMBER_BYTES;
-  if (value.constructor !== Object && builtInTypeOf(value)?.isCollection)
-    return ofCollection(value as Set<unknown>, levels);
+  let checkParts = check;
+  if (value.constructor !== Object) {
+    check?.(value);
+    if (!CONTAINERS.has(value.constructor?.name)) checkParts = undefined;
+    if (builtInTypeOf(value)?.isCollection) return ofCollection(value as Set<unknown>, levels, checkParts);
+  }
   let bytes = NUMBER_BYTES;
   // The fields of the objects that are being examined still count, so that a large one after a long list is found.
   if (steps <= -STEPS) return bytes;
   // V8 reads the fields of such a loop by their place, without a list of the keys.
-  for (const key in value) bytes += key.length + estimate((value as Record<string, unknown>)[key], levels - 1);
+  for (const key in value)
+    bytes += key.length + estimate((value as Record<string, unknown>)[key], levels - 1, checkParts);
   return bytes;
 }
 
-function ofCollection(collection: Iterable<unknown> & { readonly size: number }, levels: number): number {
+function ofCollection(
+  collection: Iterable<unknown> & { readonly size: number },
+  levels: number,
+  check: CheckClass,
+): number {
   let bytes = 0;
   let seen = 0;
   for (const element of collection) {
     if (seen > 0 && steps <= 0) break;
-    bytes += estimate(element, levels - 1);
+    bytes += estimate(element, levels - 1, check);
     seen++;
   }
   return NUMBER_BYTES + (seen === 0 ? 0 : (bytes * collection.size) / seen);
 }
 
-function ofList(list: readonly unknown[], levels: number): number {
+function ofList(list: readonly unknown[], levels: number, check: CheckClass): number {
   let bytes = 0;
   let seen = 0;
   // The arguments of a call are a short list.
   while (seen < list.length && (steps > 0 || seen === 0 || (list.length <= 8 && steps > -STEPS)))
-    bytes += estimate(list[seen++], levels - 1);
+    bytes += estimate(list[seen++], levels - 1, check);
   return NUMBER_BYTES + (seen === 0 ? 0 : (bytes * list.length) / seen);
 }

@@ -37,8 +37,10 @@ let replacement: unknown;
 
 // msgpackr checks the extensions for each object that is neither plain nor an array, the latest one first.
 addExtension({
-  Class: classMatching((value) => {
-    const sent = typeof value === "function" ? value : sendable(value);
+  Class: classMatching((value, { checkClass }) => {
+    if (typeof value === "function") return false;
+    const sent = sendable(value);
+    checkClass?.(value);
     if (sent !== value) replacement = sent;
     return sent !== value;
   }),

@@ -53,6 +53,7 @@ function encode(context: WireContext, value: unknown, levels: number): Stored {
   if (type !== undefined) return { $: "Type", name: type.name, value: part(type.encode(value)) };
   if (Array.isArray(value)) return Array.from(value, part);
   const sent = sendable(value);
+  context.checkClass?.(value);
   if (typeof sent !== "object" || sent === null) return part(sent);
   const builtIn = builtInTypeOf(sent);
   const mayUseJson = builtIn === undefined || (builtIn.yieldsToJson && sent.constructor !== builtIn.Class);

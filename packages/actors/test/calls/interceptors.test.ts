@@ -130,7 +130,8 @@ describe("interceptors", () => {
     expect(await world.failure(world.remote.fail("error", "too far"))).toMatchObject({
       remote: { name: "RangeError" },
     });
-    expect(world.logged).toHaveLength(4);
+    // Two more lines of the interceptors, and one for the RangeError of the method.
+    expect(world.logged).toHaveLength(5);
   });
 
   it.each(["call", "handle"] as const)(

@@ -62,7 +62,7 @@ describe("mailboxes", () => {
     for (const ref of [stubborn, b.resolve(Fibonacci, String(stubborn))]) {
       const error = await simulation.clock.settle(ref.of(2).catch((thrown: unknown) => thrown));
       expect(error).toMatchObject({ code: "TIMED_OUT" });
-      expect((error as Error).message).toMatch(/waits for this actor, .* reentrant|actors that wait for each other/);
+      expect((error as Error).message).toMatch(/These calls wait for each other: .* reentrant/);
       if (ref === stubborn) expect((error as Error).message).toMatch("still handling of, and 1 call waits for it");
     }
   });

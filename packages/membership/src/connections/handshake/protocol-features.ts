@@ -37,6 +37,8 @@ const FEATURES = Object.freeze({
   recalls: 9,
   /** Stored actors have lists, receipts and sends. */
   sections: 9,
+  /** Errors of methods have their causes, and a node says what a slow call waits for. */
+  diagnoses: 9,
 });
 
 export type ProtocolFeature = keyof typeof FEATURES;
