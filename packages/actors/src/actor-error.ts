@@ -100,9 +100,9 @@ const UNWRITTEN = Symbol.for("@rollcall/cluster.unwrittenCall");
 const MAY_HAVE_RUN = Symbol.for("@rollcall/cluster.mayHaveRun");
 
 /**
- * Whether the method of a failed call has certainly not begun and never will, so that repeating the call cannot take
- * effect twice. False for errors that the method threw, and whenever the outcome is unknown. It does not say whether
- * another attempt can succeed.
+ * Returns true if the method of a failed call has certainly not begun and never will. You can then repeat the call
+ * without the risk that it takes effect twice. Returns false for an error that the method threw, and whenever the
+ * outcome is unknown. The result does not say whether another attempt can succeed.
  */
 export function isSafeToRepeat(error: unknown): boolean {
   if (!isActorError(error)) return false;

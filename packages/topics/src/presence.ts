@@ -11,15 +11,17 @@ import { checkName } from "./topic-options.js";
 /** Who or what is present in the cluster: users, devices, workers. */
 export interface Presence<Meta = unknown> {
   /**
-   * Says that a key is present on this node, until the returned object is disposed or the node is gone. A key can be
-   * present several times, on one node or on several. In an actor with a storage, this, `update` and the disposal take
-   * effect after its commit. If that fails, only the disposal does.
+   * Marks a key as present on this node, until you dispose the returned object or the node is gone. A key can be
+   * present several times, on one node or on several nodes.
    *
-   * @param meta can contain what messages can contain
+   * In an actor with a storage, `track`, `update` and the disposal take effect after the actor's commit. If the commit
+   * fails, only the disposal takes effect.
+   *
+   * @param meta any value that a message can contain
    * @throws ActorError `NOT_SENDABLE`, `TOO_LARGE` or `SHUT_DOWN`
    */
   track(key: string, meta?: Meta): AsyncDisposable;
-  /** What is present on all members that can be reached. */
+  /** Returns the entries of all members that this node can reach. */
   list(): Promise<readonly Present<Meta>[]>;
   /** Reports changes from now on. After a gap, call {@link list} again. */
   subscribe(options?: SubscribeOptions): Subscription<PresenceChange<Meta>>;
@@ -40,7 +42,7 @@ export interface Tracked<Meta = unknown> extends AsyncDisposable {
 export interface ClusterPresence<Meta = unknown> extends Presence<Meta> {
   track(key: string, meta?: Meta): Tracked<Meta>;
   has(key: string): Promise<boolean>;
-  /** The entries of a key: one for each time that it is present. */
+  /** Returns the entries of a key. A key that is present several times has several entries. */
   get(key: string): Promise<readonly Present<Meta>[]>;
   /** The number of different keys. */
   count(): Promise<number>;
@@ -54,9 +56,9 @@ export interface ClusterPresence<Meta = unknown> extends Presence<Meta> {
 const SUBSCRIBE_RULES = Object.freeze({ updates: optionRule.flag });
 
 /**
- * Who is present under a name: `presence(system, "room:42")`.
+ * Returns the presence with the given name: `presence(system, "room:42")`.
  *
- * @param name the same on all nodes; any text of 1 to 200 characters
+ * @param name any string of 1 to 200 characters. Use the same name on all nodes
  * @throws ActorError `INVALID_OPTION`
  */
 export function presence<Meta = unknown>(system: ActorSystem, name: string): ClusterPresence<Meta> {

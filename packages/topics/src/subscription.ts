@@ -5,19 +5,23 @@ import { EventQueue, type Overflow, type TopicEvent } from "./event-queue.js";
 import { checkOptions, refuseListener, signalRule } from "./topic-options.js";
 
 export interface SubscribeOptions {
-  /** Ends the subscription. */
+  /** The subscription ends when this signal aborts. */
   readonly signal?: AbortSignal | undefined;
-  /** Maximum number of messages that wait for the subscriber, and at most 64 MB of them. Default 100,000. */
+  /**
+   * Maximum number of messages that wait for the subscriber. The waiting messages are also limited to 64 MB. Default
+   * 100,000.
+   */
   readonly capacity?: number | undefined;
   /** What happens when the queue is full. The subscriber is told of the gap in any case. Default `"drop-oldest"`. */
   readonly overflow?: Overflow | undefined;
 }
 
-/** Events on one topic, for one loop. Leaving the loop ends the subscription. */
+/** The events of one topic. Read a subscription in a single loop. Leaving the loop ends the subscription. */
 export interface Subscription<T> extends AsyncIterable<TopicEvent<T>>, AsyncDisposable {
   /**
-   * Resolves when this node is up, and all members that can be reached know of the subscription. What they publish from
-   * then on is received, or reported as a gap. Rejects with `SHUT_DOWN` if the system shuts down before.
+   * Resolves when this node is up and all reachable members know of the subscription. From then on, each message that
+   * these members publish is either received or reported as a gap. Rejects with `SHUT_DOWN` if the system shuts down
+   * first.
    */
   readonly ready: Promise<void>;
 }

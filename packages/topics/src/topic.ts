@@ -15,20 +15,21 @@ import {
 export interface PublishOptions {
   /** Whether to wait until the nodes have received the message. Default false. */
   readonly confirmed?: boolean | undefined;
-  /** Ends the wait. The message is sent all the same. */
+  /** When this signal aborts, `publish` stops waiting. The message is still sent. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Messages for all nodes that subscribe to a name. */
+/** A topic delivers messages to all nodes that subscribe to its name. */
 export interface Topic<T> {
   readonly name: string;
   /**
-   * Sends a message to all subscribers, those of this node included. Await it to go no faster than the nodes that can be
-   * reached.
+   * Sends a message to all subscribers, including the subscribers on this node. Await the result, so that you do not
+   * publish faster than the reachable nodes can receive.
    *
-   * @returns the number of nodes that it was sent to; with `confirmed`, of those that have received it
-   * @throws ActorError `INVALID_OPTION`, `INVALID_ARGUMENTS` if it does not match the schema, `NOT_SENDABLE`, `TOO_LARGE`, `SHUT_DOWN`;
-   * with `confirmed` also `TIMED_OUT` or `CONGESTED`
+   * @returns the number of nodes to which the message was sent. With `confirmed`, the number of nodes that have
+   * received the message
+   * @throws ActorError `INVALID_OPTION`, `NOT_SENDABLE`, `TOO_LARGE` or `SHUT_DOWN`; `INVALID_ARGUMENTS` if the message
+   * does not match the schema; with `confirmed`, also `TIMED_OUT` or `CONGESTED`
    */
   publish(value: T, options?: PublishOptions): Promise<{ readonly nodes: number }>;
   /** Receives messages from now on. @throws ActorError `INVALID_OPTION` or `SHUT_DOWN` */
@@ -38,8 +39,9 @@ export interface Topic<T> {
 /** What {@link topic} returns. */
 export interface ClusterTopic<T> extends Topic<T> {
   /**
-   * Lets all nodes forget the value that `keepLast` keeps, and the name when its subscriptions have ended. A node that
-   * uses the name with `keepLast` afterwards keeps it again. Does not wait until the other nodes have received this.
+   * Makes all nodes forget the value that `keepLast` has kept. The nodes also forget the topic's name once its
+   * subscriptions have ended. If a node uses the name with `keepLast` afterwards, that node keeps the last value again.
+   * This method does not wait until the other nodes have received the request.
    *
    * @throws ActorError `SHUT_DOWN`
    */
@@ -49,9 +51,9 @@ export interface ClusterTopic<T> extends Topic<T> {
 const PUBLISH_RULES = Object.freeze({ confirmed: optionRule.flag, signal: signalRule });
 
 /**
- * A topic of the cluster: `topic<Price>(system, "prices")`.
+ * Returns a topic of the cluster: `topic<Price>(system, "prices")`.
  *
- * @param name the same on all nodes; any text of 1 to 200 characters
+ * @param name any string of 1 to 200 characters. Use the same name on all nodes
  * @throws ActorError `INVALID_OPTION`
  */
 export function topic<T = unknown>(system: ActorSystem, name: string, options: TopicOptions<T> = {}): ClusterTopic<T> {

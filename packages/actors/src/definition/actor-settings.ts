@@ -3,7 +3,7 @@ import type { WireType } from "./wire-types.js";
 
 /** Settings for actors. Durations are milliseconds. */
 export interface ActorSettings {
-  /** Time limit for the answer to a call, unless the call sets its own. Default 5,000. */
+  /** How long a caller waits for a response, unless the call sets its own `timeoutMs`. Default 5,000. */
   callTimeoutMs: number;
   /** Maximum number of calls that wait for one actor. Further calls fail with `MAILBOX_FULL`. Default 10,000. */
   mailboxSize: number;
@@ -22,8 +22,9 @@ export interface ActorSettings {
   /** Maximum depth of nested arrays, maps and objects in a message. Default 256. */
   maxDepth: number;
   /**
-   * Size of the stored values of all entities that run on this node, as JSON. Near it, idle entities are passivated; at it,
-   * starts and alarms wait. Entities that call others can double it. Default: 1/16 of the heap limit.
+   * Maximum size of the stored values of all entities that run on this node, as JSON. Near the limit, the node
+   * passivates idle entities. At the limit, new entities and alarms wait. Calls between entities can use twice the
+   * limit. Default: 1/16 of the heap limit.
    */
   maxLiveBytes?: number | undefined;
   /**
@@ -35,25 +36,29 @@ export interface ActorSettings {
   /** Whether errors that cross nodes include their stack, which tells callers about this program. Default `false`. */
   exposeStacks: boolean;
   /**
-   * Classes whose objects keep their class when they cross nodes, errors included. Other objects arrive as plain
-   * objects. Use the same list on all nodes. Default: none.
+   * The classes whose objects keep their class when they cross nodes, including classes of errors. An object of another
+   * class arrives as plain data, and the node warns once for each such class. Use the same list on all nodes. Default:
+   * none.
    */
   types: readonly WireType[];
   /**
-   * Functions that surround the calls of this node, the first outermost, such as `carry("tenant", storage)`. Default:
-   * none.
+   * Functions that surround the calls of this node, such as `carry("tenant", storage)`. The first interceptor in the
+   * list is the outermost. Default: none.
    */
   interceptors?: readonly CallInterceptor[] | undefined;
-  /** Maximum number of dead letters that wait for a subscriber. Beyond it, it misses the oldest. Default 1,000. */
+  /**
+   * Maximum number of dead letters that wait for a subscriber. Beyond this number, the subscriber misses the oldest
+   * dead letters. Default 1,000.
+   */
   deadLettersBuffered: number;
 }
 
 /** Settings for singletons. Durations are milliseconds. */
 export interface SingletonSettings {
   /**
-   * Maximum number of calls of this node that wait for one singleton while it moves, besides as many as were under
-   * way. Also limits the calls that wait for an actor of a pool. Further calls fail with `MAILBOX_FULL`.
-   * Default 1,000.
+   * Maximum number of this node's calls that wait for one singleton while the singleton moves. The limit grows by the
+   * number of calls that were in flight when the wait began. The setting also limits the calls that wait for an actor
+   * of a pool. Further calls fail with `MAILBOX_FULL`. Default 1,000.
    */
   bufferSize: number;
   /** Time after which a member that has not answered is asked again whether it hosts a singleton. Default 500. */

@@ -3,8 +3,9 @@ import type { Store } from "@rollcall/core/store";
 /** The alarms of {@link ActorStorage}, and what applies to all of its content. */
 interface StorageControl {
   /**
-   * Calls `onAlarm(name)` of the actor at a time or soon after, at least once, and starts the actor for that. Replaces
-   * an alarm of that name. The alarm is deleted when `onAlarm` returns, unless that has set it again.
+   * Sets an alarm. At the given time or soon after, the node calls `onAlarm(name)` of the actor at least once, and
+   * starts the actor if necessary. The new alarm replaces an alarm of the same name. The alarm is deleted when
+   * `onAlarm` returns, unless `onAlarm` has set it again.
    *
    * @param name 1 to 256 characters
    * @param at milliseconds since 1970, such as `this.context.now() + 60_000`, or a date
@@ -13,37 +14,51 @@ interface StorageControl {
   setAlarm(name: string, at: number | Date): void;
   /** The time of an alarm, in milliseconds since 1970. Undefined if it is not set. */
   getAlarm(name: string): number | undefined;
-  /** Is a write, also if the alarm is not set. @returns whether it was set */
+  /**
+   * Deletes an alarm. This counts as a write, even if the alarm is not set.
+   *
+   * @returns whether the alarm was set
+   */
   deleteAlarm(name: string): boolean;
   /** Deletes all values, lists and alarms. Sends are still delivered, and idempotency keys are still remembered. */
   clear(): void;
   /**
-   * Commits the writes so far, and resolves when they are durable. Also without any, the store confirms that no other
-   * instance has loaded the record. Await it before an effect outside the cluster.
-   * Rejects with `NOT_CONFIRMED` if the commit fails.
+   * Commits the writes so far, and resolves when they are durable. Even if there are no writes, the store confirms that
+   * no other instance has loaded the record. Await `flush()` before you cause an effect outside the cluster. The
+   * promise rejects with `NOT_CONFIRMED` if the commit fails.
    */
   flush(): Promise<void>;
 }
 
 /**
- * `this.context.storage`: the values and alarms of an entity or a singleton. They are loaded before `onStart`, so all
- * methods but `flush` are synchronous. Responses, stream values, calls and topic messages of the actor wait until its
- * earlier writes are durable, and rest on the current state. If a method throws, its writes that are not committed yet are undone.
+ * `this.context.storage`: the values and alarms of an entity or a singleton. The node loads them before `onStart`, so
+ * all methods except `flush` are synchronous.
+ *
+ * The actor's responses, stream values, calls and topic messages wait until the actor's earlier writes are durable.
+ * They never reflect an outdated state. If a method throws, the writes that the method has not yet committed are
+ * undone.
  */
 export interface ActorStorage extends StorageControl {
   /** Returns a copy of a value. Changing the copy stores nothing. */
   get<Value = unknown>(name: string): Value | undefined;
   /**
-   * Stores a copy of a value, which can be whatever a call can carry. Undefined deletes it.
+   * Stores a copy of a value. You can store any value that a call can carry. Setting `undefined` deletes the value.
    *
    * @throws ActorError `NOT_SENDABLE`; `TOO_LARGE` above `maxStorageBytes`; `INVALID_OPTION` without a `store`
    */
   set(name: string, value: unknown): void;
-  /** Is a write, also if there is no such value. @returns whether there was one */
+  /**
+   * Deletes a value. This counts as a write, even if the value does not exist.
+   *
+   * @returns whether the value existed
+   */
   delete(name: string): boolean;
   /** The names of all values, sorted. */
   names(): string[];
-  /** The number of migrations that this state has been through. With `readsUpToMigration`, it tells the shape to keep. */
+  /**
+   * The number of migrations that have been applied to this state. If you use `readsUpToMigration`, this number tells
+   * you which shape the state has to keep.
+   */
   readonly migrations?: number;
   /** The same object, with the names and types of its values checked by the compiler. */
   as<Values extends object>(): TypedStorage<Values>;
@@ -59,40 +74,50 @@ export interface TypedStorage<Values extends object> extends StorageControl {
 
 /** The second argument of `onAlarm`. */
 export interface AlarmAttempt {
-  /** 1 at first. With a store, it also counts attempts on other nodes, and those that a crash has interrupted. */
+  /**
+   * The number of this attempt, counted from 1. With a store, the count includes attempts on other nodes and attempts
+   * that a crash has interrupted.
+   */
   readonly attempt: number;
   /** The time for which the alarm was set, in milliseconds since 1970. */
   readonly at: number;
 }
 
-/** Where and how a singleton or a type of entities keeps `this.context.storage`. The same on all nodes that host it. */
+/**
+ * Where and how a singleton or a type of entities keeps `this.context.storage`. Use the same options on all nodes that
+ * host the singleton or the type.
+ */
 export interface StorageOptions {
-  /** The store itself. Without one, an actor can have alarms but no values. */
+  /** The store that keeps the state. Without a store, an actor can have alarms but no values. */
   readonly store?: Store | undefined;
   /** Maximum size of the values of one actor as JSON, in bytes. Each commit writes all of them. Default 1 MiB. */
   readonly maxStorageBytes?: number | undefined;
   /**
-   * Functions that bring stored values to today's shape, oldest first. Each runs for each actor that was stored before it
-   * was added, ahead of `onStart`. Its result is stored with the next write of the actor, so it can run again until then,
-   * unless it calls `flush()`. Only append to the list. To use lists, declare the parameter as `DurableStorage`.
+   * Functions that convert stored values to the current shape, oldest first. A migration runs before `onStart`, for
+   * each actor that was stored before you added the migration. The result is stored with the actor's next write. Until
+   * that write, the migration can run again, unless it calls `flush()`. Add new migrations only at the end. To use
+   * stored lists in a migration, declare its parameter as `DurableStorage`.
    */
   readonly migrations?: readonly { migrate(storage: ActorStorage): void | Promise<void> }["migrate"][] | undefined;
   /**
-   * The program also reads and writes states that a later release has put through this many migrations in all, so that
-   * the later release can be rolled back. Default: the length of `migrations`.
+   * Lets you roll back a later release of your program. This release then also reads and writes states to which the
+   * later release has applied up to this many migrations in total. Default: the length of `migrations`.
    */
   readonly readsUpToMigration?: number | undefined;
-  /** After so many attempts that have thrown or were interrupted, an alarm is deleted and logged. Default: never. */
+  /** The node deletes and logs an alarm after this many attempts have thrown or were interrupted. Default: never. */
   readonly maxAlarmAttempts?: number | undefined;
-  /** How long an actor remembers an `idempotencyKey` at least, in milliseconds. A minute or more. Default: 24 hours. */
+  /**
+   * The minimum time for which an actor remembers an `idempotencyKey`, in milliseconds. The value has to be a minute or
+   * more. Default: 24 hours.
+   */
   readonly receiptLifetimeMs?: number | undefined;
 }
 
 /** {@link StorageOptions} as a program gives them when it hosts a type. */
 export interface HostStorageOptions extends Omit<StorageOptions, "store"> {
   /**
-   * `true` for that of `settings.backend`, or one that the program disposes, such as `postgresStore({ … })`. Without a
-   * store, an actor can have alarms but no values.
+   * Set `true` to use the store of `settings.backend`. You can also pass a store such as `postgresStore({ … })`, which
+   * your program then has to dispose. Without a store, an actor can have alarms but no values.
    */
   readonly store?: Store | true | undefined;
 }

@@ -46,11 +46,11 @@ export abstract class DistributedActor<Methods extends string = never> {
     throw new ActorError("INVALID_ACTOR", message);
   }
 
-  /** Called first. Calls wait until it has finished. If it throws, the actor stops. */
+  /** Called when the actor starts. Calls wait until this hook has finished. If the hook throws, the actor stops. */
   protected onStart?(): void | Promise<void>;
-  /** Called last, after the current call. */
+  /** Called when the actor stops, after its current call has ended. No other hook follows. */
   protected onStop?(): void | Promise<void>;
-  /** Called when an actor that this one watches terminates. Waits in the mailbox like a call. */
+  /** Called when an actor that this actor watches terminates. The hook waits in the mailbox like a call. */
   protected terminated?(termination: ActorTermination): void | Promise<void>;
 }
 
@@ -61,8 +61,9 @@ export type AnyActor = DistributedActor<string>;
 export type MethodsOf<Actor> = Actor extends { readonly [METHODS]?: infer Names extends string } ? Names : never;
 
 /**
- * A reference to an actor on any node. It has the actor's distributed methods, which return promises, or what a
- * generator yields. It can be sent in messages. `actorId` returns its id.
+ * A reference to an actor on any node. The reference has the actor's distributed methods. Each method returns a
+ * promise, except that a generator returns an iterator of its values. You can send a reference in calls and messages.
+ * `actorId` returns the id of the actor.
  */
 export type ActorRef<Actor extends AnyActor = AnyActor> = AnyActorRef & {
   readonly [Name in MethodsOf<Actor> & keyof Actor]: Remotely<Actor[Name]>;
@@ -83,30 +84,40 @@ type Outcome<Result> = [0 extends 1 & Result ? never : Result] extends [never]
 export interface ActorContext {
   readonly id: ActorId;
   /**
-   * Aborts when the caller of the current method gives up, because its own signal has aborted or its node is gone. In a
-   * generator, it also aborts when the reader leaves its loop or the actor stops. Read it before the first `await`.
+   * This signal aborts when the caller of the current method gives up: the caller's own signal has aborted, or the
+   * caller's node is gone. In a generator, the signal also aborts when the reader leaves its loop or the actor stops.
+   * Read this property before the method's first `await`.
    */
   readonly signal: AbortSignal;
   /**
-   * For singletons and entities: a whole number above that of every earlier owner, also after the whole cluster has
-   * restarted. Store it in the same atomic step that loads the state, so that the storage rejects writes of an earlier
-   * owner from then on. Storing it only with writes loses those that the earlier owner makes after the load.
+   * The fencing token of a singleton or an entity. The token is a whole number that is higher than the token of every
+   * earlier owner, even after the whole cluster has restarted.
    *
-   * @throws ActorError `NO_FENCE` for other actors, without `settings.lease`, and while the registry does not answer
+   * Store the token in the same atomic step that loads the state. From then on, your database can reject the writes of
+   * an earlier owner. If you store the token only when you write, you lose the writes that the earlier owner makes
+   * after your load.
+   *
+   * @throws ActorError `NO_FENCE` in other actors, without `settings.lease`, and while the registry does not respond
    * after members went down
    */
   readonly fence: number;
   /** A reference to this actor: `this.context.ref<Greeter>()`. */
   ref<Self extends AnyActor>(): ActorRef<Self>;
-  /** Calls `terminated` of this actor when the other one terminates. Ends when this actor stops. */
+  /** Calls this actor's `terminated` hook when the given actor terminates. The watch ends when this actor stops. */
   watchTermination(actor: AnyActorRef): Watch;
-  /** Stops the actor after its current call, and resolves then. Do not await it in a method of the actor. */
+  /**
+   * Stops the actor after its current call. The promise resolves when the actor has stopped, so do not await it in a
+   * method of the actor.
+   */
   stop(): Promise<void>;
 }
 
-/** The time and the storage of `this.context`. Its time is that of the node: real time, or virtual time in `@rollcall/testkit`. */
+/**
+ * The time and the storage of `this.context`. The time comes from the node's clock, which is virtual in
+ * `@rollcall/testkit` and real elsewhere.
+ */
 export interface TimedActorContext extends ActorContext {
-  /** For durations and timers. A timer runs outside the mailbox; cancel it in `onStop`. */
+  /** The node's clock, for durations and timers. A timer runs outside the mailbox. Cancel your timers in `onStop`. */
   readonly clock: Clock;
   /** Milliseconds since 1970, like `Date.now()`. */
   now(): number;

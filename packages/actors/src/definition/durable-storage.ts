@@ -54,7 +54,9 @@ export interface FailedSend<Args extends readonly unknown[] = readonly unknown[]
   readonly key: string | undefined;
   readonly method: string;
   readonly args: Args;
-  /** What the receiver has thrown. It has its class only if that is in `settings.actors.types`. */
+  /**
+   * The error that the receiver has thrown. The error keeps its class only if the class is in `settings.actors.types`.
+   */
   readonly error: unknown;
   /**
    * Whether the receiver has kept some of its writes, because its method had committed early. That never happens to a
@@ -70,12 +72,13 @@ export interface ListsAndSends {
   /** The names of all lists, sorted. */
   lists(): string[];
   /**
-   * Stores a call to an entity or a singleton with a store: `storage.send(wallet).credit(10)`. The send commits with the
-   * current call, and is delivered afterwards. It takes effect once, after this actor's earlier sends to that receiver.
-   * If the receiver throws, this actor's `onSendFailed` is called.
+   * Stores a call to an entity or a singleton that has a store: `storage.send(wallet).credit(10)`. The send is
+   * committed with the current call, and is delivered afterwards. The send takes effect once, after this actor's
+   * earlier sends to the same receiver. If the receiver throws, the node calls this actor's `onSendFailed`.
    *
-   * The methods throw `NOT_SENDABLE`, or `TOO_LARGE` if the undelivered sends to one receiver would exceed
-   * `maxStorageBytes`, or those to all receivers four times as much.
+   * The returned methods throw `NOT_SENDABLE` if an argument cannot be sent. They throw `TOO_LARGE` if the undelivered
+   * sends to one receiver would exceed `maxStorageBytes`, or if the undelivered sends to all receivers would exceed
+   * four times that limit.
    */
   send<Ref extends AnyActorRef>(receiver: Ref): Sender<Ref>;
 }

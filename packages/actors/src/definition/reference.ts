@@ -63,9 +63,15 @@ export interface AnyActorRef {
 
 /** Options for calls. */
 export interface CallOptions {
-  /** Time limit in milliseconds. Default `settings.actors.callTimeoutMs`. */
+  /**
+   * How long the caller waits for the response, in milliseconds. The calls that the method makes do not inherit this
+   * timeout. Default `settings.actors.callTimeoutMs`.
+   */
   readonly timeoutMs?: number | undefined;
-  /** Aborts the call with the signal's reason. A call that the actor has not begun by then is not begun. */
+  /**
+   * When this signal aborts, the call fails with the signal's reason. If the actor has not begun the call by then, the
+   * method does not run.
+   */
   readonly signal?: AbortSignal | undefined;
   /**
    * Makes a call to an entity or a singleton with a store count once. The actor stores the result in the call's own
@@ -77,9 +83,9 @@ export interface CallOptions {
    */
   readonly idempotencyKey?: string | undefined;
   /**
-   * For a lookup that an actor with a store makes: you promise that the called method changes nothing. The call then does
-   * not commit the calling method early, so that method stays atomic, and can run again after a crash. The call is sent
-   * at once, and can overtake calls that wait for a commit.
+   * Set this option when an actor with a store calls a method that changes nothing. Rollcall relies on your word for
+   * that. The call then does not commit the calling method early, so the calling method stays atomic and can run again
+   * after a crash. The call is sent at once, and can overtake calls that wait for a commit.
    */
   readonly readOnly?: boolean | undefined;
 }

@@ -13,15 +13,20 @@ export interface WireType<T extends object = any, Wire = any> {
   readonly decode: (wire: Wire) => T;
 }
 
-/** Returns its argument. Checks that the parts of a wire type fit together, which a literal in an array does not. */
+/**
+ * Defines a type for `settings.actors.types`. The function returns its argument unchanged. It lets the compiler check
+ * that `class`, `encode` and `decode` fit together, which the compiler does not do for a literal in an array.
+ */
 export function wireType<T extends object, Wire>(type: WireType<T, Wire>): WireType<T, Wire> {
   return type;
 }
 
 /**
- * A wire type for a class of errors. Sends the message and all own fields, but not the cause. Creates the object
- * without calling its constructor: getters of private fields (`#name`) become fields, and methods that use such fields
- * need a {@link wireType} instead.
+ * Defines a type for a class of errors. The message and all own fields of an error are sent. If a method throws the
+ * error, the caller also gets a description of its cause.
+ *
+ * The receiving node creates the error without calling its constructor. Getters of private fields (`#name`) become
+ * plain fields. If methods of the class use private fields, define a {@link wireType} instead.
  *
  * @param name default: the name of the class. Set it if the program is minified.
  */

@@ -2,12 +2,12 @@ import type { AsyncLocalStorage } from "node:async_hooks";
 import type { ActorCall } from "./call-channels.js";
 
 /**
- * Surrounds the calls of a node: to read and write their contexts, to choose the `AsyncLocalStorage` context in which
- * they run, to measure them, or to refuse them.
+ * An interceptor surrounds the calls of a node. It can read and write the context of a call, choose the
+ * `AsyncLocalStorage` context in which the call runs, measure the call, or refuse it.
  *
- * Each function calls `next` once. The promise of `next` settles when the call has ended. What a function throws before
- * it calls `next` refuses the call, and the caller gets that error. Later, it cannot affect the call any more: what it
- * returns is ignored, and what it throws is logged.
+ * Each function of an interceptor calls `next` once. The promise of `next` settles when the call has ended. If the
+ * function throws before it calls `next`, the call is refused, and the caller gets that error. After `next`, the
+ * function cannot affect the call: the node ignores its result, and logs any error that it throws.
  */
 export interface CallInterceptor {
   /** Name for the log and for errors. Default: the position in the settings. */
@@ -19,10 +19,10 @@ export interface CallInterceptor {
 }
 
 /**
- * Lets a text of an `AsyncLocalStorage` travel with calls: a tenant, a user, or the id of a request. The method runs
- * with the text of its caller, and passes it on with its own calls.
+ * Sends the string in an `AsyncLocalStorage` along with each call, such as a tenant, a user or the id of a request. The
+ * method runs with its caller's string, and passes the string on with its own calls.
  *
- * @param name of the text in the context of calls; the same on all nodes
+ * @param name the name of the string in the context of a call. Use the same name on all nodes
  */
 export function carry(name: string, storage: AsyncLocalStorage<string>): CallInterceptor {
   return {

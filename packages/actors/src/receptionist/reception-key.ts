@@ -23,7 +23,10 @@ export function checkKeyId(id: string): void {
   throw new ActorError("INVALID_OPTION", `${JSON.stringify(id)} is not a valid id for a key: ${wanted}.`);
 }
 
-/** The registration of an actor. Ends when the actor stops, or with `unregister()`, which can be repeated. */
+/**
+ * The registration of an actor. The registration ends when the actor stops or when you call `unregister()`. You can
+ * call `unregister()` more than once.
+ */
 export interface RegistrationHandle extends Disposable {
   unregister(): void;
 }
@@ -31,8 +34,8 @@ export interface RegistrationHandle extends Disposable {
 /** Finds actors on all nodes of the cluster by key: `system.receptionist`. */
 export interface Receptionist {
   /**
-   * Registers an actor of this node under a key until it stops or is unregistered. An actor can have several keys.
-   * Under the same key it is listed once, even if it is registered twice.
+   * Registers an actor of this node under a key, until the actor stops or is unregistered. An actor can have several
+   * keys. If you register an actor twice under the same key, the actor is listed once.
    *
    * @throws ActorError `NOT_LOCAL` for an actor of another node, `UNKNOWN_ACTOR` if the actor has stopped, or
    * `SHUT_DOWN`

@@ -65,8 +65,9 @@ export function receptionKey<Actor extends AnyActor>(id: string): ReceptionKey<A
 }
 
 /**
- * Calls `listener` once when the actor terminates or its node goes down, and never before this function returns. If
- * the actor does not exist, the call follows soon. There is no call after `unwatch()` or a shutdown of the system.
+ * Calls `listener` once when the actor terminates or its node goes down. If the actor does not exist, the listener is
+ * called soon. The listener is never called before this function returns, after `unwatch()`, or after the system has
+ * shut down.
  */
 export function watchTermination(
   system: ActorSystem,
@@ -86,7 +87,10 @@ export function stopActor(system: ActorSystem, actor: AnyActorRef): Promise<void
   return actorsOf(system).stopActor(actor);
 }
 
-/** Calls to actors that do not run on this node, and answers that came too late. Each loop is a new subscription. */
+/**
+ * Yields the calls to actors that do not run on this node, and the responses that arrived too late. Each loop over the
+ * result is a new subscription.
+ */
 export function deadLetters(system: ActorSystem): AsyncIterable<DeadLetter> {
   return actorsOf(system).deadLetters;
 }

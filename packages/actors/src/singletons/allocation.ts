@@ -6,15 +6,17 @@ export interface AllocationSituation {
   readonly candidates: readonly Member[];
   readonly leader: Member | undefined;
   /**
-   * The candidates with the `settings.node.version` of the youngest one, which in a rollback is the earlier version.
-   * Undefined if there is no candidate, or if one has no version or runs a release before protocol 1.8.
+   * The candidates that have the same `settings.node.version` as the youngest candidate. During a rollback, this is the
+   * earlier version. Undefined if there is no candidate, if a candidate has no version, or if a candidate runs a
+   * release before protocol 1.8.
    */
   readonly newest?: readonly Member[] | undefined;
 }
 
 /**
- * Chooses the node of a singleton. Every node calls it after each change, and all must choose the same node. So use
- * the same allocation on all nodes, and no clock, random numbers or stored state.
+ * Chooses the node of a singleton. Every node calls the allocation after each change, and all nodes have to reach the
+ * same choice. So use the same allocation on all nodes, and do not let it depend on a clock, random numbers or stored
+ * state.
  */
 export interface SingletonAllocation {
   /** For `explain()`. */
@@ -33,8 +35,8 @@ export function onLeader(): SingletonAllocation {
 }
 
 /**
- * Chooses the candidate that has been up longest, of the newest version if the hosts have versions. The singleton moves
- * less often than with {@link onLeader}, and once in a rolling update.
+ * Chooses the candidate that has been up longest. If the hosts have versions, only candidates of the newest version
+ * count. The singleton moves less often than with {@link onLeader}, and moves only once during a rolling update.
  */
 export function onOldest(): SingletonAllocation {
   return {

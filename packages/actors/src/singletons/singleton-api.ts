@@ -6,7 +6,7 @@ import type { OwnershipPhase } from "../ownership/machine-context.js";
 import type { OwnershipLimits } from "../ownership/slot-type.js";
 import type { SingletonAllocation } from "./allocation.js";
 
-/** Optional hooks of singletons, besides those of all actors. */
+/** The optional hooks that a singleton has in addition to the hooks of all actors. */
 export interface SingletonHooks<State = unknown> {
   /**
    * Called when the instance becomes active, after `onStart` and before any call.
@@ -15,15 +15,25 @@ export interface SingletonHooks<State = unknown> {
    */
   onActivate?(state: State | undefined): void | Promise<void>;
   /**
-   * Called after the last call and before `onStop`. The next instance starts after that, and receives the returned
-   * state. The state must be something that can be sent. If it throws, the instance goes on, and it is called again.
+   * Called after the last call and before `onStop`. The next instance starts afterwards, and receives the state that
+   * this hook returns. The state has to be a value that a call can carry. If the hook throws, the instance keeps
+   * running, and the node calls the hook again.
    */
   onPassivate?(): State | Promise<State>;
-  /** Called at the time of an alarm of `this.context.storage`, like a call. If it throws, it is called again later. */
+  /**
+   * Called when an alarm of `this.context.storage` is due. The hook waits in the mailbox like a call. If the hook
+   * throws, the node calls it again later.
+   */
   onAlarm?(name: string, attempt?: AlarmAttempt): void | Promise<void>;
-  /** Called like a call when the receiver of a `storage.send` has thrown an error. If it throws, it is called again later. */
+  /**
+   * Called when the receiver of a `storage.send` has thrown an error. The hook waits in the mailbox like a call. If the
+   * hook throws, the node calls it again later.
+   */
   onSendFailed?(send: FailedSend): void | Promise<void>;
-  /** Finishes the work of an `onSendFailed` that has committed early and has not returned. It is called until it returns. */
+  /**
+   * Called if `onSendFailed` has committed early and then did not return. Finish the work of `onSendFailed` here. The
+   * node repeats this hook until the hook returns.
+   */
   onCompensationInterrupted?(send: FailedSend): void | Promise<void>;
 }
 
