@@ -3,6 +3,7 @@ import type { UniqueNode } from "@rollcall/membership";
 import type { ActorStorage } from "../definition/actor-storage.js";
 import type { TerminationReason } from "../definition/distributed-actor.js";
 import type { Behaviour, MethodTable } from "../definition/distributed-methods.js";
+import type { Follower } from "../diagnosis/call-chains.js";
 import type { OutputScope } from "../interception/output-scope.js";
 
 /** Receives the result of a call. */
@@ -27,8 +28,8 @@ export interface Delivery extends CallEnd {
   readonly timeoutMs?: number | undefined;
   /** @internal When the first queue of this node accepted the call. Further queues do not refuse it for its size. */
   waitsSince?: number | undefined;
-  /** @internal Set if the node notes which calls the method makes. The method has to start within `run`. */
-  follower?: { run(method: () => unknown): unknown; end(): void } | undefined;
+  /** @internal Set if the node notes which calls the method makes. */
+  follower?: Follower | undefined;
   /** Aborts when the caller does not wait for the answer any more. Undefined for notifications. */
   readonly signal?: AbortSignal;
   /**

@@ -5,6 +5,7 @@ import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js
 import type { Behaviour, MethodTable } from "../definition/distributed-methods.js";
 import type { ActorId, CallOptions, Calls } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
+import type { Follower } from "../diagnosis/call-chains.js";
 import { type CallContext, CallerContext, checkContext } from "../interception/call-context.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
@@ -169,7 +170,7 @@ class LocalCall extends CallerContext implements Delivery {
   readonly timeoutMs: number;
   readonly once: Once | undefined;
   waitsSince: number | undefined;
-  follower: Delivery["follower"];
+  follower: Follower | undefined;
   readonly #calls: LocalCalls;
   readonly number: number;
   #heldBytes: number | undefined;

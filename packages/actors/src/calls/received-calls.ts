@@ -5,6 +5,7 @@ import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js
 import { type Behaviour, checkArguments, type MethodTable } from "../definition/distributed-methods.js";
 import { isGenerator } from "../definition/stream-part.js";
 import type { WireContext } from "../definition/wire-types.js";
+import type { Follower } from "../diagnosis/call-chains.js";
 import { type CallContext, CallerContext } from "../interception/call-context.js";
 import type { Interception } from "../interception/interception.js";
 import { inScope, type Once, type OutputScope } from "../interception/output-scope.js";
@@ -29,7 +30,7 @@ export class RemoteCall implements Delivery {
   readonly timeoutMs: number | undefined;
   readonly once: Once | undefined;
   waitsSince: number | undefined;
-  follower: Delivery["follower"];
+  follower: Follower | undefined;
   readonly #answers: Answers;
   /** `open`: the answers keep the call, so that its caller can give it up. */
   state: "new" | "open" | "answered" | "given up" = "new";
@@ -233,7 +234,7 @@ function invokeMethod(actor: Behaviour, table: MethodTable, name: string, args: 
   return checked instanceof Promise ? checked.then((all) => actor[name]?.(...all)) : actor[name]?.(...checked);
 }
 
-function following(follower: NonNullable<Delivery["follower"]>, invoke: typeof invokeMethod): typeof invokeMethod {
+function following(follower: Follower, invoke: typeof invokeMethod): typeof invokeMethod {
   return (...args) => follower.run(() => invoke(...args));
 }
 

@@ -1,7 +1,7 @@
 import { checkOptionNames, describeValue, parseEndpoint } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
 import { ActorError } from "../actor-error.js";
-import { withCaller } from "../diagnosis/caller-stack.js";
+import { withCaller } from "../caller-stack.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import type { CallContext } from "../interception/call-context.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";

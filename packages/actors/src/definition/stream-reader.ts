@@ -1,7 +1,7 @@
 import type { Clock } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/core/internal";
 import { ActorError, begun, isActorError, isUnwritten } from "../actor-error.js";
-import { withFrames } from "../diagnosis/caller-stack.js";
+import { withFrames } from "../caller-stack.js";
 import { CallerContext } from "../interception/call-context.js";
 import { type LastPart, READ_MS, type StreamPart } from "./stream-part.js";
 

@@ -1,10 +1,9 @@
-import { AsyncLocalStorage } from "node:async_hooks";
 import { detached, type Timer } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
 import { supports } from "@rollcall/membership/internal";
-import type { Delivery } from "../calls/delivery.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ActorId } from "../definition/reference.js";
+import { RunningCall } from "../interception/call-context.js";
 import { type Chain, linkTitle } from "./chain-text.js";
 
 export const CHAIN_TOPIC = "$chain";
@@ -27,18 +26,35 @@ interface MadeCall {
   chain: Chain | undefined;
 }
 
+/** A call for an actor of this node. */
+interface ReceivedCall {
+  readonly number?: number;
+  /** Undefined for calls of this node. */
+  readonly from?: UniqueNode;
+  readonly method: string;
+  readonly isGivenUp?: boolean;
+}
+
+/** Notes the calls that one method makes. The method has to start within `run`. */
+export interface Follower {
+  run(method: () => unknown): unknown;
+  end(): void;
+}
+
 /** A method in progress. */
 interface Followed {
   readonly id: string;
   readonly actor: string;
-  readonly call: Delivery;
+  readonly call: ReceivedCall;
   /** Its calls that have no response yet, and when it made them. */
   readonly made: Map<MadeCall, number>;
 }
 
 interface ChainsContext {
   readonly node: Pick<ActorRuntimeContext, "clock" | "minorVersion" | "self">;
-  find(actor: string): { readonly blocker: Delivery | undefined; readonly queued: Iterable<Delivery> } | undefined;
+  find(
+    actor: string,
+  ): { readonly blocker: ReceivedCall | undefined; readonly queued: Iterable<ReceivedCall> } | undefined;
   send(to: UniqueNode, message: unknown): boolean;
 }
 
@@ -50,13 +66,12 @@ interface ChainsContext {
  */
 export class CallChains {
   readonly #context: ChainsContext;
-  /** Has only the id, because timers and sockets keep their context after the method has ended. */
-  readonly #running = new AsyncLocalStorage<string>();
+  readonly #running = new RunningCall();
   readonly #followed = new Map<string, Followed>();
   /** The followed methods that have made calls. */
   readonly #calling = new Set<Followed>();
   /** The chain that the node of each call was last told, as a string. */
-  readonly #told = new Map<Delivery, string>();
+  readonly #told = new Map<ReceivedCall, string>();
   #timer: Timer | undefined;
   #isRelaying = false;
 
@@ -65,7 +80,7 @@ export class CallChains {
   }
 
   /** Notes the calls that the method of a call will make. */
-  follow(actor: string, call: Delivery): Delivery["follower"] {
+  follow(actor: string, call: ReceivedCall): Follower | undefined {
     if (this.#followed.size >= MAX_FOLLOWED) return undefined;
     const followed: Followed = { id: this.#idOf(call), actor, call, made: new Map() };
     this.#followed.set(followed.id, followed);
@@ -112,7 +127,7 @@ export class CallChains {
     if (this.#followed.size === 0) this.#running.disable();
   }
 
-  #idOf({ from, number }: Delivery): string {
+  #idOf({ from, number }: ReceivedCall): string {
     const { self } = this.#context.node;
     return callId(from ?? self, self, number);
   }
@@ -156,10 +171,10 @@ export class CallChains {
   }
 
   /** The chains of the calls of other nodes that wait for a slow inner call. */
-  #slowChains(): Map<Delivery, Chain> {
+  #slowChains(): Map<ReceivedCall, Chain> {
     const { find, node } = this.#context;
-    const chains = new Map<Delivery, Chain>();
-    const add = (actor: string, call: Delivery) => {
+    const chains = new Map<ReceivedCall, Chain>();
+    const add = (actor: string, call: ReceivedCall) => {
       if (call.from === undefined || call.isGivenUp === true || chains.size >= MAX_TOLD) return;
       if (!supports(node.minorVersion(call.from.id), "diagnoses")) return;
       chains.set(call, untilRepeated(this.#fromReceived(this.#idOf(call), actor, call.method)));

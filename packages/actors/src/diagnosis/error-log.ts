@@ -1,8 +1,8 @@
 import { Refusal } from "../actor-error.js";
 import { entityOf, titleOf } from "../actor-title.js";
+import { framesOf } from "../caller-stack.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { WireTypes } from "../definition/wire-types.js";
-import { framesOf } from "./caller-stack.js";
 
 /** The classes with which JavaScript and Node.js report a bug. By name, because Jest runs programs in another realm. */
 const BUGS = /^(Type|Reference|Range|Syntax|URI|Eval|Assertion)Error$/;

@@ -1,4 +1,4 @@
-import { AsyncResource } from "node:async_hooks";
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { describeValue } from "@rollcall/core";
 import { ActorError } from "../actor-error.js";
 
@@ -35,6 +35,9 @@ export function checkContext(context: CallContext, maxMessageBytes: number): voi
   if (bytes <= limit) return;
   throw new ActorError("TOO_LARGE", `The context has ${bytes} bytes; the context of a call can have ${limit}.`);
 }
+
+/** The id of the call whose method runs. Only the id, because timers and sockets keep their context after the call. */
+export class RunningCall extends AsyncLocalStorage<string> {}
 
 /** Without the destroy hook, which costs time for each call and which no program needs here. */
 const ASYNC_OPTIONS = { requireManualDestroy: true };

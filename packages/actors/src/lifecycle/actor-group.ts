@@ -30,7 +30,7 @@ export interface GroupWatcher {
   keptWaiting(cell: { readonly name: string; readonly current: string; readonly isOverloaded: boolean }): void;
 }
 
-/** To follow a call takes about as long as the call itself. So a node follows only this many calls of a class in a row. */
+/** To follow a call needs an `AsyncLocalStorage`, which is slow. So a node follows only this many calls of a class in a row. */
 const FOLLOWED_CALLS = 1_000;
 
 /** The actors of one class on this node. */

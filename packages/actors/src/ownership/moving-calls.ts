@@ -1,9 +1,9 @@
 import { limitWait, type OwnerGuard } from "@rollcall/membership/internal";
 import { ActorError, type ActorErrorCode, isActorError, isUnwritten, notBegun } from "../actor-error.js";
 import { callTitle } from "../actor-title.js";
+import { rejectWithCaller, withCaller } from "../caller-stack.js";
 import type { RepeatedCallOptions } from "../calls/pending-calls.js";
 import { type ActorId, type CallOptions, intercept, type Target } from "../definition/reference.js";
-import { rejectWithCaller, withCaller } from "../diagnosis/caller-stack.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import { CallerContext } from "../interception/call-context.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";

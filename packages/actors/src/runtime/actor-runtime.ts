@@ -26,7 +26,6 @@ import {
 } from "../definition/reference.js";
 import { type WireContext, WireTypes } from "../definition/wire-types.js";
 import { CHAIN_TOPIC } from "../diagnosis/call-chains.js";
-import { warnOfLostClasses } from "../diagnosis/lost-classes.js";
 import { Interception } from "../interception/interception.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { CallObserver } from "../lifecycle/actor-group.js";
@@ -45,6 +44,7 @@ import { HANDOVER_TOPIC, NodeSingletons, SINGLETON_TOPIC } from "../singletons/s
 import { NodeStorage } from "../storage/index.js";
 import { checkSize } from "../values/check-size.js";
 import { findObstacle, isPlainData } from "../values/find-obstacle.js";
+import { warnOfLostClasses } from "../values/lost-classes.js";
 import { BatchReader, BatchWriter } from "../values/value-batch.js";
 import { packValue, unpackValue } from "../values/value-codec.js";
 import { Drain, finishLastCalls } from "./drain.js";

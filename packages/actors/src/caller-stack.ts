@@ -2,7 +2,7 @@
  * Puts the caller's line into the stack of an error, at no cost for calls that succeed. If a stack is captured in the
  * reaction to a promise, V8 adds the functions that await the outcome of that reaction.
  */
-import { isActorError, isPassedOn } from "../actor-error.js";
+import { isActorError, isPassedOn } from "./actor-error.js";
 
 /** A program can throw the same error object for ever, so its stack stops growing at this length, in characters. */
 const MAX_STACK = 8_192;
