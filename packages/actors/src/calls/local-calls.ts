@@ -135,6 +135,7 @@ export class LocalCalls implements Calls, CallSender, Work {
 
   /** Runs a call. The current context has to be its own. */
   handle(call: LocalCall, actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown {
+    call.follower?.enter();
     if (scope !== undefined) enterScope(scope);
     return handleCall(this.#context, this.#context.self, call, actor, table, name, scope);
   }

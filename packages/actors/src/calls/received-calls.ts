@@ -8,7 +8,7 @@ import type { WireContext } from "../definition/wire-types.js";
 import type { Follower } from "../diagnosis/call-chains.js";
 import { type CallContext, CallerContext } from "../interception/call-context.js";
 import type { Interception } from "../interception/interception.js";
-import { inScope, type Once, type OutputScope } from "../interception/output-scope.js";
+import { enterScope, inScope, type Once, type OutputScope } from "../interception/output-scope.js";
 import { CALL_BYTES } from "../values/check-size.js";
 import type { Outbox } from "../wire/outbox.js";
 import type { Outgoing } from "../wire/outgoing.js";
@@ -60,8 +60,19 @@ export class RemoteCall implements Delivery {
 
   invoke(actor: Behaviour, table: MethodTable, name: string, scope?: OutputScope): unknown {
     const { handler, peer } = this.#answers;
+    if (this.follower !== undefined) return this.#invokeFollowed(actor, table, name, scope);
     if (scope === undefined) return handleCall(handler, peer, this, actor, table, name);
     return inScope(scope, handleCall, handler, peer, this, actor, table, name, scope);
+  }
+
+  /** Apart from `invoke`, so that the few calls that are followed do not make V8 compile slower code for all. */
+  #invokeFollowed(actor: Behaviour, table: MethodTable, name: string, scope: OutputScope | undefined): unknown {
+    const { handler, peer } = this.#answers;
+    return new CallerContext().runInAsyncScope(() => {
+      this.follower?.enter();
+      if (scope !== undefined) enterScope(scope);
+      return handleCall(handler, peer, this, actor, table, name, scope);
+    });
   }
 
   get heldBytes(): number {
@@ -201,16 +212,15 @@ export class Answers {
 export function handleCall(
   { actors, handling }: CallHandler,
   peer: UniqueNode,
-  call: Pick<RemoteCall, "args" | "context" | "follower" | "isGivenUp" | "method" | "once">,
+  call: Pick<RemoteCall, "args" | "context" | "isGivenUp" | "method" | "once">,
   actor: Behaviour,
   table: MethodTable,
   name: string,
   scope?: OutputScope,
 ): unknown {
-  const { args, follower, method, once } = call;
+  const { args, method, once } = call;
   const plain = table.streams?.has(method) === true ? invokeGenerator : invokeMethod;
-  const counted = once === undefined ? plain : invokingOnce(once, name, scope, actors);
-  const invoke = follower === undefined ? counted : following(follower, counted);
+  const invoke = once === undefined ? plain : invokingOnce(once, name, scope, actors);
   if (!handling.isActive || (once !== undefined && "closes" in once)) return adopt(invoke(actor, table, method, args));
   const { context = {} } = call;
   const start = { peer, actor: name, actorClass: table.className, method, context };
@@ -232,10 +242,6 @@ function invokeMethod(actor: Behaviour, table: MethodTable, name: string, args: 
   if (schemas.length === 0) return actor[name]?.(...args);
   const checked = checkArguments(name, schemas, args);
   return checked instanceof Promise ? checked.then((all) => actor[name]?.(...all)) : actor[name]?.(...checked);
-}
-
-function following(follower: Follower, invoke: typeof invokeMethod): typeof invokeMethod {
-  return (...args) => follower.run(() => invoke(...args));
 }
 
 function invokingOnce(

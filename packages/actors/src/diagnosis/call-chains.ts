@@ -35,9 +35,10 @@ interface ReceivedCall {
   readonly isGivenUp?: boolean;
 }
 
-/** Notes the calls that one method makes. The method has to start within `run`. */
+/** Notes the calls that one method makes. */
 export interface Follower {
-  run(method: () => unknown): unknown;
+  /** Call it before the method, within `runInAsyncScope` of a resource that is used once. */
+  enter(): void;
   end(): void;
 }
 
@@ -84,7 +85,7 @@ export class CallChains {
     if (this.#followed.size >= MAX_FOLLOWED) return undefined;
     const followed: Followed = { id: this.#idOf(call), actor, call, made: new Map() };
     this.#followed.set(followed.id, followed);
-    return { run: (method) => this.#running.run(followed.id, method), end: () => this.#end(followed) };
+    return { enter: () => this.#running.enterWith(followed.id), end: () => this.#end(followed) };
   }
 
   /** This node makes a call. @returns the calls of the method that makes it, from which to delete it when it ends */
