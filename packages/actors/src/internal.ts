@@ -12,6 +12,7 @@ export { type MethodTable, methodTable } from "./definition/distributed-methods.
 export type { RefShape, Target } from "./definition/reference.js";
 export { STREAM_SUFFIX } from "./definition/reference.js";
 export { integer, list, text } from "./definition/wire-types.js";
+export { isExpectedError } from "./diagnosis/expected-error.js";
 export type { EarlierProtocol } from "./earlier-nodes/raw-messages.js";
 export type * from "./extensions/explanations.js";
 export { asRunOf, isInRunOf } from "./interception/current-run.js";

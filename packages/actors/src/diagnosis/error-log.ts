@@ -1,11 +1,13 @@
-import { Refusal } from "../actor-error.js";
+import { isActorError, Refusal } from "../actor-error.js";
 import { entityOf, titleOf } from "../actor-title.js";
 import { framesOf } from "../caller-stack.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { WireTypes } from "../definition/wire-types.js";
+import { isExpectedError } from "./expected-error.js";
 
 /** The classes with which JavaScript and Node.js report a bug. By name, because Jest runs programs in another realm. */
 const BUGS = /^(Type|Reference|Range|Syntax|URI|Eval|Assertion)Error$/;
+const THREW = "a method of an actor threw an error";
 /** The pause between two lines about the same kind of error, in milliseconds. */
 const PAUSE_MS = 60_000;
 /** Maximum number of kinds that are remembered. The oldest is dropped first. */
@@ -42,24 +44,28 @@ export class ErrorLog {
 
   #note({ actor, actorClass, method }: Thrower, err: unknown): void {
     const error = Object(err);
-    if (err instanceof Refusal || this.#seen.has(error)) return;
+    if (err instanceof Refusal || this.#seen.has(error) || isExpectedError(err)) return;
+    // The node on which the error arose has logged it.
+    if (isActorError(err) && err.code === "REMOTE_ERROR") return;
     this.#seen.add(error);
     const errorClass = String(error.constructor?.name);
-    const isUnexpected = BUGS.test(errorClass) || typeof error.syscall === "string";
+    const isBug = BUGS.test(errorClass) || typeof error.syscall === "string";
     const registered = this.#types.of(error);
     // `errorType(Error)` covers all errors, but does not say that the program expects a TypeError.
-    if (registered !== undefined && (!isUnexpected || registered.class !== Error)) return;
-    const stack = isUnexpected ? framesOf(error) : undefined;
-    const repeated = this.#count(`${actorClass} ${method} ${errorClass} ${stack?.[0]}`);
+    if (registered !== undefined && (!isBug || registered.class !== Error)) return;
+    const stack = framesOf(error);
+    const repeated = this.#count(`${actorClass} ${method} ${errorClass} ${stack[0]}`);
     if (repeated === undefined) return;
     const details = {
       ...(entityOf(actor) ?? { actor: titleOf(actor) }),
       method,
       err,
+      stack,
       ...(repeated > 0 && { repeated }),
     };
-    if (isUnexpected) this.#node.logger.error({ ...details, stack }, "a method of an actor threw an unexpected error");
-    else this.#node.logger.info(details, "a method of an actor threw an error");
+    if (isBug) this.#node.logger.error(details, "a method of an actor threw an unexpected error");
+    else if (isActorError(err) || error.name === "AbortError") this.#node.logger.info(details, THREW);
+    else this.#node.logger.warn(details, `${THREW}. If that is intended, give the error the field expected: true`);
   }
 
   /** @returns the number of errors of this kind that were left out since its last line; undefined if no line is due */

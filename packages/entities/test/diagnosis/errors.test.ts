@@ -68,13 +68,23 @@ describe("between two nodes", () => {
 
   it("errors that a program throws on purpose keep their causes, and give no warning", async () => {
     await using world = await diagnosedWorld("two nodes", { types: [errorType(Declined), errorType(RangeError)] });
-    for (const Class of [Error, Declined, RangeError]) {
+    for (const Class of [Declined, RangeError]) {
       const decline = () => Promise.reject(new Class("no", { cause: "sold out" }));
       const error = await world.failure(world.call(world.refs.actor, decline));
       expect(error).toBeInstanceOf(Class);
       expect(error.cause).toMatchObject({ message: "sold out" });
     }
     expect(world.logged).toEqual([]);
+  });
+
+  it("the error of a library is logged with its line, unless the error says that it is expected", async () => {
+    await using world = await diagnosedWorld("two nodes");
+    for (const fields of [{ expected: true }, { status: 404 }, { code: "23505" }]) {
+      await world.run(world.refs.entity, function buggyLine() {
+        throw Object.assign(new Error("no"), fields);
+      });
+    }
+    expect(world.logged).toMatchObject([{ ...BUG, key: "ada", err: { code: "23505" } }]);
   });
 
   it("causes are bounded, end at a cycle, and have neither credentials nor stacks", async () => {

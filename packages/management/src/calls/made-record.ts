@@ -1,9 +1,8 @@
 import { type ActorErrorCode, isActorError } from "@rollcall/cluster/actors";
-import { entityOf } from "@rollcall/cluster/internal";
+import { entityOf, isExpectedError } from "@rollcall/cluster/internal";
 import { describeThrown } from "@rollcall/core";
 import { excerpt, MAX_MESSAGE, withoutSecrets } from "@rollcall/core/internal";
 import type { CallFailure } from "../reports.js";
-import { isExpectedError } from "./expected-error.js";
 import { FrequentNames } from "./frequent-names.js";
 import { CountedMethod, TwoMinutes } from "./method-record.js";
 

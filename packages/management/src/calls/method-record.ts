@@ -1,7 +1,7 @@
 import type { ActorErrorCode, ObservedMethod } from "@rollcall/cluster/actors";
+import { isExpectedError } from "@rollcall/cluster/internal";
 import { Ranking } from "@rollcall/core/internal";
 import type { CallFailure } from "../reports.js";
-import { isExpectedError } from "./expected-error.js";
 
 /** Upper bounds of the histogram's buckets, in milliseconds. The last bucket has none. */
 export const BUCKETS_MS: readonly number[] = [1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000];

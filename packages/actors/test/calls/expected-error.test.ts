@@ -1,6 +1,6 @@
 import { AssertionError } from "node:assert";
 import { describe, expect, it } from "vitest";
-import { isExpectedError } from "../../src/calls/expected-error.js";
+import { isExpectedError } from "../../src/diagnosis/expected-error.js";
 
 const errorWith = (fields: object) => Object.assign(new Error("no"), fields);
 
