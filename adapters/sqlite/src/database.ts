@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import { systemClock } from "@rollcall/core";
 import type { StoreRequest } from "@rollcall/core/store";
 import { toError, warn } from "./errors.js";
 import type { Notice, Problem, Request, Response, Step, ThreadData, Values, Warning } from "./thread/messages.js";
@@ -28,7 +29,8 @@ export class Database {
   async run(mode: Request["mode"], steps: readonly Step[], maxBytes?: number): Promise<Values[][][]> {
     const response = await new Promise<Response>((resolve) => {
       this.#worker ??= this.#start();
-      const until = process.hrtime.bigint() + this.#waitNs;
+      // This is the time of `process.hrtime`, which the thread reads, also while a test fakes that function here.
+      const until = BigInt(Math.round(systemClock.now() * 1e6)) + this.#waitNs;
       this.#worker.postMessage({ mode, steps, maxBytes, until } satisfies Request);
       (mode === "urgent" ? this.#urgent : this.#waiting).push(resolve);
       this.#worker.ref();

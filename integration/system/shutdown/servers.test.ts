@@ -5,6 +5,7 @@ import { createServer as createHttpsServer, get as getHttps } from "node:https";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import websocket from "@fastify/websocket";
+import { realTimers } from "@rollcall/core/internal";
 import { managementServer } from "@rollcall/management";
 import { rollcallAdapter } from "@rollcall/socket.io";
 import express from "express";
@@ -47,8 +48,8 @@ it("a request that runs with TLS is answered before the node leaves", async () =
   void shutdown.stop();
   await once(shutdown.closing, "abort");
   // The clock jumps beyond the time that idle connections get, and the shutdown checks the server again.
-  const { hrtime } = process;
-  const later = vi.spyOn(process, "hrtime").mockImplementation(() => {
+  const { hrtime } = realTimers;
+  const later = vi.spyOn(realTimers, "hrtime").mockImplementation(() => {
     const [seconds, nanoseconds] = hrtime();
     return [seconds + 1, nanoseconds];
   });

@@ -7,6 +7,7 @@ export { backoffMs } from "./runtime/backoff.js";
 export { callSafely, disown } from "./runtime/detached.js";
 export { Queue } from "./runtime/queue.js";
 export { Ranking } from "./runtime/ranking.js";
+export { nextTick, queueMicrotask, realTimers } from "./runtime/real-timers.js";
 export { TurnScheduler, type Work } from "./runtime/turn-scheduler.js";
 export { blameOf, isInterruption } from "./store/store-errors.js";
 export { redacted } from "./text/redacted.js";

@@ -1,6 +1,5 @@
 import { once } from "node:events";
 import type { Server } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { INestApplicationContext } from "@nestjs/common";
 import type { HttpAdapterHost } from "@nestjs/core";
 import { ClusterError, type ClusterSystem } from "@rollcall/cluster";
@@ -11,6 +10,7 @@ import {
   type ShutdownOptions,
   type ShutdownServer,
 } from "@rollcall/cluster/shutdown";
+import { sleep, systemClock } from "@rollcall/core";
 import { nestLogger } from "./nest-logger.js";
 import { ApplicationWork } from "./shutdown/application-work.js";
 import { gatewayServers, watchGatewayHooks } from "./shutdown/gateways.js";
@@ -167,7 +167,7 @@ export class Lifecycle {
   /** `listen()` follows the hooks, and would open a port after the shutdown has closed the servers. */
   async #listening(): Promise<void> {
     const server: Server | undefined = this.#http.httpAdapter?.getHttpServer();
-    if (server === undefined) return await sleep(LISTEN_MS);
+    if (server === undefined) return await sleep(systemClock, LISTEN_MS);
     // `listen()` reports its own error, and an application may only be initialized.
     await once(server, "listening", { signal: AbortSignal.timeout(LISTEN_MS) }).catch(() => {});
   }

@@ -1,4 +1,5 @@
 import { promiseHooks } from "node:v8";
+import { realTimers } from "@rollcall/core/internal";
 
 let watchers = 0;
 let stopHook: (() => void) | undefined;
@@ -34,7 +35,7 @@ export function promisesMoved(): boolean {
  * itself, so call {@link forgetPromises} right after it.
  */
 export function promisesSettled(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
+  return new Promise((resolve) => realTimers.setImmediate(resolve));
 }
 
 /** Resets {@link promisesMoved}. */

@@ -1,4 +1,5 @@
 import { sleep } from "@rollcall/core";
+import { realTimers } from "@rollcall/core/internal";
 import { describe, expect, it, vi } from "vitest";
 import { VirtualClock } from "../src/virtual-clock.js";
 
@@ -32,7 +33,7 @@ describe("promises in virtual time", () => {
   });
 
   it("cost an event loop turn only after promise activity", async () => {
-    const turns = vi.spyOn(globalThis, "setImmediate");
+    const turns = vi.spyOn(realTimers, "setImmediate");
     try {
       const clock = new VirtualClock();
       let ticks = 0;

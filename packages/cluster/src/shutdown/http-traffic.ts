@@ -2,6 +2,8 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Server as HttpServer, ServerResponse } from "node:http";
 import type { ServerHttp2Session, ServerHttp2Stream } from "node:http2";
 import { Server, Socket } from "node:net";
+import { systemClock } from "@rollcall/core";
+import { realTimers } from "@rollcall/core/internal";
 import { OutlastingHandlers, observeListener } from "./outlasting-handlers.js";
 
 /** On a server that has to answer until the node has ended, as that of `@rollcall/management` does. */
@@ -138,19 +140,19 @@ export class HttpTraffic {
     const traffic = servers.map((server) => this.#of(server));
     // The first call compiles the function, which takes as long as many turns.
     stopAccepting(new Server());
-    const begun = performance.now();
+    const begun = systemClock.now();
     return new Promise((resolve) => {
       const check = (acceptedBefore: number, before: number) => {
-        const now = performance.now();
+        const now = systemClock.now();
         const accepted = traffic.reduce((sum, server) => sum + server.accepted, 0);
         // An overloaded process must not wait for the deadline, at which many connections may be waiting.
         const isShort = now - before < SHORT_TURN_MS + SHORT_TURN_GROWTH * (now - begun) || now - begun > withinMs / 4;
         if ((accepted === acceptedBefore && isShort) || now - begun >= withinMs) {
           for (const server of servers) stopAccepting(server);
           resolve(accepted === acceptedBefore || acceptedBefore < 0);
-        } else setImmediate(check, accepted, now);
+        } else realTimers.setImmediate(() => check(accepted, now));
       };
-      setImmediate(check, -1, begun);
+      realTimers.setImmediate(() => check(-1, begun));
     });
   }
 

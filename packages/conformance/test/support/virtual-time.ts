@@ -1,4 +1,5 @@
 import { setImmediate } from "node:timers/promises";
+import { realTimers } from "@rollcall/core/internal";
 import { vi } from "vitest";
 
 /** More event loop turns than any sequence of requests to the in-process registry takes. */
@@ -10,6 +11,9 @@ const TURNS = 24;
  */
 export async function inVirtualTime<T>(run: () => Promise<T>): Promise<T> {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"] });
+  // `systemClock` would ignore the fakes.
+  const real = { ...realTimers };
+  Object.assign(realTimers, { setTimeout, clearTimeout });
   try {
     let over = false;
     const running = run().finally(() => {
@@ -22,6 +26,7 @@ export async function inVirtualTime<T>(run: () => Promise<T>): Promise<T> {
     }
     return await running;
   } finally {
+    Object.assign(realTimers, real);
     vi.useRealTimers();
   }
 }

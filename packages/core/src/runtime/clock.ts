@@ -1,4 +1,5 @@
 import { detached, onAbort } from "./detached.js";
+import { realTimers } from "./real-timers.js";
 
 /** A scheduled call. `cancel` is idempotent, and harmless after the call. */
 export interface Timer {
@@ -25,23 +26,23 @@ export const LONGEST_TIMEOUT_MS = 2_147_483_647;
 
 /**
  * The monotonic clock of the process. Pending timers keep the process alive. The maximum delay is 24 days. Callbacks
- * run outside any `AsyncLocalStorage` context.
+ * run outside any `AsyncLocalStorage` context. The fake timers of a test neither stop nor advance this clock.
  */
 export const systemClock: Clock = Object.freeze({
   // performance.now() would load modules at the first call, which takes more than a millisecond.
   now() {
-    const [seconds, nanoseconds] = process.hrtime();
+    const [seconds, nanoseconds] = realTimers.hrtime();
     return seconds * 1_000 + nanoseconds / 1_000_000;
   },
   schedule(delayMs: number, callback: () => void): Timer {
     if (delayMs <= 0) {
       // A time-out of 0 takes a millisecond. setImmediate runs at the end of this turn.
-      const handle = detached(() => setImmediate(callback));
-      return { cancel: () => clearImmediate(handle) };
+      const handle = detached(() => realTimers.setImmediate(callback));
+      return { cancel: () => realTimers.clearImmediate(handle) };
     }
     // setTimeout cuts off fractions, and a callback that runs too early would have to wait again.
-    const handle = detached(() => setTimeout(callback, Math.min(Math.ceil(delayMs), LONGEST_TIMEOUT_MS)));
-    return { cancel: () => clearTimeout(handle) };
+    const handle = detached(() => realTimers.setTimeout(callback, Math.min(Math.ceil(delayMs), LONGEST_TIMEOUT_MS)));
+    return { cancel: () => realTimers.clearTimeout(handle) };
   },
 });
 

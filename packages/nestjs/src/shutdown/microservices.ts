@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { INestApplicationContext } from "@nestjs/common";
 import type { Logger } from "@rollcall/cluster";
 import { SHUTDOWN_DEFAULTS } from "@rollcall/cluster/shutdown";
+import { sleep, systemClock } from "@rollcall/core";
 import { excuseCaller } from "./handlers.js";
 import { canDrain, stopReceiving, type Transport } from "./transports.js";
 
@@ -75,9 +75,9 @@ export class Microservices {
         this.#logger.warn({ err }, "a transport did not stop receiving, so messages may arrive during the shutdown"),
       );
       // A response on a closed transport is lost, and in Nest 10 an unhandled rejection.
-      const until = performance.now() + this.#graceMs;
-      for (let idleChecks = 0; idleChecks < 2 && !hurry.aborted && performance.now() < until; ) {
-        await sleep(CHECK_MS);
+      const until = systemClock.now() + this.#graceMs;
+      for (let idleChecks = 0; idleChecks < 2 && !hurry.aborted && systemClock.now() < until; ) {
+        await sleep(systemClock, CHECK_MS);
         idleChecks = this.#handlers.size === 0 ? idleChecks + 1 : 0;
       }
     }

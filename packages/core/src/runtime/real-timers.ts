@@ -1,0 +1,27 @@
+const timers = process.getBuiltinModule("node:timers");
+
+/**
+ * A test may have installed its fake timers before this module loads. Those of Jest, Vitest and Sinon all come from
+ * `@sinonjs/fake-timers`, whose fakes point to a clock that keeps the originals.
+ */
+function original<Owner, Name extends keyof Owner & string>(owner: Owner, name: Name): Owner[Name] {
+  return Object(owner[name]).clock?.[`_${name}`] ?? owner[name];
+}
+
+/**
+ * The functions of Node.js, whatever fake timers a test installs. Sockets, databases and other nodes run in real time, so
+ * a node has to do the same.
+ */
+export const realTimers = {
+  setTimeout: original(timers, "setTimeout") as (callback: () => void, delayMs: number) => NodeJS.Timeout,
+  clearTimeout: original(timers, "clearTimeout") as (handle: NodeJS.Timeout) => void,
+  setImmediate: original(timers, "setImmediate") as (callback: () => void) => NodeJS.Immediate,
+  clearImmediate: original(timers, "clearImmediate") as (handle: NodeJS.Immediate) => void,
+  hrtime: original(process, "hrtime") as () => [seconds: number, nanoseconds: number],
+};
+
+/** Use this instead of `process.nextTick`, which Jest's fake timers stop. */
+export const nextTick: (callback: () => void) => void = original(process, "nextTick");
+
+/** Use this instead of the global function, which Jest's fake timers stop. */
+export const queueMicrotask: (callback: () => void) => void = original(globalThis, "queueMicrotask");
