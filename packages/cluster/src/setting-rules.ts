@@ -34,6 +34,7 @@ export function defaultSettings(): ClusterSettings {
     discovery: undefined,
     backend: undefined,
     client: false,
+    development: undefined,
     announce: true,
     lease: undefined,
     secret: undefined,
@@ -150,6 +151,7 @@ export const RULES: { readonly [Name in keyof Required<ClusterSettings>]: Option
     isSecret: true,
   },
   client: optional(flag),
+  development: optional(flag),
   announce: flag,
   lease: optional(rule(A_LEASE, isLease)),
   // `checkSecret` and the module for TLS check these.

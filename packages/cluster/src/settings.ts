@@ -68,6 +68,13 @@ export interface ClusterSettings extends MembershipSettings {
    * members. Default `false`.
    */
   client?: boolean | undefined;
+  /**
+   * Set this to `true` on a developer's machine, and never in production. If a development server evaluates your module
+   * again, the new node then replaces the node of the same name that this process started before. `gracefulShutdown` does
+   * not wait for a load balancer. `false` says that several nodes in one process are intended. Default: neither, and a
+   * node logs a warning if a reload seems to have left an earlier node running.
+   */
+  development?: boolean | undefined;
   /** Whether the node registers itself with `discovery`, if the discovery supports announcing. Default `true`. */
   announce: boolean;
   /**

@@ -113,6 +113,8 @@ export class SimulatedCluster implements AsyncDisposable {
       const simulated = settings.lease;
       this.#options.configure?.(settings);
       configure?.(settings);
+      // Each node stands for a process of its own, so none replaces another.
+      settings.development = false;
       if (this.#options.backend) settings.backend = this.#backendOf(process.clock, host);
       // `inMemoryLease` on the clock of the world knows nothing of processes.
       if (settings.lease !== simulated && isInMemory(settings.lease)) settings.lease = process.owning(settings.lease);

@@ -27,6 +27,7 @@ import { readPorts } from "../address/own-address.js";
 import { assignedBy } from "../backend/assignments.js";
 import { adaptToClient } from "../node/client-settings.js";
 import type { Termination } from "../node/node-ending.js";
+import { replaceEarlierNode, warnOfEarlierNodes } from "../node/reloads.js";
 import { RunningNode, type Stopping } from "../node/running-node.js";
 import { defaultSettings, isBackend } from "../setting-rules.js";
 import type { ClusterSettings } from "../settings.js";
@@ -64,7 +65,10 @@ export class ClusterSystem implements AsyncDisposable {
       readPorts(settings);
       validateSettings(name, settings);
       if (settings.client) adaptToClient(settings);
-      return new ClusterSystem(await detached(() => RunningNode.start(name, settings, backend)));
+      const start = () => RunningNode.start(name, settings, backend);
+      const node = await detached(() => (settings.development ? replaceEarlierNode(name, settings, start) : start()));
+      warnOfEarlierNodes(node);
+      return new ClusterSystem(node);
     } catch (error) {
       // The error of the start matters more.
       await Promise.allSettled([backend?.[Symbol.asyncDispose]()]);

@@ -48,6 +48,10 @@ export interface Stopping {
   isSurvived(): boolean;
   /** Like `shutdown`, with a deadline. */
   leave(withinMs: number): Promise<void>;
+  /** @internal `settings.development`. */
+  readonly isDevelopment: boolean;
+  /** @internal Ends the node for its successor in this process. `gracefulShutdown` puts its own steps here. */
+  makeWay: () => Promise<unknown>;
 }
 
 /** The parts of one node. Connects and starts them. {@link NodeEnding} ends them. */
@@ -152,6 +156,8 @@ export class RunningNode {
       beginDraining: () => this.actors.running?.beginDraining?.(),
       isSurvived,
       leave: (withinMs) => this.shutdown(withinMs),
+      isDevelopment: settings.development === true,
+      makeWay: () => this.shutdown(),
     };
     const listensOn = formatEndpoint({ host: settings.node.bindHost ?? self.host, port: listener.port });
     this.addressOrigin = { ...parts.addressOrigin, listensOn };

@@ -4,7 +4,13 @@ import type { Termination } from "../node/node-ending.js";
 import { stderrLogger } from "../stderr-logger.js";
 import { receiveNextWork } from "./next-after.js";
 import { excuseCaller } from "./outlasting-handlers.js";
-import { type CompleteOptions, invalid, readShutdownOptions, type ShutdownOptions } from "./shutdown-options.js";
+import {
+  type CompleteOptions,
+  invalid,
+  readShutdownOptions,
+  SHUTDOWN_DEFAULTS,
+  type ShutdownOptions,
+} from "./shutdown-options.js";
 import { type ShutdownReport, ShutdownSteps, type StoppingNode } from "./shutdown-steps.js";
 
 export type { ShutdownReport };
@@ -15,6 +21,8 @@ const EXIT_MS = 1_000;
 const ECHO_MS = 500;
 /** As a shell reports a process that SIGINT has ended. */
 const INTERRUPTED = 130;
+/** The signal with which nodemon restarts a program. */
+const RESTART = "SIGUSR2";
 
 /** The systems that have a shutdown. */
 const served = new WeakSet<object>();
@@ -65,7 +73,8 @@ export function gracefulShutdown(
 
 /** Decides when the steps run, and ends the process after them. */
 class ProcessShutdown implements GracefulShutdown {
-  readonly #options: CompleteOptions;
+  /** The steps share this object. `exit` is turned off if a reload replaces the node. */
+  readonly #options: CompleteOptions & { exit: boolean };
   /** Resolves with undefined if the start fails. The program gets that error from its own `await`. */
   readonly #started: Promise<ClusterSystem | undefined>;
   readonly #steps: ShutdownSteps;
@@ -77,7 +86,7 @@ class ProcessShutdown implements GracefulShutdown {
   #stoppedAt: number | undefined;
 
   constructor(system: ClusterSystem | Promise<ClusterSystem>, options: CompleteOptions) {
-    this.#options = options;
+    this.#options = { ...options };
     const logger = () => this.#system?.stopping.logger ?? stderrLogger;
     const node: StoppingNode = {
       get logger() {
@@ -88,7 +97,7 @@ class ProcessShutdown implements GracefulShutdown {
       leave: (withinMs) => this.#leave(withinMs),
       beginDraining: () => this.#system?.stopping.beginDraining?.(),
     };
-    this.#steps = new ShutdownSteps(options, node);
+    this.#steps = new ShutdownSteps(this.#options, node);
     if ("then" in system) {
       this.#started = system.then(
         (started) => this.#watch(started),
@@ -96,6 +105,8 @@ class ProcessShutdown implements GracefulShutdown {
       );
     } else this.#started = Promise.resolve(this.#watch(system));
     for (const signal of options.signals) process.on(signal, this.#signalled);
+    if (options.exit && options.signals === SHUTDOWN_DEFAULTS.signals)
+      process.prependListener(RESTART, this.#restarted);
     if (options.exit) receiveNextWork(this.waitUntil);
   }
 
@@ -136,6 +147,8 @@ class ProcessShutdown implements GracefulShutdown {
   #watch(system: ClusterSystem): ClusterSystem {
     this.#system = system;
     system.stopping.isStopping = this.isStopping;
+    system.stopping.makeWay = () => this.#makeWay();
+    if (system.stopping.isDevelopment) this.#hurry.abort();
     const refuse = () => {
       // Requests that call the cluster fail from now on.
       this.#hurry.abort();
@@ -146,10 +159,24 @@ class ProcessShutdown implements GracefulShutdown {
     return system;
   }
 
+  /** The process belongs to a development server, which goes on with a new node. */
+  #makeWay(): Promise<ShutdownReport> {
+    if (!this.isStopping) this.#options.exit = false;
+    return this.stop();
+  }
+
+  /** Without any listener, the signal would kill the process. With another listener, it may mean something else. */
+  readonly #restarted = (): void => {
+    if (process.listenerCount(RESTART) === 1 || this.#system?.stopping.isDevelopment) this.#signalled(RESTART);
+    // Some listeners, such as that of signal-exit, end the process only if they are alone.
+    else process.off(RESTART, this.#restarted);
+  };
+
   readonly #signalled = (signal: NodeJS.Signals): void => {
     // On a developer's terminal, no load balancer waits: Ctrl-C, or a watcher that restarts the only process.
     const isAlone = (this.#system?.cluster.membership.size ?? 0) <= 1;
-    const isWatched = process.stdout.isTTY && (signal === "SIGINT" || isAlone);
+    const isNodemon = signal === RESTART && !this.#options.signals.includes(RESTART);
+    const isWatched = isNodemon || (process.stdout.isTTY && (signal === "SIGINT" || isAlone));
     if (isWatched && this.#options.drainMs === undefined) this.#hurry.abort();
     const isRepeated = this.#stoppedAt !== undefined && performance.now() - this.#stoppedAt > ECHO_MS;
     if (isRepeated && signal === "SIGINT" && this.#options.exit) process.exit(INTERRUPTED);
@@ -177,6 +204,7 @@ class ProcessShutdown implements GracefulShutdown {
     const { exit, signals } = this.#options;
     if (!exit) {
       for (const signal of signals) process.off(signal, this.#signalled);
+      process.off(RESTART, this.#restarted);
       return report;
     }
     const { cutRequests, lostStates, reason, unfinished } = report;

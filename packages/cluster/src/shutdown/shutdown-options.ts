@@ -25,7 +25,7 @@ export interface ShutdownOptions {
    * needs to notice. Default: 30 % of `graceMs`, at most 10,000. At most 60 % of `graceMs`.
    */
   readonly drainMs?: number | undefined;
-  /** The signals that begin the shutdown. Default `SIGTERM` and `SIGINT`. */
+  /** The signals that begin the shutdown. Default `SIGTERM` and `SIGINT`, and nodemon's `SIGUSR2` if it has no other listener. */
   readonly signals?: readonly NodeJS.Signals[] | undefined;
   /** Whether the process ends afterwards. Default true. */
   readonly exit?: boolean | undefined;
