@@ -2,19 +2,17 @@ import { createServer, type IncomingMessage } from "node:http";
 import { ClusterSystem } from "@rollcall/cluster";
 import { gracefulShutdown } from "@rollcall/cluster/shutdown";
 import { entities } from "@rollcall/entities";
-import { sqliteStore } from "@rollcall/sqlite";
-import { staticDiscovery } from "@rollcall/static";
+import { sqliteBackend } from "@rollcall/sqlite";
 import { Auction } from "./auction.js";
 
-const [port = "3001", nodePort = "7001", peers = `127.0.0.1:${nodePort}`, path = "auctions.db"] = process.argv.slice(2);
+const [port = "3001", path = "auctions.db"] = process.argv.slice(2);
 
-const store = sqliteStore({ path });
 const system = await ClusterSystem.start("auctions", (settings) => {
-  settings.node.port = Number(nodePort);
-  settings.discovery = staticDiscovery(peers.split(","));
-  if (!peers.includes(",")) settings.leadership.minimumMembers = 1;
+  settings.backend = sqliteBackend({ path });
+  settings.node.port = 0; // any free port, which the other processes learn from the backend
+  settings.development = process.env.NODE_ENV === "development";
 });
-const auctions = entities(system).host("auction", { actor: Auction, store });
+const auctions = entities(system).host("auction", { actor: Auction, store: true });
 
 async function respond({ method, url = "/" }: IncomingMessage): Promise<[status: number, body: unknown]> {
   const { pathname, searchParams: query } = new URL(url, "http://localhost");
@@ -39,6 +37,6 @@ const server = createServer(async (request, response) => {
   const [status, body] = await respond(request).catch((error: Error) => [503, { error: error.message }] as const);
   response.writeHead(status, { "content-type": "application/json" }).end(`${JSON.stringify(body)}\n`);
 });
-gracefulShutdown(system, { servers: [server], close: () => store[Symbol.asyncDispose]() });
+gracefulShutdown(system, { servers: [server] });
 await system.cluster.joined();
 server.listen(Number(port), "127.0.0.1", () => console.log(`http://127.0.0.1:${port}`));

@@ -2,20 +2,20 @@ import { Module } from "@nestjs/common";
 import { RollcallModule } from "@rollcall/nestjs";
 import { provideEntities } from "@rollcall/nestjs/entities";
 import { provideTopic } from "@rollcall/nestjs/topics";
-import { staticDiscovery } from "@rollcall/static";
+import { sqliteBackend } from "@rollcall/sqlite";
 import { Auction, BidRules } from "./auction.js";
 import { AuctionsController } from "./auctions.controller.js";
 
-const { NODE_PORT = 7337, PEERS } = process.env;
+const { DATABASE_FILE = "auctions.db", NODE_ENV } = process.env;
 
 @Module({
   imports: [
     RollcallModule.forRoot({
       name: "auctions",
-      singleProcess: PEERS === undefined,
+      backend: sqliteBackend({ path: DATABASE_FILE }),
       configure(settings) {
-        settings.node.port = NODE_PORT;
-        if (PEERS !== undefined) settings.discovery = staticDiscovery(PEERS.split(","));
+        settings.node.port = 0; // any free port, which the other processes learn from the backend
+        settings.development = NODE_ENV === "development";
       },
     }),
   ],

@@ -24,17 +24,20 @@ it("the auction of the example has at most 30 lines", () => {
 it("auctions keep every confirmed bid through a kill of all nodes, and then close without a call", async () => {
   const folder = temporaryFolder("auction", onTestFinished);
   const path = join(folder, "auctions.db");
-  const ports = await Promise.all([0, 1, 2].map(async () => ({ http: await freePort(), node: await freePort() })));
-  const peers = ports.map(({ node }) => `127.0.0.1:${node}`).join(",");
+  const ports = await Promise.all([0, 1, 2].map(() => freePort()));
   const startAll = async () => {
     const main = join(EXAMPLE, "dist/main.js");
-    const nodes = ports.map(({ http, node }) => startProgram(main, { args: [`${http}`, `${node}`, peers, path] }));
-    await Promise.all(nodes.map((node) => node.nextLine()));
-    return nodes;
+    const start = async (port: number) => {
+      const node = startProgram(main, { args: [`${port}`, path] });
+      await node.nextLine();
+      return node;
+    };
+    // On a slow machine, nodes that compete to form the cluster wait for seconds.
+    return [await start(ports[0] as number), ...(await Promise.all(ports.slice(1).map(start)))];
   };
   let turn = 0;
   const send = (method: string, target: string) =>
-    fetch(`http://127.0.0.1:${ports[turn++ % ports.length]?.http}/${target}`, { method });
+    fetch(`http://127.0.0.1:${ports[turn++ % ports.length]}/${target}`, { method });
   const statusOf = async (method: string, target: string) => {
     const response = await send(method, target);
     expect(response.status).toBe(200);

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { temporaryFolder } from "../../harness/cleanup.ts";
 import { freePort } from "../../harness/ports.ts";
 import type { Exit } from "../../harness/processes/child.ts";
 import type { NodeProcess } from "../../harness/processes/node-process.ts";
@@ -15,6 +16,9 @@ const EXAMPLE = join(REPOSITORY, "examples/nestjs");
 const GRACE_MS = 5_000;
 
 export const nginx = await findServer("nginx", findNginx);
+
+/** The variable that gives the processes of one test their backend. */
+export const newDatabase = () => `DATABASE_FILE=${join(temporaryFolder("auctions", onTestFinished), "auctions.db")}`;
 
 /** Resolves when the process answers a call to an entity. */
 export async function start(port: number, ...variables: string[]): Promise<NodeProcess> {
@@ -38,11 +42,12 @@ export const CONFIG = readFileSync(join(EXAMPLE, "nginx.conf"), "utf8");
 
 /** @param isPaced whether a process stops only when nginx uses another one */
 export async function restartBehind(written: string, isPaced: boolean): Promise<void> {
-  const plan = async () => ({ http: await freePort(), node: await freePort() });
+  const plan = async () => ({ http: await freePort() });
   const processes = [await plan(), await plan(), await plan()];
-  const peers = `PEERS=${processes.map(({ node }) => `127.0.0.1:${node}`).join(",")}`;
-  const launch = ({ http, node }: (typeof processes)[number]) => start(http, `NODE_PORT=${node}`, peers);
-  const programs = await Promise.all(processes.map(launch));
+  const database = newDatabase();
+  const launch = ({ http }: (typeof processes)[number]) => start(http, database);
+  const programs: NodeProcess[] = [];
+  for (const planned of processes) programs.push(await launch(planned));
 
   const front = await freePort();
   const ports = new Map([front, ...processes.map(({ http }) => http)].map((port, at) => [String(3000 + at), port]));
