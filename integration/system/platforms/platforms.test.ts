@@ -8,12 +8,14 @@ import { findServer } from "../../../scripts/lib/server-report.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 import { findFaultyNetworks } from "../../harness/network/site.ts";
 import { Child } from "../../harness/processes/child.ts";
+import { findPostgres } from "../../harness/servers/postgres.ts";
 import { findRedis } from "../../harness/servers/redis.ts";
 import { type Instance, LAYOUTS, type Layout } from "./support/layouts.ts";
 import { Place } from "./support/place.ts";
 
 const namespaces = await findServer("network-namespaces", findFaultyNetworks);
 const redis = await findServer("redis", findRedis);
+const postgres = await findServer("postgres", findPostgres);
 
 const PROBE = fileURLToPath(new URL("support/probe.ts", import.meta.url));
 const NAME_SERVER = "127.0.0.11";
@@ -26,6 +28,15 @@ function read(page: string): string {
   const section = text.split(/^## /m).find((each) => each.startsWith(`${heading}\n`));
   if (section === undefined) throw new Error(`${name}.md has no section ${heading}.`);
   return section;
+}
+
+/** One of the two programs of the page on platforms, with what the page of a platform adds. */
+function programOf({ database, marker = "", page }: Layout): string {
+  const [withBackend = "", withoutBackend] = examplesIn(read("platforms")).map(({ code }) => code);
+  if (!database) return `${examplesIn(read(page)).find(({ code }) => code.includes(marker))?.code}\n${withoutBackend}`;
+  const settings = /^```ts fragment\n([\s\S]*?)^```/m.exec(read(page.replace(/#.*/, "")))?.[1];
+  if (!settings?.includes("settings.backend")) throw new Error(`${page} does not begin with a backend.`);
+  return withBackend.replace(/settings\.backend = .*/, () => settings);
 }
 
 interface Seen {
@@ -61,7 +72,7 @@ function configurationOf({ page, grace }: Layout) {
   };
 }
 
-function start(place: Place, { search }: Layout, { host, env, hosts = [] }: Instance): Child {
+function start(place: Place, { search }: Layout, { host, env, hosts = [] }: Instance, url?: string): Child {
   const [hostsFile, resolvConf] = [join(place.folder, `${host.name}.hosts`), join(place.folder, "resolv.conf")];
   writeFileSync(hostsFile, ["127.0.0.1 localhost", ...hosts, ""].join("\n"));
   writeFileSync(resolvConf, `nameserver ${NAME_SERVER}\n${search ? `search ${search}\noptions ndots:5\n` : ""}`);
@@ -71,7 +82,8 @@ function start(place: Place, { search }: Layout, { host, env, hosts = [] }: Inst
   const probed = {
     PROBE_RECORDS: join(place.folder, "records.json"),
     PROBE_NAME_SERVER: NAME_SERVER,
-    ROLLCALL_SECRET: "bm90IGEgcmVhbCBzZWNyZXQsIG9ubHkgZm9yIHRlc3Rz",
+    DATABASE_URL: url,
+    ROLLCALL_SECRET: url ? undefined : "bm90IGEgcmVhbCBzZWNyZXQsIG9ubHkgZm9yIHRlc3Rz",
     ...env,
   };
   const command = ["sh", "-c", mounted, "sh", hostsFile, resolvConf, ...program];
@@ -82,11 +94,13 @@ describe.skipIf(!namespaces || !redis)("the program of the page on platforms", (
   it.concurrent.for(LAYOUTS)(
     "forms a cluster on $name, survives a reset of all connections, and leaves within the grace period",
     { timeout: 300_000 },
-    async (layout, { expect, onTestFinished }) => {
+    async (layout, { expect, onTestFinished, skip }) => {
+      const { database } = layout;
+      if (database && !postgres) skip();
       const place = new Place(onTestFinished, redis);
       const { check, signal, graceMs } = configurationOf(layout);
-      const discovery = examplesIn(read(layout.page)).find(({ code }) => code.includes(layout.marker ?? ""));
-      writeFileSync(join(place.folder, "main.mts"), `${discovery?.code}\n${examplesIn(read("platforms"))[0]?.code}`);
+      const url = database && postgres && (await place.postgres(postgres, database.network, database.address));
+      writeFileSync(join(place.folder, "main.mts"), programOf(layout));
       const instances: Instance[] = [];
       for (const n of [1, 2, 3]) instances.push(await layout.instance(place, n));
 
@@ -101,7 +115,7 @@ describe.skipIf(!namespaces || !redis)("the program of the page on platforms", (
       publish();
       const publishing = setInterval(publish, 200);
       onTestFinished(() => clearInterval(publishing));
-      nodes.push(...instances.map((instance) => start(place, layout, instance)));
+      nodes.push(...instances.map((instance) => start(place, layout, instance, url)));
       const logged = () => nodes.flatMap(({ lines }) => lines.filter((line) => !line.startsWith("{")));
       onTestFinished(({ task }) => void (task.result?.state === "fail" && console.log(logged().join("\n"))));
 
@@ -127,7 +141,9 @@ describe.skipIf(!namespaces || !redis)("the program of the page on platforms", (
         expect(JSON.stringify(changes)).toContain("leaving");
       }
       // A slow start is logged, and depends on the machine.
-      expect(logged().filter((line) => !/is not up yet|own address yet/.test(line))).toEqual([]);
+      // So does a slow database, of which each part of a backend warns.
+      const slowness = database ? / rollcall warn: / : /is not up yet|own address yet/;
+      expect(logged().filter((line) => !slowness.test(line))).toEqual([]);
     },
   );
 });

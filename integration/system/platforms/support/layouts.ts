@@ -34,6 +34,8 @@ export interface Layout {
   readonly listsHealthy?: true;
   /** Finds the seconds until SIGKILL in the page's configuration. */
   readonly grace: RegExp;
+  /** Runs the page's setup with a backend, whose database has this address on this network. */
+  readonly database?: { readonly network: string; readonly address: string };
   /** The search domain. */
   readonly search?: string;
   /** Creates the instance with a number from 1. */
@@ -60,7 +62,7 @@ async function behindMapping(place: Place, machineAddress: string, hostPort: num
   return await place.host({ [bridge]: "172.17.0.2/16" }, "172.17.0.1");
 }
 
-export const LAYOUTS: readonly Layout[] = [
+const WITHOUT_BACKEND: readonly Layout[] = [
   {
     name: "Docker Compose",
     page: "docker#Compose",
@@ -79,10 +81,10 @@ export const LAYOUTS: readonly Layout[] = [
     listsHealthy: true,
     grace: /stop_grace_period: (\d+)s/,
     async instance(place, n) {
-      const own = `10.0.1.${n + 2}`;
+      const own = `10.0.9.${n + 2}`;
       const networks = { [`ingress ${n}`]: `10.0.0.${n + 4}/24`, overlay: `${own}/24`, [`gw ${n}`]: "172.18.0.3/16" };
       const host = await place.host(networks, "172.18.0.1");
-      await host.ip("address", "add", "10.0.1.2/32", "dev", "lo");
+      await host.ip("address", "add", "10.0.9.2/32", "dev", "lo");
       return { host, address: `${own}:7337`, records: [a("tasks.orders", own, DOCKER_TTL)] };
     },
   },
@@ -203,4 +205,18 @@ export const LAYOUTS: readonly Layout[] = [
       return { host: await place.host(networks, "203.0.113.1"), address: `10.0.0.${n}:7337`, hosts };
     },
   },
+];
+
+function withBackend(name: string, network: string, address: string, rules: Layout["rules"]): Layout {
+  const layout = WITHOUT_BACKEND.find((each) => each.name === name) as Layout;
+  return { ...layout, name: `${name}, with a backend`, database: { network, address }, rules };
+}
+
+/** Each different setup with a backend runs once. The other platforms have the setup of ECS. */
+export const LAYOUTS: readonly Layout[] = [
+  ...WITHOUT_BACKEND,
+  withBackend("Docker Swarm", "overlay", "10.0.9.200/24", ["route", "only"]),
+  withBackend("ECS with awsvpc", "vpc", "10.0.1.200/24", ["route", "only"]),
+  withBackend("Nomad", "vpc", "10.0.1.200/24", ["setting"]),
+  withBackend("machines with several networks", "lan", "10.0.0.200/24", ["route", "only"]),
 ];

@@ -1,10 +1,11 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { vi } from "vitest";
 import { REPOSITORY } from "../../../../scripts/lib/workspace.ts";
-import type { Cleanup } from "../../../harness/cleanup.ts";
+import { type Cleanup, temporaryFolder } from "../../../harness/cleanup.ts";
 import { Ethernet, Host } from "../../../harness/network/namespaces.ts";
 import { Child } from "../../../harness/processes/child.ts";
+import { type Postgres, PostgresServer } from "../../../harness/servers/postgres.ts";
 import type { Redis } from "../../../harness/servers/redis.ts";
 import { IN_TIME_MS } from "../../../harness/timeouts.ts";
 
@@ -37,6 +38,20 @@ export class Place {
     const network = this.#networks.get(name) ?? (await Ethernet.create(this.#onEnd));
     this.#networks.set(name, network);
     await host.attach(network, address);
+  }
+
+  /** Starts PostgreSQL on a machine of its own. @returns its URL */
+  async postgres(postgres: Postgres, network: string, address: string): Promise<string> {
+    const { prefix } = await this.host({ [network]: address });
+    const folder = temporaryFolder("platform", this.#onEnd);
+    const rules = join(folder, "pg_hba.conf");
+    writeFileSync(rules, "host all all samenet scram-sha-256\n");
+    // The server runs as another user.
+    for (const path of [folder, rules]) chmodSync(path, 0o755);
+    const [ip = ""] = address.split("/");
+    const server = await PostgresServer.start(postgres, { listen_addresses: ip, hba_file: rules }, undefined, prefix);
+    this.#onEnd(() => server[Symbol.asyncDispose]());
+    return server.url().replace("127.0.0.1", ip);
   }
 
   async redis(host: Host): Promise<void> {

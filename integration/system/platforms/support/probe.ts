@@ -8,9 +8,10 @@ import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { type Answer, decode, encode } from "dns-packet";
 
-const { PROBE_RECORDS = "", PROBE_NAME_SERVER, PORT = "8080" } = process.env;
+const { DATABASE_URL, PROBE_RECORDS = "", PROBE_NAME_SERVER, PORT = "8080" } = process.env;
 const MANAGEMENT_PORT = 7733;
 const REDIS_PORT = 6379;
+const DATABASE_HOST = DATABASE_URL && new URL(DATABASE_URL).hostname;
 
 const server = createSocket("udp4");
 server.on("message", (bytes, asker) => {
@@ -33,7 +34,7 @@ for (const channel of ["net.client.socket", "net.server.socket"]) {
 }
 process.on("SIGUSR2", () => {
   const isBetweenNodes = ({ remoteAddress = "127.0.0.1", remotePort }: Socket) =>
-    !remoteAddress.endsWith("127.0.0.1") && remotePort !== REDIS_PORT;
+    !remoteAddress.endsWith("127.0.0.1") && remotePort !== REDIS_PORT && remoteAddress !== DATABASE_HOST;
   const broken = [...sockets].filter(isBetweenNodes);
   for (const socket of broken) socket.resetAndDestroy();
   console.log(JSON.stringify({ reset: broken.length }));
