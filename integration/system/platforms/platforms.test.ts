@@ -141,9 +141,11 @@ describe.skipIf(!namespaces || !redis)("the program of the page on platforms", (
         expect(JSON.stringify(changes)).toContain("leaving");
       }
       // A slow start is logged, and depends on the machine.
-      // So does a slow database, of which each part of a backend warns.
-      const slowness = database ? / rollcall warn: / : /is not up yet|own address yet/;
-      expect(logged().filter((line) => !slowness.test(line))).toEqual([]);
+      // A backend also warns of a slow database, and of its new tables.
+      const expected = database
+        ? / rollcall warn: |POSTGRES_CREATED|--trace-warnings/
+        : /is not up yet|own address yet/;
+      expect(logged().filter((line) => !expected.test(line))).toEqual([]);
     },
   );
 });

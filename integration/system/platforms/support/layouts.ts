@@ -4,6 +4,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { AddressRule } from "@rollcall/cluster";
 import type { Answer } from "dns-packet";
+import { WITHOUT_NIGHTLY_VARIABLE } from "../../../../scripts/lib/test-groups.ts";
 import type { Host } from "../../../harness/network/namespaces.ts";
 import { run } from "../../../harness/servers/run.ts";
 import type { Place } from "./place.ts";
@@ -209,14 +210,18 @@ const WITHOUT_BACKEND: readonly Layout[] = [
 
 function withBackend(name: string, network: string, address: string, rules: Layout["rules"]): Layout {
   const layout = WITHOUT_BACKEND.find((each) => each.name === name) as Layout;
-  return { ...layout, name: `${name}, with a backend`, database: { network, address }, rules };
+  return { ...layout, name: `PostgreSQL and ${name}`, database: { network, address }, rules };
 }
 
-/** Each different setup with a backend runs once. The other platforms have the setup of ECS. */
-export const LAYOUTS: readonly Layout[] = [
-  ...WITHOUT_BACKEND,
+/** The pages that add settings to the program with a backend. Each needs a database server of its own. */
+const NIGHTLY = [
   withBackend("Docker Swarm", "overlay", "10.0.9.200/24", ["route", "only"]),
-  withBackend("ECS with awsvpc", "vpc", "10.0.1.200/24", ["route", "only"]),
   withBackend("Nomad", "vpc", "10.0.1.200/24", ["setting"]),
   withBackend("machines with several networks", "lan", "10.0.0.200/24", ["route", "only"]),
+];
+
+export const LAYOUTS: readonly Layout[] = [
+  ...WITHOUT_BACKEND,
+  withBackend("ECS with awsvpc", "vpc", "10.0.1.200/24", ["route", "only"]),
+  ...(process.env[WITHOUT_NIGHTLY_VARIABLE] ? [] : NIGHTLY),
 ];
