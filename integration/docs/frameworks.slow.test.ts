@@ -44,7 +44,7 @@ async function servesAuctions(
   await expect.poll(first.ready).toBe(503);
   expect(await first.program.exited, first.program.stderr).toEqual({ code: 0, signal: null });
   expect(await second.bid(5)).toEqual([expect.stringMatching(/^409 .*more than 10/)]);
-  expect(first.program.stderr.replace(/.*is not up yet.*\n/, "")).toBe("");
+  expect(first.program.stderr.replace(/.*is not up yet.*\n/, "").replace(/.*created the tables.*\n/, "")).toBe("");
   return first.program.stdout;
 }
 
@@ -93,6 +93,7 @@ it("the application of the page on Next.js has one node in each process, ends af
   const env = { ...process.env, NODE_ENV: "production", NEXT_TELEMETRY_DISABLED: "1" } as const;
   await promisify(execFile)(process.execPath, [NEXT, "build", folder], { env });
   const variables = ["NODE_ENV=production", "NEXT_TELEMETRY_DISABLED=1", "NEXT_MANUAL_SIG_HANDLE=true"];
+  variables.push(`DATABASE_FILE=${join(folder, "auctions.db")}`);
   const post = (url: string) => fetch(`${url}/receipts`, { method: "POST" });
   const output = await servesAuctions(NEXT, ["start", folder, "--hostname", "127.0.0.1"], variables, post);
   expect(output).toContain("receipt 1");
