@@ -48,6 +48,7 @@ export default defineConfig({
           { text: "Discovery", link: "/guide/node-discovery" },
           { text: "Tutorial", link: "/guide/tutorial" },
           { text: "Backends", link: "/guide/backends" },
+          { text: "The development loop", link: "/guide/development" },
           { text: "Platforms", link: "/guide/platforms" },
           { text: "Actors", link: "/guide/actors" },
           { text: "Entities and storage", link: "/guide/entities" },
