@@ -1,3 +1,4 @@
+import { nextTick } from "@rollcall/core/internal";
 import type { EventPacket } from "./event-packet.js";
 
 /**
@@ -89,7 +90,7 @@ function cork(wire: Wire): void {
   wire.cork();
   if (corked.push(wire) > 1) return;
   // The messages to other nodes leave after a promise and two ticks. They go first, so that the nodes work in parallel.
-  void RESOLVED.then(() => process.nextTick(() => process.nextTick(uncork)));
+  void RESOLVED.then(() => nextTick(() => nextTick(uncork)));
   if (isExitWatched) return;
   isExitWatched = true;
   process.on("exit", uncork);

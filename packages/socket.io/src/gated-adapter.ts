@@ -1,6 +1,6 @@
 import { AsyncResource } from "node:async_hooks";
 import { type OutputScope, outputScope } from "@rollcall/cluster/extension";
-import { callSafely } from "@rollcall/core/internal";
+import { callSafely, queueMicrotask } from "@rollcall/core/internal";
 import type { BroadcastOptions, Room } from "socket.io-adapter";
 import { afterCommit } from "./after-commit.js";
 import { DONE, selectionOf } from "./immediate-adapter.js";

@@ -1,3 +1,4 @@
+import { nextTick } from "@rollcall/core/internal";
 import { isCarrier, PatternIndex } from "./pattern-index.js";
 import { Publisher, type PublisherContext } from "./publisher.js";
 
@@ -73,7 +74,7 @@ export class Publishers {
   }
 
   /** After the other work of this turn, and the reactions to it. */
-  readonly #flushSoon = (): void => process.nextTick(this.flush);
+  readonly #flushSoon = (): void => nextTick(this.flush);
 
   /** Sends what was published. */
   readonly flush = (): void => {

@@ -1,5 +1,5 @@
 import { detached } from "@rollcall/core";
-import { Queue, type Work } from "@rollcall/core/internal";
+import { nextTick, Queue, queueMicrotask, type Work } from "@rollcall/core/internal";
 import { begun, notBegun, Refusal } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { Behaviour, MethodTable } from "../definition/distributed-methods.js";
@@ -72,7 +72,7 @@ export class LocalCalls implements Calls, CallSender, Work {
     const { maxFrameBytes, settings, totals, wire } = this.#context;
     if (this.#isStopped) return tallied(Promise.reject(totals.refused(notBegun(shutDown()))), tally, to.name, options);
     return new Promise((resolve, reject) => {
-      if (!this.pending.isInTurn) process.nextTick(this.pending.turned);
+      if (!this.pending.isInTurn) nextTick(this.pending.turned);
       const number = this.pending.add(to, method, options, resolve, reject, tally);
       if (number === 0) return;
       try {

@@ -1,4 +1,5 @@
 import type { Timer } from "@rollcall/core";
+import { queueMicrotask } from "@rollcall/core/internal";
 import type { UniqueNode } from "@rollcall/membership";
 import { type ActorError, notBegun } from "../actor-error.js";
 import type { TerminationReason } from "../definition/distributed-actor.js";

@@ -1,5 +1,5 @@
 import { describeThrown, describeValue } from "@rollcall/core";
-import { callSafely, disown } from "@rollcall/core/internal";
+import { callSafely, disown, nextTick } from "@rollcall/core/internal";
 import type { ClusterChange, UniqueNode } from "@rollcall/membership";
 import { isLiving } from "@rollcall/membership/internal";
 import { ActorError } from "../actor-error.js";
@@ -166,7 +166,7 @@ export abstract class ActorServices {
   get turnTime(): number {
     if (this.#turnTime === undefined) {
       this.#turnTime = this.node.clock.now();
-      process.nextTick(this.#turned);
+      nextTick(this.#turned);
     }
     return this.#turnTime;
   }

@@ -1,5 +1,6 @@
 import type { Clock } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/core/internal";
+import { queueMicrotask } from "@rollcall/core/internal";
 import type { Delivery } from "../calls/delivery.js";
 import type { ActorGroup } from "./actor-group.js";
 import { hasWaitedLong, LoadShedder } from "./load-shedder.js";

@@ -1,5 +1,6 @@
 import { type Clock, detached, wallTime } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/core/internal";
+import { queueMicrotask } from "@rollcall/core/internal";
 import type { UniqueNode } from "@rollcall/membership";
 import { ActorError, isStoreRefusal, Refusal } from "../actor-error.js";
 import { entityOf, titleOf } from "../actor-title.js";

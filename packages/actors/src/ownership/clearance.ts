@@ -1,4 +1,5 @@
 import { Alarm } from "@rollcall/core";
+import { queueMicrotask } from "@rollcall/core/internal";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ClaimMessage } from "./claim.js";
 import type { Grantors } from "./grantors.js";

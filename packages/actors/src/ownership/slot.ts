@@ -1,3 +1,4 @@
+import { queueMicrotask } from "@rollcall/core/internal";
 import { ActorError } from "../actor-error.js";
 import { titleOf } from "../actor-title.js";
 import type { ActorClass } from "../definition/actor-class.js";

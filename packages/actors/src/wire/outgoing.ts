@@ -1,3 +1,4 @@
+import { nextTick } from "@rollcall/core/internal";
 import { ActorError, isActorError } from "../actor-error.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ActorSettings } from "../definition/actor-settings.js";
@@ -314,7 +315,7 @@ export class Outgoing {
     void RESOLVED.then(this.#turnSoon);
   }
 
-  readonly #turnSoon = (): void => process.nextTick(this.#turn);
+  readonly #turnSoon = (): void => nextTick(this.#turn);
 
   readonly #turn = (): void => {
     if (this.backlog.size > 0) this.backlogWriter.write();

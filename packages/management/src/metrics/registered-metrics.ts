@@ -1,4 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
+import { queueMicrotask } from "@rollcall/core/internal";
 import type { Registry } from "prom-client";
 import { type CallRecorder, recordCalls } from "../calls/index.js";
 import { ACTOR_METRICS } from "./actor-metrics.js";

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Clock } from "@rollcall/core";
-import { Queue } from "@rollcall/core/internal";
+import { nextTick, Queue, queueMicrotask } from "@rollcall/core/internal";
 import { ClusterError } from "../cluster-error.js";
 import { FRAME_HEADER_BYTES, FrameDecoder, frameHeader } from "./frame-decoder.js";
 import type { Connection, ConnectionHandler } from "./transport.js";
@@ -174,7 +174,7 @@ export class TcpConnection implements Connection {
   }
 
   #add(frame: Uint8Array): void {
-    if (this.#batch.length === 0) process.nextTick(this.#flush);
+    if (this.#batch.length === 0) nextTick(this.#flush);
     this.#batch.push(frame);
     this.#batched += FRAME_HEADER_BYTES + frame.length;
     if (this.#batched > LARGE_BATCH_BYTES) this.#flush();
