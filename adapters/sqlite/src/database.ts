@@ -1,5 +1,4 @@
 import { Worker } from "node:worker_threads";
-import { systemClock } from "@rollcall/core";
 import type { StoreRequest } from "@rollcall/core/store";
 import { toError, warn } from "./errors.js";
 import type { Notice, Problem, Request, Response, Step, ThreadData, Values, Warning } from "./thread/messages.js";
@@ -12,7 +11,7 @@ const SHARE_OF_TIMEOUT = 0.9;
 export class Database {
   readonly #name: string;
   readonly #data: ThreadData;
-  readonly #waitNs: bigint;
+  readonly #waitSeconds: number;
   /** The requests in flight, oldest first. */
   readonly #waiting: ((response: Response) => void)[] = [];
   readonly #urgent: ((response: Response) => void)[] = [];
@@ -22,15 +21,14 @@ export class Database {
   constructor(name: string, path: string, timeoutMs: number) {
     this.#name = name;
     this.#data = { path, closing: new Int32Array(new SharedArrayBuffer(4)) };
-    this.#waitNs = BigInt(Math.round(timeoutMs * SHARE_OF_TIMEOUT * 1e6));
+    this.#waitSeconds = (timeoutMs * SHARE_OF_TIMEOUT) / 1_000;
   }
 
   /** Runs the steps. Those of a write are one transaction. Returns the rows of each run of each step. */
   async run(mode: Request["mode"], steps: readonly Step[], maxBytes?: number): Promise<Values[][][]> {
     const response = await new Promise<Response>((resolve) => {
       this.#worker ??= this.#start();
-      // This is the time of `process.hrtime`, which the thread reads, also while a test fakes that function here.
-      const until = BigInt(Math.round(systemClock.now() * 1e6)) + this.#waitNs;
+      const until = process.uptime() + this.#waitSeconds;
       this.#worker.postMessage({ mode, steps, maxBytes, until } satisfies Request);
       (mode === "urgent" ? this.#urgent : this.#waiting).push(resolve);
       this.#worker.ref();

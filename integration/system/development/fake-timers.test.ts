@@ -15,21 +15,32 @@ afterAll(() => void vi.useRealTimers());
 
 const AMPLE_MS = 100_000;
 
+const rang = Promise.withResolvers<void>();
+
 class Tickets extends DistributedActor.with("next") {
   next(): number {
     const number = (this.context.storage.get<number>("last") ?? 0) + 1;
     this.context.storage.set("last", number);
+    this.context.storage.setAlarm("reset", this.context.now() + 3_600_000);
     return number;
+  }
+
+  onAlarm(): void {
+    rang.resolve();
   }
 }
 
-it("with fake timers, a node starts, stores a write and shuts down", async () => {
+it("with fake timers, a node starts, stores a write, fires an alarm when the time is advanced, and shuts down", async () => {
   const path = join(temporaryFolder("fake-timers", onTestFinished), "shop.db");
   const { system } = await node((settings) => {
     settings.backend = sqliteBackend({ path, timeoutMs: AMPLE_MS });
     settings.actors.callTimeoutMs = AMPLE_MS;
   });
-  expect(await entities(system).host("tickets", { actor: Tickets, store: true }).get("desk").next()).toBe(1);
+  const desk = entities(system).host("tickets", { actor: Tickets, store: true }).get("desk");
+  expect(await desk.next()).toBe(1);
+  vi.advanceTimersByTime(3_600_000);
+  await rang.promise;
+  expect(await desk.next()).toBe(2);
   const server = createServer();
   await listen(server);
   expect(await shutdownOf(system, { servers: [server] }).stop()).toMatchObject({ reason: "left" });
@@ -41,11 +52,13 @@ it("with fake timers, a simulated node stores a write", async () => {
   expect(await world.clock.settle(tickets.get("desk").next())).toBe(1);
 });
 
-it("fake timers do not advance the clock of the system", () => {
+it("fake timers advance the clock of the system, which does not go back with the real timers", () => {
   const [before, ring] = [systemClock.now(), vi.fn()];
-  const timer = systemClock.schedule(1, ring);
+  systemClock.schedule(3_600_000, ring);
   vi.advanceTimersByTime(3_600_000);
-  timer.cancel();
-  expect(ring).not.toHaveBeenCalled();
-  expect(systemClock.now() - before).toBeLessThan(3_600_000);
+  expect(ring).toHaveBeenCalledOnce();
+  const after = systemClock.now();
+  expect(after - before).toBeGreaterThanOrEqual(3_600_000);
+  vi.useRealTimers();
+  expect(systemClock.now()).toBeGreaterThanOrEqual(after);
 });

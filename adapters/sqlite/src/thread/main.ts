@@ -56,7 +56,7 @@ function serve(request: Request | null): void {
  */
 function respond(request: Request): Response {
   let problem: Problem = { code: "LATE", message: "" };
-  for (let tries = 1; Atomics.load(closing, 0) === 0 && process.hrtime.bigint() < request.until; tries++) {
+  for (let tries = 1; Atomics.load(closing, 0) === 0 && process.uptime() < request.until; tries++) {
     if (request.mode !== "urgent") acceptArrived();
     try {
       return { rows: file.run(request) };

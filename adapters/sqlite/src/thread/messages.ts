@@ -19,8 +19,8 @@ export interface Request {
    * strings in their rows reach this size in UTF-8.
    */
   readonly maxBytes?: number | undefined;
-  /** A time of `process.hrtime.bigint()`, after which the thread no longer waits for a lock. */
-  readonly until: bigint;
+  /** The `process.uptime()` after which the thread no longer waits for a lock. Fake timers do not change that clock. */
+  readonly until: number;
 }
 
 /** What the thread reports of an error. */

@@ -11,7 +11,7 @@ const TURNS = 24;
  */
 export async function inVirtualTime<T>(run: () => Promise<T>): Promise<T> {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"] });
-  // `systemClock` would ignore the fakes.
+  // `systemClock` would also follow real time.
   const real = { ...realTimers };
   Object.assign(realTimers, { setTimeout, clearTimeout });
   try {

@@ -1,5 +1,5 @@
 import { detached, onAbort } from "./detached.js";
-import { realTimers } from "./real-timers.js";
+import { areTimersFaked, realTimers, skippedMs } from "./real-timers.js";
 
 /** A scheduled call. `cancel` is idempotent, and harmless after the call. */
 export interface Timer {
@@ -26,25 +26,39 @@ export const LONGEST_TIMEOUT_MS = 2_147_483_647;
 
 /**
  * The monotonic clock of the process. Pending timers keep the process alive. The maximum delay is 24 days. Callbacks
- * run outside any `AsyncLocalStorage` context. The fake timers of a test neither stop nor advance this clock.
+ * run outside any `AsyncLocalStorage` context. The fake timers of a test can advance this clock, but do not stop it.
  */
 export const systemClock: Clock = Object.freeze({
   // performance.now() would load modules at the first call, which takes more than a millisecond.
   now() {
     const [seconds, nanoseconds] = realTimers.hrtime();
-    return seconds * 1_000 + nanoseconds / 1_000_000;
+    return seconds * 1_000 + nanoseconds / 1_000_000 + skippedMs();
   },
   schedule(delayMs: number, callback: () => void): Timer {
-    if (delayMs <= 0) {
-      // A time-out of 0 takes a millisecond. setImmediate runs at the end of this turn.
-      const handle = detached(() => realTimers.setImmediate(callback));
-      return { cancel: () => realTimers.clearImmediate(handle) };
-    }
-    // setTimeout cuts off fractions, and a callback that runs too early would have to wait again.
-    const handle = detached(() => realTimers.setTimeout(callback, Math.min(Math.ceil(delayMs), LONGEST_TIMEOUT_MS)));
-    return { cancel: () => realTimers.clearTimeout(handle) };
+    if (!areTimersFaked()) return setTimer(realTimers, delayMs, callback);
+    const cancel = () => {
+      for (const timer of timers) timer.cancel();
+    };
+    const ring = () => {
+      cancel();
+      callback();
+    };
+    const fakes = { setTimeout, clearTimeout, setImmediate, clearImmediate };
+    const timers = [setTimer(realTimers, delayMs, ring), setTimer(fakes, delayMs, ring)];
+    return { cancel };
   },
 });
+
+function setTimer(timers: Omit<typeof realTimers, "hrtime">, delayMs: number, callback: () => void): Timer {
+  if (delayMs <= 0) {
+    // A time-out of 0 takes a millisecond. setImmediate runs at the end of this turn.
+    const handle = detached(() => timers.setImmediate(callback));
+    return { cancel: () => timers.clearImmediate(handle) };
+  }
+  // setTimeout cuts off fractions, and a callback that runs too early would have to wait again.
+  const handle = detached(() => timers.setTimeout(callback, Math.min(Math.ceil(delayMs), LONGEST_TIMEOUT_MS)));
+  return { cancel: () => timers.clearTimeout(handle) };
+}
 
 /** Calls `act` after `delayMs`, or never if that is infinite. Returns a function that cancels the call. */
 export function after(clock: Clock, delayMs: number, act: () => void): () => void {

@@ -25,3 +25,22 @@ export const nextTick: (callback: () => void) => void = original(process, "nextT
 
 /** Use this instead of the global function, which Jest's fake timers stop. */
 export const queueMicrotask: (callback: () => void) => void = original(globalThis, "queueMicrotask");
+
+export const areTimersFaked = (): boolean => "clock" in setTimeout;
+
+let installed = realTimers.hrtime;
+/** By the fakes that are installed, and by all earlier ones. */
+const skipped = { nowMs: 0, earlierMs: 0 };
+
+/** The time by which tests have advanced their fake timers. It does not shrink when they restore the real timers. */
+export function skippedMs(): number {
+  const { hrtime } = process;
+  if (hrtime === installed && hrtime === realTimers.hrtime) return skipped.earlierMs;
+  // A fake counts from its installation.
+  const [seconds, nanoseconds] = "clock" in hrtime ? hrtime() : [0, 0];
+  const nowMs = seconds * 1_000 + nanoseconds / 1_000_000;
+  if (hrtime !== installed || nowMs < skipped.nowMs) skipped.earlierMs += skipped.nowMs;
+  installed = hrtime;
+  skipped.nowMs = nowMs;
+  return skipped.earlierMs + nowMs;
+}
