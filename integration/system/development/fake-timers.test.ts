@@ -52,6 +52,16 @@ it("with fake timers, a simulated node stores a write", async () => {
   expect(await world.clock.settle(tickets.get("desk").next())).toBe(1);
 });
 
+it("one jump of the fake timers runs a repeating timer only once", () => {
+  const repeat = vi.fn(() => {
+    timer = systemClock.schedule(1_000, repeat);
+  });
+  let timer = systemClock.schedule(1_000, repeat);
+  vi.advanceTimersByTime(60_000);
+  timer.cancel();
+  expect(repeat).toHaveBeenCalledOnce();
+});
+
 it("fake timers advance the clock of the system, which does not go back with the real timers", () => {
   const [before, ring] = [systemClock.now(), vi.fn()];
   systemClock.schedule(3_600_000, ring);

@@ -1,5 +1,5 @@
 import { detached, onAbort } from "./detached.js";
-import { areTimersFaked, realTimers, skippedMs } from "./real-timers.js";
+import { areTimersFaked, queueMicrotask, realTimers, skippedMs } from "./real-timers.js";
 
 /** A scheduled call. `cancel` is idempotent, and harmless after the call. */
 export interface Timer {
@@ -35,19 +35,38 @@ export const systemClock: Clock = Object.freeze({
     return seconds * 1_000 + nanoseconds / 1_000_000 + skippedMs();
   },
   schedule(delayMs: number, callback: () => void): Timer {
-    if (!areTimersFaked()) return setTimer(realTimers, delayMs, callback);
-    const cancel = () => {
-      for (const timer of timers) timer.cancel();
-    };
-    const ring = () => {
-      cancel();
-      callback();
-    };
-    const fakes = { setTimeout, clearTimeout, setImmediate, clearImmediate };
-    const timers = [setTimer(realTimers, delayMs, ring), setTimer(fakes, delayMs, ring)];
-    return { cancel };
+    return areTimersFaked() ? setBothTimers(delayMs, callback) : setTimer(realTimers, delayMs, callback);
   },
 });
+
+let isRinging = false;
+
+/** Sets a real timer and a fake timer. The first to fire calls back. */
+function setBothTimers(delayMs: number, callback: () => void): Timer {
+  const cancel = () => {
+    for (const timer of timers.splice(0)) timer.cancel();
+  };
+  const ring = () => {
+    cancel();
+    isRinging = true;
+    try {
+      callback();
+    } finally {
+      isRinging = false;
+    }
+  };
+  const timers = [setTimer(realTimers, delayMs, ring)];
+  const skippedBefore = skippedMs();
+  const addFake = () => {
+    const leftMs = delayMs - Math.round(skippedMs() - skippedBefore);
+    const fakes = { setTimeout, clearTimeout, setImmediate, clearImmediate };
+    if (timers.length > 0) timers.push(setTimer(leftMs <= 0 && delayMs > 0 ? realTimers : fakes, leftMs, ring));
+  };
+  // Otherwise a test that skips a day in one call would run a day of heartbeats, to which no socket can respond.
+  if (isRinging) queueMicrotask(addFake);
+  else addFake();
+  return { cancel };
+}
 
 function setTimer(timers: Omit<typeof realTimers, "hrtime">, delayMs: number, callback: () => void): Timer {
   if (delayMs <= 0) {
