@@ -1,3 +1,4 @@
+/// <reference lib="esnext.array" />
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ClusterSystem } from "@rollcall/cluster";

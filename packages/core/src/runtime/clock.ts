@@ -1,5 +1,5 @@
 import { detached, onAbort } from "./detached.js";
-import { areTimersFaked, queueMicrotask, realTimers, skippedMs } from "./real-timers.js";
+import { queueMicrotask, realTimers, skippedMs } from "./real-timers.js";
 
 /** A scheduled call. `cancel` is idempotent, and harmless after the call. */
 export interface Timer {
@@ -35,7 +35,8 @@ export const systemClock: Clock = Object.freeze({
     return seconds * 1_000 + nanoseconds / 1_000_000 + skippedMs();
   },
   schedule(delayMs: number, callback: () => void): Timer {
-    return areTimersFaked() ? setBothTimers(delayMs, callback) : setTimer(realTimers, delayMs, callback);
+    const isFaked = "clock" in setTimeout;
+    return isFaked ? setBothTimers(delayMs, callback) : setTimer(realTimers, delayMs, callback);
   },
 });
 

@@ -26,8 +26,6 @@ export const nextTick: (callback: () => void) => void = original(process, "nextT
 /** Use this instead of the global function, which Jest's fake timers stop. */
 export const queueMicrotask: (callback: () => void) => void = original(globalThis, "queueMicrotask");
 
-export const areTimersFaked = (): boolean => "clock" in setTimeout;
-
 let installed = realTimers.hrtime;
 /** By the fakes that are installed, and by all earlier ones. */
 const skipped = { nowMs: 0, earlierMs: 0 };
