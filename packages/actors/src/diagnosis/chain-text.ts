@@ -21,7 +21,9 @@ function isDeadlock(chain: Chain): boolean {
 export function describeChain(chain: Chain): string {
   const calls = chain.map(([, title]) => title).join(" → ");
   if (!isDeadlock(chain)) {
-    return `Each of these calls waits for the next: ${calls}. Find out why the last call is slow, or give each call a longer timeoutMs.`;
+    const hooks =
+      "If its actor calls back from onStart, onActivate or onAlarm, that is a deadlock: do not await the call there";
+    return `Each of these calls waits for the next: ${calls}. Find out why the last call is slow. ${hooks}. Otherwise give each call a longer timeoutMs.`;
   }
   const remedy = "Pass the data as an argument instead of calling back, do not await one of the calls";
   return `${DEADLOCK} ${calls}. An actor handles one call at a time. ${remedy}, or make the actor that is called back reentrant.`;

@@ -20,7 +20,8 @@ interface DiagnosedCell extends AdmittedCell {
 export function explainDelay(cell: DiagnosedCell, isHookRunning: boolean, waitedMs: number): string | undefined {
   const holder = heldBy(cell);
   if (holder === "guard") return "Its node may be cut off, and begins no calls.";
-  if (holder === "storage") return "Its node waits for its store to confirm that it is the owner.";
+  if (holder === "storage")
+    return "Its node waits for its store to confirm that it is the owner. The store is slow, or the process has paused, as at a breakpoint.";
   if (!cell.isBusy()) return undefined;
   const others = cell.waiting === 1 ? "1 call waits" : `${cell.waiting} calls wait`;
   const line = cell.waiting === 0 ? "" : `, and ${others} for it`;

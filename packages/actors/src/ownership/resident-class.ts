@@ -41,17 +41,24 @@ export function residentClass(
     await residents.get(this)?.stop(this, (fields.get(this) ?? prototype).onStop);
   }
 
-  class Hosted extends Base {
-    constructor(...args: unknown[]) {
-      super(...args);
-      if (!HOOKS.some((name) => Object.hasOwn(this, name))) return;
-      const hook = (name: "onStart" | "onStop") => (Object.hasOwn(this, name) ? this : prototype)[name];
-      fields.set(this, { onStart: hook("onStart"), onStop: hook("onStop") });
-      Object.assign(this, { onStart, onStop });
-    }
-  }
+  const Hosted = unnamedSubclass(Base, (instance) => {
+    if (!HOOKS.some((name) => Object.hasOwn(instance, name))) return;
+    const hook = (name: "onStart" | "onStop") => (Object.hasOwn(instance, name) ? instance : prototype)[name];
+    fields.set(instance, { onStart: hook("onStart"), onStop: hook("onStop") });
+    Object.assign(instance, { onStart, onStop });
+  });
   if (isAlways || HOOKS.some((hook) => prototype[hook] !== undefined))
     Object.assign(Hosted.prototype, { onStart, onStop });
   Object.defineProperty(Hosted, "name", { value: actor.name });
   return Hosted as unknown as ActorClass;
+}
+
+/** V8 finds no name for this class in the source, so stack traces show the name of the program's class. */
+function unnamedSubclass(Base: new (...args: unknown[]) => Instance, onCreated: (instance: Instance) => void) {
+  return class extends Base {
+    constructor(...args: unknown[]) {
+      super(...args);
+      onCreated(this);
+    }
+  };
 }

@@ -47,6 +47,14 @@ describe.each(LAYOUTS)("with %s", (layout) => {
     await world.clock.advance(2_000);
   });
 
+  it("the timeout of a call that a starting entity calls back points to the hook", async () => {
+    await using world = await diagnosedWorld(layout);
+    world.onActivate = () => world.call(world.bOfOwner, () => {}).catch(() => {});
+    const { message } = await world.failure(world.call(world.b, () => world.refs.entity.add()));
+    expect(message).toMatch(/b\.run\(\) → box "ada"\.add\(\).*onActivate.*deadlock/);
+    await world.clock.advance(6_000);
+  });
+
   it("a timeout does not blame an inner call that has ended", async () => {
     await using world = await diagnosedWorld(layout);
     const call = world.call(world.refs.actor, async () => {

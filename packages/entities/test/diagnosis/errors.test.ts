@@ -87,6 +87,12 @@ describe("between two nodes", () => {
     expect(world.logged).toMatchObject([{ ...BUG, key: "ada", err: { code: "23505" } }]);
   });
 
+  it("the logged stack of an entity names the class of the program", async () => {
+    await using world = await diagnosedWorld("two nodes");
+    await world.run(world.refs.entity, buggyLine);
+    expect(String(world.logged[0]?.stack)).toContain("at Box.run");
+  });
+
   it("causes are bounded, end at a cycle, and have neither credentials nor stacks", async () => {
     await using world = await diagnosedWorld("two nodes");
     const stacksOf = ({ cause }: Error): unknown[] => (cause instanceof Error ? [cause.stack, ...stacksOf(cause)] : []);
