@@ -81,14 +81,14 @@ it("an endless event stream is ended, although the program writes on, and one th
     response.write("data: 1\n\n");
   });
   const url = `http://${await listen(server)}`;
-  const shutdown = shutdownOf(system, { servers: [server] });
+  const shutdown = shutdownOf(system, { servers: [server], streamsMs: 0 });
   const [endless, finite] = [await fetch(url), await fetch(url, { method: "POST" })];
   shutdown.closing.onabort = () => responses[0]?.write("data: late\n\n");
   void shutdown.stop();
   expect(await endless.text()).toBe("data: 1\n\n");
   responses[1]?.end("data: 2\n\n");
   expect(await finite.text()).toBe("data: 1\n\ndata: 2\n\n");
-  expect(await shutdown.finished).toEqual(CLEAN);
+  expect(await shutdown.finished).toEqual({ ...CLEAN, cutStreams: 1 });
 });
 
 it("the client of an event stream that has stopped reading does not hold the shutdown up", async () => {
@@ -96,10 +96,10 @@ it("the client of an event stream that has stopped reading does not hold the shu
   const server = createServer((_, response) => {
     response.writeHead(200, { "Content-Type": "text/event-stream" }).write(`data: ${"x".repeat(30_000_000)}\n\n`);
   });
-  const shutdown = shutdownOf(system, { servers: [server] });
+  const shutdown = shutdownOf(system, { servers: [server], streamsMs: 20 });
   const [response] = (await once(get(`http://${await listen(server)}`), "response")) as [IncomingMessage];
   onTestFinished(() => void response.destroy());
-  expect(await shutdown.stop()).toEqual(CLEAN);
+  expect(await shutdown.stop()).toEqual({ ...CLEAN, cutStreams: 1 });
 });
 
 it("an HTTP/2 client is told to go away, and gets the response that it waits for", async () => {
@@ -123,10 +123,10 @@ it("an endless event stream is ended over HTTP/2, too", async () => {
     response.writeHead(200, { "Content-Type": "text/event-stream" }).write("data: 1\n\n");
     shutdown.closing.onabort = () => response.write("data: late\n\n");
   });
-  const shutdown = shutdownOf(system, { servers: [server] });
+  const shutdown = shutdownOf(system, { servers: [server], streamsMs: 0 });
   const request = connectHttp2(`http://${await listen(server)}`).request({ ":path": "/" });
   await once(request, "response");
-  expect(await Promise.all([text(request), shutdown.stop()])).toEqual(["data: 1\n\n", CLEAN]);
+  expect(await Promise.all([text(request), shutdown.stop()])).toEqual(["data: 1\n\n", { ...CLEAN, cutStreams: 1 }]);
 });
 
 it("the clients of a WebSocketServer with a port of its own get the close code 1001", async () => {

@@ -2,12 +2,16 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Server as HttpServer, ServerResponse } from "node:http";
 import type { ServerHttp2Session, ServerHttp2Stream } from "node:http2";
 import { Server, Socket } from "node:net";
+import type { Writable } from "node:stream";
 import { systemClock } from "@rollcall/core";
 import { realTimers } from "@rollcall/core/internal";
 import { OutlastingHandlers, observeListener } from "./outlasting-handlers.js";
 
 /** On a server that has to answer until the node has ended, as that of `@rollcall/management` does. */
 const OUTLIVES_NODE = Symbol.for("rollcall.outlivesNode");
+
+/** A response header of the event stream of `@rollcall/management`, which never ends and loses nothing if it is cut. */
+const SUBSCRIPTION = "x-rollcall-subscription";
 
 /** A turn of the event loop in which nothing was done, in milliseconds. */
 const SHORT_TURN_MS = 0.03;
@@ -60,6 +64,8 @@ export class HttpTraffic {
   readonly #outlasting: OutlastingHandlers;
   /** The responses whose requests were given up. */
   readonly #cut = new WeakSet<ServerResponse>();
+  /** The event streams that the shutdown has ended. */
+  readonly #ended = new WeakSet<Writable>();
   /** Returns the servers to close. Set when draining begins. */
   #chosen: () => readonly AnyServer[] = () => [];
 
@@ -108,14 +114,12 @@ export class HttpTraffic {
   }
 
   /**
-   * The requests without a complete response or with a handler that has not returned, each as method and path. An ended
-   * event stream awaits no reader.
+   * The requests without a complete response or with a handler that has not returned, each as method and path. An event
+   * stream that the shutdown has ended awaits no reader.
    */
   get running(): string[] {
-    const responses = this.#responses.filter((response) => !(response.writableEnded && isEventStream(response)));
-    const streams = this.#streams.filter(
-      ([stream, name]) => !(stream.writableEnded && isHttp2EventStream(stream, name)),
-    );
+    const responses = this.#responses.filter((response) => !this.#ended.has(response));
+    const streams = this.#streams.filter(([stream]) => !this.#ended.has(stream));
     const outlasting = this.#outlasting.of(this.#chosen(), true);
     return [...this.#namesOf([...responses, ...outlasting]), ...streams.map(([, name]) => name)];
   }
@@ -160,15 +164,20 @@ export class HttpTraffic {
   close(): void {
     for (const server of this.#chosen()) if (server.listening) stopAccepting(server);
     for (const { sessions } of this.#chosenTraffic) for (const session of sessions.keys()) session.close();
-    const responses = this.#responses;
-    for (const response of responses) {
-      // The client connects again. The program may still write until it notices.
-      if (isEventStream(response) && !response.writableEnded) response.on("error", () => {}).end();
-    }
-    for (const [stream, name] of this.#streams) {
-      if (isHttp2EventStream(stream, name) && !stream.writableEnded) stream.on("error", () => {}).end();
-    }
-    if (responses.length === 0) for (const server of this.#chosen()) server.closeIdleConnections?.();
+    for (const response of this.#responses) if (headOf(response).includes(`\n${SUBSCRIPTION}:`)) this.#end(response);
+    for (const [stream] of this.#streams) if (stream.sentHeaders?.[SUBSCRIPTION] !== undefined) this.#end(stream);
+    if (this.#responses.length === 0) for (const server of this.#chosen()) server.closeIdleConnections?.();
+  }
+
+  /** @returns the event streams that were incomplete, each as method and path */
+  endEventStreams(): string[] {
+    const open = [
+      ...this.#responses.filter(isEventStream).map((each) => [each, nameOf(each.req.method, each.req.url)] as const),
+      ...this.#streams.filter(([stream, name]) => isHttp2EventStream(stream, name)),
+    ].filter(([stream]) => !this.#ended.has(stream));
+    const names = open.filter(([stream]) => !stream.writableFinished).map(([, name]) => name);
+    for (const [stream] of open) this.#end(stream);
+    return names;
   }
 
   /** Cuts all connections, and waits no longer for their requests. */
@@ -220,6 +229,12 @@ export class HttpTraffic {
     return traffic;
   }
 
+  /** The client connects again. The program may still write until it notices. */
+  #end(stream: Writable): void {
+    this.#ended.add(stream);
+    if (!stream.writableEnded) stream.on("error", () => {}).end();
+  }
+
   #namesOf(responses: readonly ServerResponse[]): string[] {
     const awaited = [...new Set(responses)].filter((response) => !this.#cut.has(response));
     return awaited.map(({ req }) => nameOf(req.method, req.url));
@@ -257,9 +272,12 @@ function closeAfter(response: ServerResponse): void {
 
 /** Server-sent events in response to a POST, as of MCP and language models, are a result and end by themselves. */
 function isEventStream(response: ServerResponse): boolean {
-  // `getHeader` does not know the headers that were given to `writeHead`.
-  const { _header: head = "" } = response as { _header?: string };
-  return response.req.method === "GET" && /^content-type: *text\/event-stream/im.test(head);
+  return response.req.method === "GET" && /^content-type: *text\/event-stream/im.test(headOf(response));
+}
+
+/** `getHeader` does not know the headers that were given to `writeHead`. */
+function headOf(response: ServerResponse): string {
+  return (response as { _header?: string | null })._header ?? "";
 }
 
 function isHttp2EventStream({ sentHeaders }: ServerHttp2Stream, name: string): boolean {

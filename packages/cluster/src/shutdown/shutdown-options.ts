@@ -14,8 +14,9 @@ export interface ShutdownOptions {
    */
   readonly servers?: readonly ShutdownServer[] | undefined;
   /**
-   * How long open streams of this node's actors may continue after the drain, in milliseconds. The wait ends earlier if
-   * the time for requests is over. Default: 30 % of `graceMs`. Set it to 0 if your streams never end by themselves.
+   * How long streams of this node's actors, and event streams in response to a `GET`, may continue after the drain, in
+   * milliseconds. The wait ends earlier if the time for requests is over. Default: 30 % of `graceMs`. Set it to 0 if
+   * your streams never end by themselves.
    */
   readonly streamsMs?: number | undefined;
   /** Closes what requests and actors need, such as database pools. Called after the node has left. */

@@ -18,12 +18,13 @@ const STREAMS_SHARE = 0.3;
 /** Number of cut requests or promises that the log names. */
 const NAMED = 10;
 const MORE_TIME = "Raise the platform's grace period and graceMs";
+const MORE_TIME_FOR_STREAMS = "Raise streamsMs and graceMs, or set streamsMs to 0 if they never end";
 
 /** How a shutdown ended. */
 export interface ShutdownReport extends Termination {
   /** Number of requests that got no complete response, or whose handler was cut. */
   readonly cutRequests: number;
-  /** Number of streams of this node's actors that were ended while they had a reader. Missing if there are none. */
+  /** Number of event streams, and of streams of this node's actors, that were ended while they had a reader. Missing if 0. */
   readonly cutStreams?: number;
   /** What failed or ran out of time: the steps `servers[0]`, `leave` and `close`, calls or hooks of `actors`, and the names given to `waitUntil`. */
   readonly unfinished: readonly string[];
@@ -49,6 +50,9 @@ export class ShutdownSteps {
   readonly #traffic: HttpTraffic;
   readonly #closing = new AbortController();
   readonly #unfinished = new Set<string>();
+  readonly #cutEventStreams: string[] = [];
+  /** Streams have a limit of their own, because a subscription never ends. Set after the drain. */
+  #haveStreamsTime = () => true;
   #startedAt = 0;
   #cutRequests = 0;
   /** What the shutdown waits for. */
@@ -79,7 +83,7 @@ export class ShutdownSteps {
 
   /** @param hurry aborts if there is no reason to wait for a load balancer */
   async run(hurry: AbortSignal): Promise<ShutdownReport> {
-    const { close, drainMs, exit, graceMs } = this.#options;
+    const { close, drainMs, exit, graceMs, streamsMs = STREAMS_SHARE * graceMs } = this.#options;
     const deadlines = deadlinesOf(graceMs);
     this.#startedAt = clock.now();
     this.work.watchFailures();
@@ -90,10 +94,15 @@ export class ShutdownSteps {
     await sleep(clock, drainMs ?? (this.#traffic.isListening ? deadlines.drain : 0), hurry);
 
     this.step = "requests";
+    const streamsEnd = Math.min(clock.now() - this.#startedAt + streamsMs, deadlines.requests);
+    this.#haveStreamsTime = () => !hurry.aborted && this.#until(streamsEnd) > 0;
     const cutting = this.#closeServers(deadlines);
-    await this.#finishStreams(streams, deadlines.requests, hurry);
+    while (streams?.hasOpen && this.#haveStreamsTime()) await sleep(clock, CHECK_MS);
     await this.#within(deadlines.requests, Promise.all([cutting, this.#node.mayLeave()]));
     await this.#idle(deadlines.requests);
+    this.#endLateEventStreams();
+    // Read now, because the end of the node also aborts the signal.
+    const hasWaitedForStreams = streamsMs > 0 && !hurry.aborted;
     this.#report(
       "warn",
       "the node leaves while requests are still running, so their calls to the cluster may fail",
@@ -116,7 +125,8 @@ export class ShutdownSteps {
     await this.#finishLateWork(deadlines.close);
     if (!exit) this.#traffic.stopWatching();
     const unfinished = [...new Set([...this.#unfinished, ...this.work.failed])];
-    return { ...termination, cutRequests: this.#cutRequests, ...this.#reportCutStreams(streams), unfinished };
+    const cutStreams = this.#reportCutStreams(streams, hasWaitedForStreams);
+    return { ...termination, cutRequests: this.#cutRequests, ...(cutStreams > 0 && { cutStreams }), unfinished };
   }
 
   /** Gives up the requests and the work that are running, and logs them. @returns whether there were any */
@@ -141,7 +151,7 @@ export class ShutdownSteps {
   async #closeServers({ leave: deadline, requests }: Deadlines): Promise<void> {
     const traffic = this.#traffic;
     await this.#stopListening(deadline);
-    traffic.close();
+    this.#closeTraffic();
     this.#closing.abort();
     const stopped = this.#each("stop", deadline);
     const settledAt = clock.now() + Math.min(SETTLE_MS, this.#until(deadline) / 4);
@@ -152,7 +162,7 @@ export class ShutdownSteps {
     do {
       await this.#each("dismiss", deadline);
       await sleep(clock, CHECK_MS);
-      traffic.close();
+      this.#closeTraffic();
     } while (isBusy() && this.#until(deadline) > 0);
     this.#reportAbandoned();
     this.cut();
@@ -163,23 +173,30 @@ export class ShutdownSteps {
     await this.#finishLateWork(deadline);
   }
 
-  /** Streams have a limit of their own, because a subscription never ends. */
-  async #finishStreams(streams: DrainingStreams | undefined, deadline: number, hurry: AbortSignal): Promise<void> {
-    const { graceMs, streamsMs = STREAMS_SHARE * graceMs } = this.#options;
-    const until = clock.now() + Math.min(streamsMs, this.#until(deadline));
-    while (streams?.hasOpen && !hurry.aborted && clock.now() < until) await sleep(clock, CHECK_MS);
+  #closeTraffic(): void {
+    this.#traffic.close();
+    this.#endLateEventStreams();
   }
 
-  /** Not an error: the reader of a subscription opens it again. */
-  #reportCutStreams(streams: DrainingStreams | undefined): Pick<ShutdownReport, "cutStreams"> {
+  #endLateEventStreams(): void {
+    if (this.#haveStreamsTime()) return;
+    for (const name of this.#traffic.endEventStreams()) this.#cutEventStreams.push(name);
+  }
+
+  /** Not an error: the reader of a subscription opens it again. @returns the number of cut streams */
+  #reportCutStreams(streams: DrainingStreams | undefined, hasWaited: boolean): number {
+    const log = (count: number, names: object, message: string) => {
+      if (count === 0) return;
+      const details = { streams: count, ...names };
+      if (hasWaited) this.#node.logger.warn(details, `${message}. ${MORE_TIME_FOR_STREAMS}`);
+      else this.#node.logger.info(details, message);
+    };
     const byMethod = [...(streams?.cut ?? [])];
-    const cutStreams = byMethod.reduce((sum, [, cut]) => sum + cut, 0);
-    if (cutStreams === 0) return {};
-    this.#node.logger[this.#options.streamsMs === 0 ? "info" : "warn"](
-      { streams: cutStreams, methods: Object.fromEntries(byMethod.slice(0, NAMED)) },
-      "the shutdown has cut streams of actors. Raise streamsMs and graceMs, or set streamsMs to 0 if they never end",
-    );
-    return { cutStreams };
+    const ofActors = byMethod.reduce((sum, [, cut]) => sum + cut, 0);
+    const events = this.#cutEventStreams;
+    log(ofActors, { methods: Object.fromEntries(byMethod.slice(0, NAMED)) }, "the shutdown has cut streams of actors");
+    log(events.length, { first: events.slice(0, NAMED) }, "the shutdown has cut event streams");
+    return ofActors + events.length;
   }
 
   async #finishLateWork(deadline: number): Promise<void> {
@@ -190,7 +207,7 @@ export class ShutdownSteps {
   /** Waits for work that was added after the last request, and for servers that have begun to listen since. */
   async #idle(deadline: number): Promise<void> {
     while (this.#isBusy && this.#until(deadline) > 0) {
-      this.#traffic.close();
+      this.#closeTraffic();
       await sleep(clock, CHECK_MS);
     }
   }

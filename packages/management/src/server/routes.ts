@@ -69,8 +69,9 @@ const ROUTES: readonly Route[] = [
     answers: "a snapshot and then each change, as server-sent events",
     access: "read",
     // Without the second header, nginx holds events back until its buffer is full.
+    // The third header tells `gracefulShutdown` not to wait for the end of this stream.
     run: (context) => ({
-      headers: { "content-type": "text/event-stream", "x-accel-buffering": "no" },
+      headers: { "content-type": "text/event-stream", "x-accel-buffering": "no", "x-rollcall-subscription": "1" },
       body: context.events(),
     }),
   },
