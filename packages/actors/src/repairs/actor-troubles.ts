@@ -1,6 +1,7 @@
 import { type Clock, describeThrown } from "@rollcall/core";
 import { excerpt, MAX_MESSAGE, withoutSecrets } from "@rollcall/core/internal";
 import { isStoreRefusal } from "../actor-error.js";
+import { describeCauses } from "../diagnosis/error-causes.js";
 import type { GroupWatcher } from "../lifecycle/actor-group.js";
 import { movingWork } from "../lifecycle/slow-hooks.js";
 import { LaterState } from "../storage/index.js";
@@ -59,10 +60,7 @@ export class ActorTroubles implements GroupWatcher {
   }
 
   failed(name: string, during: string, error: unknown): void {
-    const message = excerpt(
-      withoutSecrets(describeThrown(error)).slice(0, 2 * MAX_MESSAGE),
-      MAX_MESSAGE,
-    ).toWellFormed();
+    const message = excerpt(withoutSecrets(withCauses(error)).slice(0, 2 * MAX_MESSAGE), MAX_MESSAGE).toWellFormed();
     this.#note(this.#errors, name, during, message);
     // A store that fails has its own report.
     if (isStoreRefusal(error)) return;
@@ -124,4 +122,13 @@ export class ActorTroubles implements GroupWatcher {
     entries.set(name, { during, message, at: this.#clock.now(), times });
     if (entries.size > REMEMBERED) entries.delete(entries.keys().next().value as string);
   }
+}
+
+/** The message of an error, and the messages of its causes that it does not already contain. */
+function withCauses(error: unknown): string {
+  const causes = describeCauses(error, false) as [name: unknown, message: string][];
+  return causes.reduce(
+    (text, [, cause]) => (text.includes(cause) ? text : `${text}; caused by: ${cause}`),
+    describeThrown(error),
+  );
 }

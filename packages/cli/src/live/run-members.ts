@@ -88,9 +88,8 @@ function membersText(
   const { members, self } = report;
   const rows = members.map(({ address, attributes, isLeader, isSelf, isSilent, node, reachability, status }) => {
     const { roles = [], zone, version } = attributes ?? {};
-    const notes = [isLeader && "leader", isSelf && "this node", ...roles, zone, version, spares.get(node)].filter(
-      Boolean,
-    );
+    const labels = [...roles, zone, version && `version ${version}`];
+    const notes = [isLeader && "leader", isSelf && "this node", ...labels, spares.get(node)].filter(Boolean);
     const shown = isSilent ? "not responding" : reachability;
     const cells = [address, status, shown, notes.join(", ")];
     return status === "up" && shown === "reachable" ? cells : cells.map((cell) => paint("yellow", cell));

@@ -39,7 +39,7 @@ describe("rollcall members", () => {
   it("prints the roles, the zone and the version of members that have them", async () => {
     const members = report({ attributes: { roles: ["worker"], zone: "eu-1", version: "1.4.2" } });
     const { out } = await rollcall(["members", "--url", await serve(members)]);
-    expect(out).toMatch(/10\.0\.0\.8:7337 +up +reachable +worker, eu-1, 1\.4\.2\n/);
+    expect(out).toMatch(/10\.0\.0\.8:7337 +up +reachable +worker, eu-1, version 1\.4\.2\n/);
   });
 
   it("prints one document with --json", async () => {

@@ -15,6 +15,8 @@ export interface CallSummary {
 const MINUTE_MS = 60_000;
 /** Its calls collect the reports. */
 const OWN_ACTOR = "ManagementActor";
+/** Its calls wait for the next values of streams. */
+const STREAM_ACTOR = "StreamSource";
 
 export function summariseCalls({ reports }: Pick<ClusterReport, "reports">): CallSummary {
   const figures = reports.flatMap((report) => outcomesOf(report) ?? []);
@@ -46,8 +48,14 @@ function withClass(made: MethodFigures, handled: ReadonlyMap<string, MethodFigur
   return only === undefined || other !== undefined ? made : { ...made, actorClass: only.actorClass };
 }
 
+/** The reads of streams count only if generators throw, and their time is no latency. */
+function withoutInternals(figures: MethodFigures): MethodFigures[] {
+  if (figures.actorClass === STREAM_ACTOR) return figures.errors > 0 ? [{ ...figures, meanMs: 0, maxMs: 0 }] : [];
+  return figures.actorClass === OWN_ACTOR ? [] : [figures];
+}
+
 function byMethod(figures: readonly MethodFigures[]): Map<string, MethodFigures> {
-  const all = figures.filter(({ actorClass }) => actorClass !== OWN_ACTOR);
+  const all = figures.flatMap(withoutInternals);
   const groups = Map.groupBy(all, ({ actorClass, method }) => `${actorClass}.${method}`);
   return new Map(Array.from(groups, ([name, same]) => [name, sumMethod(same)]));
 }

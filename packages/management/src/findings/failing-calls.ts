@@ -3,6 +3,7 @@ import type { CallFailure, MethodFigures } from "../reports.js";
 import { summariseCalls } from "./calls.js";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { firstFindings } from "./excerpts.js";
+import { failingNodesText } from "./failing-nodes.js";
 import { about, findTroubles, type TroubledKeys, troubleFinding } from "./keys.js";
 import type { RelatedFinding, Service } from "./outages.js";
 import { duration, enumerate, percent } from "./text.js";
@@ -53,7 +54,7 @@ export function callFindings(clusterReport: ClusterReport): RelatedFinding[] {
   const byCode = Map.groupBy(others, ({ code }) => code);
   return [
     ...firstFindings(ofKeys, "More keys have trouble.", "rollcall keys lists those whose calls fail."),
-    ...Array.from(byCode.values(), failingCalls),
+    ...Array.from(byCode.values(), (same) => failingCalls(same, clusterReport)),
     ...(failing.length === 0 ? pastFailures(all) : []),
     ...handledByOlderNodes(clusterReport),
   ];
@@ -68,11 +69,14 @@ function explains({ keys, kind, named, type }: TroubledKeys, failure: Failure): 
   if (failure.type !== type || (keys <= named.length && !named.some(({ key }) => key === failure.key))) return false;
   if (kind === "overloaded" || kind === "slow") return LATE_CODES.includes(failure.code);
   if (kind === "laterState") return failure.code === "UNDECODABLE";
-  return kind === "start" && named.some(({ message }) => failure.message.includes(message.slice(0, 40)) || keys > 1);
+  // The caller's message lacks the causes, which follow a semicolon.
+  const beginning = (message: string) => message.slice(0, 40).replace(/;.*/s, "");
+  return kind === "start" && named.some(({ message }) => failure.message.includes(beginning(message)) || keys > 1);
 }
 
-function failingCalls(same: readonly Failure[]): RelatedFinding {
-  const [{ code, key, message, type }] = same as [Failure];
+function failingCalls(same: readonly Failure[], { cluster, reports }: ClusterReport): RelatedFinding {
+  const [{ code, key, message, method, type }] = same as [Failure];
+  const where = code === "REMOTE_ERROR" ? failingNodesText(method, reports, cluster.members) : undefined;
   const names = [...new Set(same.map(({ method }) => nameOf(method)))];
   // Without an owner, the key cannot be inspected.
   const hasOwner = !/no node hosts /.test(message);
@@ -80,7 +84,7 @@ function failingCalls(same: readonly Failure[]): RelatedFinding {
     severity: "warning",
     what: `Calls to ${enumerate(names)} fail with ${code}.`,
     todo: (HAS_OWN_CAUSE.test(message) ? undefined : ADVICE[code]) ?? "The error below has the cause.",
-    more: `${shareOf(same)} The latest error: ${message}`,
+    more: [where, shareOf(same), `The latest error: ${message}`].filter(Boolean).join(" "),
     ...(type !== undefined && key !== undefined && hasOwner && about(type, key)),
     follows: causesOf(code, message),
     effect: shareOf(same),

@@ -21,10 +21,13 @@ function findSpares({ reports }: Pick<ClusterReport, "reports">): Spare[] {
   });
 }
 
-/** By node, a note such as `spare until 14:05:10`. */
+/** By node, a note such as `spare for cart until 14:05:10`. */
 export function spareNotes(clusterReport: Pick<ClusterReport, "reports">): Map<string, string> {
   return new Map(
-    findSpares(clusterReport).map(({ end, node }) => [node, end ? `spare until ${clockTime(end.at)}` : "spare"]),
+    findSpares(clusterReport).map(({ end, node, types }) => [
+      node,
+      `spare for ${enumerate(types)}${end ? ` until ${clockTime(end.at)}` : ""}`,
+    ]),
   );
 }
 

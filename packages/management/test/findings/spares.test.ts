@@ -44,7 +44,7 @@ it("a spare is named with the end of its wait, until it takes its share", async 
   const what = expect.stringContaining("is a spare, and runs no keys of consumer");
   expect(look()).toMatchObject({
     running: [0, 8],
-    notes: [expect.stringMatching(/^spare until .*\d\d:\d\d$/)],
+    notes: [expect.stringMatching(/^spare for consumer until .*\d\d:\d\d$/)],
     findings: [{ severity: "notice", what, more: expect.stringMatching(/in 1\d s\.$/) }],
   });
   await world.clock.advance(20_000);

@@ -22,7 +22,7 @@ class Consumer extends DistributedActor {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    if (this.#broken.has(this.#key)) throw new Error("the broker refuses");
+    if (this.#broken.has(this.#key)) throw new Error("the broker refuses", { cause: new Error("no such topic") });
     await once(signal, "abort");
   }
 }
@@ -64,7 +64,9 @@ describe("workers that should run and do not", () => {
       {
         severity: "warning",
         what: "1 of 8 workers of the type consumer does not run.",
-        more: expect.stringMatching(/^consumer "3" on \S+ has failed \d times in a row: the broker refuses\.$/),
+        more: expect.stringMatching(
+          /^consumer "3" on \S+ has failed \d times in a row: the broker refuses; caused by: no such topic\.$/,
+        ),
         command: "rollcall entity consumer 3",
       },
     ]);

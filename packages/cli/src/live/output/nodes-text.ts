@@ -1,6 +1,6 @@
 import { addressOf, count } from "@rollcall/core/internal";
 import type { MethodFigures, NodeReport, NodesReport } from "@rollcall/management";
-import { outcomesOf, summariseCalls } from "@rollcall/management/internal";
+import { failingNodesText, outcomesOf, summariseCalls } from "@rollcall/management/internal";
 import type { Palette } from "../../terminal/terminal.js";
 import { columns, systemOf, wrap } from "../../terminal/text.js";
 
@@ -20,6 +20,7 @@ export function nodesText({ leftOut, nodes }: NodesReport, at: Date, width: numb
   ].join("   ");
   const failures = nodes.flatMap(({ error }) => wrap(error?.message ?? "", width)).filter((line) => line !== "");
   const methods = summariseCalls({ reports: nodes }).methods.slice(0, MAX_METHODS);
+  const origins = methods.flatMap((method) => failingNodesText(method, nodes) ?? []);
   return [
     cut(summary, width),
     "",
@@ -27,6 +28,7 @@ export function nodesText({ leftOut, nodes }: NodesReport, at: Date, width: numb
     ...(leftOut > 0 ? [`and ${count(leftOut, "more node")}`] : []),
     ...(failures.length > 0 ? ["", ...failures.map((line) => paint("red", line))] : []),
     ...(methods.length > 0 ? ["", ...table(METHOD_COLUMNS, methods.map(methodRow), width, paint)] : []),
+    ...(origins.length > 0 ? ["", ...origins.flatMap((text) => wrap(text, width))] : []),
   ];
 }
 

@@ -127,7 +127,7 @@ const OPTIONS: Omit<TableOptions<Row>, "rows"> = {
 
 function attributesOf({ attributes }: MemberReport): string[] {
   const { roles = [], zone, version } = attributes ?? {};
-  return [...roles, zone, version].filter((text) => text !== undefined);
+  return [...roles, zone, version && `version ${version}`].filter((text) => text !== undefined);
 }
 
 function status({ isSilent, status, reachability }: MemberReport): Child {
