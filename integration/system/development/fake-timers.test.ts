@@ -1,7 +1,7 @@
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { DistributedActor } from "@rollcall/cluster/actors";
-import { systemClock } from "@rollcall/core";
+import { sleep, systemClock } from "@rollcall/core";
 import { entities } from "@rollcall/entities";
 import { sqliteBackend } from "@rollcall/sqlite";
 import { SimulatedCluster } from "@rollcall/testkit";
@@ -44,6 +44,23 @@ it("with fake timers, a node starts, stores a write, fires an alarm when the tim
   const server = createServer();
   await listen(server);
   expect(await shutdownOf(system, { servers: [server] }).stop()).toMatchObject({ reason: "left" });
+});
+
+it("a call gets its whole timeout if time has passed since the previous call of the same turn", async () => {
+  class Door extends DistributedActor.with("look", "wait") {
+    look(): void {}
+    wait(): Promise<void> {
+      return sleep(systemClock, 50);
+    }
+  }
+  const { system } = await node((settings) => {
+    settings.actors.callTimeoutMs = AMPLE_MS;
+  });
+  const door = system.spawn(Door);
+  await door.look();
+  await door.look();
+  vi.advanceTimersByTime(2 * AMPLE_MS);
+  await expect(door.wait()).resolves.toBeUndefined();
 });
 
 it("with fake timers, a simulated node stores a write", async () => {

@@ -85,6 +85,8 @@ export class PendingCalls {
   readonly #calls = new NumberedCalls<PendingCall>();
   #timer: Timer | undefined;
   #turn: PendingCall["turn"] | undefined;
+  /** Local calls can follow each other in one turn for any length of time, so the next call reads the clock again. */
+  #hasCallEnded = false;
 
   /** @param limit maximum number of calls */
   constructor(context: PendingCallsContext, sender: CallSender, limit = Number.POSITIVE_INFINITY) {
@@ -119,7 +121,9 @@ export class PendingCalls {
       return 0;
     }
     totals.calls++;
-    this.#turn ??= { expiresAt: clock.now() + settings.callTimeoutMs };
+    if (this.#turn === undefined || this.#hasCallEnded)
+      this.#turn = { expiresAt: clock.now() + settings.callTimeoutMs };
+    this.#hasCallEnded = false;
     const number = this.#calls.last + 1;
     const call = new PendingCall(number, to, method, resolve, reject, this.#turn);
     call.tally = tally;
@@ -158,6 +162,7 @@ export class PendingCalls {
   /** Removes a call that has ended. Undefined if it ended before. */
   take(number: number): PendingCall | undefined {
     const call = this.#calls.take(number);
+    this.#hasCallEnded = true;
     if (call?.release !== undefined) call.release();
     return call;
   }
