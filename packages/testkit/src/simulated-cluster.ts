@@ -1,8 +1,9 @@
-import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem, quietLogger } from "@rollcall/cluster";
+import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem } from "@rollcall/cluster";
 import { canonicalHost, type Random } from "@rollcall/core";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import type { Lease } from "@rollcall/core/lease";
 import type { Store } from "@rollcall/core/store";
+import { bugLogger } from "./bug-logger.js";
 import type { ProcessClock } from "./process-clock.js";
 import { randomNodeId, randomNonce, seededRandom } from "./seeded-random.js";
 import { SimulatedLeases } from "./simulated-leases.js";
@@ -106,8 +107,7 @@ export class SimulatedCluster implements AsyncDisposable {
     const started = await ClusterSystem.start(system, (settings) => {
       settings.node.host = host;
       settings.actors.copyLocalCalls = true;
-      // Tests cause failures on purpose.
-      settings.logger = quietLogger;
+      settings.logger = bugLogger;
       if (discovery) settings.discovery = this.registry.discovery(process.clock);
       if (leases) settings.lease = this.leases.lease(process.clock, host);
       const simulated = settings.lease;
