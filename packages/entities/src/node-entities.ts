@@ -261,6 +261,7 @@ export class NodeEntities {
         else group()?.deliver(slot, name, { call, from });
       },
       hasSlowHooks: () => group()?.hasSlowHooks === true,
+      awaitsRun: (name) => known.plan !== undefined && group()?.slotOf(name).residents.get(name)?.work === "run",
       stopped: (name) => group()?.slotOf(name).ended(name),
       fence: (name) => group()?.fenceOf(name),
     });

@@ -97,8 +97,13 @@ export class LocalActors implements CalledActors, CellOwner {
     return group.table === methodTable(StreamSource);
   }
 
+  awaitsRun({ name }: ActorCell): boolean {
+    return this.#runtime.virtual(name)?.awaitsRun?.(name) === true;
+  }
+
   /** The method or hook that an actor began last, as the program names it. */
   workOf(cell: ActorCell): string {
+    if (this.awaitsRun(cell)) return "run";
     return (this.moves(cell) ? MOVING_HOOKS.get(cell.current) : undefined) ?? cell.current;
   }
 

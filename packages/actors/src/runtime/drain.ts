@@ -184,7 +184,12 @@ export class Drain {
     const details = { actor: cell.name, waitedFor: actors.workOf(cell) };
     const limit = handover.deadline === Infinity ? "settings.leave.stepTimeoutMs" : "graceMs";
     const advice = `Raise ${limit} if it needs more time`;
-    if (actors.moves(cell)) {
+    if (actors.awaitsRun(cell)) {
+      node.logger.error(
+        details,
+        "a worker did not stop in time. Pass the signal of run() to everything that it awaits",
+      );
+    } else if (actors.moves(cell)) {
       node.logger.error(
         details,
         `a singleton or an entity did not stop in time, and may have lost its state. ${advice}`,

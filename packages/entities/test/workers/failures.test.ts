@@ -144,3 +144,11 @@ describe("the starts of workers", () => {
     expect(world.activeKeys).toEqual(numbered(count));
   });
 });
+
+it("a leave that a worker delays names run, and says to pass on the signal", async () => {
+  await using world = new WorkerWorld({ count: 1 });
+  world.work = () => new Promise(() => {});
+  await world.leave(await alone(world));
+  const message = expect.stringContaining("Pass the signal of run()");
+  expect(world.logged).toContainEqual(expect.objectContaining({ waitedFor: "run", message }));
+});
