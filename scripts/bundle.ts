@@ -43,7 +43,8 @@ for (const pkg of workspacePackages()) {
   });
   for (const file of Object.keys(metafile.outputs)) if (file.endsWith(".js")) restoreClassNames(join(folder, file));
   for (const [file, { inputs }] of Object.entries(metafile.outputs)) {
-    const isUnmapped = Object.keys(inputs).every((source) => UNMAPPED.test(source));
+    // Plugins cannot use the internal entry point.
+    const isUnmapped = file === "dist/internal.js" || Object.keys(inputs).every((source) => UNMAPPED.test(source));
     if (isUnmapped && `${file}.map` in metafile.outputs) removeSourceMap(join(folder, file));
   }
 }
