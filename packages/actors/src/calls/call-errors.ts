@@ -86,7 +86,8 @@ export function toFailure(thrown: unknown, types: WireTypes, exposeStacks: boole
 /** Like {@link toFailure}, with the causes of the error. Nodes of older releases cannot read the result. */
 export function toCausedFailure(thrown: unknown, types: WireTypes, exposeStacks: boolean): unknown[] {
   const failure = toFailure(thrown, types, exposeStacks);
-  const causes = thrown instanceof Refusal ? [] : describeCauses(thrown, exposeStacks);
+  const hasOwnEncoding = failure.length === 1 && types.of(Object(thrown))?.sendsCauses === false;
+  const causes = thrown instanceof Refusal || hasOwnEncoding ? [] : describeCauses(thrown, exposeStacks);
   return causes.length === 0 ? failure : [WITH_CAUSES, failure, causes];
 }
 

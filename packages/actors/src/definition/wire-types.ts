@@ -11,6 +11,8 @@ export interface WireType<T extends object = any, Wire = any> {
   readonly encode: (value: T) => Wire;
   /** Creates the object from data of another node. Validate the data like any external input. */
   readonly decode: (wire: Wire) => T;
+  /** @internal Set by `errorType`. Any other type sends only what its `encode` returns. */
+  readonly sendsCauses?: boolean;
 }
 
 /**
@@ -37,6 +39,7 @@ export function errorType<T extends Error>(
   return {
     name,
     class: errorClass,
+    sendsCauses: true,
     encode(error) {
       const fields = {
         ...privateState(error, errorClass.prototype),
@@ -98,6 +101,7 @@ function synchronous(type: WireType): WireType {
   return {
     name: type.name,
     class: type.class,
+    sendsCauses: type.sendsCauses === true,
     encode: (value) => checked(type.encode(value), "encode"),
     decode: (wire) => checked(type.decode(wire), "decode"),
   };
