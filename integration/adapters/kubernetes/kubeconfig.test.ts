@@ -158,6 +158,7 @@ function byKubectl(): Promise<unknown> {
 }
 
 async function byAdapter(): Promise<unknown> {
-  await using discovery = kubernetesDiscovery({ service: "orders" });
+  // The waits for Retry-After alone take two of the three seconds that a lookup has by default.
+  await using discovery = kubernetesDiscovery({ service: "orders", timeoutMs: 60_000 });
   return await discovery.lookup();
 }

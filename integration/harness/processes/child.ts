@@ -11,6 +11,7 @@ const SHOWN_LINES = 100;
 const SETPRIV = which("setpriv");
 /** On Linux, ends the child with this process, which cannot clean up if it is killed. */
 const TIED = SETPRIV === undefined ? [] : [SETPRIV, "--pdeathsig", "SIGKILL", "--"];
+export const CHILDREN_ARE_TIED = TIED.length > 0;
 
 export interface ChildOptions {
   /** Kills the process at the end. Without it, the caller has to. */

@@ -76,6 +76,7 @@ export class MongodbServer implements AsyncDisposable {
       ];
       return {
         command: machine ? [...machine.prefix, path, ...flags] : [path, ...flags],
+        needsOwnSession: true,
         ready: (child) => child.line((line) => line.includes("Waiting for connections")),
       };
     });

@@ -71,6 +71,7 @@ export class MysqlServer implements AsyncDisposable {
       return {
         command: commandOf(mysql, join(folder, "data"), { ...places, ...settings }),
         env: mysql.env,
+        needsOwnSession: true,
         ready: (_child, signal) => answers(() => asRoot(socket, "SELECT 1"), signal),
       };
     });

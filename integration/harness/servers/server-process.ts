@@ -1,13 +1,18 @@
 import { mkdtemp, rm, statfs } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Child } from "../processes/child.ts";
+import { CHILDREN_ARE_TIED, Child } from "../processes/child.ts";
 
 /** How to start a server, and how to restart it. */
 export interface ServerPlan {
   /** Contains fixed ports, so that a restarted server uses the same ones. */
   readonly command: readonly [string, ...string[]];
   readonly env?: NodeJS.ProcessEnv;
+  /**
+   * Linux divides processor time among sessions first. In the session of busy tests, a database with many threads can
+   * be ten times as slow as in its own.
+   */
+  readonly needsOwnSession?: boolean;
   /** Resolves when the server answers. The signal aborts if the process ends, or after a time-out. */
   readonly ready: (child: Child, signal: AbortSignal) => Promise<unknown>;
 }
@@ -47,6 +52,11 @@ class ServerStartError extends Error {
   override name = "ServerStartError";
 }
 
+function launch(plan: ServerPlan): Child {
+  // Ctrl-C does not reach another session, so the server has to end with this process.
+  return new Child(plan.command, { ...plan, isGroup: plan.needsOwnSession === true && CHILDREN_ARE_TIED });
+}
+
 /** A server with its own folder that can be killed, paused and restarted with its data. */
 export class ServerProcess implements AsyncDisposable {
   readonly #plan: ServerPlan;
@@ -56,7 +66,7 @@ export class ServerProcess implements AsyncDisposable {
   private constructor(plan: ServerPlan, folder: string) {
     this.#plan = plan;
     this.#folder = folder;
-    this.#child = new Child(plan.command, plan);
+    this.#child = launch(plan);
   }
 
   /**
@@ -112,7 +122,7 @@ export class ServerProcess implements AsyncDisposable {
 
   /** Starts the server after {@link kill} or {@link stop}, with the same ports and folder. */
   async start(): Promise<void> {
-    this.#child = new Child(this.#plan.command, this.#plan);
+    this.#child = launch(this.#plan);
     await this.#ready();
   }
 
