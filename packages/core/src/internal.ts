@@ -5,6 +5,7 @@
  */
 export { backoffMs } from "./runtime/backoff.js";
 export { callSafely, disown } from "./runtime/detached.js";
+export { PauseDetector } from "./runtime/pause-detector.js";
 export { Queue } from "./runtime/queue.js";
 export { Ranking } from "./runtime/ranking.js";
 export { nextTick, queueMicrotask, realTimers } from "./runtime/real-timers.js";

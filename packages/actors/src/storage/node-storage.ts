@@ -1,24 +1,16 @@
-import { Alarm } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import type { ClusterChange } from "@rollcall/membership";
 import type { AlarmsExplanation, KeyNearLimit, StorageExplanation, StuckSend } from "../definition/actor-storage.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { StrayAlarm } from "./alarms/alarmed-type.js";
 import { LoneAttempt } from "./alarms/lone-attempt.js";
+import { QuietTime } from "./alarms/quiet-time.js";
 import { SuspectedAlarms } from "./alarms/suspected-alarms.js";
 import { LiveBytes } from "./io/live-bytes.js";
 import type { StoreQueue } from "./io/store-queue.js";
 import { IdentityProbes } from "./session/identity/identity-probes.js";
 import { StoreSession } from "./session/store-session.js";
 import { Witnesses } from "./session/witnesses.js";
-
-/** How often the node checks whether its process has stood still, and for how long that counts. In milliseconds. */
-const TICK_MS = 1_000;
-const PAUSE_MS = 2_000;
-/** Time in which a node that has stood still learns whether it was downed, in milliseconds. */
-const QUIET_MS = 1_000;
-/** A process that stands still again and again is quiet only this often, so that its alarms fire. In milliseconds. */
-const QUIET_EVERY_MS = 10_000;
 
 /** Default of `maxLiveBytes`. Objects take several times the size of their JSON, and a commit copies them. */
 const SHARE_OF_HEAP = 1 / 16;
@@ -52,10 +44,8 @@ export class NodeStorage {
   readonly tell: (nodeId: string, alarm: StrayAlarm) => void;
   readonly #witnesses: Witnesses;
   readonly #probes: IdentityProbes;
-  readonly #tick: Alarm;
+  readonly #quiet: QuietTime;
   #ids = 0;
-  #tickedAt: number;
-  #quietSince = -Infinity;
 
   static of(services: ActorServices): NodeStorage {
     if (!known.has(services)) known.set(services, new NodeStorage(services));
@@ -85,7 +75,6 @@ export class NodeStorage {
     );
     this.lone = new LoneAttempt(clock);
     this.suspected = new SuspectedAlarms(services);
-    this.#tickedAt = clock.now();
     this.#witnesses = new Witnesses(services, () => this.#sessions.values());
     this.#probes = new IdentityProbes(services, (owner) => {
       const sessions = [...this.#sessions.values()];
@@ -96,14 +85,10 @@ export class NodeStorage {
     };
     // The next listing has the alarm again, so a message may be lost.
     this.tell = services.connect(TOPIC, { receive });
-    this.#tick = new Alarm(clock, (now) => {
-      this.quietMs();
-      this.#tick.ringAt(now + TICK_MS);
-    });
-    this.#tick.ringAt(clock.now() + TICK_MS);
+    this.#quiet = new QuietTime(clock);
     services.onChange((change) => this.#changed(change));
     services.onStop(() => {
-      this.#tick.stop();
+      this.#quiet.stop();
       this.live.stop();
       for (const session of this.#sessions.values()) session.stop();
     });
@@ -143,10 +128,7 @@ export class NodeStorage {
 
   /** How long the node should begin no work of its own, because it has just woken from a pause. */
   quietMs(): number {
-    const now = this.#services.node.clock.now();
-    if (now - this.#tickedAt > TICK_MS + PAUSE_MS && now >= this.#quietSince + QUIET_EVERY_MS) this.#quietSince = now;
-    this.#tickedAt = now;
-    return Math.max(0, this.#quietSince + QUIET_MS - now);
+    return this.#quiet.remainingMs();
   }
 
   #changed(change: ClusterChange): void {

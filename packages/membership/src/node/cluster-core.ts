@@ -1,4 +1,5 @@
 import { Alarm, type Clock } from "@rollcall/core";
+import { PauseDetector } from "@rollcall/core/internal";
 import type { SwimOptions } from "@rollcall/swim";
 import { DowningWatch } from "../downing/downing-watch.js";
 import { Gossip, type GossipContext } from "../gossip/gossip.js";
@@ -81,8 +82,7 @@ export class ClusterCore {
   readonly #formation: FormationGuard;
   /** Rings too early rather than being set again with every message, which would cost more. */
   readonly #alarm: Alarm;
-  /** Until when stalls have been discounted. */
-  #discountedAt = -Infinity;
+  readonly #pauses = new PauseDetector(STALL_MS);
   readonly #pending: ClusterChange[] = [];
   #settling = false;
   #stopped = false;
@@ -329,13 +329,9 @@ export class ClusterCore {
     this.#context.onSettled();
   }
 
-  /** After a stall, timers may run before or after the messages that arrived meanwhile. */
   #discountStall(dueAt = this.#alarm.at): void {
-    const now = this.#context.clock.now();
-    const lateMs = now - Math.max(dueAt, this.#discountedAt);
-    if (lateMs < STALL_MS) return;
-    this.downing.stalled(lateMs + LISTEN_MS);
-    this.#discountedAt = now;
+    const stalledMs = this.#pauses.check(this.#context.clock.now(), dueAt);
+    if (stalledMs > 0) this.downing.stalled(stalledMs + LISTEN_MS);
   }
 
   get #nextAt(): number {

@@ -1,4 +1,5 @@
 import { Alarm, detached } from "@rollcall/core";
+import { PauseDetector } from "@rollcall/core/internal";
 import type { StoredRecord } from "@rollcall/core/store";
 import { isLiving } from "@rollcall/membership/internal";
 import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
@@ -64,9 +65,10 @@ export class Tenure {
     const { clock } = context.node;
     this.#context = context;
     this.#next = new Alarm(clock, () => this.#proceed());
+    const pauses = new PauseDetector(STALL_MS);
     this.#late = new Alarm(clock, (now, dueAt) => {
       // The response may be waiting to be read.
-      if (now - dueAt > STALL_MS) this.#late.ringAt(now + this.#trustMs);
+      if (pauses.check(now, dueAt) > 0) this.#late.ringAt(now + this.#trustMs);
       else this.#noteUnavailable();
     });
   }

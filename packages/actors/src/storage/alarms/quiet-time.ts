@@ -1,0 +1,45 @@
+import { Alarm, type Clock } from "@rollcall/core";
+import { PauseDetector } from "@rollcall/core/internal";
+
+/** How often the node checks whether its process has stood still, and for how long that counts. In milliseconds. */
+const TICK_MS = 1_000;
+const PAUSE_MS = 2_000;
+/** Time in which a node that has stood still learns whether it was downed, in milliseconds. */
+const QUIET_MS = 1_000;
+/** A process that stands still again and again is quiet only this often, so that its alarms fire. In milliseconds. */
+const QUIET_EVERY_MS = 10_000;
+
+/** The time after a pause in which a node begins no work of its own, because it may have been downed. */
+export class QuietTime {
+  readonly #clock: Clock;
+  readonly #pauses = new PauseDetector(PAUSE_MS);
+  readonly #tick: Alarm;
+  #checkedAt: number;
+  #since = -Infinity;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#checkedAt = clock.now();
+    this.#tick = new Alarm(clock, (now) => {
+      this.#check(now);
+      this.#tick.ringAt(now + TICK_MS);
+    });
+    this.#tick.ringAt(this.#checkedAt + TICK_MS);
+  }
+
+  remainingMs(): number {
+    const now = this.#clock.now();
+    this.#check(now);
+    return Math.max(0, this.#since + QUIET_MS - now);
+  }
+
+  stop(): void {
+    this.#tick.stop();
+  }
+
+  #check(now: number): void {
+    const hasPaused = this.#pauses.check(now, this.#checkedAt + TICK_MS) > 0;
+    if (hasPaused && now >= this.#since + QUIET_EVERY_MS) this.#since = now;
+    this.#checkedAt = now;
+  }
+}
