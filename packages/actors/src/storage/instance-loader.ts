@@ -5,7 +5,7 @@ import { titleOf } from "../actor-title.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { AlarmHook } from "./alarms/instance-alarms.js";
 import type { TypeAlarms } from "./alarms/type-alarms.js";
-import type { OpenRecord } from "./gate/output-gate.js";
+import type { OpenRecord } from "./gate/open-record.js";
 import type { HostedGroup } from "./hosted-type.js";
 import { StoredInstance, type StoredType } from "./instance/stored-instance.js";
 import { toStoredKey } from "./records/stored-key.js";

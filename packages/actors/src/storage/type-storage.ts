@@ -9,7 +9,7 @@ import type { ActorServices } from "../lifecycle/actor-services.js";
 import type { AttemptRules } from "./alarms/alarm-attempts.js";
 import type { AlarmHook } from "./alarms/instance-alarms.js";
 import { TypeAlarms } from "./alarms/type-alarms.js";
-import type { OpenRecord } from "./gate/output-gate.js";
+import type { OpenRecord } from "./gate/open-record.js";
 import type { HostedGroup, HostedSlot, HostedType } from "./hosted-type.js";
 import type { StoredInstance, StoredType } from "./instance/stored-instance.js";
 import { InstanceLoader } from "./instance-loader.js";

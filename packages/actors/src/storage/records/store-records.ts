@@ -1,5 +1,5 @@
 import type { RecordId, StoredRecord } from "@rollcall/core/store";
-import type { OpenRecord } from "../gate/output-gate.js";
+import type { OpenRecord } from "../gate/open-record.js";
 import type { StoreQueue } from "../io/store-queue.js";
 import type { LockOwner } from "../session/slot-lock.js";
 import type { StoreSession } from "../session/store-session.js";

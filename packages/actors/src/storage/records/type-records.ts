@@ -1,5 +1,5 @@
 import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/store";
-import type { OpenRecord } from "../gate/output-gate.js";
+import type { OpenRecord } from "../gate/open-record.js";
 import type { Starter } from "../io/live-bytes.js";
 
 export type RecordChange = Pick<RecordWrite, "alarms" | "isLast" | "state">;
