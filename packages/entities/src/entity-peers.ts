@@ -68,9 +68,7 @@ export class EntityPeers {
   /** Sends the message of a shard together with the others of this turn. */
   readonly send = (to: string, type: string, shard: number, message: OwnershipMessage): void => {
     if (this.#batches.size === 0) void RESOLVED.then(() => this.#sendBatches());
-    const types = this.#batches.get(to) ?? new Map<string, Batch>();
-    const batch = types.get(type) ?? [type, "", [], [], []];
-    this.#batches.set(to, types.set(type, batch));
+    const batch = this.#batches.get(to)?.get(type) ?? this.#beginBatch(to, type);
     const [, , claims, grants, floors] = batch;
     if (message.kind === "claim") {
       batch[1] = message.view;
@@ -85,6 +83,12 @@ export class EntityPeers {
   resume(to: string, type: string, shard: number): void {
     if (to === this.#services.node.self.id) this.#listener.resume(to, type, shard);
     else this.#sendWire(to, [type, shard]);
+  }
+
+  #beginBatch(to: string, type: string): Batch {
+    const batch: Batch = [type, "", [], [], []];
+    this.#batches.set(to, (this.#batches.get(to) ?? new Map<string, Batch>()).set(type, batch));
+    return batch;
   }
 
   #sendBatches(): void {

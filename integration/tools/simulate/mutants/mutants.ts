@@ -129,18 +129,13 @@ export const MUTANTS: readonly Mutant[] = [
     invariant: "there is one singleton among members",
     fault: "the new host of a singleton does not wait for the claims of others",
     file: "packages/actors/src/ownership/ownership-machine.ts",
-    edits: [['this.phase === "claiming" && this.#missing.length === 0', 'this.phase === "claiming"']],
+    edits: [['this.phase === "claiming" && this.#isGranted()', 'this.phase === "claiming"']],
   },
   {
     invariant: "there is a singleton where there is a leader",
     fault: "a node without an instance does not report that",
     file: "packages/actors/src/ownership/ownership-machine.ts",
-    edits: [
-      [
-        "for (const [nodeId, { active, claim, view }] of this.#pending) {",
-        "for (const [nodeId, { active, claim, view }] of []) {",
-      ],
-    ],
+    edits: [["return view === this.#view &&", "return false &&"]],
   },
   {
     invariant: "state that is handed over reaches the next instance",
@@ -242,7 +237,7 @@ export const MUTANTS: readonly Mutant[] = [
     invariant: "nothing throws",
     fault: "a node wakes up continuously instead of at its next deadline",
     file: "packages/membership/src/node/cluster-core.ts",
-    edits: [["this.#alarm.ringBy(this.#nextAt);", "this.#alarm.ringBy(0);"]],
+    edits: [["this.#alarm.ringBy(this.#nextAt());", "this.#alarm.ringBy(0);"]],
   },
   {
     invariant: "the same seed gives the same trace",

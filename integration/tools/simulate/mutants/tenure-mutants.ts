@@ -65,7 +65,7 @@ const FAULTS: readonly Mutant[] = [
     fault: "a node without the store reads on after it has downed the other side",
     focus: "partition while the store is cut off",
     file: `${TENURE}/witnesses.ts`,
-    edits: [[" || this.#lostAt > workedAt || this.#mayHaveRival", ""]],
+    edits: [[" || this.#lostAt > workedAt || this.#mayHaveRival()", ""]],
   },
   {
     invariant: STORE_RULES.readsGoOn,

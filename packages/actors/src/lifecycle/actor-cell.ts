@@ -342,8 +342,6 @@ export class ActorCell implements Work {
     return this.#calls ?? (this.call === undefined ? [] : [this.call]);
   }
 
-  // These are methods, because V8 reads a private getter through its runtime.
-
   /** Whether a call can start without waiting for others. */
   #canRun(): boolean {
     return this.#intake?.hasCalls !== true && !this.isBusy() && this.#owner.turns.isFree;

@@ -55,9 +55,10 @@ export function newClaim(number: number, ownMoves: number, hasFloor = false): Cl
   };
 }
 
-export function keepOnly(known: Set<string> | Map<string, unknown>, nodes: ReadonlySet<string>): void {
+export function keepOnly(known: Set<string> | Map<string, unknown> | undefined, nodes: ReadonlySet<string>): void {
   // A thousand shards are reviewed with each change of the members, and most of them are idle.
-  if (known.size > 0) for (const nodeId of known.keys()) if (!nodes.has(nodeId)) known.delete(nodeId);
+  if (known === undefined || known.size === 0) return;
+  for (const nodeId of known.keys()) if (!nodes.has(nodeId)) known.delete(nodeId);
 }
 
 /** A digest of the members that a node knows. */

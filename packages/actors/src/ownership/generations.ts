@@ -31,13 +31,13 @@ export class Generations {
   floor(): FenceFloor {
     const own = this.#context.floor?.();
     if (typeof own === "number") this.inherit(own);
-    return own ?? this.#validFloor;
+    return own ?? this.#validFloor();
   }
 
   /** What a fence of another node has to exceed. Undefined if this node could not become the owner with a fence. */
   floorForOthers(): number | undefined {
     this.floor();
-    const floor = this.#validFloor;
+    const floor = this.#validFloor();
     return floor === undefined ? undefined : Math.max(floor, this.highest) + this.#unreported;
   }
 
@@ -70,7 +70,7 @@ export class Generations {
     for (const nodeId of before) if (!after.has(nodeId)) this.#unreported += UNREPORTED_PER_MEMBER;
   }
 
-  get #validFloor(): number | undefined {
+  #validFloor(): number | undefined {
     return this.#lastFloorAt !== undefined && this.#lastFloorAt === this.#context.downs?.()
       ? this.#lastFloor
       : undefined;

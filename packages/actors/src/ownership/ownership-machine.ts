@@ -3,6 +3,7 @@ import { Generations } from "./generations.js";
 import type { OwnershipMachineContext, OwnershipPhase } from "./machine-context.js";
 
 const NO_NODES: readonly string[] = Object.freeze([]);
+const NO_MEMBERS: ReadonlySet<string> = new Set();
 
 /**
  * Decides whether this node runs a slot: the instance of a singleton, or the entities of one shard.
@@ -30,13 +31,13 @@ export class OwnershipMachine {
   #chosen: string | undefined;
   /** The node that was chosen before this one, and may still run the instance. */
   #former: string | undefined;
-  #others: ReadonlySet<string> = new Set();
+  #others = NO_MEMBERS;
   /** The current claim, or the one that led to the instance. */
   #claim = newClaim(0, 0);
-  /** Claims of other nodes that have no answer yet. */
-  readonly #pending = new Map<string, ClaimMessage>();
+  /** Claims of other nodes that have no answer yet. Like the next map, it is rarely needed, and slots are many. */
+  #pending: Map<string, ClaimMessage> | undefined;
   /** Number of states that had left each member when it last granted a claim. */
-  readonly #moves = new Map<string, number>();
+  #moves: Map<string, number> | undefined;
   /** Digest of all members that are not down. Equal on nodes that know the same members. */
   #view = "";
   #notBefore = 0;
@@ -73,19 +74,19 @@ export class OwnershipMachine {
 
   /** Whether all members have granted the last claim of the active instance. */
   get isConfirmed(): boolean {
-    return this.phase === "active" && !this.#isClaimDue && this.#missing.length === 0;
+    return this.phase === "active" && !this.#isClaimDue && this.#isGranted();
   }
 
   /** Members that have not granted the claim, or still hand over the state of the last instance. */
   get waitingFor(): readonly string[] {
     if (this.phase !== "claiming") return NO_NODES;
     const { pullingFrom } = this.#claim;
-    return pullingFrom === undefined ? this.#missing : [pullingFrom];
+    return pullingFrom === undefined ? this.#missing() : [pullingFrom];
   }
 
   /** Whether any of these members has not granted the claim. They may have joined after the instance started. */
   isMissing(nodes: ReadonlySet<string>): boolean {
-    return nodes.size > 0 && this.#missing.some((nodeId) => nodes.has(nodeId) && !this.#grantedBefore?.has(nodeId));
+    return nodes.size > 0 && this.#missing().some((nodeId) => nodes.has(nodeId) && !this.#grantedBefore?.has(nodeId));
   }
 
   /** Returns a generation higher than all that this node knows. */
@@ -186,7 +187,7 @@ export class OwnershipMachine {
   wake(now: number): void {
     if (now < this.nextAt) return;
     this.nextAt = Number.POSITIVE_INFINITY;
-    this.#claim.asked.clear();
+    if (this.#claim.asked.size > 0) this.#claim.asked.clear();
     this.proceed(now);
   }
 
@@ -199,7 +200,7 @@ export class OwnershipMachine {
   proceed(now: number): void {
     if (this.#chosen !== this.#context.selfId) {
       if (this.phase === "claiming") this.#abandon();
-      else if (this.phase === "active" && !this.#isPinned && this.#isAwaited) this.#stop();
+      else if (this.phase === "active" && !this.#isPinned && this.#isAwaited()) this.#stop();
       return;
     }
     if (this.phase === "idle") {
@@ -211,22 +212,28 @@ export class OwnershipMachine {
       this.#hasAskedAgain = false;
       this.#claimAnew();
     }
-    if (this.phase === "claiming" && this.#missing.length === 0) this.#allGranted(now);
+    if (this.phase === "claiming" && this.#isGranted()) this.#allGranted(now);
     if (this.phase === "active") this.#renew();
     // A member that joined after the start may run an instance too, if two clusters have merged.
     if (this.phase === "claiming" || this.phase === "active") this.#ask(now);
   }
 
-  get #missing(): readonly string[] {
+  #isGranted(): boolean {
     // Only other members have granted it.
-    if (this.#claim.granted.size === this.#others.size) return NO_NODES;
-    return [...this.#others].filter((nodeId) => !this.#claim.granted.has(nodeId));
+    return this.#claim.granted.size === this.#others.size;
+  }
+
+  #missing(): readonly string[] {
+    if (this.#isGranted()) return NO_NODES;
+    const missing: string[] = [];
+    for (const nodeId of this.#others) if (!this.#claim.granted.has(nodeId)) missing.push(nodeId);
+    return missing;
   }
 
   /** Whether the instance has to stop now, because the next owner only waits for this node. */
-  get #isAwaited(): boolean {
+  #isAwaited(): boolean {
     if (this.#context.mayTakeOver === undefined || this.#chosen === undefined) return true;
-    return this.#pending.get(this.#chosen)?.view === this.#view;
+    return this.#pending?.get(this.#chosen)?.view === this.#view;
   }
 
   #allGranted(now: number): void {
@@ -258,7 +265,7 @@ export class OwnershipMachine {
       if (floor === "pending") return;
       if (floor !== undefined && !this.#claim.hasFloor) {
         this.#claimAnew();
-        if (this.#missing.length > 0) return;
+        if (!this.#isGranted()) return;
       }
       this.fence = this.#nextFence();
       this.phase = "starting";
@@ -290,7 +297,7 @@ export class OwnershipMachine {
       this.#isClaimDue = false;
       this.#claimAnew();
     }
-    if (needsFence && this.#missing.length === 0) this.fence = this.#nextFence();
+    if (needsFence && this.#isGranted()) this.fence = this.#nextFence();
   }
 
   /** Starts a new claim. Grants of the previous one do not count for it. */
@@ -300,13 +307,14 @@ export class OwnershipMachine {
   }
 
   #ask(now: number): void {
+    if (this.#isGranted()) return;
     const { mayStart, mayTakeOver, retryMs, send } = this.#context;
     const last = mayTakeOver !== undefined && this.phase === "claiming" ? this.#former : undefined;
-    let missing = this.#missing;
+    let missing = this.#missing();
     if (this.#claim.isUncertain && missing.length === 1 && missing[0] === last) {
       // All have to be asked again, better while the owner still runs the instance.
       this.#claimAnew();
-      missing = this.#missing;
+      missing = this.#missing();
     }
     const { asked, number: claim } = this.#claim;
     for (const nodeId of missing) {
@@ -325,7 +333,12 @@ export class OwnershipMachine {
   }
 
   #claimed(from: string, message: ClaimMessage, now: number): void {
+    if (this.phase === "idle" && this.#pending === undefined && this.#mayGrant(message)) {
+      this.#grant(from, message);
+      return;
+    }
     const comesFirst = this.#context.precedes(from);
+    this.#pending ??= new Map();
     this.#pending.set(from, message);
     if (this.phase === "idle") this.#grantPending();
     else if (this.phase === "claiming" && (message.active || comesFirst)) {
@@ -344,8 +357,9 @@ export class OwnershipMachine {
     if (floor !== undefined) this.#generations.inherit(floor);
     this.#claim.granted.set(from, holds);
     // A node that holds the state has not given it to another one.
-    if (holds === undefined && moves !== (this.#moves.get(from) ?? 0)) this.#claim.isUncertain = true;
-    this.#moves.set(from, moves);
+    if (holds === undefined && moves !== (this.#moves?.get(from) ?? 0)) this.#claim.isUncertain = true;
+    if (moves !== 0) this.#moves ??= new Map();
+    this.#moves?.set(from, moves);
     this.proceed(now);
   }
 
@@ -361,15 +375,25 @@ export class OwnershipMachine {
   }
 
   #grantPending(): void {
-    if (this.#pending.size === 0) return;
-    const { mayGrant, name, send, states } = this.#context;
-    for (const [nodeId, { active, claim, view }] of this.#pending) {
-      if (view !== this.#view || (!active && mayGrant?.() === false)) continue;
-      this.#pending.delete(nodeId);
-      const holds = states.generation(name);
-      const floor = this.#generations.floorForOthers();
-      send(nodeId, { kind: "grant", claim, generation: this.generation, holds, moves: states.moves(name), floor });
+    const pending = this.#pending;
+    if (pending === undefined) return;
+    for (const [nodeId, message] of pending) {
+      if (!this.#mayGrant(message)) continue;
+      pending.delete(nodeId);
+      this.#grant(nodeId, message);
     }
+    if (this.#pending?.size === 0) this.#pending = undefined;
+  }
+
+  #mayGrant({ active, view }: ClaimMessage): boolean {
+    return view === this.#view && (active || this.#context.mayGrant?.() !== false);
+  }
+
+  #grant(nodeId: string, { claim }: ClaimMessage): void {
+    const { name, send, states } = this.#context;
+    const holds = states.generation(name);
+    const floor = this.#generations.floorForOthers();
+    send(nodeId, { kind: "grant", claim, generation: this.generation, holds, moves: states.moves(name), floor });
   }
 
   #wakeAt(at: number): void {

@@ -37,7 +37,7 @@ export class Ownership {
     departure.conditions.add(() => this.#mayLeave());
     this.#clearance = new Clearance({
       node: services.node,
-      grantors: () => this.#grantors,
+      grantors: () => this.#grantors(),
       send: (to, message) => protocol.send(to, TRIAL_TYPE, 0, message),
       onChange: () => {
         for (const group of this.#groups.values()) group.delays?.review();
@@ -136,7 +136,7 @@ export class Ownership {
       if (message.kind !== "claim") continue;
       // This node may be the last one that has heard from the former owner.
       if (this.#guard.keepsOneSide && !message.active) {
-        view ??= this.#grantors.view;
+        view ??= this.#grantors().view;
         const isDeferred = !this.#guard.mayTakeOver || message.view !== view;
         if (isDeferred) this.#deferred.set(`${from} ${slot} ${type}`, [from, type, slot, message]);
         else this.#deferred.delete(`${from} ${slot} ${type}`);
@@ -151,7 +151,7 @@ export class Ownership {
     }
   }
 
-  get #grantors(): Grantors {
+  #grantors(): Grantors {
     return grantorsOf(this.#services.node, this.#protocol, this.#claimants);
   }
 

@@ -37,14 +37,14 @@ export class SlotCalls {
   readonly #slot: CalledSlot;
   readonly #lines = new Map<string, Line>();
   /** Nodes whose calls are refused, because an earlier one was: they would overtake it. */
-  readonly #behind = new Set<string>();
+  #behind: Set<string> | undefined;
 
   constructor(slot: CalledSlot) {
     this.#slot = slot;
   }
 
   take(name: string, held: HeldCall): void {
-    if (this.#behind.has(held.from.id) || !this.#slot.acceptsCalls) {
+    if (this.#behind?.has(held.from.id) || !this.#slot.acceptsCalls) {
       this.#refuse(name, held);
       return;
     }
@@ -76,7 +76,7 @@ export class SlotCalls {
 
   /** A node repeats the calls that were refused, before later ones; or it is gone. */
   resume(nodeId: string): void {
-    this.#behind.delete(nodeId);
+    this.#behind?.delete(nodeId);
   }
 
   /** Passes on the calls for one actor, if it is ready. */
@@ -93,7 +93,8 @@ export class SlotCalls {
       this.#slot.withActor(name, () => {
         for (const held of calls) {
           // Without room for the call, its caller repeats it.
-          if (this.#behind.has(held.from.id) || !services.deliver(name, held.call, held.from)) this.#refuse(name, held);
+          if (this.#behind?.has(held.from.id) || !services.deliver(name, held.call, held.from))
+            this.#refuse(name, held);
         }
       });
     } catch (error) {
@@ -143,6 +144,7 @@ export class SlotCalls {
   }
 
   #refuse(name: string, { call, from }: HeldCall): void {
+    this.#behind ??= new Set();
     this.#behind.add(from.id);
     // Callers recognise the name, and send the call to the next owner.
     const message = `${this.#slot.host.services.node.self} does not own ${titleOf(name)}.`;

@@ -179,11 +179,13 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.type.choices();
     if (this.isStopped) return;
     const now = this.services.node.clock.now();
-    const slots = messages.flatMap(([number, message]) => {
+    const slots: Slot[] = [];
+    for (const [number, message] of messages) {
       const slot = this.slots[number];
-      slot?.machine.receive(from, message, now);
-      return slot ?? [];
-    });
+      if (slot === undefined) continue;
+      slot.machine.receive(from, message, now);
+      slots.push(slot);
+    }
     this.#settled(slots);
   }
 

@@ -79,10 +79,13 @@ export class SlotMove {
   get problem(): string | undefined {
     if (this.delay === "blocked" && this.#slot.residents.size > 0)
       return "the move waits until all members respond, or are down";
-    if (this.#keptFor === "state" || (this.#keptFor === undefined && this.#slowForMs < PATIENCE_MS)) return undefined;
+    if (this.#keptFor === "state" || (this.#keptFor === undefined && this.#slowForMs() < PATIENCE_MS)) return undefined;
     const [slow] = this.#awaited ?? [];
-    if (slow === undefined && this.#waitsForStore) return "the move waits until the store is available";
-    if (slow === undefined) return this.#streaming && `the move waits for a stream of ${titleOf(this.#streaming.name)}`;
+    if (slow === undefined && this.#waitsForStore()) return "the move waits until the store is available";
+    if (slow === undefined) {
+      const streaming = this.#streaming();
+      return streaming && `the move waits for a stream of ${titleOf(streaming.name)}`;
+    }
     return `the move waits for ${slow.failingSince === undefined ? slow.work : "onPassivate"} of ${titleOf(slow.name)}`;
   }
 
@@ -113,7 +116,7 @@ export class SlotMove {
       this.#attemptAt = host.services.node.clock.now();
       this.#since ??= this.#attemptAt;
       this.#awaited = undefined;
-      if (this.#waitsForStreams || this.#waitsForStore) {
+      if (this.#waitsForStreams() || this.#waitsForStore()) {
         this.#stay("actors");
         return;
       }
@@ -150,15 +153,15 @@ export class SlotMove {
     if (!this.isPending) return;
     const { host } = this.#slot;
     const inCalls = [...(this.#awaited ?? [])].filter((resident) => resident.cell.isStopping && resident.isInCall);
-    if (this.#slowForMs >= host.hookTimeoutMs) {
+    if (this.#slowForMs() >= host.hookTimeoutMs) {
       // A move for balance can wait for as long as a caller does.
       for (const slow of inCalls) if (host.isLeaving || this.isFinal || !slow.cell.isAwaited) slow.abandon();
     }
     if (this.#keptFor === undefined) {
       // Hooks are often slow in all actors. Then only more patience lets an attempt succeed.
       const patienceMs = inCalls.length > 0 ? PATIENCE_MS : backoffMs(this.#failures, PATIENCE_MS);
-      if (host.type.single === undefined && this.#slowForMs >= patienceMs) this.postpone();
-    } else if (this.#mayTryAgain) {
+      if (host.type.single === undefined && this.#slowForMs() >= patienceMs) this.postpone();
+    } else if (this.#mayTryAgain()) {
       this.#release();
       this.#slot.review();
     }
@@ -174,34 +177,34 @@ export class SlotMove {
     this.#release();
   }
 
-  get #slowForMs(): number {
+  #slowForMs(): number {
     return this.isPending ? this.#slot.host.services.node.clock.now() - this.#attemptAt : 0;
   }
 
-  get #streaming(): Resident | undefined {
+  #streaming(): Resident | undefined {
     return [...this.#slot.residents.values()].find(({ cell }) => cell.streams > 0 && !cell.isStopping);
   }
 
-  get #waitsForStreams(): boolean {
+  #waitsForStreams(): boolean {
     const { isLeaving, services, type } = this.#slot.host;
     const { waitForStreamsMs = OWNERSHIP_LIMITS.waitForStreamsMs } = type;
     const isInTime = services.node.clock.now() < (this.#since ?? 0) + waitForStreamsMs;
-    return isInTime && !isLeaving && this.#streaming !== undefined && !this.isFinal && type.mayKeep?.() !== false;
+    return isInTime && !isLeaving && this.#streaming() !== undefined && !this.isFinal && type.mayKeep?.() !== false;
   }
 
-  get #waitsForStore(): boolean {
+  #waitsForStore(): boolean {
     const { isLeaving, storage, type } = this.#slot.host;
     const mayStay = !isLeaving && !this.isFinal && type.mayKeep?.() !== false;
     return storage?.isUnavailable === true && this.#slot.residents.size > 0 && mayStay;
   }
 
-  get #mayTryAgain(): boolean {
+  #mayTryAgain(): boolean {
     const { isLeaving, services } = this.#slot.host;
     if (this.isFinal) return true;
     if (this.#keptFor === "state") return isLeaving;
     if ((this.#awaited?.size ?? 0) > 0) return false;
     return (
-      isLeaving || (services.node.clock.now() >= this.#notBefore && !this.#waitsForStreams && !this.#waitsForStore)
+      isLeaving || (services.node.clock.now() >= this.#notBefore && !this.#waitsForStreams() && !this.#waitsForStore())
     );
   }
 

@@ -110,7 +110,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   }
 
   get isOpen(): boolean {
-    return this.machine.phase === "active" && this.host.guard.work === "running" && !this.#isDisputed;
+    return this.machine.phase === "active" && this.host.guard.work === "running" && !this.#isDisputed();
   }
 
   /** Why the slot cannot move, or an actor cannot start. */
@@ -132,7 +132,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     if (resident !== undefined) return !resident.cell.isStopping;
     if (!this.host.guard.mayBegin() || this.#repairs?.has(name) === true) return false;
     // An actor that has to finish may wait for a call of this node, and the next owner waits for that actor.
-    if (this.move.isFinishing) return hasOwn && !this.#isDisputed && !this.move.isParked(name);
+    if (this.move.isFinishing) return hasOwn && !this.#isDisputed() && !this.move.isParked(name);
     return this.isOpen && !this.move.isParked(name) && (this.#failures?.has(name) || !this.fence.delays(name));
   }
 
@@ -224,7 +224,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   }
 
   /** Whether a member may run actors of this slot that it started in another cluster. */
-  get #isDisputed(): boolean {
+  #isDisputed(): boolean {
     return this.machine.isMissing(this.host.newcomers);
   }
 

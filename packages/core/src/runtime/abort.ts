@@ -21,7 +21,8 @@ export function openScope(...parents: (AbortSignal | undefined)[]): Scope {
   const { signal } = controller;
   const leaving: (() => void)[] = [];
   const close = (reason?: unknown) => {
-    controller.abort(reason);
+    // Even a repeated `abort()` creates an error with a stack trace.
+    if (!signal.aborted) controller.abort(reason);
     for (const leave of leaving) leave();
   };
   for (const parent of parents) {

@@ -76,7 +76,7 @@ export class FailureDetector {
   constructor(context: FailureDetectorContext) {
     this.#context = context;
     this.#alarm = new Alarm(context.clock, (now) => {
-      this.#swim.wake(now);
+      this.#swim().wake(now);
       this.#arm();
     });
     this.#report = new Alarm(context.clock, (now) => this.#reportMissing(now));
@@ -156,7 +156,7 @@ export class FailureDetector {
   }
 
   explain(): SwimExplanation {
-    return this.#swim.explain();
+    return this.#swim().explain();
   }
 
   #delayStart(now: number): Timer {
@@ -180,7 +180,7 @@ export class FailureDetector {
 
   /** @param isUrgent whether the state machine is created for this if it does not exist */
   #tell(what: (swim: Swim, now: number) => void, isUrgent = false): void {
-    const swim = isUrgent ? this.#swim : this.#made;
+    const swim = isUrgent ? this.#swim() : this.#made;
     if (swim === undefined) {
       this.#early.push(what);
       return;
@@ -189,7 +189,7 @@ export class FailureDetector {
     this.#arm();
   }
 
-  get #swim(): Swim {
+  #swim(): Swim {
     return this.#made ?? this.#make();
   }
 
@@ -214,7 +214,7 @@ export class FailureDetector {
         const { to, message } = directive;
         if (message[0] === SWIM_MESSAGE_KIND.ping) this.#pinged = true;
         // The existing connection to an unreachable member may be broken, so each probe tries a new one.
-        if (this.#swim.reachability(to) === "unreachable") this.#context.renew(to);
+        if (this.#swim().reachability(to) === "unreachable") this.#context.renew(to);
         this.#context.send(to, message);
         break;
       }
@@ -236,7 +236,7 @@ export class FailureDetector {
   }
 
   #arm(): void {
-    const { nextAt } = this.#swim;
+    const { nextAt } = this.#swim();
     const soon = this.#context.clock.now() + ANSWERED_MS;
     // Most pings are answered before this time. Scheduling the time-out after that keeps it out of the busy moment of
     // the ping, and a cancelled timer would run cold code.
@@ -244,15 +244,15 @@ export class FailureDetector {
     // An alarm that rings soon is set again then.
     else if (nextAt < this.#alarm.at || this.#alarm.at > soon) this.#alarm.ringAt(nextAt);
     this.#pinged = false;
-    const { changes, pausedAt } = this.#swim;
+    const { changes, pausedAt } = this.#swim();
     if (pausedAt !== this.#reported.pausedAt) this.#reportMissing(soon - ANSWERED_MS);
     else if (changes !== this.#reported.changes) this.#report.ringBy(this.#reported.at + REPORT_EVERY_MS);
   }
 
   #reportMissing(now: number): void {
-    const { changes, pausedAt } = this.#swim;
+    const { changes, pausedAt } = this.#swim();
     const hasPaused = pausedAt !== this.#reported.pausedAt;
     this.#reported = { changes, at: now, pausedAt };
-    this.#context.onMissing?.(this.#swim.missing(), hasPaused ? pausedAt : undefined);
+    this.#context.onMissing?.(this.#swim().missing(), hasPaused ? pausedAt : undefined);
   }
 }

@@ -83,7 +83,7 @@ export class Gossip {
   }
 
   get nextAt(): number {
-    const hasNews = this.#news.size > 0 || this.#owedReport !== undefined;
+    const hasNews = this.#news.size > 0 || this.#owedReport() !== undefined;
     return hasNews ? Math.min(this.#trickle.nextAt, this.#pace.nextAt) : this.#trickle.nextAt;
   }
 
@@ -149,7 +149,7 @@ export class Gossip {
 
   /** Does what is due. An early call is harmless. */
   wake(now: number): void {
-    if (this.#pace.isDue(now) && (this.#news.size > 0 || this.#owedReport !== undefined)) {
+    if (this.#pace.isDue(now) && (this.#news.size > 0 || this.#owedReport() !== undefined)) {
       if (this.#news.size > 0) this.#push();
       this.#report();
       this.#pace.advance(now);
@@ -299,7 +299,7 @@ export class Gossip {
   }
 
   /** The leader, if it does not know this node's digest yet. */
-  get #owedReport(): UniqueNode | undefined {
+  #owedReport(): UniqueNode | undefined {
     const leader = this.#context.leader();
     if (leader === undefined || leader.id === this.#context.self.id || this.#awaitsBatch) return undefined;
     const isKnown = leader.id === this.#reported?.to && sameDigest(this.#reported.digest, this.#table.digest);
@@ -307,7 +307,7 @@ export class Gossip {
   }
 
   #report(): void {
-    const leader = this.#owedReport;
+    const leader = this.#owedReport();
     if (leader === undefined) return;
     const { digest } = this.#table;
     this.#reported = { to: leader.id, digest };

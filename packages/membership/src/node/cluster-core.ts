@@ -140,7 +140,7 @@ export class ClusterCore {
   /** If this node leads: why it may not make members up yet. */
   get formationHold(): FormationHold | undefined {
     const now = this.#context.clock.now();
-    return this.#canLead ? this.#formation.hold(now - this.#changedAt, now) : undefined;
+    return this.#canLead() ? this.#formation.hold(now - this.#changedAt, now) : undefined;
   }
 
   /** @internal */
@@ -150,7 +150,7 @@ export class ClusterCore {
 
   /** @internal Whether this node leads, and has all that the first members need. */
   get mayForm(): boolean {
-    return this.#canLead && this.formationHold === undefined;
+    return this.#canLead() && this.formationHold === undefined;
   }
 
   /** @internal */
@@ -219,7 +219,7 @@ export class ClusterCore {
     if (before - now > this.#context.gossip.intervalMs) return;
     this.gossip.compared(nodeId, now);
     // At rest, this postpones each round before it is due, so the process does not wake up for it.
-    if (this.gossip.nextAt > before && !this.#settling) this.#alarm.ringAt(this.#nextAt);
+    if (this.gossip.nextAt > before && !this.#settling) this.#alarm.ringAt(this.#nextAt());
   }
 
   /** @returns false if the member is unknown or its status does not allow the change */
@@ -319,13 +319,13 @@ export class ClusterCore {
         this.#reconsiderAt = Infinity;
         if (this.#context.client !== undefined) break;
         const holdJoining = this.#considerDowning();
-        if (this.#canLead) this.#lead(holdJoining);
+        if (this.#canLead()) this.#lead(holdJoining);
         else if (!this.#stopped) this.#keepFormationLease(undefined);
       } while (this.#pending.length > 0);
     } finally {
       this.#settling = false;
     }
-    this.#alarm.ringBy(this.#nextAt);
+    this.#alarm.ringBy(this.#nextAt());
     this.#context.onSettled();
   }
 
@@ -334,7 +334,7 @@ export class ClusterCore {
     if (stalledMs > 0) this.downing.stalled(stalledMs + LISTEN_MS);
   }
 
-  get #nextAt(): number {
+  #nextAt(): number {
     if (this.#context.client !== undefined) return Infinity;
     return Math.min(this.gossip.nextAt, this.#reconsiderAt);
   }
@@ -367,7 +367,7 @@ export class ClusterCore {
     return decision.holdJoining ?? false;
   }
 
-  get #canLead(): boolean {
+  #canLead(): boolean {
     if (!this.isLeader || this.#stopped) return false;
     const now = this.#context.clock.now();
     const patienceMs = this.table.lastUpNumber === 0 ? Infinity : this.table.isFilling ? FILLING_MS : JOINING_MS;

@@ -221,13 +221,13 @@ export class ClusterShell implements Joiner, MembershipView {
         if (!this.isMember(peer.id)) this.sharedSettings.forget(peer.id);
         this.detector.evidence(peer.id, "connection-lost");
         this.#keeper?.connectionLost(peer.id);
-        this.#observer?.connectionLost?.(peer.id);
+        this.#observer()?.connectionLost?.(peer.id);
         this.leaving.connectionLost(peer.id);
       },
       onReplaced: (peer) => {
         if (this.servers !== undefined) return this.servers.replaced(peer);
         if (this.#isClient(peer.id)) return this.clients.replaced(peer.id);
-        this.#observer?.connectionLost?.(peer.id);
+        this.#observer()?.connectionLost?.(peer.id);
         this.leaving.connectionLost(peer.id);
         this.#warnAboutPacketSize(peer);
       },
@@ -246,8 +246,8 @@ export class ClusterShell implements Joiner, MembershipView {
       onDoubt: () => context.listed?.tryAll(),
     });
     const { associations, core, waits } = this;
-    const isSent = (nodeId: string) => this.#observer?.isSent?.(nodeId) ?? true;
-    const onFarewell = (nodeId: string) => this.#observer?.left?.(nodeId);
+    const isSent = (nodeId: string) => this.#observer()?.isSent?.(nodeId) ?? true;
+    const onFarewell = (nodeId: string) => this.#observer()?.left?.(nodeId);
     this.leaving = new Leaving({
       core,
       associations,
@@ -259,7 +259,7 @@ export class ClusterShell implements Joiner, MembershipView {
     });
     const { detector, leaving, peerLog, sharedSettings, toNode } = this;
     const parts = { core, associations, detector, clock, logger: peerLog };
-    const sessions = { ...parts, onEnded: (nodeId: string) => this.#observer?.sessionEnded?.(nodeId) };
+    const sessions = { ...parts, onEnded: (nodeId: string) => this.#observer()?.sessionEnded?.(nodeId) };
     const hasLeft = (nodeId: string) => leaving.hasLeft(nodeId);
     this.clients = new ServedClients(sessions);
     this.servers =
@@ -367,7 +367,7 @@ export class ClusterShell implements Joiner, MembershipView {
     return UniqueNode.of(this.#context.self.system, host, port, id);
   };
 
-  get #observer(): Partial<ConnectionObserver> | undefined {
+  #observer(): Partial<ConnectionObserver> | undefined {
     const { port } = this.#context;
     return "running" in port ? port.running : port;
   }
@@ -428,7 +428,7 @@ export class ClusterShell implements Joiner, MembershipView {
   #associated(peer: UniqueNode, dialled: boolean): void {
     if (this.servers !== undefined || this.#isClient(peer.id)) {
       this.servers?.associated(peer);
-      this.#observer?.connected?.(peer.id);
+      this.#observer()?.connected?.(peer.id);
       return;
     }
     const { settings } = this.#context;
@@ -445,7 +445,7 @@ export class ClusterShell implements Joiner, MembershipView {
       void this.#closeUnlessMember(peer.id, settings.association.handshakeTimeoutMs);
     }
     this.detector.evidence(peer.id, "connected");
-    this.#observer?.connected?.(peer.id);
+    this.#observer()?.connected?.(peer.id);
     this.waits.check();
   }
 

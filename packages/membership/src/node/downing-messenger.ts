@@ -44,7 +44,7 @@ export class DowningMessenger {
   check(): void {
     const { clock, core } = this.#context;
     this.#standIns.check();
-    if (core.downing.isUnproven && !this.#isDown && this.#warning.at === Infinity) this.#warning.ringAt(clock.now());
+    if (core.downing.isUnproven && !this.#isDown() && this.#warning.at === Infinity) this.#warning.ringAt(clock.now());
   }
 
   stop(): void {
@@ -72,7 +72,7 @@ export class DowningMessenger {
   /** A peer has said in a handshake that it has removed this node. */
   accused(by: Accuser, reason: string): void {
     const { clock, core, logger, onExpelled, reminders } = this.#context;
-    if (by.nodeId === core.selfId || this.#isDown) return;
+    if (by.nodeId === core.selfId || this.#isDown()) return;
     const meeting = core.rivals.meet(by, clock.now());
     if (meeting === "removed") onExpelled(reason);
     else if (meeting === "lost") {
@@ -110,13 +110,13 @@ export class DowningMessenger {
     else if (message.kind === "enrol") this.#send(from, { kind: "entry", places: null });
   }
 
-  get #isDown(): boolean {
+  #isDown(): boolean {
     return (this.#context.core.self?.status ?? "down") === "down";
   }
 
   #warn(now: number): void {
     const { core } = this.#context;
-    if (!core.downing.isUnproven || this.#isDown) return;
+    if (!core.downing.isUnproven || this.#isDown()) return;
     this.#warning.ringAt(now + WARN_EVERY_MS);
     for (const { node } of core.convergence.awaited()) this.#send(node, { kind: "unproven" }, true);
     core.warn(WARNED_MS);

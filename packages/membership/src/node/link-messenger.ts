@@ -79,7 +79,7 @@ export class LinkMessenger {
     if (verdict !== undefined) this.#send({ kind: "down", from: core.selfId, to: verdict.loser, peer: verdict.peer });
   }
 
-  get #brokenMs(): number {
+  #brokenMs(): number {
     const { core, settings } = this.#context;
     // The record has removed a failed member by then, whatever the failure detector says.
     if (core.arbiter?.decides) return Math.max(LEAST_MS, core.arbiter.times.patienceMs + core.arbiter.times.noticeMs);
@@ -89,7 +89,7 @@ export class LinkMessenger {
   /** Reports begin early, so that the leader knows all links of a member when the first one is due. */
   #report(peer: string, forMs: number): void {
     const { core, detector } = this.#context;
-    if (forMs < this.#brokenMs / 2 || detector.doubts(peer)) return;
+    if (forMs < this.#brokenMs() / 2 || detector.doubts(peer)) return;
     for (const to of new Set([core.leader?.node.id ?? peer, peer])) {
       this.#send({ kind: "link", from: core.selfId, to, peer, forMs });
     }
@@ -110,7 +110,7 @@ export class LinkMessenger {
     // A firewall may let only this end open the connection.
     if (peer === core.selfId) associations.reach(sender.node);
     if (!core.isLeader) return;
-    const isDue = message.forMs >= this.#brokenMs;
+    const isDue = message.forMs >= this.#brokenMs();
     this.#arbiter.note(from, peer, isDue, clock.now());
     if (isDue) this.changed();
   }

@@ -122,7 +122,7 @@ export class RecordKeeper implements Arbiter {
 
   get isInherited(): boolean {
     // Nodes that do not keep the record may have formed a cluster since. They hold the lease under another name.
-    return this.#role === "heir" && this.#context.formation.refusedAs !== this.#client.record?.owner;
+    return this.#role() === "heir" && this.#context.formation.refusedAs !== this.#client.record?.owner;
   }
 
   get isDisputed(): boolean {
@@ -172,7 +172,7 @@ export class RecordKeeper implements Arbiter {
   admits(nodeId: string): boolean {
     const { record } = this.#client;
     if (!this.decides) return true;
-    return isListed(record, nodeId) && !isAccused(record, this.#own.id) && this.#role !== "outsider";
+    return isListed(record, nodeId) && !isAccused(record, this.#own.id) && this.#role() !== "outsider";
   }
 
   explain(): RecordExplanation {
@@ -254,13 +254,13 @@ export class RecordKeeper implements Arbiter {
     this.#client.stop();
   }
 
-  get #role(): Role {
+  #role(): Role {
     return this.#side.roleIn(this.#client.record);
   }
 
   #watchOutsiders(): void {
     const { clock, core } = this.#context;
-    if (!core.isLeader || this.#role !== "member") return;
+    if (!core.isLeader || this.#role() !== "member") return;
     this.#alarm.ringBy(Math.max(clock.now() + TICK_MS.other, this.#writer.lockout.dueAt(this.#client.record)));
   }
 
@@ -282,7 +282,7 @@ export class RecordKeeper implements Arbiter {
     if (record?.arbiter !== "record") this.#isOurs = false;
     if (record !== undefined) {
       const isDropped =
-        record.id === this.#listedIn && this.#isOurs && !isListed(record, self.id) && this.#role === "outsider";
+        record.id === this.#listedIn && this.#isOurs && !isListed(record, self.id) && this.#role() === "outsider";
       // Another cluster has formed while this node was suspended, and may run its instances.
       const isSuperseded = record.id !== (this.#listedIn ?? record.id) && this.#confirmation.witnesses.size > 0;
       if (isDropped || isSuperseded || record.tombstones.includes(self.id)) {
@@ -312,7 +312,7 @@ export class RecordKeeper implements Arbiter {
       this.stop();
       return;
     }
-    const role = this.decides ? this.#role : undefined;
+    const role = this.decides ? this.#role() : undefined;
     formation.actAs(role === undefined || role === "outsider" ? undefined : record?.owner);
     const isBusy = (readAt === -Infinity && record === undefined) || this.#writer.act(role, record, now);
 

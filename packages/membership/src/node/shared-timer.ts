@@ -52,7 +52,7 @@ export class SharedTimer implements Clock {
     const now = this.#clock.now();
     // An active timer would keep the process alive.
     if (this.#calls.size === 0) this.#alarm.ringAt(Infinity);
-    else if (call.at === this.#alarm.at && this.#nextAt > call.at && call.at - now > IDLE_MS) {
+    else if (call.at === this.#alarm.at && this.#nextAt() > call.at && call.at - now > IDLE_MS) {
       // Without a delay, the clock would set no timer, and the process would still wake up for the old one.
       this.#alarm.ringAt(now + 1);
     }
@@ -65,11 +65,11 @@ export class SharedTimer implements Clock {
       for (const call of due) if (this.#calls.delete(call)) call.act();
     } finally {
       // An error in one call must not affect the others.
-      this.#alarm.ringBy(this.#nextAt);
+      this.#alarm.ringBy(this.#nextAt());
     }
   }
 
-  get #nextAt(): number {
+  #nextAt(): number {
     return Math.min(...[...this.#calls].map(({ at }) => at));
   }
 }

@@ -33,7 +33,7 @@ export class StandIns {
 
   /** Must be called after each input of the core. */
   check(): void {
-    if (this.#alarm.at === Infinity && this.#needsOne) this.#alarm.ringAt(this.#context.clock.now());
+    if (this.#alarm.at === Infinity && this.#needsOne()) this.#alarm.ringAt(this.#context.clock.now());
   }
 
   receive(from: UniqueNode, message: StandInMessage): void {
@@ -42,7 +42,7 @@ export class StandIns {
       if (message.kind === "unable") takeFormation();
     } else if (message.kind === "unable") void this.#offer(from);
     else if (message.kind === "speaker") core.appoint(message.id);
-    else if (this.#needsOne) {
+    else if (this.#needsOne()) {
       logger.warn({ member: from.toString() }, "this node does not reach the registry, so another member decides");
       for (const { node } of core.convergence.awaited()) this.#send(node, { kind: "speaker", id: from.id });
       core.appoint(from.id);
@@ -54,7 +54,7 @@ export class StandIns {
     this.#stopping.abort();
   }
 
-  get #needsOne(): boolean {
+  #needsOne(): boolean {
     const { core, formationLease } = this.#context;
     if (!core.arbiter?.decides) return core.downing.lacksRegistry;
     const isFailing = formationLease?.standing.state === "failed" || core.arbiter.explain().problem !== undefined;
@@ -63,7 +63,7 @@ export class StandIns {
 
   #ask(now: number): void {
     const { associations, core, random } = this.#context;
-    if (!this.#needsOne) return;
+    if (!this.#needsOne()) return;
     this.#alarm.ringAt(now + ASK_EVERY_MS);
     const members = [...core.convergence.awaited()].filter(({ status }) => status === "up");
     // An older node would not learn of the appointment, and might speak, too.

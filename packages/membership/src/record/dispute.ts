@@ -85,10 +85,10 @@ export class Dispute {
     const isDue = (id: string) => isCounted || missing.hasEnded(id) || isAccused(record, id);
     const ids = [...this.#missedAt.keys()].filter(isDue);
     if (isSpeaker) return this.#pursue(record, accusation, ids, now);
-    return accusation === undefined && ids.length === 0 ? undefined : accusing(record, this.#speaker, ids);
+    return accusation === undefined && ids.length === 0 ? undefined : accusing(record, this.#speaker(), ids);
   }
 
-  get #speaker(): Speaker {
+  #speaker(): Speaker {
     const { accusations, side } = this.#context;
     return { ...side.weight, by: side.selfId, beatMs: accusations.beatMs };
   }
@@ -121,7 +121,7 @@ export class Dispute {
     const due = this.#due(ids, now);
     const next = accusing(
       record,
-      this.#speaker,
+      this.#speaker(),
       ids.filter((id) => !due.includes(id)),
     );
     // A listed node that this side has never met was admitted by the other side. It must not be left to speak for that.

@@ -62,7 +62,7 @@ export class RecordClient {
   follow(everyMs: number): void {
     const { key, values } = this.#context;
     const open = this.#requests.size;
-    const pauseMs = Math.max(everyMs, this.#awaited.length > 0 ? OVERTAKE_MS : 0, this.#problems.read ? RETRY_MS : 0);
+    const pauseMs = Math.max(everyMs, this.#awaited().length > 0 ? OVERTAKE_MS : 0, this.#problems.read ? RETRY_MS : 0);
     if (open >= MAX_OPEN_READS || this.#clock.now() < this.#askedAt + pauseMs) return;
     void this.#request("read", async (signal, sentAt) => {
       const stored = await values.read(key, { signal });
@@ -74,7 +74,7 @@ export class RecordClient {
   write(next: ClusterRecord, onWritten?: () => void): void {
     const { key, values } = this.#context;
     const expected = this.#expected;
-    if (this.#awaited.some(({ kind }) => kind === "write") || this.#clock.now() < this.#writableAt) return;
+    if (this.#awaited().some(({ kind }) => kind === "write") || this.#clock.now() < this.#writableAt) return;
     if (expected === undefined) {
       this.follow(0);
       return;
@@ -98,7 +98,7 @@ export class RecordClient {
     for (const request of this.#requests.keys()) request.abort();
   }
 
-  get #awaited(): { readonly kind: RequestKind; readonly sentAt: number }[] {
+  #awaited(): { readonly kind: RequestKind; readonly sentAt: number }[] {
     return [...this.#requests.values()].filter(({ sentAt }) => sentAt >= this.#lostBefore);
   }
 
@@ -150,7 +150,7 @@ export class RecordClient {
         signal.addEventListener("abort", () => reject(signal.reason));
         detached(() => send(signal, sentAt)).then(resolve, reject);
       });
-      if (this.#awaited.some((other) => other.kind === "read" && other.sentAt <= sentAt - OVERTAKE_MS)) {
+      if (this.#awaited().some((other) => other.kind === "read" && other.sentAt <= sentAt - OVERTAKE_MS)) {
         this.#lostBefore = sentAt;
         this.health.failed(sentAt);
       }

@@ -27,7 +27,7 @@ export class Pairing {
 
   /** Number of reachable nodes. */
   get size(): number {
-    return this.#reachable.length;
+    return this.#reachable().length;
   }
 
   /** The members or their reachability have changed. */
@@ -36,7 +36,7 @@ export class Pairing {
   }
 
   partners(round: number): Partner[] {
-    const nodes = this.#reachable;
+    const nodes = this.#reachable();
     const own = nodes.indexOf(this.#self);
     return opponents(own, nodes.length, round).map((index) => ({
       member: nodes[index] as Member,
@@ -46,7 +46,7 @@ export class Pairing {
     }));
   }
 
-  get #reachable(): readonly Member[] {
+  #reachable(): readonly Member[] {
     this.#order ??= [this.#self, ...this.#members]
       .filter(({ status }) => status !== STATUS.unreachable)
       .sort((a, b) => (a.id < b.id ? -1 : 1));

@@ -50,9 +50,9 @@ export class OtherTenures {
 
   /** Begins to count the time of nodes whose slots may soon be needed. Rejects if the request fails. */
   async watch(tenures: readonly string[], atMostEveryMs: number): Promise<void> {
-    const due = tenures.filter((tenure) => this.#now - (this.#watchedAt.get(tenure) ?? -Infinity) >= atMostEveryMs);
+    const due = tenures.filter((tenure) => this.#now() - (this.#watchedAt.get(tenure) ?? -Infinity) >= atMostEveryMs);
     if (this.#watchedAt.size >= REMEMBERED) this.#watchedAt.clear();
-    for (const tenure of due) this.#watchedAt.set(tenure, this.#now);
+    for (const tenure of due) this.#watchedAt.set(tenure, this.#now());
     try {
       await this.#look(due);
     } catch (error) {
@@ -77,7 +77,7 @@ export class OtherTenures {
     const expiries = new Map<string, number>();
     for (const [tenure, sighting] of seen) {
       const expiresAt = expiryOf({ ...sighting, isForeign: true });
-      if (expiresAt > this.#now) expiries.set(tenure, expiresAt);
+      if (expiresAt > this.#now()) expiries.set(tenure, expiresAt);
     }
     await this.#revoke(seen.filter(([tenure]) => !expiries.has(tenure)));
     return expiries;
@@ -100,7 +100,7 @@ export class OtherTenures {
     const due = new Set<string>();
     for (const { tenure, term } of holders) {
       const sighting = this.#sightings.get(tenure);
-      if (sighting?.record.term === term && this.#now < this.#nextReadAt(sighting)) seen.set(tenure, sighting);
+      if (sighting?.record.term === term && this.#now() < this.#nextReadAt(sighting)) seen.set(tenure, sighting);
       else due.add(tenure);
     }
     const keys = [...due];
@@ -115,7 +115,7 @@ export class OtherTenures {
         errors.set(key, error);
       }
     }
-    const expired = [...seen].filter(([, sighting]) => expiryOf(sighting) <= this.#now);
+    const expired = [...seen].filter(([, sighting]) => expiryOf(sighting) <= this.#now());
     for (const key of await this.#revoke(expired)) seen.delete(key);
     return ({ tenure, term }, owner) => {
       if (errors.has(tenure)) throw errors.get(tenure);
@@ -138,7 +138,7 @@ export class OtherTenures {
     return this.#context.node.standing(nodeIdOf(tenure)) === "member";
   }
 
-  get #now(): number {
+  #now(): number {
     return this.#context.node.clock.now();
   }
 
@@ -168,7 +168,7 @@ export class OtherTenures {
     if (record === undefined) return undefined;
     const isSame = before !== undefined && isSameRenewal(before.record, record);
     const isRival = isForeign && before?.isForeign === true && (before.isRival || !isSame);
-    const sighting = { record, since: isSame ? before.since : this.#now, readAt: this.#now, isForeign, isRival };
+    const sighting = { record, since: isSame ? before.since : this.#now(), readAt: this.#now(), isForeign, isRival };
     if (isRival && !isSame) this.#context.onRival(record.node);
     if (this.#sightings.size >= REMEMBERED) this.#sightings.delete(this.#sightings.keys().next().value as string);
     this.#sightings.set(tenure, sighting);
@@ -179,7 +179,7 @@ export class OtherTenures {
     if (sighting === undefined) {
       // A member that cannot reach the store does not know that its record is gone.
       const expiresAt = this.#context.promisedAt(nodeIdOf(tenure), owner) + DRIFT * TRUST_MS.least;
-      return expiresAt <= this.#now ? { kind: "over" } : { kind: "unknown", node: nodeIdOf(tenure), expiresAt };
+      return expiresAt <= this.#now() ? { kind: "over" } : { kind: "unknown", node: nodeIdOf(tenure), expiresAt };
     }
     const { node, side, trustMs } = sighting.record;
     if (sighting.isRival && sighting.readAt < sighting.since + trustMs + RENEW_MS) return { kind: "rival", node, side };

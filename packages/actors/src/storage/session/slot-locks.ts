@@ -64,7 +64,7 @@ export class SlotLocks {
     const lock = this.#lockOf(owner, slot);
     const isMiss = lock.phase === "free";
     const entering = lock.enter(owner);
-    if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(owner, this.#now);
+    if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(owner, this.#now());
     this.users++;
     try {
       return await entering;
@@ -111,7 +111,7 @@ export class SlotLocks {
     this.#ahead.reset();
   }
 
-  get #now(): number {
+  #now(): number {
     return this.#context.node.clock.now();
   }
 
@@ -121,7 +121,7 @@ export class SlotLocks {
     return lock;
   }
 
-  readonly #due = (lock: SlotLock, at = this.#now): void => {
+  readonly #due = (lock: SlotLock, at = this.#now()): void => {
     this.#dueAt.set(lock, Math.min(this.#dueAt.get(lock) ?? Infinity, at));
     this.#alarm.ringBy(at);
   };
@@ -129,7 +129,7 @@ export class SlotLocks {
   #proceed(): void {
     if (!this.#attempts.has("acquire ahead"))
       this.#ahead.fill((owner, slot) => this.#lockOf(owner, slot).acquireAhead());
-    const now = this.#now;
+    const now = this.#now();
     const due: SlotLock[] = [];
     for (const [lock, at] of this.#dueAt) {
       if (at > now) this.#alarm.ringBy(at);
@@ -167,12 +167,12 @@ export class SlotLocks {
       pauseMs = RENEW_MS;
       if (isTimeout(error)) this.#atOnce = Math.max(this.#atOnce >> 2, LEAST_AT_ONCE);
       others.forget();
-      this.#ahead.rest(this.#now);
+      this.#ahead.rest(this.#now());
       // What waits behind a request that has failed fails with it. Otherwise the waits of a stalled store would add up.
       const behind = [...this.#dueAt.keys()].filter((lock) => lock.lane === lane);
       for (const lock of [...locks, ...behind]) lock.fail(error);
     }
-    const now = this.#now;
+    const now = this.#now();
     // Two nodes stop fencing each other only if one of them waits for longer than an attempt takes.
     const spread = 0.5 + node.random();
     for (const lock of locks) {
@@ -250,7 +250,7 @@ export class SlotLocks {
         expiries.set(lock, standing.expiresAt);
         if (records.canPeek && others.isMember(holder.tenure)) {
           lock.watch(holder);
-          this.#ahead.rest(this.#now);
+          this.#ahead.rest(this.#now());
         }
       } else if (standing && lock.contest(standing.node, tenure.side - standing.side, holder.isTaken === true)) {
         asked.push({ key, holder });
@@ -266,12 +266,12 @@ export class SlotLocks {
 
   async #write(taken: ReadonlyMap<SlotLock, Change>, term: Term, isAhead: boolean): Promise<void> {
     if (term.isOver || taken.size === 0) return;
-    const sentAt = this.#now;
+    const sentAt = this.#now();
     for (const lock of taken.keys()) lock.writing();
-    this.#sweep.ringBy(this.#now + UNUSED_MS);
+    this.#sweep.ringBy(this.#now() + UNUSED_MS);
     const areWritten = await this.#context.records.commit([...taken.values()]);
-    if (isAhead) this.#ahead.wroteAhead(taken.size, this.#now - sentAt, this.#now);
-    else this.#ahead.wroteOnDemand(this.#now - sentAt);
+    if (isAhead) this.#ahead.wroteAhead(taken.size, this.#now() - sentAt, this.#now());
+    else this.#ahead.wroteOnDemand(this.#now() - sentAt);
     for (const [at, [lock, { version }]] of [...taken].entries()) {
       if (areWritten[at] && !term.isOver) lock.acquired(term, version + 1);
     }

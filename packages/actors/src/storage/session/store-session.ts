@@ -112,7 +112,7 @@ export class StoreSession {
       records: slots,
       tenure: this.tenure,
       others: this.#others,
-      mayHaveRival: () => this.#mayHaveRival,
+      mayHaveRival: () => this.#mayHaveRival(),
     });
     node.guard?.().onChange(() => this.#watchAbsent());
   }
@@ -139,7 +139,7 @@ export class StoreSession {
    */
   isPollDue(askedAt: number): boolean {
     const now = this.#node.clock.now();
-    if (this.#mayHaveRival) this.#sharedAt = now;
+    if (this.#mayHaveRival()) this.#sharedAt = now;
     // Each type looks once more after the other cluster has ended.
     const isInUse = this.holds.users > 0 || askedAt < this.#sharedAt + POLL_MS.inUse;
     const everyMs = isInUse ? POLL_MS.inUse * this.tenants.size : POLL_MS.idle;
@@ -278,7 +278,7 @@ export class StoreSession {
     this.tenure.stop();
   }
 
-  get #mayHaveRival(): boolean {
+  #mayHaveRival(): boolean {
     return this.#node.guard?.().mayHaveRival === true || this.#node.clock.now() < this.rivalAt + RIVAL_MS;
   }
 

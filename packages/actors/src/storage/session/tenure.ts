@@ -123,13 +123,13 @@ export class Tenure {
     this.#reject(new Error("the system has shut down"));
   }
 
-  get #isNeeded(): boolean {
+  #isNeeded(): boolean {
     const { isNeeded, node } = this.#context;
     return isNeeded() || this.#awaited !== undefined || node.clock.now() < this.#neededUntil;
   }
 
   #proceed(): void {
-    const isNeeded = this.#isNeeded;
+    const isNeeded = this.#isNeeded();
     if (this.#attempt !== undefined || this.#isStopped || (!isNeeded && this.term === undefined)) return;
     this.#attemptAt = this.#context.node.clock.now();
     this.#attempt = detached(() => (isNeeded ? this.#renew() : this.#remove())).then((pauseMs) => {

@@ -76,23 +76,23 @@ export class Witnesses {
   }
 
   begin(): void {
-    this.#alarm.ringBy(this.#now);
+    this.#alarm.ringBy(this.#now());
   }
 
-  get #now(): number {
+  #now(): number {
     return this.#services.node.clock.now();
   }
 
   /** Whether a node that is no member may be running, and would not ask before it takes a slot. */
-  get #mayHaveRival(): boolean {
-    const isSeen = [...this.#sessions()].some(({ rivalAt }) => this.#now < rivalAt + RIVAL_MS);
+  #mayHaveRival(): boolean {
+    const isSeen = [...this.#sessions()].some(({ rivalAt }) => this.#now() < rivalAt + RIVAL_MS);
     return isSeen || this.#services.node.guard?.().mayHaveRival === true;
   }
 
   #changed(change: ClusterChange): void {
     if (change.kind !== "membership" || isLiving(change.member)) return;
     const { id } = change.member.node;
-    const now = this.#now;
+    const now = this.#now();
     if (change.from !== "down" && this.#mayHaveTaken(id)) this.#lostAt = now;
     this.#witnesses.delete(id);
     for (const [nodeId, times] of this.#promisedAt) {
@@ -104,10 +104,10 @@ export class Witnesses {
   #mayHaveTaken(nodeId: string): boolean {
     const { guard, hasLeft } = this.#services.node;
     const { keepsOneSide = false, mayHaveRival = true, rivalUntil = Infinity } = guard?.() ?? {};
-    if (hasLeft(nodeId) || (keepsOneSide && rivalUntil < this.#now)) return false;
+    if (hasLeft(nodeId) || (keepsOneSide && rivalUntil < this.#now())) return false;
     // A firewall can make a member look dead, but hardly one that has just been without the store, too.
     const vouchedAt = Math.max(...(this.#witnesses.get(nodeId)?.vouchedAt.values() ?? []));
-    return mayHaveRival || vouchedAt < this.#now - LAST_WORD_MS;
+    return mayHaveRival || vouchedAt < this.#now() - LAST_WORD_MS;
   }
 
   #tick(now: number): void {
@@ -161,7 +161,7 @@ export class Witnesses {
     const reach: [string, Reach][] = [];
     for (const session of this.#sessions()) {
       const { aside, tenants, tenure } = session;
-      const works = tenure.worksSince < Infinity && this.#now < tenure.workedAt + TRUST_MS.least + RENEW_MS;
+      const works = tenure.worksSince < Infinity && this.#now() < tenure.workedAt + TRUST_MS.least + RENEW_MS;
       // Its tenure has then expired when it gives its keys up.
       if (works) session.watch(to, WATCH_EVERY_MS);
       for (const owner of [...tenants].filter((each) => asked.has(each.name) && !session.isRefused(each))) {
@@ -172,23 +172,23 @@ export class Witnesses {
     }
     const promised = this.#promisedAt.get(to) ?? new Map<string, number>();
     const said = new Map(reach);
-    for (const name of asked) if (cannotTake(said, name)) promised.set(name, this.#now);
+    for (const name of asked) if (cannotTake(said, name)) promised.set(name, this.#now());
     this.#promisedAt.set(to, promised);
-    this.#send(to, { kind: "response", reach, mayHaveRival: this.#mayHaveRival });
+    this.#send(to, { kind: "response", reach, mayHaveRival: this.#mayHaveRival() });
   }
 
   #extendTrust(session: StoreSession): void {
     const { members, self } = this.#services.node;
     const { isUnavailable, term, workedAt } = session.tenure;
-    if (!isUnavailable || term === undefined || this.#lostAt > workedAt || this.#mayHaveRival) return;
-    let vouchedAt = this.#now;
+    if (!isUnavailable || term === undefined || this.#lostAt > workedAt || this.#mayHaveRival()) return;
+    let vouchedAt = this.#now();
     for (const member of members()) {
       const { id } = member.node;
       // This node may know of a downing before its listeners do.
       if (!isLiving(member) && (id === self.id || this.#witnesses.has(id))) return;
       if (id === self.id || !isLiving(member)) continue;
       vouchedAt = Math.min(vouchedAt, this.#witnesses.get(id)?.vouchedAt.get(session) ?? -Infinity);
-      if (vouchedAt + TRUST_MS.least <= this.#now) return;
+      if (vouchedAt + TRUST_MS.least <= this.#now()) return;
     }
     term.trustUntil(vouchedAt + TRUST_MS.least);
   }

@@ -118,7 +118,7 @@ export class IdentifiedStore implements Store {
 
   async due(query: DueQuery, request?: StoreRequest): Promise<readonly DueAlarm[]> {
     const alarms = await this.#watched(this.#store.due(query, request));
-    if (!this.#isFresh) await this.#show(request);
+    if (!this.#isFresh()) await this.#show(request);
     return alarms;
   }
 
@@ -176,7 +176,7 @@ export class IdentifiedStore implements Store {
     this.onDoubt(true);
   }
 
-  get #isFresh(): boolean {
+  #isFresh(): boolean {
     return this.refusal === undefined && this.#node.clock.now() < this.#shownAt + FRESH_MS;
   }
 
@@ -212,7 +212,7 @@ export class IdentifiedStore implements Store {
     load: (copy: Mark) => Promise<readonly Found[]>,
   ): Promise<readonly Found[]> {
     // A claim can raise a version above its mark.
-    if (this.#isSuspect || !this.#isFresh) await this.compare(request);
+    if (this.#isSuspect || !this.#isFresh()) await this.compare(request);
     if (this.#copy === undefined || this.refusal !== undefined) await this.sign(request);
     for (let isAgain = false; ; isAgain = true) {
       const [{ id, rollbacks }, copy] = [this, this.#copy as Mark];
