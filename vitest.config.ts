@@ -1,6 +1,7 @@
 import { availableParallelism } from "node:os";
 import { transform } from "esbuild";
 import { defineConfig } from "vitest/config";
+import { constantImports } from "./scripts/lib/constant-imports.ts";
 import { results } from "./scripts/lib/results-reporter.ts";
 import { WITHOUT_VARIABLE } from "./scripts/lib/server-report.ts";
 import {
@@ -39,6 +40,23 @@ process.env.NODE_COMPILE_CACHE ??= `${REPOSITORY}/node_modules/.cache/compiled`;
 // No test may ask the metadata service of the machine that it runs on.
 process.env.AWS_EC2_METADATA_DISABLED = "true";
 
+/** For the tests in `packages/` and `adapters/`, which need no build. */
+const ON_SOURCES = {
+  plugins: [constantImports],
+  resolve: {
+    alias: workspacePackages().flatMap((pkg) =>
+      entryPoints(pkg).map(([specifier, source]) => ({
+        find: new RegExp(`^${specifier}$`),
+        replacement: `${REPOSITORY}/${pkg.folder}/${source}`,
+      })),
+    ),
+  },
+};
+/** The other tests load the built packages, as users do. A coverage report needs the sources. */
+const ON_BUILD = process.argv.includes("--coverage") ? ON_SOURCES : {};
+/** Simulated clusters end with their test. With a large young generation, most of their objects are never copied. */
+const FOR_SIMULATIONS = ["--min-semi-space-size=64", "--initial-old-space-size=512", "--single-threaded-gc"];
+
 export default defineConfig({
   plugins: [
     {
@@ -49,15 +67,6 @@ export default defineConfig({
         id.endsWith(".decorated.ts") ? transform(code, { loader: "ts", target: "node22", sourcemap: true }) : undefined,
     },
   ],
-  resolve: {
-    // Unit tests run on the sources; processes that tests start run on what `npm run build` made.
-    alias: workspacePackages().flatMap((pkg) =>
-      entryPoints(pkg).map(([specifier, source]) => ({
-        find: new RegExp(`^${specifier}$`),
-        replacement: `${REPOSITORY}/${pkg.folder}/${source}`,
-      })),
-    ),
-  },
   test: {
     sequence: { sequencer: TestOrder },
     // Against what never comes: on a crowded machine everything takes ten times as long as it does otherwise.
@@ -71,28 +80,43 @@ export default defineConfig({
       ...results("tests"),
     ],
     setupFiles: [`${REPOSITORY}/scripts/lib/test-output.ts`],
+    server: { deps: { external: [/\/(packages|adapters)\/[^/]+\/dist\//] } },
     // Processes that tests start are not measured.
     coverage: {
       include: ["{packages,adapters}/*/src/**/*.ts"],
       reporter: ["text-summary", "html", "json"],
       reportOnFailure: true,
     },
-    // `npm test` runs the first three, in the order of their names. `npm run test:servers` runs the others.
+    // `npm test` runs the first four, in the order of their names. `npm run test:servers` runs the others.
     projects: [
       {
         extends: true,
+        ...ON_BUILD,
         test: {
           name: "processes",
-          include: ["**/*.test.ts"],
-          exclude: [...NOT_HERE, ...SERVER_TESTS, ...UNITS],
+          include: ["integration/**/*.test.ts"],
+          exclude: [...NOT_HERE, ...SERVER_TESTS],
           env: { [WITHOUT_VARIABLE]: "1" },
           maxWorkers: WORKERS,
         },
       },
       {
         extends: true,
+        ...ON_SOURCES,
+        test: {
+          name: "isolated",
+          include: ["**/*.test.ts"],
+          exclude: [...NOT_HERE, ...SERVER_TESTS, ...UNITS, "integration/**"],
+          env: { [WITHOUT_VARIABLE]: "1" },
+          maxWorkers: WORKERS,
+        },
+      },
+      {
+        extends: true,
+        ...ON_SOURCES,
         test: {
           name: "units",
+          execArgv: FOR_SIMULATIONS,
           include: UNITS,
           exclude: [...SERVER_TESTS, ...ACTOR_UNITS],
           env: { [WITHOUT_VARIABLE]: "1" },
@@ -105,8 +129,10 @@ export default defineConfig({
       },
       {
         extends: true,
+        ...ON_SOURCES,
         test: {
           name: "units-actors",
+          execArgv: FOR_SIMULATIONS,
           include: ACTOR_UNITS,
           exclude: SERVER_TESTS,
           env: { [WITHOUT_VARIABLE]: "1" },
@@ -120,6 +146,7 @@ export default defineConfig({
       },
       {
         extends: true,
+        ...ON_BUILD,
         test: {
           name: "servers-adapters",
           include: [SUITE_TESTS],
@@ -132,6 +159,7 @@ export default defineConfig({
       },
       {
         extends: true,
+        ...ON_BUILD,
         test: {
           name: "servers-system",
           include: SERVER_TESTS,
@@ -144,8 +172,10 @@ export default defineConfig({
       },
       {
         extends: true,
+        ...ON_SOURCES,
         test: {
           name: "servers-computing",
+          execArgv: FOR_SIMULATIONS,
           include: COMPUTING_TESTS,
           exclude: LEFT_OUT,
           sequence: { groupOrder: 4 },
@@ -157,6 +187,7 @@ export default defineConfig({
       },
       {
         extends: true,
+        ...ON_BUILD,
         test: {
           name: "servers-alone",
           include: LONE_TESTS,

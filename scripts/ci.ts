@@ -67,9 +67,11 @@ const discoveryBenchmarks: Step[] = [
     command: run("bench", "--", "discovery", "--registry", registry, "--quick"),
   }));
 
+/** Beside the tests, a second process would get no processor, and would only optimise the same code again. */
+const workers = only === undefined && !nightly ? ["--workers", "1"] : [];
 const simulation = (name: string, options: string): Step => ({
   name,
-  command: ["node", "integration/tools/simulate/main.ts", ...options.split(" ")],
+  command: ["node", "integration/tools/simulate/main.ts", ...workers, ...options.split(" ")],
 });
 
 /** No result of these depends on time, so they run while the tests wait for servers. */

@@ -34,7 +34,7 @@ export const LONE_TESTS = ["**/*.alone.test.ts", "**/*.alone.nightly.test.ts"];
 
 /** Slow tests that only compute, most of them in virtual time. They get the processor time that the others leave. */
 export const COMPUTING_TESTS = [
-  "packages/!(conformance)/test/**/*.slow.test.ts",
+  "packages/!(conformance)/test/**/*.{slow,nightly}.test.ts",
   "integration/tools/simulate/mutants.slow.test.ts",
 ];
 

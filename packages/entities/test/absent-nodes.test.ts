@@ -3,6 +3,7 @@ import { actorsOf } from "@rollcall/cluster/extension";
 import { expect, it } from "vitest";
 import { leaveWithin } from "../../cluster/test/sides/leave-within.js";
 import { unplug } from "../../cluster/test/sides/support.js";
+import { seeds } from "../../membership/test/support/seeds.js";
 import { silentWorld } from "./support/silent-world.js";
 import { StoredWorld } from "./support/stored-world.js";
 
@@ -70,7 +71,7 @@ it("the tenure of a node that crashes during an outage of the store expires from
   expect(await world.clock.settle(first.boxes.get("a").add(), 300)).toBe(2);
 });
 
-it.for([1, 2, 3, 4])("a new host asks another one about its store if the first goes down (seed %i)", async (seed) => {
+it.for(seeds(4))("a new host asks another one about its store if the first goes down (seed %i)", async (seed) => {
   await using world = new StoredWorld({}, { seed });
   const [first, silent] = [await world.add(), await world.add()];
   await world.outcome(first.boxes.get("a").add());

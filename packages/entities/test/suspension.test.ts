@@ -11,6 +11,7 @@ import {
 import { DistributedActor, isSafeToRepeat, withOptions } from "@rollcall/cluster/actors";
 import { describe, expect, it } from "vitest";
 import { cutOff, formed, hostsOf, isUp, worldWith } from "../../cluster/test/sides/support.js";
+import { seeds } from "../../membership/test/support/seeds.js";
 import type { Simulation } from "../../testkit/test/support/simulation.js";
 import { entities } from "../src/index.js";
 
@@ -203,7 +204,7 @@ describe("a node that is cut off with what it owns", () => {
 });
 
 describe("a node that wakes from a pause", () => {
-  it.each([1, 2, 3, 4])("it begins no call if it was replaced, whatever runs first (seed %i)", async (seed) => {
+  it.each(seeds(4))("it begins no call if it was replaced, whatever runs first (seed %i)", async (seed) => {
     await using world = worldWith(leaseMajority(), { seed });
     const systems = await formed(world, 3);
     const { add, here, onFirst, takenOver } = await owned(world, systems);

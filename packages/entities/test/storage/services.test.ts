@@ -6,6 +6,7 @@ import { entities, workers } from "@rollcall/entities";
 import { schedule } from "@rollcall/schedule";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it, vi } from "vitest";
+import { seeds } from "../../../membership/test/support/seeds.js";
 
 const TTL_MS = 15_000;
 const REFUSED = 'its records belong to the service "production". Give "staging" another schema';
@@ -101,7 +102,7 @@ describe("another service on the same database", () => {
     expect(ran).not.toHaveBeenCalled();
   });
 
-  it.each([1, 2, 3, 4, 5])("that starts at the same time does not share the records (seed %i)", async (seed) => {
+  it.each(seeds(5))("that starts at the same time does not share the records (seed %i)", async (seed) => {
     await using world = new Services({ seed });
     const nodes = [await world.node("production"), await world.node("staging")];
     const results = [];
