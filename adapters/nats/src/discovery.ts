@@ -23,7 +23,7 @@ export function createDiscovery(options: NatsDiscoveryOptions, open?: OpenBus): 
   const name = `nats(${checked.service})`;
   const subjects = subjectsOf(checked.prefix, checked.service);
   const buses = new OpenBuses(name, open ?? busOpener(name, subjects.all, random, checked));
-  const setup: Setup = { ...checked, name, subjects, clock, random, open: buses.open };
+  const setup: Setup = { ...checked, name, subjects, clock, random, open: buses.open, ownLeases: new Set() };
   const lastSession: LastSession = { leases: [] };
   // A lookup has no later listing to complete it, so it collects answers for the whole time.
   const lookup = (request: SessionRequest) =>

@@ -41,6 +41,7 @@ export function natsRegistration(self: ServiceInstance, setup: Setup): Registrat
     renewMs: ttlMs / HEARTBEATS,
     timeoutMs: allStepsMs(setup),
     async register(_, { signal, lost }) {
+      setup.ownLeases.add(lease.lease);
       await disconnect();
       denied = undefined;
       const opened = await setup.open(signal, {
@@ -91,7 +92,10 @@ export function natsRegistration(self: ServiceInstance, setup: Setup): Registrat
       denied = undefined;
       await say(bus, subjects.bye, bye);
     },
-    close: disconnect,
+    close() {
+      setup.ownLeases.delete(lease.lease);
+      return disconnect();
+    },
   };
 }
 

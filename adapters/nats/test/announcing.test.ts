@@ -200,6 +200,17 @@ describe("announcements", () => {
     await world.clock.advance(60_000);
     expect(browsing.listings.map((listing) => listing.map(({ id }) => id))).toEqual([[], ["zzz"], ["n1"]]);
   });
+
+  it("two running processes with one endpoint each list the other, whichever responds last", async () => {
+    const world = new World();
+    const discoveries = [world.discovery(), world.discovery()];
+    for (const [at, discovery] of discoveries.entries()) {
+      await world.clock.settle(discovery.announce({ host: "10.0.0.1", port: 7337, id: `n${at}` }));
+    }
+    const views = discoveries.map((discovery) => world.browse({}, discovery));
+    await world.clock.advance(60_000);
+    expect(views.map(({ ids }) => ids)).toEqual([["n1"], ["n0"]]);
+  });
 });
 
 it("a change of ready reaches subscribers, and a goodbye is not doubted", async () => {

@@ -99,16 +99,18 @@ export class Browser {
     if (message.noSubscribers) this.#collector?.noResponders();
     else {
       this.#collector?.answer();
-      this.#received(message);
+      this.#received(message, true);
     }
   }
 
-  #received({ data }: BusMessage): void {
+  #received({ data }: BusMessage, isAnswer = false): void {
     if (this.#over) return;
     this.#heardAt = this.#setup.clock.now();
     try {
       const lease = decodeAlive(data);
-      const heard = this.#leaseTable.heard(lease, this.#heardAt);
+      // Answers have no order. If processes with one endpoint each listed themselves, none would notice the conflict.
+      const isOldest = isAnswer && this.#setup.ownLeases.has(lease.lease);
+      const heard = this.#leaseTable.heard(lease, this.#heardAt, isOldest);
       if (heard === "full") this.#report(overflow(this.#setup));
       if (heard === "changed") {
         this.#removals.delete(lease.instance);

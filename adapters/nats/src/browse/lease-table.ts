@@ -14,7 +14,7 @@ export type Heard = "changed" | "renewed" | "ignored" | "full";
 export class LeaseTable {
   readonly #max: number;
   /** In order of arrival. */
-  readonly #entries = new Map<string, Entry>();
+  #entries = new Map<string, Entry>();
   /** Withdrawn leases, with the time until which a late announcement of theirs is ignored. */
   readonly #tombstones = new Map<string, number>();
 
@@ -22,13 +22,16 @@ export class LeaseTable {
     this.#max = max;
   }
 
-  heard(lease: Lease, now: number): Heard {
+  /** @param isOldest whether an unknown lease counts as the first that arrived */
+  heard(lease: Lease, now: number, isOldest = false): Heard {
     const key = lease.lease;
     if (this.#tombstones.has(key)) return "ignored";
     const known = this.#entries.get(key);
     if (known === undefined && this.#entries.size >= this.#max) return "full";
     const print = JSON.stringify(lease.instance);
-    this.#entries.set(key, { lease, print, expiresAt: now + lease.ttlMs });
+    const entry = { lease, print, expiresAt: now + lease.ttlMs };
+    if (known === undefined && isOldest) this.#entries = new Map([[key, entry], ...this.#entries]);
+    else this.#entries.set(key, entry);
     return known?.print === print ? "renewed" : "changed";
   }
 

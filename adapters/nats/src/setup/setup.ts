@@ -11,6 +11,8 @@ export interface Setup extends CheckedOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly open: OpenBus;
+  /** The ids of the leases that this discovery announces. */
+  readonly ownLeases: Set<string>;
 }
 
 /** Time for a function in the option `auth`, which may ask a service for a token. */
