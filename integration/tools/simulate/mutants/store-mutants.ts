@@ -25,7 +25,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: STORE_RULES.durable,
     fault: "the error of a method does not wait for earlier writes",
-    file: `${STORAGE}/gate/turn.ts`,
+    file: `${STORAGE}/gate/output-gate.ts`,
     edits: [["this.gate.undo(this);", "this.gate.undo(this);\nreturn this.#end.fail(thrown);"]],
   },
   {
@@ -49,7 +49,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: STORE_RULES.undone,
     fault: "the writes of a method that throws are committed",
-    file: `${STORAGE}/gate/turn.ts`,
+    file: `${STORAGE}/gate/output-gate.ts`,
     edits: [["this.gate.undo(this);", ""]],
   },
   {

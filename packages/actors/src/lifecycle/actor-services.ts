@@ -15,6 +15,7 @@ import { Interception } from "../interception/interception.js";
 import type { BatchReader, BatchWriter } from "../values/value-batch.js";
 import { wholeBytes } from "../wire/outgoing.js";
 import type { ActorCell } from "./actor-cell.js";
+import { HandoverTally } from "./handover-tally.js";
 import { WaitingBytes } from "./waiting-bytes.js";
 
 /** Handles the messages of one topic. */
@@ -54,56 +55,6 @@ export interface VirtualActors {
   readonly hasSlowHooks?: (name: string) => boolean;
   /** Whether an actor is a worker whose stop waits for `run`. */
   readonly awaitsRun?: (name: string) => boolean;
-}
-
-/** How far a node that leaves has come with its singletons and entities. */
-class HandoverTally {
-  /** When the handover of a leaving node has to be over, by the node's clock. */
-  deadline = Infinity;
-  /** Whether the node leaves. States that are lost before do not count. */
-  hasBegun = false;
-  /** Number of handovers in progress. */
-  pending = 0;
-  lostStates = 0;
-  /** Above 0 if a call, a hook or the run of a job was given up, or if an actor failed while it stopped. */
-  cutActors = 0;
-  /** The highest `hookTimeoutMs` of all types. A handover may take that long. */
-  longestHookMs = 0;
-  /** Number of singletons and entities that run. */
-  instances = 0;
-
-  /** @internal */
-  begin(): void {
-    this.hasBegun = true;
-  }
-
-  /** @internal */
-  endBy(deadline: number): void {
-    this.deadline = deadline;
-  }
-
-  /** @internal */
-  allowHooks(timeoutMs: number): void {
-    this.longestHookMs = Math.max(this.longestHookMs, timeoutMs);
-  }
-
-  /** @internal */
-  countPending(change: 1 | -1): void {
-    this.pending += change;
-  }
-
-  /** @internal */
-  countInstances(change: 1 | -1): void {
-    this.instances += change;
-  }
-
-  cut(): void {
-    if (this.hasBegun) this.cutActors++;
-  }
-
-  lose(states: number): void {
-    if (this.hasBegun) this.lostStates += states;
-  }
 }
 
 /** Tells the sender of a message that this node does not use the extension. The message is the topic. */

@@ -13,8 +13,7 @@ import type { Waking } from "../alarms/alarm-timers.js";
 import { type AlarmHook, InstanceAlarms } from "../alarms/instance-alarms.js";
 import { Contents } from "../gate/contents.js";
 import type { OpenRecord } from "../gate/open-record.js";
-import { OutputGate } from "../gate/output-gate.js";
-import { Turn } from "../gate/turn.js";
+import { OutputGate, Turn } from "../gate/output-gate.js";
 import type { LiveBytes } from "../io/live-bytes.js";
 import { DurableHandle } from "./durable-handle.js";
 import { type Migration, migrate } from "./migrations.js";
@@ -157,7 +156,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
     this.#type.ended(this);
   }
 
-  begin(end: CallEnd): Turn<OutputGate> | null {
+  begin(end: CallEnd): Turn | null {
     const { queue } = this;
     if (this.permit.isOverdue && this.permit.state() === "lost") return this.#refuseUnowned(end);
     if (queue === undefined || queue.waiting === 0) return new Turn(this, end);

@@ -1,4 +1,4 @@
-import type { Turn } from "../gate/turn.js";
+import type { Turn } from "../gate/output-gate.js";
 
 /** Notes in the record what has become of a method. Each note is in the same commit as the writes that it tells of. */
 export interface Outcomes {

@@ -1,9 +1,8 @@
 import { type ActorErrorCode, isActorError } from "../../actor-error.js";
 import type { SentCall, Ticket } from "../../interception/output-scope.js";
-import type { OutputGate } from "../gate/output-gate.js";
+import type { OutputGate, Turn } from "../gate/output-gate.js";
 import type { Cursor, Rejection } from "../gate/section-forms.js";
 import type { SharedRules } from "../gate/section-values.js";
-import type { Turn } from "../gate/turn.js";
 import { runOnce, Turns } from "../once/run-once.js";
 import { interrupted, storeError } from "../once/stored-errors.js";
 
