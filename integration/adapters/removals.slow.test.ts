@@ -155,8 +155,8 @@ describe.skipIf(!consul)("with Consul", () => {
     await using discovery = consulDiscovery({ service, url, checkIntervalMs: 100 });
     const reports: string[] = [];
     await discovery.announce({ host, port: 1 }, { report: ({ message }) => void reports.push(message) });
-    // Twice, because the agent's first full sync can repair one restore.
-    for (let round = 0; round < 2; round++) {
+    // A sync of the agent can repair a restore before the announcer notices it.
+    for (let round = 0; round < 20 && reports.length === 0; round++) {
       expect((await fetch(`${url}/v1/snapshot`, { method: "PUT", body })).status).toBe(200);
       await expect.poll(() => discovery.lookup(), PATIENCE).toHaveLength(1);
     }
