@@ -85,6 +85,8 @@ it.each(["esm", "cjs"] as const)("a minified bundle as %s needs no other file", 
     bundle: true,
     minify: true,
     keepNames: true,
+    // As for packages in node_modules, about which esbuild does not warn.
+    logLevel: "error",
     platform: "node",
   });
   const writer = start("a", 2, outfile);

@@ -31,6 +31,8 @@ export class ScriptedClient implements ConsulClient {
     check: { pass: (options) => this.#call("pass", options) },
   };
 
+  readonly #counts = new Map<ClientCall["method"], number>();
+
   /** Whether the token may read the service. */
   mayRead = () => true;
 
@@ -51,13 +53,15 @@ export class ScriptedClient implements ConsulClient {
   async #call(method: ClientCall["method"], given: object): Promise<unknown> {
     const call = { method, options: given as ClientCall["options"] };
     this.calls.push(call);
+    const number = (this.#counts.get(method) ?? 0) + 1;
+    this.#counts.set(method, number);
     const cancelled = new Promise<never>((_, reject) => {
       (call.options.ctx as EventEmitter).once("cancel", () => {
         this.cancelled.push(call);
         reject(new Error("request aborted"));
       });
     });
-    return Promise.race([(async () => this.script(call, this.of(method).length))(), cancelled]);
+    return Promise.race([(async () => this.script(call, number))(), cancelled]);
   }
 }
 
