@@ -7,6 +7,7 @@ import { WITHOUT_VARIABLE } from "./scripts/lib/server-report.ts";
 import {
   COMPUTING_TESTS,
   LONE_TESTS,
+  MIXED_TESTS,
   NIGHTLY_TESTS,
   PACKED_TESTS,
   SCAFFOLDED_TESTS,
@@ -34,6 +35,8 @@ const NOT_HERE = ["**/{node_modules,dist,.cache}/**", SCAFFOLDED_TESTS, PACKED_T
 const LEFT_OUT = [...NOT_HERE, ...(process.env[WITHOUT_NIGHTLY_VARIABLE] ? NIGHTLY_TESTS : [])];
 /** More than there are processors, as many tests wait for time to pass, or for processes that they have started. */
 const WORKERS = availableParallelism() + 3;
+/** Each of these tests starts several processes, and another project runs at the same time. */
+const SYSTEM_WORKERS = Math.min(Math.ceil(availableParallelism() / 2), 4);
 
 // Tests start hundreds of processes, which would each strip the types of the same files and compile them.
 process.env.NODE_COMPILE_CACHE ??= `${REPOSITORY}/node_modules/.cache/compiled`;
@@ -163,10 +166,21 @@ export default defineConfig({
         test: {
           name: "servers-system",
           include: SERVER_TESTS,
-          exclude: [...LEFT_OUT, ...LONE_TESTS, ...COMPUTING_TESTS, SUITE_TESTS],
+          exclude: [...LEFT_OUT, ...LONE_TESTS, ...COMPUTING_TESTS, ...MIXED_TESTS, SUITE_TESTS],
           sequence: { groupOrder: 3 },
-          // Each file starts several processes, and the suites of adapters run at the same time.
-          maxWorkers: Math.min(Math.ceil(availableParallelism() / 2), 4),
+          maxWorkers: SYSTEM_WORKERS,
+          maxConcurrency: 8,
+        },
+      },
+      {
+        extends: true,
+        ...ON_BUILD,
+        test: {
+          name: "servers-mixed",
+          include: MIXED_TESTS,
+          exclude: [...LEFT_OUT, ...LONE_TESTS],
+          sequence: { groupOrder: 3 },
+          maxWorkers: SYSTEM_WORKERS,
           maxConcurrency: 8,
         },
       },

@@ -74,32 +74,30 @@ const simulation = (name: string, options: string): Step => ({
   command: ["node", "integration/tools/simulate/main.ts", ...workers, ...options.split(" ")],
 });
 
-/** No result of these depends on time, so they run while the tests wait for servers. */
-const background = [
-  ...part(
-    "checks",
-    { name: "types of integration tests", command: ["tsc", "-p", "integration"] },
-    { name: "unused code", command: run("check:unused") },
-    { name: "supply chain", command: run("check:supply-chain") },
-    { name: "bills of materials", command: run("sbom") },
-    { name: "examples", command: ["node", "scripts/check-examples.ts"] },
-    { name: "page on configuration", command: run("docs:reference", "--", "--check") },
-    { name: "documentation", command: run("docs:build") },
-  ),
-  ...part(
-    "simulations",
-    simulation("simulation", "--seeds 300"),
-    simulation("small clusters", "--seeds 1000 --nodes 2-5 --steps 8"),
-    simulation("sides", "--sides --seeds 200 --nodes 2-14"),
-    simulation("large sides", "--sides --seeds 12 --nodes 15-200"),
-    simulation("outages", "--outages --seeds 200 --nodes 1-14"),
-    simulation("large outages", "--outages --seeds 4 --nodes 15-200"),
-    simulation("planned moves", "--planned --seeds 200"),
-    simulation("misbehaving programs", "--misbehaving --seeds 24 --twice 24"),
-    simulation("stored actors", "--stored --seeds 16 --twice 16"),
-    simulation("transfers", "--transfers --seeds 8 --twice 8"),
-  ),
-];
+// No result of the checks and the simulations depends on time, so they run while the tests wait.
+const checks = part(
+  "checks",
+  { name: "types of integration tests", command: ["tsc", "-p", "integration"] },
+  { name: "unused code", command: run("check:unused") },
+  { name: "supply chain", command: run("check:supply-chain") },
+  { name: "bills of materials", command: run("sbom") },
+  { name: "examples", command: ["node", "scripts/check-examples.ts"] },
+  { name: "page on configuration", command: run("docs:reference", "--", "--check") },
+  { name: "documentation", command: run("docs:build") },
+);
+const simulations = part(
+  "simulations",
+  simulation("simulation", "--seeds 300"),
+  simulation("small clusters", "--seeds 1000 --nodes 2-5 --steps 8"),
+  simulation("sides", "--sides --seeds 200 --nodes 2-14"),
+  simulation("large sides", "--sides --seeds 12 --nodes 15-200"),
+  simulation("outages", "--outages --seeds 200 --nodes 1-14"),
+  simulation("large outages", "--outages --seeds 4 --nodes 15-200"),
+  simulation("planned moves", "--planned --seeds 200"),
+  simulation("misbehaving programs", "--misbehaving --seeds 24 --twice 24"),
+  simulation("stored actors", "--stored --seeds 16 --twice 16"),
+  simulation("transfers", "--transfers --seeds 8 --twice 8"),
+);
 
 const nightlySteps = [
   ...part(
@@ -130,6 +128,7 @@ if (fetching?.pid !== undefined) setPriority(fetching.pid, constants.priority.PR
 const startedAt = performance.now();
 const results = await runSteps([{ name: "build", command: run("build") }]);
 if (allPassed(results)) {
+  const simulated = runSteps(simulations, only === undefined);
   results.push(...(await runSteps(part("tests", { name: "npm test", command: ["npm", "test", "--silent"], env }))));
   // Only now, so that npm test has shown that it needs none of them.
   const installs = OTHER_PROJECTS.map(
@@ -139,7 +138,7 @@ if (allPassed(results)) {
     }),
   );
   results.push(...(await runSteps(part("checks", ...installs))));
-  const beside = runSteps(background, only === undefined);
+  const checked = runSteps(checks, only === undefined);
   const steps = await runSteps([
     ...part("servers", {
       name: "servers",
@@ -149,7 +148,7 @@ if (allPassed(results)) {
     // After the servers, because it needs Consul.
     ...part("packages", { name: "packages", command: run("check:packages"), env }),
   ]);
-  results.push(...steps, ...(await beside));
+  results.push(...steps, ...(await checked), ...(await simulated));
   // Alone. Fails when calls or actors cost several times their limits.
   const calls = part("packages", {
     name: "benchmark of calls",

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { chosenTests } from "./lib/chosen-tests.ts";
 import { printReport, REPORT_VARIABLE, requiredServers } from "./lib/server-report.ts";
 import { allPassed, runSteps, summary } from "./lib/steps.ts";
-import { COMPUTING_TESTS, isIn, LONE_TESTS, SERVER_TESTS, serversOf, suiteOf } from "./lib/test-groups.ts";
+import { COMPUTING_TESTS, isIn, LONE_TESTS, MIXED_TESTS, SERVER_TESTS, serversOf, suiteOf } from "./lib/test-groups.ts";
 import { ONLY_TESTS_FAILED } from "./lib/unsteady.ts";
 
 const HELP = `npm run test:servers -- [part of a path …] [options of vitest]
@@ -61,7 +61,8 @@ async function main(): Promise<number> {
   };
   // Tests of real servers and processes wait most of the time, and need a processor at once when the wait ends. So few
   // of them run at a time, and the tests that only compute fill the gaps.
-  const together = await Promise.all([run("servers-adapters"), run("servers-system"), run("servers-computing", true)]);
+  const suites = async () => [...(await run("servers-adapters")), ...(await run("servers-mixed"))];
+  const together = await Promise.all([suites(), run("servers-system"), run("servers-computing", true)]);
   const tests = [...together.flat(), ...(await run("servers-alone"))];
   // A part of the tests uses only a part of the servers. A test still fails if its required server is missing.
   const usedAll = printReport(report, given.length === 0 ? requiredServers() : []);
@@ -74,5 +75,6 @@ async function main(): Promise<number> {
 function projectOf(file: string): string {
   if (isIn(LONE_TESTS, file)) return "servers-alone";
   if (isIn(COMPUTING_TESTS, file)) return "servers-computing";
+  if (isIn(MIXED_TESTS, file)) return "servers-mixed";
   return suiteOf(file) === undefined ? "servers-system" : "servers-adapters";
 }

@@ -22,6 +22,9 @@ export const SUITES: Readonly<Record<string, readonly string[]>> = {
 /** The tests of all {@link SUITES}. */
 export const SUITE_TESTS = `integration/adapters/{${Object.keys(SUITES).join(",")}}/**/*.test.ts`;
 
+/** Tests across servers or releases. They take the place of the suites when those have ended. */
+export const MIXED_TESTS = ["integration/adapters/*.{slow,nightly}.test.ts", "integration/released/**/*.test.ts"];
+
 /** Tests that take long and rarely fail. `npm run ci` leaves them to `npm run ci -- --nightly`. */
 export const NIGHTLY_TESTS = [
   "**/*.nightly.test.ts",
@@ -45,7 +48,7 @@ export const SERVER_TESTS = [
   ...LONE_TESTS,
   SUITE_TESTS,
   "integration/extensions/{management,prometheus}/**/*.test.ts",
-  "integration/released/**/*.test.ts",
+  ...MIXED_TESTS,
   "integration/system/{leases,platforms,record,rolling-restart,shutdown}/**/*.test.ts",
 ];
 
