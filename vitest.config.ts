@@ -57,6 +57,7 @@ const ON_SOURCES = {
 };
 /** The other tests load the built packages, as users do. A coverage report needs the sources. */
 const ON_BUILD = process.argv.includes("--coverage") ? ON_SOURCES : {};
+const BUILD_FIRST = `${REPOSITORY}/scripts/lib/build-first.ts`;
 /** Simulated clusters end with their test. With a large young generation, most of their objects are never copied. */
 const FOR_SIMULATIONS = ["--min-semi-space-size=64", "--initial-old-space-size=512", "--single-threaded-gc"];
 
@@ -97,6 +98,7 @@ export default defineConfig({
         ...ON_BUILD,
         test: {
           name: "processes",
+          globalSetup: BUILD_FIRST,
           include: ["integration/**/*.test.ts"],
           exclude: [...NOT_HERE, ...SERVER_TESTS],
           env: { [WITHOUT_VARIABLE]: "1" },
@@ -152,6 +154,7 @@ export default defineConfig({
         ...ON_BUILD,
         test: {
           name: "servers-adapters",
+          globalSetup: BUILD_FIRST,
           include: [SUITE_TESTS],
           exclude: [...LEFT_OUT, ...LONE_TESTS],
           sequence: { groupOrder: 2 },
@@ -165,6 +168,7 @@ export default defineConfig({
         ...ON_BUILD,
         test: {
           name: "servers-system",
+          globalSetup: BUILD_FIRST,
           include: SERVER_TESTS,
           exclude: [...LEFT_OUT, ...LONE_TESTS, ...COMPUTING_TESTS, ...MIXED_TESTS, SUITE_TESTS],
           sequence: { groupOrder: 3 },
@@ -177,6 +181,7 @@ export default defineConfig({
         ...ON_BUILD,
         test: {
           name: "servers-mixed",
+          globalSetup: BUILD_FIRST,
           include: MIXED_TESTS,
           exclude: [...LEFT_OUT, ...LONE_TESTS],
           sequence: { groupOrder: 3 },
@@ -204,6 +209,7 @@ export default defineConfig({
         ...ON_BUILD,
         test: {
           name: "servers-alone",
+          globalSetup: BUILD_FIRST,
           include: LONE_TESTS,
           exclude: LEFT_OUT,
           sequence: { groupOrder: 5 },

@@ -72,7 +72,7 @@ export const serversOf = (files: readonly string[]) => [
   ...new Set(files.flatMap((file) => SUITES[suiteOf(file) ?? ""] ?? [])),
 ];
 
-/** Tests below these folders load built packages, start processes that do, or read a program that the build embeds. */
+/** Tests below these folders load built packages, or read a program that the build embeds. */
 const ON_THE_BUILD = [
   "adapters/sqlite/",
   "integration/",
