@@ -1,18 +1,21 @@
 import { availableParallelism } from "node:os";
 import { transform } from "esbuild";
-import { defineConfig } from "vitest/config";
+import { defineConfig, type TestProjectConfiguration } from "vitest/config";
 import { constantImports } from "./scripts/lib/constant-imports.ts";
 import { results } from "./scripts/lib/results-reporter.ts";
 import { WITHOUT_VARIABLE } from "./scripts/lib/server-report.ts";
 import {
-  COMPUTING_TESTS,
+  CLUSTER_TEST,
+  DOCS_TESTS,
   LONE_TESTS,
   MIXED_TESTS,
   NIGHTLY_TESTS,
   PACKED_TESTS,
   SCAFFOLDED_TESTS,
-  SERVER_TESTS,
+  SIMULATION_TESTS,
+  SLOW_TESTS,
   SUITE_TESTS,
+  TOOLING_TESTS,
   WITHOUT_NIGHTLY_VARIABLE,
 } from "./scripts/lib/test-groups.ts";
 import { TestOrder } from "./scripts/lib/test-order.ts";
@@ -61,6 +64,20 @@ const BUILD_FIRST = `${REPOSITORY}/scripts/lib/build-first.ts`;
 /** Simulated clusters end with their test. With a large young generation, most of their objects are never copied. */
 const FOR_SIMULATIONS = ["--min-semi-space-size=64", "--initial-old-space-size=512", "--single-threaded-gc"];
 
+/** A project of tests in `integration/` that need only Node.js. */
+const withProcesses = (name: string, include: string, exclude: readonly string[] = []): TestProjectConfiguration => ({
+  extends: true,
+  ...ON_BUILD,
+  test: {
+    name,
+    globalSetup: BUILD_FIRST,
+    include: [include],
+    exclude: [...NOT_HERE, ...SLOW_TESTS, ...exclude],
+    env: { [WITHOUT_VARIABLE]: "1" },
+    maxWorkers: WORKERS,
+  },
+});
+
 export default defineConfig({
   plugins: [
     {
@@ -91,27 +108,16 @@ export default defineConfig({
       reporter: ["text-summary", "html", "json"],
       reportOnFailure: true,
     },
-    // `npm test` runs the first four, in the order of their names. `npm run test:servers` runs the others.
+    // The first word of a name says which script runs the project: "quick" is `npm test`, "docs" is `test:docs`.
     projects: [
-      {
-        extends: true,
-        ...ON_BUILD,
-        test: {
-          name: "processes",
-          globalSetup: BUILD_FIRST,
-          include: ["integration/**/*.test.ts"],
-          exclude: [...NOT_HERE, ...SERVER_TESTS],
-          env: { [WITHOUT_VARIABLE]: "1" },
-          maxWorkers: WORKERS,
-        },
-      },
+      withProcesses("quick-cluster", CLUSTER_TEST),
       {
         extends: true,
         ...ON_SOURCES,
         test: {
-          name: "isolated",
+          name: "quick-isolated",
           include: ["**/*.test.ts"],
-          exclude: [...NOT_HERE, ...SERVER_TESTS, ...UNITS, "integration/**"],
+          exclude: [...NOT_HERE, ...SLOW_TESTS, ...UNITS, "integration/**"],
           env: { [WITHOUT_VARIABLE]: "1" },
           maxWorkers: WORKERS,
         },
@@ -120,10 +126,10 @@ export default defineConfig({
         extends: true,
         ...ON_SOURCES,
         test: {
-          name: "units",
+          name: "quick-units",
           execArgv: FOR_SIMULATIONS,
           include: UNITS,
-          exclude: [...SERVER_TESTS, ...ACTOR_UNITS],
+          exclude: [...SLOW_TESTS, ...ACTOR_UNITS],
           env: { [WITHOUT_VARIABLE]: "1" },
           maxWorkers: WORKERS,
           // Starting a process for each file would take half of the time.
@@ -136,10 +142,10 @@ export default defineConfig({
         extends: true,
         ...ON_SOURCES,
         test: {
-          name: "units-actors",
+          name: "quick-units-actors",
           execArgv: FOR_SIMULATIONS,
           include: ACTOR_UNITS,
-          exclude: SERVER_TESTS,
+          exclude: SLOW_TESTS,
           env: { [WITHOUT_VARIABLE]: "1" },
           sequence: { groupOrder: 1 },
           // These tests rarely wait, and each further process has to optimise the same code again.
@@ -149,6 +155,9 @@ export default defineConfig({
           setupFiles: [`${REPOSITORY}/packages/actors/test/support/with-actors.ts`],
         },
       },
+      withProcesses("integration", "integration/**/*.test.ts", [CLUSTER_TEST, DOCS_TESTS, TOOLING_TESTS]),
+      withProcesses("docs", DOCS_TESTS),
+      withProcesses("tooling", TOOLING_TESTS),
       {
         extends: true,
         ...ON_BUILD,
@@ -169,8 +178,8 @@ export default defineConfig({
         test: {
           name: "servers-system",
           globalSetup: BUILD_FIRST,
-          include: SERVER_TESTS,
-          exclude: [...LEFT_OUT, ...LONE_TESTS, ...COMPUTING_TESTS, ...MIXED_TESTS, SUITE_TESTS],
+          include: SLOW_TESTS,
+          exclude: [...LEFT_OUT, ...LONE_TESTS, ...SIMULATION_TESTS, ...MIXED_TESTS, SUITE_TESTS],
           sequence: { groupOrder: 3 },
           maxWorkers: SYSTEM_WORKERS,
           maxConcurrency: 8,
@@ -193,13 +202,15 @@ export default defineConfig({
         extends: true,
         ...ON_SOURCES,
         test: {
-          name: "servers-computing",
+          name: "simulations",
+          globalSetup: BUILD_FIRST,
           execArgv: FOR_SIMULATIONS,
-          include: COMPUTING_TESTS,
+          include: SIMULATION_TESTS,
           exclude: LEFT_OUT,
+          env: { [WITHOUT_VARIABLE]: "1" },
           sequence: { groupOrder: 4 },
           maxWorkers: availableParallelism(),
-          // With their low priority, these tests can stand still for minutes.
+          // CI gives these tests a low priority, so they can stand still for minutes.
           testTimeout: 900_000,
           hookTimeout: 900_000,
         },

@@ -6,6 +6,7 @@ import { spawn } from "node:child_process";
 import { constants, setPriority } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import type { TestScript } from "./lib/chosen-tests.ts";
 import {
   clearResults,
   closingLine,
@@ -16,7 +17,7 @@ import {
   readRuns,
 } from "./lib/results.ts";
 import { REPORT_VARIABLE, requiredServers } from "./lib/server-report.ts";
-import { allPassed, runSteps, type Step, summary } from "./lib/steps.ts";
+import { allPassed, BUILD, runSteps, type Step, summary } from "./lib/steps.ts";
 import { isIn, NIGHTLY_TESTS, SUITES, WITHOUT_NIGHTLY_VARIABLE } from "./lib/test-groups.ts";
 import { runAgain } from "./lib/unsteady.ts";
 import { OTHER_PROJECTS, REPOSITORY } from "./lib/workspace.ts";
@@ -55,6 +56,8 @@ const env = {
 };
 const run = (...command: string[]): Step["command"] => ["npm", "run", "--silent", ...command];
 
+const tests = (script: TestScript, ...args: string[]): Step => ({ name: script, command: run(script, ...args), env });
+
 /** Benchmarks of the registries that this run requires. */
 const discoveryBenchmarks: Step[] = [
   ["etcd-new", "etcd"] as const,
@@ -77,6 +80,9 @@ const simulation = (name: string, options: string): Step => ({
 // No result of the checks and the simulations depends on time, so they run while the tests wait.
 const checks = part(
   "checks",
+  { name: "lint", command: run("lint") },
+  { name: "dependencies", command: run("check:dependencies") },
+  { name: "types of tests", command: ["tsc", "-p", "."] },
   { name: "types of integration tests", command: ["tsc", "-p", "integration"] },
   { name: "unused code", command: run("check:unused") },
   { name: "supply chain", command: run("check:supply-chain") },
@@ -120,17 +126,21 @@ const nightlySteps = [
 
 clearResults(folder);
 clearResults(again);
-// Builds servers at low priority while the first steps run. The step "servers" waits for them.
+// Builds servers at low priority while the first steps run. `test:servers` waits for them.
 const fetch = join(REPOSITORY, "integration/harness/servers/fetch.ts");
 const fetching = only === undefined ? spawn(process.execPath, [fetch], { stdio: "ignore" }) : undefined;
 if (fetching?.pid !== undefined) setPriority(fetching.pid, constants.priority.PRIORITY_LOW);
 
 const startedAt = performance.now();
-const results = await runSteps([{ name: "build", command: run("build") }]);
+const results = await runSteps([BUILD]);
 if (allPassed(results)) {
   const simulated = runSteps(simulations, only === undefined);
-  results.push(...(await runSteps(part("tests", { name: "npm test", command: ["npm", "test", "--silent"], env }))));
-  // Only now, so that npm test has shown that it needs none of them.
+  results.push(...(await runSteps(part("tests", tests("test")))));
+  // These tests only compute, so they fill the time in which the others wait.
+  const computed = runSteps(part("simulations", { ...tests("test:simulations"), givesWay: true }));
+  const withProcesses = part("tests", tests("test:integration"), tests("test:docs"), tests("test:tooling"));
+  results.push(...(await runSteps(withProcesses)));
+  // Only now, so that the tests so far have shown that they need none of them.
   const installs = OTHER_PROJECTS.map(
     (project): Step => ({
       name: `install ${project}`,
@@ -140,15 +150,11 @@ if (allPassed(results)) {
   results.push(...(await runSteps(part("checks", ...installs))));
   const checked = runSteps(checks, only === undefined);
   const steps = await runSteps([
-    ...part("servers", {
-      name: "servers",
-      command: run("test:servers", ...(piece === undefined ? [] : ["--", piece])),
-      env,
-    }),
+    ...part("servers", tests("test:servers", ...(piece === undefined ? [] : ["--", piece]))),
     // After the servers, because it needs Consul.
     ...part("packages", { name: "packages", command: run("check:packages"), env }),
   ]);
-  results.push(...steps, ...(await checked), ...(await simulated));
+  results.push(...steps, ...(await computed), ...(await checked), ...(await simulated));
   // Alone. Fails when calls or actors cost several times their limits.
   const calls = part("packages", {
     name: "benchmark of calls",
@@ -158,15 +164,14 @@ if (allPassed(results)) {
 }
 fetching?.kill();
 
-// Tests that a busy machine has failed may run once more, alone. They are reported even if they pass then.
-const judged = await runAgain(results, readRuns(folder), async (step, files) => {
-  const command = ["vitest", "run", `--project=${step === "servers" ? "" : "!"}servers*`, ...files] as const;
-  const second = { ...env, [RESULTS_VARIABLE]: again };
-  return await runSteps([{ name: `${step}: unsteady tests, alone`, command, env: second }]);
+// Tests whose server did not start may run once more, alone. They are reported even if they pass then.
+const judged = await runAgain(results, readRuns(folder), (files) => {
+  const command = ["vitest", "run", "--project=servers*", ...files] as const;
+  return runSteps([{ name: "unsteady tests, alone", command, env: { ...env, [RESULTS_VARIABLE]: again } }]);
 });
 results.splice(0, results.length, ...judged.results);
 if (judged.unsteady.length > 0) {
-  console.log(`\nUnsteady tests: they failed among the others and passed alone\n${failureLines(judged.unsteady)}`);
+  console.log(`\nUnsteady tests: their server did not start, and they passed alone\n${failureLines(judged.unsteady)}`);
 }
 if (judged.failed.length > 0) console.log(`\nFailed tests\n${failureLines(judged.failed)}`);
 const astray = notRunOnce(folder).filter(([file, times]) => nightly || times > 0 || !isIn(NIGHTLY_TESTS, file));

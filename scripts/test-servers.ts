@@ -1,20 +1,20 @@
 /**
- * `npm run test:servers`: builds, fetches the servers that the tests need, and runs the tests that `npm test` skips.
- * Arguments and exit codes are the same.
+ * `npm run test:servers`: builds, fetches the servers that the tests need, and runs the tests that need servers,
+ * network namespaces or minutes. Arguments go to vitest.
  */
 import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { chosenTests } from "./lib/chosen-tests.ts";
+import { chosenTests, otherScripts } from "./lib/chosen-tests.ts";
 import { printReport, REPORT_VARIABLE, requiredServers } from "./lib/server-report.ts";
-import { allPassed, runSteps, summary } from "./lib/steps.ts";
-import { COMPUTING_TESTS, isIn, LONE_TESTS, MIXED_TESTS, SERVER_TESTS, serversOf, suiteOf } from "./lib/test-groups.ts";
+import { allPassed, BUILD, runSteps, summary } from "./lib/steps.ts";
+import { isIn, LONE_TESTS, MIXED_TESTS, SLOW_TESTS, serversOf, suiteOf } from "./lib/test-groups.ts";
 import { ONLY_TESTS_FAILED } from "./lib/unsteady.ts";
 
 const HELP = `npm run test:servers -- [part of a path …] [options of vitest]
 
-Runs the tests that npm test skips:
-${SERVER_TESTS.map((pattern) => `  ${pattern}`).join("\n")}
+Runs these tests, except the simulations of npm run test:simulations:
+${SLOW_TESTS.map((pattern) => `  ${pattern}`).join("\n")}
 
 --without-suites leaves out the suites of servers in integration/adapters.
 
@@ -33,19 +33,16 @@ else process.exitCode = await main();
 
 async function main(): Promise<number> {
   const chosen = await chosenTests(args);
-  if (chosen.servers.length === 0) {
-    const advice = chosen.quick.length > 0 ? `, but npm test -- ${args.join(" ")} has some` : "";
-    console.error(`npm run test:servers has no tests in ${args.join(" ")}${advice}.`);
+  const files = chosen.files["test:servers"];
+  if (files === undefined) {
+    console.error(`npm run test:servers has no tests in ${args.join(" ")}.\n${otherScripts("test:servers", chosen)}`);
     return 1;
   }
   // Without names, all servers are fetched.
   const fetchesAll = chosen.filters.length === 0;
-  const servers = fetchesAll ? [] : serversOf(chosen.servers);
+  const servers = fetchesAll ? [] : serversOf(files);
   const fetch = { name: "servers", command: ["node", "integration/harness/servers/fetch.ts", ...servers] } as const;
-  const before = await runSteps([
-    { name: "build", command: ["npm", "run", "--silent", "build"], essential: true },
-    ...(fetchesAll || servers.length > 0 ? [fetch] : []),
-  ]);
+  const before = await runSteps([BUILD, ...(fetchesAll || servers.length > 0 ? [fetch] : [])]);
   if (!allPassed(before)) {
     console.log(summary(before));
     return 1;
@@ -53,16 +50,16 @@ async function main(): Promise<number> {
 
   const report = join(tmpdir(), `rollcall-servers-${process.pid}.jsonl`);
   rmSync(report, { force: true });
-  const projects = new Set(chosen.servers.map(projectOf));
+  const projects = new Set(files.map(projectOf));
   if (given.includes("--without-suites")) projects.delete("servers-adapters");
-  const run = async (name: string, givesWay = false) => {
+  const run = async (name: string) => {
     const command = ["vitest", "run", `--project=${name}`, ...args] as const;
-    return projects.has(name) ? await runSteps([{ name, command, givesWay, env: { [REPORT_VARIABLE]: report } }]) : [];
+    return projects.has(name) ? await runSteps([{ name, command, env: { [REPORT_VARIABLE]: report } }]) : [];
   };
   // Tests of real servers and processes wait most of the time, and need a processor at once when the wait ends. So few
-  // of them run at a time, and the tests that only compute fill the gaps.
+  // of them run at a time.
   const suites = async () => [...(await run("servers-adapters")), ...(await run("servers-mixed"))];
-  const together = await Promise.all([suites(), run("servers-system"), run("servers-computing", true)]);
+  const together = await Promise.all([suites(), run("servers-system")]);
   const tests = [...together.flat(), ...(await run("servers-alone"))];
   // A part of the tests uses only a part of the servers. A test still fails if its required server is missing.
   const usedAll = printReport(report, given.length === 0 ? requiredServers() : []);
@@ -74,7 +71,6 @@ async function main(): Promise<number> {
 
 function projectOf(file: string): string {
   if (isIn(LONE_TESTS, file)) return "servers-alone";
-  if (isIn(COMPUTING_TESTS, file)) return "servers-computing";
   if (isIn(MIXED_TESTS, file)) return "servers-mixed";
   return suiteOf(file) === undefined ? "servers-system" : "servers-adapters";
 }

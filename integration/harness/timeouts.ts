@@ -7,7 +7,7 @@ export const IN_TIME_MS = 60_000;
 /** How much a busy machine may add to a promised time limit, in milliseconds. */
 export const BUSY_MACHINE_MS = 20_000;
 
-/** A wait for a condition has run out of time. CI may run the test again, so never report a wrong result with it. */
+/** A wait for a condition has run out of time. */
 export class WaitTimeoutError extends Error {
   override name = "WaitTimeoutError";
 }

@@ -2,11 +2,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import {
-  COMPUTING_TESTS,
   isIn,
   LONE_TESTS,
   NIGHTLY_TESTS,
-  SERVER_TESTS,
+  SIMULATION_TESTS,
+  SLOW_TESTS,
   SUITES,
   suiteOf,
 } from "../../scripts/lib/test-groups.ts";
@@ -15,17 +15,17 @@ import { filesOf, REPOSITORY } from "../../scripts/lib/workspace.ts";
 
 it.each([
   ["packages/a/test/b.test.ts", []],
-  ["packages/a/test/b.slow.test.ts", ["servers", "computing"]],
-  ["packages/conformance/test/b.slow.test.ts", ["servers"]],
-  ["integration/adapters/etcd/b.test.ts", ["servers"]],
-  ["integration/b.nightly.test.ts", ["servers", "nightly"]],
-  ["integration/b.alone.nightly.test.ts", ["servers", "nightly", "alone"]],
+  ["packages/a/test/b.slow.test.ts", ["slow", "simulations"]],
+  ["packages/conformance/test/b.slow.test.ts", ["slow"]],
+  ["integration/adapters/etcd/b.test.ts", ["slow"]],
+  ["integration/b.nightly.test.ts", ["slow", "nightly"]],
+  ["integration/b.alone.nightly.test.ts", ["slow", "nightly", "alone"]],
 ])("%s belongs to the groups %j", (file, expected) => {
   const groups = Object.entries({
-    servers: SERVER_TESTS,
+    slow: SLOW_TESTS,
     nightly: NIGHTLY_TESTS,
     alone: LONE_TESTS,
-    computing: COMPUTING_TESTS,
+    simulations: SIMULATION_TESTS,
   });
   expect(groups.filter(([, group]) => isIn(group, file)).map(([name]) => name)).toEqual(expected);
 });

@@ -15,29 +15,30 @@ const failedStep = (name: string, code = ONLY_TESTS_FAILED): StepResult => ({
   seconds: 1,
   code,
 });
-const timeout = (file: string): Failure => ({ file, name: "a test", message: "", isExcusable: true });
-const assertion = (file: string): Failure => ({ ...timeout(file), isExcusable: false });
+const noServer = (file: string): Failure => ({ file, name: "a test", message: "", isExcusable: true });
+const assertion = (file: string): Failure => ({ ...noServer(file), isExcusable: false });
 const runOf = (step: string, ...failures: Failure[]): TestRun => ({ step, files: [], passed: 0, skipped: 0, failures });
+const SERVERS = "test:servers";
 
-/** @param failsAgain the step whose second run fails */
-async function judge(steps: readonly StepResult[], runs: readonly TestRun[], failsAgain?: string) {
-  const again: Record<string, readonly string[]> = {};
-  const { results, ...failures } = await runAgain(steps, runs, async (step, files) => {
-    again[step] = files;
-    return [{ name: `${step} again`, outcome: step === failsAgain ? "failed" : "passed", seconds: 1 }];
+/** @param outcome of the second run */
+async function judge(steps: readonly StepResult[], runs: readonly TestRun[], outcome: "passed" | "failed" = "passed") {
+  const again: string[] = [];
+  const { results, ...failures } = await runAgain(steps, runs, async (files) => {
+    again.push(...files);
+    return [{ name: "again", outcome, seconds: 1 }];
   });
   return {
     again,
-    failedSteps: results.filter(({ outcome }) => outcome === "failed").map(({ name }) => name),
+    failedSteps: results.filter((result) => result.outcome === "failed").map(({ name }) => name),
     ...failures,
   };
 }
 
 describe("a failed step of CI", () => {
-  it("passes if it had only timeouts, and their files pass alone", async () => {
-    const failures = ["a", "b", "a"].map(timeout);
-    expect(await judge([failedStep("servers")], [runOf("servers", ...failures)])).toEqual({
-      again: { servers: ["a", "b"] },
+  it("passes if only servers did not start, and the files pass alone", async () => {
+    const failures = ["a", "b", "a"].map(noServer);
+    expect(await judge([failedStep(SERVERS)], [runOf(SERVERS, ...failures)])).toEqual({
+      again: ["a", "b"],
       failedSteps: [],
       unsteady: failures,
       failed: [],
@@ -45,15 +46,15 @@ describe("a failed step of CI", () => {
   });
 
   it.each<[string, StepResult, Failure[]]>([
-    ["an assertion failed", failedStep("servers"), [assertion("a")]],
-    ["an assertion failed beside a timeout", failedStep("servers"), [timeout("a"), assertion("a")]],
-    ["more files failed than a busy machine explains", failedStep("servers"), [..."abcde"].map(timeout)],
-    ["it reported no failure", failedStep("servers"), []],
-    ["the linter failed, too", failedStep("npm test", 1), [timeout("a")]],
-    ["it is another step that ended with 2", failedStep("packages"), [timeout("a")]],
+    ["an assertion failed", failedStep(SERVERS), [assertion("a")]],
+    ["an assertion failed beside a server", failedStep(SERVERS), [noServer("a"), assertion("a")]],
+    ["more files failed than a busy machine explains", failedStep(SERVERS), [..."abcde"].map(noServer)],
+    ["it reported no failure", failedStep(SERVERS), []],
+    ["a required server was not used, too", failedStep(SERVERS, 1), [noServer("a")]],
+    ["it is another step that ended with 2", failedStep("packages"), [noServer("a")]],
   ])("has no second run if %s", async (_, step, failures) => {
     expect(await judge([step], [runOf(step.name, ...failures)])).toEqual({
-      again: {},
+      again: [],
       failedSteps: [step.name],
       unsteady: [],
       failed: failures,
@@ -61,23 +62,23 @@ describe("a failed step of CI", () => {
   });
 
   it.each([
-    ["an assertion", [runOf("npm test", assertion("a"))]],
+    ["an assertion", [assertion("a")]],
     ["no results", []],
-  ])("with %s stays failed when the second run of another step passes", async (_, runs) => {
-    const verdict = await judge(
-      [failedStep("npm test"), failedStep("servers")],
-      [...runs, runOf("servers", timeout("b"))],
-    );
-    expect(verdict).toMatchObject({ failedSteps: ["npm test"], unsteady: [timeout("b")] });
-    expect(verdict.again).toEqual({ servers: ["b"] });
+  ])("with %s stays failed when the second run of the servers passes", async (_, failed) => {
+    const runs = [runOf("test", ...failed), runOf(SERVERS, noServer("b"))];
+    expect(await judge([failedStep("test"), failedStep(SERVERS)], runs)).toEqual({
+      again: ["b"],
+      failedSteps: ["test"],
+      unsteady: [noServer("b")],
+      failed,
+    });
   });
 
-  it("stays failed if its second run fails, and the other step does not", async () => {
-    const runs = [runOf("npm test", timeout("a")), runOf("servers", timeout("b"))];
-    expect(await judge([failedStep("npm test"), failedStep("servers")], runs, "servers")).toMatchObject({
-      failedSteps: ["servers", "servers again"],
-      unsteady: [timeout("a")],
-      failed: [timeout("b")],
+  it("stays failed if its second run fails", async () => {
+    expect(await judge([failedStep(SERVERS)], [runOf(SERVERS, noServer("b"))], "failed")).toMatchObject({
+      failedSteps: [SERVERS, "again"],
+      unsteady: [],
+      failed: [noServer("b")],
     });
   });
 });
@@ -93,40 +94,37 @@ const IMPORTS = `
   import { check, within } from ${from("packages/conformance/src/verdict.ts")};
   import { DiscoveryError } from "@rollcall/core";
   const never = () => new Promise(() => {});
+  const noServer = () => ServerProcess.start("none", () => ({ command: ["false"], ready: never }));
 `;
 
 /** The bodies of failing tests, and whether they may run again. */
 const TESTS: [name: string, isExcusable: boolean, body: string][] = [
-  ["expect.poll that runs out", true, "await expect.poll(() => 1, { timeout: 1 }).toBe(2)"],
-  ["until that runs out", true, "await until(() => false, () => 'never', 1)"],
-  ["a signal that times out", true, "throw new DOMException('late', 'TimeoutError')"],
-  ["a request that a server has not finished in time", true, "throw new DiscoveryError('TIMED_OUT', 'late')"],
+  ["expect.poll that runs out", false, "await expect.poll(() => 1, { timeout: 1 }).toBe(2)"],
+  ["until that runs out", false, "await until(() => false, () => 'never', 1)"],
+  ["a signal that times out", false, "throw new DOMException('late', 'TimeoutError')"],
+  ["a request that a server has not finished in time", false, "throw new DiscoveryError('TIMED_OUT', 'late')"],
   ["a request that a server has refused", false, "throw new DiscoveryError('UNAVAILABLE', 'timed out')"],
-  ["a wait of a conformance case", true, "await within(never(), 1, 'late')"],
+  ["a wait of a conformance case", false, "await within(never(), 1, 'late')"],
   [
     "a line that a process does not print in time",
-    true,
+    false,
     "const child = new Child(['sleep', '600']); onTestFinished(() => child.kill()); await child.line(() => true, 1)",
   ],
-  [
-    "a server that does not start",
-    true,
-    "await ServerProcess.start('none', () => ({ command: ['false'], ready: never }))",
-  ],
+  ["a server that does not start", true, "await noServer()"],
   ["a process that ends before its line", false, "await new Child(['false']).line(() => true)"],
   ["a failed assertion", false, "expect(2).toBeLessThan(1)"],
   ["a failed check of a conformance case", false, "check(false, 'two owners')"],
   ["an assertion whose message tells of a timeout", false, "assert.fail('Test timed out in 5ms')"],
   ["an assertion inside a wait", false, "await until(() => expect(2).toBe(1), () => 'never', 60_000)"],
   [
-    "an error that a timeout has caused",
+    "an error that a server's start has caused",
     false,
-    "throw new Error('no', { cause: new DOMException('', 'TimeoutError') })",
+    "await noServer().catch((cause) => { throw new Error('no', { cause }); })",
   ],
   [
-    "a timeout that is followed by a failed assertion",
+    "a server that does not start, followed by a failed assertion",
     false,
-    "onTestFinished(() => expect(2).toBe(1)); await until(() => false, () => 'never', 1)",
+    "onTestFinished(() => expect(2).toBe(1)); await noServer()",
   ],
 ];
 
@@ -140,7 +138,7 @@ async function runVitest(files: Readonly<Record<string, string>>): Promise<TestR
   });
   symlinkSync(join(REPOSITORY, "node_modules"), join(fixture.root, "node_modules"));
   const folder = join(fixture.root, "results");
-  const env = { ...process.env, [RESULTS_VARIABLE]: folder, [STEP_VARIABLE]: "servers" };
+  const env = { ...process.env, [RESULTS_VARIABLE]: folder, [STEP_VARIABLE]: SERVERS };
   const vitest = join(REPOSITORY, "node_modules/vitest/vitest.mjs");
   const running = promisify(execFile)(process.execPath, [vitest, "run"], { cwd: fixture.root, env });
   await expect(running).rejects.toMatchObject({ code: 1 });
@@ -163,8 +161,8 @@ describe("in a real run of vitest", () => {
 
   it.each<readonly [string, boolean]>([
     ...TESTS.map(([name, isExcusable]) => [name, isExcusable] as const),
-    ["a test that times out", true],
-    ["a hook that times out", true],
+    ["a test that times out", false],
+    ["a hook that times out", false],
     ["a hook that throws", false],
     ["unloadable.test.js", false],
   ])("%s is excusable: %s", (name, isExcusable) => {
@@ -172,25 +170,25 @@ describe("in a real run of vitest", () => {
   });
 
   it("the results have the step, the counts and the messages", () => {
-    expect(run).toMatchObject({ step: "servers", passed: 1, skipped: 2, files: { length: 2 } });
+    expect(run).toMatchObject({ step: SERVERS, passed: 1, skipped: 2, files: { length: 2 } });
     expect(run.failures.find(({ name }) => name === "a failed assertion")?.message).toMatch(
       /^ {6}AssertionError: expected 2 to be less than 1\n +at .*errors.test.js/,
     );
   });
 
-  it("an unhandled rejection keeps a step failed whose tests have only timed out, even if it is a timeout", async () => {
+  it("an unhandled rejection keeps a step failed even if it only says that a server did not start", async () => {
     const rejecting = await runVitest({
       "rejection.test.js": `${IMPORTS}
-        it("times out", never, 1);
+        it("has no server", noServer);
         it("passes", async () => {
-          void Promise.reject(new DOMException("late", "TimeoutError"));
+          void Promise.reject(await noServer().catch((error) => error));
           await new Promise((resolve) => setImmediate(resolve));
         });`,
     });
     expect(rejecting.failures).toMatchObject([
-      { name: "times out", isExcusable: true },
+      { name: "has no server", isExcusable: true },
       { name: "an unhandled error or rejection", file: expect.stringContaining("rejection.test.js") },
     ]);
-    expect(await judge([failedStep("servers")], [rejecting])).toMatchObject({ failedSteps: ["servers"], unsteady: [] });
+    expect(await judge([failedStep(SERVERS)], [rejecting])).toMatchObject({ failedSteps: [SERVERS], unsteady: [] });
   });
 });

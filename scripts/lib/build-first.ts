@@ -1,4 +1,4 @@
-/** Builds before `npx vitest` runs tests that load the built packages. The npm scripts have a step for that. */
+/** Builds before vitest runs tests that load the built packages, unless a script with steps has built them. */
 import { execSync } from "node:child_process";
 import { STEP_VARIABLE } from "./steps.ts";
 import { REPOSITORY } from "./workspace.ts";

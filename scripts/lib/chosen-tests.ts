@@ -1,16 +1,23 @@
-import { existsSync } from "node:fs";
-import { join, relative } from "node:path";
+import { relative } from "node:path";
 import { createVitest, parseCLI } from "vitest/node";
-import type { Step } from "./steps.ts";
-import { needBuild } from "./test-groups.ts";
 import { REPOSITORY } from "./workspace.ts";
 
-/** The test files that vitest arguments select, relative to the root. */
+/** The npm scripts that run tests, each with its purpose. */
+export const TEST_SCRIPTS = {
+  test: "each package and adapter, and one real cluster of processes",
+  "test:simulations": "long simulations of faults and of large clusters",
+  "test:integration": "several packages together, with real sockets and processes",
+  "test:docs": "the programs of the documentation",
+  "test:tooling": "the scripts, the harness and the tools of this repository",
+  "test:servers": "all that needs real servers, network namespaces or minutes",
+} as const;
+
+export type TestScript = keyof typeof TEST_SCRIPTS;
+
+/** The test files that vitest arguments select. */
 export interface ChosenTests {
-  /** Run by `npm test`. */
-  readonly quick: readonly string[];
-  /** Run by `npm run test:servers`. */
-  readonly servers: readonly string[];
+  /** By the script that runs them, and relative to the root. */
+  readonly files: Readonly<Partial<Record<TestScript, readonly string[]>>>;
   /** The parts of paths among the arguments. */
   readonly filters: readonly string[];
 }
@@ -21,12 +28,12 @@ export async function chosenTests(args: readonly string[]): Promise<ChosenTests>
   const { filter, options } = parseCLI(["vitest", "run", ...args]);
   const vitest = await createVitest("test", { ...options, watch: false, reporters: [] });
   try {
-    const chosen = await vitest.globTestSpecifications(filter);
-    const filesOf = (isServers: boolean) =>
-      chosen
-        .filter(({ project }) => project.name.startsWith("servers") === isServers)
-        .map(({ moduleId }) => relative(REPOSITORY, moduleId));
-    return { quick: filesOf(false), servers: filesOf(true), filters: filter };
+    const files: Partial<Record<TestScript, string[]>> = {};
+    for (const { moduleId, project } of await vitest.globTestSpecifications(filter)) {
+      const script = scriptOf(project.name);
+      files[script] = [...(files[script] ?? []), relative(REPOSITORY, moduleId)];
+    }
+    return { files, filters: filter };
   } finally {
     await vitest.close();
     // Vite sets NODE_ENV, and child processes would inherit it.
@@ -34,17 +41,18 @@ export async function chosenTests(args: readonly string[]): Promise<ChosenTests>
   }
 }
 
-/** The steps before the tests of `npm test`: all checks, or with filters only what the chosen tests need. */
-export function stepsBefore({ quick, filters }: ChosenTests): Step[] {
-  const build: Step = { name: "build", command: ["npm", "run", "--silent", "build"], essential: true };
-  const lint = (paths: readonly string[]): Step => ({
-    name: "lint",
-    command: ["biome", "check", "--error-on-warnings", ...paths],
-  });
-  if (filters.length === 0) {
-    const types: Step = { name: "types of tests", command: ["tsc", "-p", "."] };
-    return [build, types, lint(["."]), { name: "dependencies", command: ["node", "scripts/check-dependencies.ts"] }];
-  }
-  const arePaths = filters.every((filter) => existsSync(join(REPOSITORY, filter)));
-  return [...(needBuild(quick) ? [build] : []), lint(arePaths ? filters : quick)];
+/** The commands that run the chosen tests which `script` leaves out, each with its purpose. Empty if there are none. */
+export function otherScripts(script: TestScript, { files, filters }: ChosenTests): string {
+  const others = (Object.keys(TEST_SCRIPTS) as TestScript[]).filter((each) => each !== script && each in files);
+  if (others.length === 0) return "";
+  const commandOf = (each: TestScript) =>
+    ["npm run", each, ...(filters.length > 0 ? ["--", ...filters] : [])].join(" ");
+  const width = Math.max(...others.map((each) => commandOf(each).length));
+  const lines = others.map((each) => `  ${commandOf(each).padEnd(width)}  ${TEST_SCRIPTS[each]}`);
+  return `Other scripts run further tests:\n${lines.join("\n")}\n`;
+}
+
+function scriptOf(project: string): TestScript {
+  const [word] = project.split("-");
+  return word === "quick" ? "test" : (`test:${word}` as TestScript);
 }

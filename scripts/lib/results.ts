@@ -20,7 +20,7 @@ export interface Failure {
   readonly name: string;
   /** The first lines of its errors. */
   readonly message: string;
-  /** Whether a busy machine explains each of its errors. */
+  /** Whether each of its errors says that a server did not start. */
   readonly isExcusable: boolean;
 }
 

@@ -16,6 +16,9 @@ export interface Step {
   readonly env?: Readonly<Record<string, string>>;
 }
 
+/** Builds all packages. Later steps do not run if it fails. */
+export const BUILD: Step = { name: "build", command: ["npm", "run", "--silent", "build"], essential: true };
+
 export interface StepResult {
   readonly name: string;
   readonly outcome: "passed" | "failed" | "not run";

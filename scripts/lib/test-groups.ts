@@ -35,14 +35,14 @@ export const NIGHTLY_TESTS = [
 /** Tests that send requests at a fixed rate, or need a processor for long. Beside others, they fall behind. */
 export const LONE_TESTS = ["**/*.alone.test.ts", "**/*.alone.nightly.test.ts"];
 
-/** Slow tests that only compute, most of them in virtual time. They get the processor time that the others leave. */
-export const COMPUTING_TESTS = [
+/** The tests of `npm run test:simulations`. They only compute, most of them in virtual time. */
+export const SIMULATION_TESTS = [
   "packages/!(conformance)/test/**/*.{slow,nightly}.test.ts",
   "integration/tools/simulate/mutants.slow.test.ts",
 ];
 
-/** The tests of `npm run test:servers`. They need a server, a network namespace, or much time. */
-export const SERVER_TESTS = [
+/** Tests that need a server, a network namespace, or much time. `npm run test:servers` runs all but the simulations. */
+export const SLOW_TESTS = [
   "**/*.slow.test.ts",
   ...NIGHTLY_TESTS,
   ...LONE_TESTS,
@@ -51,6 +51,15 @@ export const SERVER_TESTS = [
   ...MIXED_TESTS,
   "integration/system/{leases,platforms,record,rolling-restart,shutdown}/**/*.test.ts",
 ];
+
+/** The real cluster of processes in `npm test`. */
+export const CLUSTER_TEST = "integration/system/failure/crashes.test.ts";
+
+/** The tests of `npm run test:docs`, unless they are slow. They run the programs of the pages. */
+export const DOCS_TESTS = "integration/docs/**/*.test.ts";
+
+/** The tests of `npm run test:tooling`, unless they are slow. They test the scripts, the harness and the tools. */
+export const TOOLING_TESTS = "integration/{harness,tools,workspace}/**/*.test.ts";
 
 /** The tests of `npm run check:packages`, which packs and installs the published packages. */
 export const PACKED_TESTS = "integration/packaging/**/*.test.ts";
