@@ -1,6 +1,6 @@
 /**
  * Bundles each package that every node loads into few files, because loading a module costs more than running it; see
- * docs/decisions/0007-one-file-per-package.md. `tsc -b` writes the types. Also writes the page and the version of
+ * docs/decisions/0007-one-file-per-package.md. `tsc -b` writes the types. Also writes the page of
  * `@rollcall/management`, and the thread of `@rollcall/sqlite`, into their code.
  */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { BUNDLED } from "./lib/dependency-rules.ts";
 import { buildPage, buildSqliteThread } from "./lib/embedded.ts";
-import { entryPoints, type Manifest, REPOSITORY, readJson, workspacePackages } from "./lib/workspace.ts";
+import { entryPoints, REPOSITORY, workspacePackages } from "./lib/workspace.ts";
 
 const PACKAGES: ReadonlySet<string> = new Set(
   ["core", "join", "swim", "membership", "actors", "cluster"].map((name) => `packages/${name}`),
@@ -51,11 +51,6 @@ for (const pkg of workspacePackages()) {
 
 await buildPage();
 await buildSqliteThread();
-
-// In a user's bundle, the manifest beside this module would be the user's own.
-const management = join(REPOSITORY, "packages/management");
-const { version } = readJson<Manifest>(join(management, "package.json"));
-writeFileSync(join(management, "dist/version.js"), `export const ownVersion = () => ${JSON.stringify(version)};\n`);
 
 /**
  * esbuild writes `var A = class _A` for a class that refers to itself, and errors would show that name. Its option

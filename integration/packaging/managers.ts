@@ -66,10 +66,11 @@ export const MANAGERS: readonly Manager[] = [
   },
 ];
 
+/** Test files run at the same time, so each has its own programs. */
+const folder = mkdtempSync(join(home, "managers-"));
+
 /** Installs the programs of all managers, each into a folder of its own: two of them are called `yarn`. */
 export async function installManagers(): Promise<void> {
-  const folder = join(home, "managers");
-  mkdirSync(folder);
   const dependencies = Object.fromEntries(MANAGERS.flatMap(({ from }) => (from ? [[from[0], from[1]]] : [])));
   // Its install script puts the program of pnpm in its place.
   const manifest = { private: true, dependencies, allowScripts: { pnpm: true, yarn: false } };
@@ -89,7 +90,7 @@ export class Terminal {
 
   constructor({ name, env }: Manager) {
     const globals = [join(home, "pnpm"), join(home, "pnpm/bin")];
-    const path = [join(home, "managers", name), ...globals, process.env.PATH].join(delimiter);
+    const path = [join(folder, name), ...globals, process.env.PATH].join(delimiter);
     this.env = { ...environmentOf(home), ...env, PATH: path };
     this.write("package.json", "{}");
   }

@@ -106,16 +106,6 @@ describe("the dependency check", () => {
     ]);
   });
 
-  it("requires core to be a peer dependency of adapters, so that all use one copy", () => {
-    const adapter = {
-      dependencies: ["@rollcall/core"],
-      sources: { "a.ts": 'import "@rollcall/core";' },
-    };
-    expect(problems({ "packages/core": core, "adapters/static": adapter })).toEqual([
-      "adapters/static/package.json: @rollcall/core has to be a peer dependency of adapters.",
-    ]);
-  });
-
   it("keeps adapters away from the internal entry of core", () => {
     const adapter = { peers: ["@rollcall/core"], sources: { "a.ts": 'import "@rollcall/core/internal";' } };
     expect(problems({ "adapters/new": adapter })).toEqual([expect.stringContaining("is not for adapters")]);

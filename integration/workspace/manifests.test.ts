@@ -2,7 +2,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { readLockFile } from "../../scripts/lib/install-scripts.ts";
-import { filesOf, OTHER_PROJECTS, REPOSITORY, readJson, workspacePackages } from "../../scripts/lib/workspace.ts";
+import { sharingVersion } from "../../scripts/lib/version-ranges.ts";
+import { filesOf, OTHER_PROJECTS, REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
 
 const read = (file: string) => readFileSync(join(REPOSITORY, file), "utf8");
 
@@ -19,9 +20,19 @@ it.for(["vitest", "@nestjs/common", "@nestjs/core", "@grpc/grpc-js", "socket.io"
 );
 
 it("a package that imports the internals of another one shares its version", () => {
-  const group = readJson<{ fixed: string[][] }>(join(REPOSITORY, ".changeset/config.json")).fixed.flat();
+  const group = sharingVersion(REPOSITORY);
   const outside = workspacePackages()
     .filter(({ manifest }) => !group.includes(manifest.name))
     .flatMap(({ folder }) => filesOf(REPOSITORY, `${folder}/src/**/*.ts`));
   expect(outside.filter((file) => /"@rollcall\/[^"]+\/internal"/.test(read(file)))).toEqual([]);
+});
+
+it("only commands install a cluster of their own, and libraries use the cluster of the program", () => {
+  const installing = workspacePackages().filter(({ manifest }) => manifest.dependencies?.["@rollcall/cluster"]);
+  expect(installing.map(({ shortName }) => shortName)).toEqual(["cli", "demo"]);
+});
+
+it("core is no peer dependency, because pnpm and Yarn would then supply the program's core even if it is too old", () => {
+  const asPeer = workspacePackages().filter(({ manifest }) => manifest.peerDependencies?.["@rollcall/core"]);
+  expect(asPeer.map(({ shortName }) => shortName)).toEqual([]);
 });

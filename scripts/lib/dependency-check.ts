@@ -105,9 +105,6 @@ function manifestProblems(pkg: WorkspacePackage, imported: ReadonlySet<string>):
   for (const name of ordinary) {
     if (BUNDLED.has(name)) problems.push(`${file}: ${name} is bundled into dist; make it a development dependency.`);
   }
-  const core = `${SCOPE}core`;
-  if (pkg.isAdapter && ordinary.has(core) && !keys(peerDependencies).includes(core))
-    problems.push(`${file}: ${core} has to be a peer dependency of adapters.`);
   return problems;
 }
 

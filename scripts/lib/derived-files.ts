@@ -1,17 +1,19 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { sharingVersion, withRanges } from "./version-ranges.ts";
 import { readJson, SCOPE, type WorkspacePackage, workspacePackages } from "./workspace.ts";
 
 const FIRST_RELEASE = ".changeset/first-release.md";
 const INCLUDED_ADAPTERS = "packages/cli/src/command-line/included-adapters.ts";
+const VERSION_OF_CORE = "packages/core/src/version.ts";
 
 interface References {
   readonly references?: readonly { readonly path: string }[];
 }
 
 /**
- * The files that list packages, and differ from what the manifests of the packages say.
+ * The files that list packages or their versions, and differ from what the manifests of the packages say.
  *
  * @returns their new contents, by path
  */
@@ -32,7 +34,9 @@ export function outdatedFiles(root: string): Map<string, string> {
   derive("tsconfig.packages.json", {
     references: references(".", [...packages.map(({ folder }) => folder), ...examples]),
   });
+  const shared = sharingVersion(root);
   for (const { folder, manifest } of packages) {
+    derive(`${folder}/package.json`, withRanges(manifest, packages, shared));
     const needed = { ...manifest.dependencies, ...manifest.peerDependencies };
     const siblings = packages.filter((other) => other.manifest.name in needed).map((other) => other.folder);
     const file = `${folder}/tsconfig.json`;
@@ -52,11 +56,18 @@ export function outdatedFiles(root: string): Map<string, string> {
     const after = before.replace(/^---\n[\s\S]*?---\n/, `---\n${list}---\n`);
     if (after !== before) outdated.set(FIRST_RELEASE, after);
   }
-  if (existsSync(join(root, INCLUDED_ADAPTERS))) {
-    const after = includedAdapters(packages);
-    if (after !== readFileSync(join(root, INCLUDED_ADAPTERS), "utf8")) outdated.set(INCLUDED_ADAPTERS, after);
+  const sources = { [INCLUDED_ADAPTERS]: includedAdapters(packages), [VERSION_OF_CORE]: versionOfCore(packages) };
+  for (const [file, after] of Object.entries(sources)) {
+    if (existsSync(join(root, file)) && after !== readFileSync(join(root, file), "utf8")) outdated.set(file, after);
   }
   return outdated;
+}
+
+/** Core cannot read its manifest when it runs: in a user's bundle, the nearest manifest is the user's own. */
+function versionOfCore(packages: readonly WorkspacePackage[]): string {
+  const version = packages.find(({ shortName }) => shortName === "core")?.manifest.version;
+  const note = "/** The version of this package. `npm run format` writes this file from its manifest. */";
+  return `${note}\nexport const VERSION: string = "${version}";\n`;
 }
 
 /** The command line needs literal imports, because the package of the whole repository has no manifests of adapters. */

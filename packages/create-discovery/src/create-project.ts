@@ -26,7 +26,6 @@ export interface ProjectOptions {
 }
 
 interface Manifest {
-  readonly peerDependencies: Record<string, string>;
   readonly devDependencies: Record<string, string>;
 }
 
@@ -87,9 +86,7 @@ function withDependencies(source: string, dependencies: Record<string, string>):
   const core = { [CORE]: published()[CORE]?.replace("^", ">=").concat(" <1") };
   const changed = {
     ...manifest,
-    // Yarn does not install peer dependencies.
     dependencies: core,
-    peerDependencies: core,
     devDependencies: Object.fromEntries(all),
   };
   return `${JSON.stringify(changed, null, 2)}\n`;

@@ -37,7 +37,6 @@ describe("npm create @rollcall/discovery", () => {
       name: "rollcall-discovery-my-registry",
       keywords: expect.arrayContaining(["rollcall-discovery"]),
       dependencies: { "@rollcall/core": expect.stringMatching(/^>=\d/) },
-      peerDependencies: { "@rollcall/core": expect.stringMatching(/^>=\d/) },
     });
   });
 

@@ -22,6 +22,7 @@ import {
   STREAM_SUFFIX,
 } from "@rollcall/cluster/internal";
 import { checkOptionNames, detached } from "@rollcall/core";
+import { requireSameVersion } from "@rollcall/core/internal";
 import { EntityHost } from "./entity-host.js";
 import { operationsOf } from "./entity-operations.js";
 import {
@@ -80,6 +81,7 @@ export class NodeEntities {
   #isStopped = false;
 
   static of(system: ActorSystem): NodeEntities {
+    requireSameVersion("@rollcall/entities", system);
     const services = actorsOf(system);
     if (!BY_SERVICES.has(services)) BY_SERVICES.set(services, new NodeEntities(services));
     return BY_SERVICES.get(services) as NodeEntities;

@@ -1,6 +1,7 @@
 import { ClusterError, type ClusterSettings, ClusterSystem, type Configure } from "@rollcall/cluster";
 import { checkOptionNames, checkValues, optionRule } from "@rollcall/core";
 import type { Backend } from "@rollcall/core/backend";
+import { requireSameVersion } from "@rollcall/core/internal";
 import { inMemoryLease } from "@rollcall/core/lease";
 import { type HttpExceptionClass, httpExceptionType, isHttpExceptionClass } from "./http-exceptions.js";
 import { LEVELS, nestLogger } from "./nest-logger.js";
@@ -42,6 +43,7 @@ const RULES = Object.freeze({
 
 /** @throws ClusterError `INVALID_SETTING`, and what `ClusterSystem.start` throws */
 export async function startSystem(options: RollcallOptions): Promise<ClusterSystem> {
+  requireSameVersion("@rollcall/nestjs", ClusterSystem.prototype);
   checkOptions(options);
   const { backend, configure, exceptions = [], logLevel = "warn", name, singleProcess = false } = options;
   return await ClusterSystem.start(name, async (settings) => {

@@ -2,6 +2,7 @@ import { type ActorRuntime, onOldest, type Singletons } from "@rollcall/cluster/
 import { ActorError, type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
 import { OWNERSHIP_LIMITS, requireServer, type ScheduleExplanation } from "@rollcall/cluster/internal";
 import { describeValue, wallTime } from "@rollcall/core";
+import { requireSameVersion } from "@rollcall/core/internal";
 import { CronTimes } from "./cron-times.js";
 import type { ScheduledRun } from "./job-runner.js";
 import { NodeSchedule, progressKey, ScheduleActor } from "./node-schedule.js";
@@ -50,6 +51,7 @@ export function schedule(
   job: (run: ScheduledRun) => unknown,
   options: ScheduleOptions = {},
 ): RunningSchedule {
+  requireSameVersion("@rollcall/schedule", system);
   const refuse = (why: string) => new ActorError("INVALID_OPTION", `${why}.`);
   if (typeof name !== "string" || !/^[\w.-]{1,100}$/.test(name)) {
     const wanted = "use 1 to 100 letters, digits, dots, dashes and underscores";

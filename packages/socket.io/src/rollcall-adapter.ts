@@ -1,5 +1,6 @@
 import { type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
 import { optionRule, readOptions } from "@rollcall/core";
+import { requireSameVersion } from "@rollcall/core/internal";
 import type { ServerOptions } from "socket.io";
 import type { Adapter, Room } from "socket.io-adapter";
 import { GatedAdapter } from "./gated-adapter.js";
@@ -37,6 +38,7 @@ const RULES = Object.freeze({
  * @throws DiscoveryError `INVALID_OPTION`
  */
 export function rollcallAdapter(system: ActorSystem, options: RollcallAdapterOptions = {}): typeof Adapter {
+  requireSameVersion("@rollcall/socket.io", system);
   const { name, timeoutMs } = readOptions("rollcallAdapter", options, RULES, { name: "", timeoutMs: 5_000 });
   const services = actorsOf(system);
   const bus = serverBusOf(system);

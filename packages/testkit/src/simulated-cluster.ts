@@ -1,6 +1,7 @@
 import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem } from "@rollcall/cluster";
 import { canonicalHost, type Random } from "@rollcall/core";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
+import { requireSameVersion } from "@rollcall/core/internal";
 import type { Lease } from "@rollcall/core/lease";
 import type { Store } from "@rollcall/core/store";
 import { bugLogger } from "./bug-logger.js";
@@ -97,6 +98,7 @@ export class SimulatedCluster implements AsyncDisposable {
    * @param options.host default `10.0.0.N` for the Nth node without this option
    */
   async start(options: SimulatedNodeOptions = {}): Promise<ClusterSystem> {
+    requireSameVersion("@rollcall/testkit", ClusterSystem.prototype);
     const { system = "simulated", configure } = options;
     const host = canonicalHost(options.host ?? hostOf(this.#hosts++));
     const { seed = 1, discovery = false, leases = false } = this.#options;

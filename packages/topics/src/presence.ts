@@ -1,5 +1,6 @@
 import { type ActorSystem, actorsOf, outputScope } from "@rollcall/cluster/extension";
 import { optionRule } from "@rollcall/core";
+import { requireSameVersion } from "@rollcall/core/internal";
 import { GatedEntry } from "./gated-entry.js";
 import { NodePresence } from "./node-presence.js";
 import { topicsOf } from "./node-topics.js";
@@ -63,6 +64,7 @@ const SUBSCRIBE_RULES = Object.freeze({ updates: optionRule.flag });
  */
 export function presence<Meta = unknown>(system: ActorSystem, name: string): ClusterPresence<Meta> {
   checkName("name of a presence", name);
+  requireSameVersion("@rollcall/topics", system);
   const services = actorsOf(system);
   const here = () => NodePresence.of(topicsOf(system), name);
   const table = () => {

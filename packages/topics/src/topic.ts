@@ -1,5 +1,6 @@
 import { type ActorSystem, type OutputScope, outputScope } from "@rollcall/cluster/extension";
 import { optionRule } from "@rollcall/core";
+import { requireSameVersion } from "@rollcall/core/internal";
 import { type NodeTopics, topicsOf } from "./node-topics.js";
 import type { Subscriber } from "./receiver.js";
 import { type SubscribeOptions, type Subscription, subscription } from "./subscription.js";
@@ -57,6 +58,7 @@ const PUBLISH_RULES = Object.freeze({ confirmed: optionRule.flag, signal: signal
  * @throws ActorError `INVALID_OPTION`
  */
 export function topic<T = unknown>(system: ActorSystem, name: string, options: TopicOptions<T> = {}): ClusterTopic<T> {
+  requireSameVersion("@rollcall/topics", system);
   checkTopic(name, options as TopicOptions<never>);
   const topics = topicsOf(system);
   const validate = validator(name, options.schema);

@@ -20,6 +20,7 @@ import type {
 import { ActorError, type CreateActorRuntime, RUNTIME } from "@rollcall/actors/host";
 import { checkOptionNames, describeValue, detached } from "@rollcall/core";
 import type { Backend } from "@rollcall/core/backend";
+import { SYSTEM_VERSION, VERSION } from "@rollcall/core/internal";
 import type { HeldLease } from "@rollcall/core/lease";
 import type { UniqueNode } from "@rollcall/membership";
 import { namingVariables } from "../access/secret-variable.js";
@@ -49,6 +50,10 @@ export class ClusterSystem implements AsyncDisposable {
   /** Resolves when the system has ended and released its resources. Never rejects. */
   readonly terminated: Promise<Termination>;
   readonly #node: RunningNode;
+
+  static {
+    Object.defineProperty(ClusterSystem.prototype, SYSTEM_VERSION, { value: VERSION });
+  }
 
   /**
    * Starts a node. Resolves when it listens; `system.cluster.joined()` resolves when it is up.

@@ -1,4 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
+import { requireSameVersion } from "@rollcall/core/internal";
 import { type Registry, register } from "prom-client";
 import { RegisteredMetrics } from "./registered-metrics.js";
 
@@ -25,6 +26,7 @@ const REGISTERED = new WeakMap<Registry, RegisteredMetrics>();
  * several calls for one node, can share a registry.
  */
 export function clusterMetrics(system: ClusterSystem, options: MetricsOptions = {}): ClusterMetrics {
+  requireSameVersion("@rollcall/management", system);
   const { registry = register } = options;
   const metrics = REGISTERED.get(registry) ?? new RegisteredMetrics(registry);
   REGISTERED.set(registry, metrics);

@@ -3,13 +3,12 @@ import { isActorError } from "@rollcall/cluster/actors";
 import { ActorError, actorsOf, defineExtension, type ExtensionContext } from "@rollcall/cluster/extension";
 import { type EntityInspection, operatedTypes, supports } from "@rollcall/cluster/internal";
 import { describeThrown } from "@rollcall/core";
-import { withoutSecrets } from "@rollcall/core/internal";
+import { VERSION, withoutSecrets } from "@rollcall/core/internal";
 import { type CallRecorder, recordCalls } from "../calls/index.js";
 import { LISTED, mergeKeys, ownKeys } from "../calls/key-figures.js";
 import { ManagementError } from "../management-error.js";
 import { EventLoopDelay } from "../metrics/event-loop-delay.js";
 import type { KeysReport, ManagementPlace, NodeReport, NodesReport, TypeKeys } from "../reports.js";
-import { ownVersion } from "../version.js";
 import { type EntityRequest, type EntityResponse, operateHere, otherHostsOf, resultOf } from "./cluster-entities.js";
 import { askActor, type Question, spawnActor } from "./management-actor.js";
 
@@ -48,7 +47,6 @@ export class ClusterNodes {
   readonly #waits = new Set<() => void>();
   readonly #calls: CallRecorder;
   readonly #delay = new EventLoopDelay();
-  readonly #version = ownVersion();
   /** All who ask at the same time share one answer. */
   #gathering: Promise<NodesReport> | undefined;
   #gatheringKeys: Promise<KeysReport> | undefined;
@@ -90,7 +88,7 @@ export class ClusterNodes {
       node: cluster.self.toString(),
       at: Date.now(),
       uptimeMs: Math.round(process.uptime() * 1_000),
-      versions: { node: process.versions.node, ...(this.#version === undefined ? {} : { rollcall: this.#version }) },
+      versions: { node: process.versions.node, rollcall: VERSION },
       memory: { rssBytes: rss, heapUsedBytes: heapUsed },
       ...(count === 0 ? {} : { eventLoopDelayMs: Math.round((quantiles["0.99"] ?? 0) * 1_000) }),
       explanation: shortened(cluster.explain()),

@@ -8,7 +8,7 @@ import {
   optionRule,
   secretText,
 } from "@rollcall/core";
-import { callSafely } from "@rollcall/core/internal";
+import { callSafely, requireSameVersion } from "@rollcall/core/internal";
 import { isToken, READ_TOKEN_VARIABLE, TOKEN_VARIABLE, type Token } from "../access/token.js";
 import type { ReadyCheck } from "../health/readiness.js";
 import type { MetricsOptions } from "../metrics/index.js";
@@ -107,6 +107,7 @@ const RULES: OptionRules<ManagementOptions> = {
 
 /** @throws ClusterError `INVALID_SETTING` */
 export function readManagementOptions(owner: string, system: ClusterSystem, given: ManagementOptions): CompleteOptions {
+  requireSameVersion("@rollcall/management", system);
   const invalid = (message: string) => new ClusterError("INVALID_SETTING", `${owner}: ${message}`);
   checkOptionNames(owner, given, Object.keys(RULES), (message) => new ClusterError("INVALID_SETTING", message));
   const refuse = (name: string, what: string, shown: string) =>
