@@ -80,3 +80,29 @@ it("a client cannot publish until a server uses topics, and says so", async () =
   topic(server, "news");
   expect(await world.clock.settle(news.publish(2))).toEqual({ nodes: 0 });
 });
+
+it("a client that has lost its session does not take that for an empty presence", async () => {
+  await using world = new World();
+  const [server] = await world.servers(1);
+  presence(server, "room").track("ada", {});
+  const client = await world.client();
+  const room = presence(client, "room");
+  await world.clock.settle(room.subscribe().ready);
+  const outcomes = new Set<unknown>();
+  const read = async (ms: number) => {
+    for (let passed = 0; passed < ms; passed += 500) {
+      room.count().then(
+        (count) => outcomes.add(count),
+        ({ code }) => outcomes.add(code),
+      );
+      await world.clock.advance(500);
+    }
+  };
+  await read(1_000);
+  const heal = world.network.partition([client.cluster.self.host], [server.cluster.self.host]);
+  await read(90_000);
+  heal();
+  await read(30_000);
+  expect(outcomes).toEqual(new Set([1, "TIMED_OUT"]));
+  expect(await room.count()).toBe(1);
+});

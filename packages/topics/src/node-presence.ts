@@ -11,6 +11,8 @@ import type { Subscriber } from "./receiver.js";
 const PREFIX = "$presence:";
 /** Time after the last use for which a node still follows the others, in milliseconds. */
 const LINGER_MS = 60_000;
+/** Maximum wait of a read for unreachable members, in milliseconds. By default, a crashed member is down before that. */
+const GATHER_MS = 30_000;
 /** Maximum number of entries in one message. */
 const ENTRIES_IN_PART = 200;
 /** What a message has besides its entries and the name of the topic, at most. In bytes. */
@@ -47,6 +49,10 @@ export class NodePresence implements TopicState, Subscriber {
   readonly #partBytes: number;
   #usedAt = 0;
   #ready: Promise<void> | undefined;
+  /** Whether all members have sent their entries since this node began to follow them. */
+  #isComplete = false;
+  /** Number of reads that wait for that. */
+  #reads = 0;
   #tracked = 0;
   #isStopped = false;
 
@@ -104,11 +110,28 @@ export class NodePresence implements TopicState, Subscriber {
     this.#measure(key, meta);
   }
 
-  /** Resolves when the table has the entries of all members that can be reached. */
+  /** Resolves when the table has the entries of all members. @throws ActorError `TIMED_OUT` or `SHUT_DOWN` */
   async table(): Promise<PresenceTable> {
-    this.#used();
-    await this.#follow();
-    return this.#table;
+    this.#reads++;
+    try {
+      await this.#follow();
+      if (!this.#isComplete) await this.#gather();
+      return this.#table;
+    } finally {
+      this.#reads--;
+      this.#used();
+    }
+  }
+
+  /** An unreachable member may only be busy, so its entries count until it is down. */
+  async #gather(): Promise<void> {
+    const silent = await this.#topics.gather(this.#topic, GATHER_MS);
+    if (silent.length > 0) {
+      const what = `The presence ${this.#topic.slice(PREFIX.length)} cannot be read`;
+      const why = `no entries came from ${silent.join(", ")} within ${GATHER_MS} ms`;
+      throw new ActorError("TIMED_OUT", `${what}: ${why}. Try again, or down a member that has crashed.`);
+    }
+    this.#isComplete = true;
   }
 
   subscribe(subscriber: Subscriber, getsUpdates: boolean): Promise<void> {
@@ -165,6 +188,8 @@ export class NodePresence implements TopicState, Subscriber {
   }
 
   gone(nodeId: string): void {
+    // A client loses a server with its session, although the server is still a member.
+    if (this.#services.node.standing(nodeId) === "member") this.#isComplete = false;
     this.#parts.delete(nodeId);
     this.#table.replace(nodeId, []);
   }
@@ -224,13 +249,14 @@ export class NodePresence implements TopicState, Subscriber {
   }
 
   #release(now: number): void {
-    if (this.#subscribers.size > 0) return;
+    if (this.#subscribers.size > 0 || this.#reads > 0) return;
     if (now < this.#usedAt + LINGER_MS) {
       this.#alarm.ringBy(this.#usedAt + LINGER_MS);
       return;
     }
     if (this.#ready !== undefined) {
       this.#ready = undefined;
+      this.#isComplete = false;
       this.#topics.unsubscribe(this.#topic, this);
       // They are not kept up to date any more.
       for (const id of this.#table.nodes) if (id !== this.#services.node.self.id) this.gone(id);

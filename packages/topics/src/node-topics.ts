@@ -11,6 +11,7 @@ import { Alarm } from "@rollcall/core";
 import { Dispatcher } from "./dispatcher.js";
 import { DroppedMessages, type OnDrop } from "./dropped-messages.js";
 import { explainTopics, nameOf } from "./explain-topics.js";
+import { Gatherings } from "./gatherings.js";
 import { HeldPublishes } from "./held-publishes.js";
 import { StampClock, type TopicState } from "./last-value.js";
 import { isCarrier } from "./pattern-index.js";
@@ -47,6 +48,7 @@ export class NodeTopics {
   readonly #publishers: Publishers;
   readonly #receivers = new Map<string, Receiver>();
   readonly #subscriptions: SubscriptionTracker;
+  readonly #gatherings: Gatherings;
   readonly #alarm: Alarm;
   readonly #held: HeldPublishes;
   readonly #stamps: StampClock;
@@ -85,6 +87,7 @@ export class NodeTopics {
       send: (to, page) => peers.send(to, subscribe(page)),
       pageBytes: services.wholeBytes,
     });
+    this.#gatherings = new Gatherings(this.#subscriptions);
     this.#alarm = new Alarm(clock, (now) => this.#wake(now));
     this.#held = new HeldPublishes({ clock, isUp, isInformed: () => this.#subscriptions.isInformed });
     services.onChange(() => this.#reviewSoon());
@@ -210,7 +213,7 @@ export class NodeTopics {
     this.#forgetUnused(name);
   }
 
-  /** Resolves when the members know of the subscription, and this node knows what they keep. */
+  /** Resolves when the reachable members know of the subscription, and this node knows what they keep. */
   subscribe(name: string, subscriber: Subscriber): Promise<void> {
     const receiver = this.#receiver(name);
     receiver.add(subscriber);
@@ -221,6 +224,20 @@ export class NodeTopics {
     await this.#subscriptions.known();
     if (this.#isStopped) throw stopped();
     receiver.isReady = true;
+  }
+
+  /**
+   * Waits until this node knows what all members keep of a topic to which it subscribes.
+   *
+   * @returns the addresses of the members that have neither responded nor gone in time
+   */
+  async gather(name: string, timeoutMs: number): Promise<string[]> {
+    if (this.#isStopped) throw stopped();
+    const { log } = this.#subscriptions;
+    this.#reviewSoon();
+    const silent = await this.#gatherings.add(log.numberOf(name) ?? log.last, this.#context.clock.now() + timeoutMs);
+    if (this.#isStopped) throw stopped();
+    return silent.map((id) => nameOf(this.services, id));
   }
 
   dropsOf(name: string): OnDrop {
@@ -341,9 +358,10 @@ export class NodeTopics {
 
   #wake(now: number): void {
     this.#subscriptions.review(now);
+    this.#gatherings.review(now);
     this.#held.review(now);
     this.#relay?.review();
-    this.#alarm.ringBy(Math.min(this.#subscriptions.nextAt, this.#held.nextAt));
+    this.#alarm.ringBy(Math.min(this.#subscriptions.nextAt, this.#gatherings.nextAt, this.#held.nextAt));
   }
 
   #stop(): void {
@@ -354,6 +372,7 @@ export class NodeTopics {
     this.#held.end();
     this.#relay?.stop();
     this.#subscriptions.stop();
+    this.#gatherings.stop();
     for (const state of this.states.values()) state.stop?.();
     for (const { subscribers } of this.#receivers.values()) for (const each of [...subscribers]) each.end();
   }

@@ -22,7 +22,12 @@ export interface Presence<Meta = unknown> {
    * @throws ActorError `NOT_SENDABLE`, `TOO_LARGE` or `SHUT_DOWN`
    */
   track(key: string, meta?: Meta): AsyncDisposable;
-  /** Returns the entries of all members that this node can reach. */
+  /**
+   * Returns the entries of all members. The first call waits until this node is up, and until each member has sent its
+   * entries or is down. Further calls read from memory, as long as the node follows the name.
+   *
+   * @throws ActorError `TIMED_OUT` if it has waited 30 s for an unreachable member, or `SHUT_DOWN`
+   */
   list(): Promise<readonly Present<Meta>[]>;
   /** Reports changes from now on. After a gap, call {@link list} again. */
   subscribe(options?: SubscribeOptions): Subscription<PresenceChange<Meta>>;

@@ -43,12 +43,18 @@ export class SubscriptionTracker {
 
   /** The ids of the reachable members that have not confirmed the subscriptions up to a number. */
   unconfirmed(upTo = this.log.last): string[] {
+    return this.allUnconfirmed(upTo).filter(this.#context.isReachable);
+  }
+
+  /** Like {@link unconfirmed}, but with the members that cannot be reached. */
+  allUnconfirmed(upTo: number): string[] {
     return this.#lacking(({ confirmed }) => confirmed >= upTo);
   }
 
   /** Whether this node is up and knows the subscriptions of all members that can be reached. */
   get isInformed(): boolean {
-    return this.#context.isUp() && this.#lacking(({ hasTold }) => hasTold).length === 0;
+    const { isReachable, isUp } = this.#context;
+    return isUp() && !this.#lacking(({ hasTold }) => hasTold).some(isReachable);
   }
 
   /** Resolves when this node is up, and all members that can be reached know the subscriptions so far. */
@@ -93,12 +99,12 @@ export class SubscriptionTracker {
     for (const { resolve } of this.#waits.drain()) resolve();
   }
 
-  /** The ids of the reachable members of which something does not hold, or is not known yet. */
+  /** The ids of the members of which something does not hold, or is not known yet. */
   #lacking(holds: (progress: Progress) => boolean): string[] {
-    const { extension, isReachable } = this.#context;
+    const { extension } = this.#context;
     const ids = [...extension.awaited].map(({ node }) => node.id);
     for (const peer of extension.peers) if (!holds(this.#of(peer))) ids.push(peer.node.id);
-    return ids.filter(isReachable);
+    return ids;
   }
 
   #of(peer: ExtensionPeer): Progress {
