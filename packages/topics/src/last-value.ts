@@ -1,11 +1,11 @@
-import type { ActorServices } from "@rollcall/cluster/extension";
+import type { ActorServices, ExtensionPeer } from "@rollcall/cluster/extension";
 import { integer, list, text } from "@rollcall/cluster/internal";
 import { wallTime } from "@rollcall/core";
 
 /** What nodes tell a node that has just subscribed to a topic, besides what they publish from then on. */
 export interface TopicState {
   /** In parts that each fit into one message. */
-  snapshot(): Iterable<unknown>;
+  snapshot(peer: ExtensionPeer): Iterable<unknown>;
   restore(from: string, part: unknown): void;
   /** The node has left or is down. */
   gone?(nodeId: string): void;

@@ -1,4 +1,4 @@
-import { ActorError, type ActorServices } from "@rollcall/cluster/extension";
+import { ActorError, type ActorServices, type ExtensionPeer } from "@rollcall/cluster/extension";
 import { integer, list, requireServer, text, Unreadable } from "@rollcall/cluster/internal";
 import { Alarm, describeThrown } from "@rollcall/core";
 import type { TopicState } from "./last-value.js";
@@ -148,8 +148,7 @@ export class NodePresence implements TopicState, Subscriber {
   /** Changes that a node has published. */
   push({ from, values }: Messages): void {
     if (from === this.#services.node.self.id) return;
-    for (const change of values) {
-      if (change instanceof Unreadable) continue;
+    for (const change of this.#readable(values)) {
       const [number, key, , id = number] = list(change);
       if (key === undefined) this.#table.delete(from, integer(id), integer(number));
       else this.#table.set(readEntry(from, change));
@@ -160,13 +159,14 @@ export class NodePresence implements TopicState, Subscriber {
     if (missed > 0) this.#topics.refresh(this.#topic);
   }
 
-  *snapshot(): Iterable<unknown> {
+  *snapshot(peer: ExtensionPeer): Iterable<unknown> {
+    const encode = (entries: unknown[]) => (peer.version < 2 ? entries : this.#toBatches(entries, peer));
     let isFirst = true;
     let part: unknown[] = [];
     let bytes = 0;
     for (const entry of this.#table.of(this.#services.node.self.id)) {
       if (part.length === ENTRIES_IN_PART || bytes + entry.bytes > this.#partBytes) {
-        yield [isFirst, false, part];
+        yield [isFirst, false, encode(part)];
         isFirst = false;
         part = [];
         bytes = 0;
@@ -174,13 +174,16 @@ export class NodePresence implements TopicState, Subscriber {
       part.push(writeEntry(entry));
       bytes += entry.bytes;
     }
-    yield [isFirst, true, part];
+    yield [isFirst, true, encode(part)];
   }
 
   restore(from: string, part: unknown): void {
     const [isFirst, isLast, wire] = list(part);
     const entries = (isFirst ? undefined : this.#parts.get(from)) ?? [];
-    for (const each of list(wire)) entries.push(readEntry(from, each));
+    const values = list(wire).flatMap((each) =>
+      each instanceof Uint8Array ? this.#services.batchReader().read(each) : [each],
+    );
+    for (const each of this.#readable(values)) entries.push(readEntry(from, each));
     this.#parts.set(from, entries);
     if (!isLast) return;
     this.#parts.delete(from);
@@ -200,6 +203,35 @@ export class NodePresence implements TopicState, Subscriber {
     this.#isStopped = true;
     this.#alarm.stop();
     for (const subscriber of [...this.#subscribers.keys()]) subscriber.end();
+  }
+
+  /** In a batch, an entry that the peer cannot decode leaves the other entries readable. */
+  #toBatches(entries: readonly unknown[], peer: ExtensionPeer): Uint8Array[] {
+    const writer = this.#services.batchWriter();
+    const batches: Uint8Array[] = [];
+    const take = () => batches.push(writer.take((bytes) => Buffer.from(bytes)));
+    for (const entry of entries) {
+      try {
+        if (writer.add(entry)) continue;
+        take();
+        writer.add(entry);
+      } catch (err) {
+        const details = { topic: this.#topic, peer: String(peer.node), err };
+        this.#services.node.logger.warn(
+          details,
+          "cannot send the last value or the presence of a topic to another node",
+        );
+      }
+    }
+    if (writer.bytes > 0) take();
+    return batches;
+  }
+
+  /** Counts the values that could not be decoded as dropped. */
+  #readable(values: readonly unknown[]): unknown[] {
+    const readable = values.filter((value) => !(value instanceof Unreadable));
+    this.#topics.dropsOf(this.#topic)("invalid", values.length - readable.length);
+    return readable;
   }
 
   /** Receives the entries of the other nodes from now on. */

@@ -28,10 +28,13 @@ const MESSAGES_A_TURN = 1_000;
 
 const RESOLVED = Promise.resolve();
 
-/** The topics of a system, created on first use. Version 0 is release 2357357, which has no patterns. */
+/**
+ * The topics of a system, created on first use. Version 0 is release 2357357, which has no patterns. From version 2 on,
+ * a node reads the entries of a presence from batches.
+ */
 export const topicsOf = defineExtension({
   name: "topics",
-  version: 1,
+  version: 2,
   allowsClients: true,
   start: (context, system) => new NodeTopics(context, actorsOf(system)),
 });
@@ -330,7 +333,7 @@ export class NodeTopics {
       // The state includes the messages of this turn, so they must not follow it.
       if (state !== undefined) publisher.flush();
       publisher.subscribers.add(from);
-      for (const part of state?.snapshot() ?? []) this.#peers.send(from, { kind: "state", name, part });
+      for (const part of state?.snapshot(peer) ?? []) this.#peers.send(from, { kind: "state", name, part });
       return { name, next: publisher.nextToSend };
     });
     this.#peers.send(from, { kind: "progress", upTo, topics });
