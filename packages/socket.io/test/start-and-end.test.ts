@@ -1,4 +1,4 @@
-import type { ClusterSystem } from "@rollcall/cluster";
+import { type ClusterSystem, noDowning } from "@rollcall/cluster";
 import { Server } from "socket.io";
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../testkit/test/support/simulation.js";
@@ -58,4 +58,21 @@ it("an emitter reaches a server that starts later", async () => {
   emitter.serverSideEmit("report", "ready");
   await simulation.clock.advance(100);
   expect(got).toEqual(["ready"]);
+});
+
+it("the first requests of a server wait for an unreachable member, or name it", async () => {
+  await using simulation = new Simulation({
+    configure: (settings) => {
+      settings.downing = noDowning();
+    },
+  });
+  const [a, busy] = await simulation.form(2);
+  serve(busy).on("name", (reply: (name: string) => void) => reply("busy"));
+  simulation.pause(busy, 10_000);
+  const isUnreachable = () => a.cluster.membership.get(busy.cluster.self.id)?.reachability === "unreachable";
+  await simulation.clock.until(isUnreachable, 4_000);
+  const io = serve(a);
+  const failure = { code: "TIMED_OUT", message: expect.stringContaining(busy.cluster.self.address) };
+  await expect(simulation.clock.settle(io.fetchSockets())).rejects.toMatchObject(failure);
+  expect(await simulation.clock.settle(io.serverSideEmitWithAck("name"))).toEqual(["busy"]);
 });
