@@ -40,14 +40,22 @@ export class Requests {
   readonly #clock: Clock;
   readonly #onError: (error: unknown) => void;
   readonly #absent: () => readonly string[];
+  readonly #onGivenUp: (node: string) => void;
   readonly #requests = new Map<string, Request>();
   #made = 0;
 
   /**
    * @param onError a callback of the program has failed
    * @param absent the nodes that do not respond to the failure detector either
+   * @param onGivenUp a request ends without an absent node, and its caller gets no error
    */
-  constructor(clock: Clock, onError: (error: unknown) => void, absent: () => readonly string[]) {
+  constructor(
+    clock: Clock,
+    onError: (error: unknown) => void,
+    absent: () => readonly string[],
+    onGivenUp: (node: string) => void,
+  ) {
+    this.#onGivenUp = onGivenUp;
     this.#clock = clock;
     this.#absent = absent;
     this.#onError = onError;
@@ -140,7 +148,11 @@ export class Requests {
     request.timer = this.#clock.schedule(Math.max(0, leftMs), () => this.end(id));
     // A process that has stood still misses healthy members, too.
     if (leftMs <= 0) return;
-    for (const node of this.#absent()) if (request.open.has(node)) this.#finish(id, request, node);
+    for (const node of this.#absent()) {
+      if (!request.open.has(node)) continue;
+      this.#onGivenUp(node);
+      this.#finish(id, request, node);
+    }
   }
 
   #check(id: string, request: Request, node: string): void {
