@@ -1,6 +1,5 @@
-# Publishes every package whose version is not on npm yet. Run by hand, after `npx changeset version` has been merged.
-# npm is told by whom, from which commit and by which run (provenance), and asks GitHub instead of a token who we are:
-# make this workflow the trusted publisher of each package, with the environment "npm".
+# Publishes each version that is not on npm yet, and pushes its tag. If a run fails, the next run does the rest.
+# "Releases" in CONTRIBUTING.md lists the steps before and after a run.
 name: Release
 
 on:
@@ -21,12 +20,12 @@ jobs:
     needs: ci
     if: github.ref == 'refs/heads/main'
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 90
     environment: npm
     permissions:
       # Tags, and the release that the bills of materials are attached to.
       contents: write
-      # Says to npm who publishes.
+      # Provenance, and trusted publishing.
       id-token: write
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
@@ -35,27 +34,29 @@ jobs:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
           node-version: 24.20.0
-      - name: No change waits for a version
-        run: test -z "$(find .changeset -name '*.md' ! -name README.md)"
+          # Makes npm read its token from NODE_AUTH_TOKEN.
+          registry-url: https://registry.npmjs.org
       - run: npm ci --ignore-scripts
-      - run: npm ci --prefix docs
-      - run: npm ci --prefix integration/toolchains
+      - run: npm ci --ignore-scripts --prefix docs
+      - run: npm ci --ignore-scripts --prefix integration/toolchains
       - run: npm run check:supply-chain
         env:
           ROLLCALL_REQUIRE: signatures
       - run: npm run build
       - run: npm run sbom
-      - name: Say in each package where it comes from, which npm compares with where it is published from
-        run: node scripts/stamp-repository.ts "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
-      - run: npm run changeset -- publish
+      - run: npm run release -- publish --registry https://registry.npmjs.org --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
         env:
           NPM_CONFIG_PROVENANCE: "true"
-      - name: Push the tags, and attach the bills of materials to a release
+          # Trusted publishing cannot create a package. npm tries it first, and uses this token only if that fails.
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+      - name: Attach the bills of materials to a release
         run: |
-          tags=$(git tag --points-at HEAD)
-          test -n "$tags" || { echo "Nothing was new."; exit 0; }
-          git push origin $tags
-          gh release create "release-$(date -u +%Y-%m-%d)-${GITHUB_RUN_NUMBER}" .cache/sbom/*.cdx.json \
-            --target "$GITHUB_SHA" --title "Release of $(date -u +%Y-%m-%d)" --notes "$tags"
+          tags=$(git tag --points-at HEAD --list '@rollcall/*')
+          test -n "$tags" || { echo "This commit has no new version."; exit 0; }
+          release="release-${GITHUB_SHA::8}"
+          if ! gh release view "$release" >/dev/null 2>&1; then
+            gh release create "$release" --target "$GITHUB_SHA" --title "Release of $(date -u +%Y-%m-%d)" --notes "$tags"
+          fi
+          gh release upload "$release" .cache/sbom/*.cdx.json --clobber
         env:
           GH_TOKEN: ${{ github.token }}

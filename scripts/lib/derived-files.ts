@@ -4,7 +4,8 @@ import { isDeepStrictEqual } from "node:util";
 import { sharingVersion, withRanges } from "./version-ranges.ts";
 import { readJson, SCOPE, type WorkspacePackage, workspacePackages } from "./workspace.ts";
 
-const FIRST_RELEASE = ".changeset/first-release.md";
+/** The changeset that describes the first release. */
+export const FIRST_RELEASE = ".changeset/first-release.md";
 const INCLUDED_ADAPTERS = "packages/cli/src/command-line/included-adapters.ts";
 const VERSION_OF_CORE = "packages/core/src/version.ts";
 

@@ -26,7 +26,8 @@ const ELSEWHERE = /^[a-z][a-z\d+.-]*:/i;
 /** Inline links, as in `[text](target)` and `![text](target "title")`, and definitions, as in `[name]: target`. */
 const LINK = /\]\(<?([^()\s>]+)>?(?:\s+["'][^)]*)?\)|^ {0,3}\[[^\]]+\]:\s*<?([^\s>]+)/g;
 
-function linksIn(markdown: string): Link[] {
+/** The links to files and headings, without those in code. */
+export function linksIn(markdown: string): Link[] {
   const lines = withoutCode(markdown).split("\n");
   return lines.flatMap((text, index) =>
     [...text.replaceAll(/(`+)[^`]+\1/g, "").matchAll(LINK)]

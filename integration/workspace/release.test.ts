@@ -1,0 +1,92 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { type Manifest, type WorkspacePackage, workspacePackages } from "../../scripts/lib/workspace.ts";
+import { withAbsoluteLinks, withAbsolutePages } from "../../scripts/release/links.ts";
+import { NpmRegistry } from "../../scripts/release/npm-registry.ts";
+import { inPublishingOrder } from "../../scripts/release/order.ts";
+
+const SOURCE = { repository: "https://github.example/a/b", commit: "c0ffee" };
+const BLOB = "https://github.example/a/b/blob/c0ffee";
+
+describe("a published README", () => {
+  const published = (markdown: string) => withAbsoluteLinks(markdown, "packages/core", SOURCE);
+
+  it.each([
+    ["[a](../../docs/a.md#b) and [`b`](../join)", `[a](${BLOB}/docs/a.md#b) and [\`b\`](${BLOB}/packages/join)`],
+    ['[a](src/index.ts "title")', `[a](${BLOB}/packages/core/src/index.ts "title")`],
+    ["[name]: ../../LICENSE", `[name]: ${BLOB}/LICENSE`],
+    ["![a](../../docs/a.svg)", "![a](https://github.example/a/b/raw/c0ffee/docs/a.svg)"],
+  ])("has an absolute link in place of %s", (before, after) => {
+    expect(published(before)).toBe(after);
+  });
+
+  it.each(["[a](#options)", "[a](https://example.org/a)", "`list[0](a)`", "```ts\nlist[0](a);\n```"])(
+    "keeps %j",
+    (markdown) => {
+      expect(published(markdown)).toBe(markdown);
+    },
+  );
+});
+
+it("a published file names a page by its web address, and keeps the addresses of other sites", () => {
+  const other = "https://example.org/docs/a.md";
+  expect(withAbsolutePages(`docs/guide/a.md#b ${other}`, SOURCE)).toBe(`${BLOB}/docs/guide/a.md#b ${other}`);
+});
+
+describe("the order of publishing", () => {
+  const pkg = (name: string, fields: Partial<Manifest> = {}): WorkspacePackage => ({
+    shortName: name,
+    folder: name,
+    isAdapter: false,
+    manifest: { name, version: "1.0.0", ...fields },
+  });
+
+  it("puts a package after its peers, and a scaffolder after the packages of its projects", () => {
+    const packages = [
+      pkg("create-a", { devDependencies: { b: "1" } }),
+      pkg("b", { peerDependencies: { c: "1" } }),
+      pkg("c"),
+    ];
+    expect(inPublishingOrder(packages)).toEqual(packages.toReversed());
+  });
+
+  it("names the packages that depend on each other", () => {
+    const packages = [pkg("a", { dependencies: { b: "1" } }), pkg("b", { dependencies: { a: "1" } }), pkg("c")];
+    expect(() => inPublishingOrder(packages)).toThrow("none can be published first: a, b.");
+  });
+
+  it("exists for the packages of this repository", () => {
+    expect(inPublishingOrder(workspacePackages())).toHaveLength(workspacePackages().length);
+  });
+});
+
+describe("a release", () => {
+  const MANIFEST = { name: "@rollcall/a", version: "1.0.0" };
+
+  /** A registry that gives these responses in turn, and removes each from the array. */
+  async function registryWith(responses: [status: number, body: object][]): Promise<NpmRegistry> {
+    const server = createServer((_request, response) => {
+      const [status, body] = responses.shift() ?? [500, {}];
+      response.writeHead(status).end(JSON.stringify(body));
+    });
+    onTestFinished(() => void server.close());
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    return new NpmRegistry(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  }
+
+  it("waits until the registry lists the version of a dependency", async () => {
+    const responses: [number, object][] = [
+      [404, {}],
+      [200, { versions: { "0.9.0": {} } }],
+      [200, { versions: { "1.0.0": {} } }],
+    ];
+    await (await registryWith(responses)).untilListed(MANIFEST, 1);
+    expect(responses).toEqual([]);
+  });
+
+  it("does not take a failure of the registry for a missing package", async () => {
+    await expect((await registryWith([[503, {}]])).find(MANIFEST)).rejects.toThrow("responds with 503");
+  });
+});

@@ -1,0 +1,49 @@
+/** `npm run release`: the steps of a release. See "Releases" in CONTRIBUTING.md. */
+import { parseArgs } from "node:util";
+import { REPOSITORY } from "./lib/workspace.ts";
+import { publish } from "./release/publish.ts";
+import { version } from "./release/version.ts";
+
+const HELP = `npm run release -- version
+npm run release -- publish --registry URL --repository URL [--remote NAME]
+
+  version            turns the changesets into versions and changelogs, which you then commit
+  publish            publishes the built packages whose versions are missing in the registry, and pushes a tag for
+                     each version. If it fails, run it again: it does the rest
+
+  --registry URL     the npm registry to publish to. It has no default, and overrides the settings of npm
+  --repository URL   the web address of this repository on GitHub. The links in the packages lead there
+  --remote NAME      the Git remote that gets the tags. Default: origin`;
+
+const { positionals, values } = parseArgs({
+  allowPositionals: true,
+  options: {
+    help: { type: "boolean" },
+    registry: { type: "string" },
+    remote: { type: "string", default: "origin" },
+    repository: { type: "string" },
+  },
+});
+
+/** @returns the value of an option, without a final `/` */
+function webAddress(option: "registry" | "repository"): string {
+  const value = values[option] ?? "";
+  if (/^https?:\/\/[^@?#]+$/.test(value) && URL.canParse(value)) return value.replace(/\/+$/, "");
+  throw new Error(`--${option} needs a URL that begins with https:// or http://, without credentials or a query.`);
+}
+
+try {
+  const command = positionals.join(" ");
+  if (values.help || !["version", "publish"].includes(command)) {
+    console.log(HELP);
+    process.exitCode = values.help ? 0 : 2;
+  } else if (command === "version") {
+    version(REPOSITORY);
+  } else {
+    const [registry, repository] = [webAddress("registry"), webAddress("repository").replace(/\.git$/, "")];
+    await publish(REPOSITORY, { registry, repository, remote: values.remote });
+  }
+} catch (error) {
+  console.error((error as Error).message);
+  process.exitCode = 1;
+}

@@ -1,0 +1,57 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { type Manifest, SCOPE } from "../lib/workspace.ts";
+import { runIn } from "./commands.ts";
+
+/** npm can take minutes to list a version that it has accepted. */
+const LISTED_WITHIN_MS = 900_000;
+const ASK_AGAIN_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 60_000;
+
+/** What a registry knows about a version. */
+interface Listed {
+  /** The commit from which the version was published. */
+  readonly gitHead?: string;
+}
+
+/** An npm registry, whose packages are public. */
+export class NpmRegistry {
+  readonly #url: string;
+
+  /** @param url without a final `/` */
+  constructor(url: string) {
+    this.#url = url;
+  }
+
+  /**
+   * @returns undefined if the registry does not list this version
+   * @throws Error if the registry does not say whether it has the package
+   */
+  async find({ name, version }: Manifest): Promise<Listed | undefined> {
+    const url = `${this.#url}/${name.replace("/", "%2f")}`;
+    const response = await fetch(url, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) }).catch((cause: Error) => {
+      throw new Error(`${url} does not respond: ${cause.cause ?? cause}`, { cause });
+    });
+    const body = await response.text();
+    if (response.status === 404) return undefined;
+    if (!response.ok) throw new Error(`${url} responds with ${response.status}. Run the command again later.`);
+    return (JSON.parse(body) as { versions?: Record<string, Listed> }).versions?.[version];
+  }
+
+  /** @throws Error if the registry does not list the version within a quarter of an hour */
+  async untilListed(manifest: Manifest, askAgainMs = ASK_AGAIN_MS): Promise<void> {
+    const deadline = performance.now() + LISTED_WITHIN_MS;
+    while ((await this.find(manifest)) === undefined) {
+      if (performance.now() > deadline) {
+        throw new Error(`${this.#url} does not list ${manifest.name} yet. Run the command again when it does.`);
+      }
+      await pause(askAgainMs);
+    }
+  }
+
+  /** Publishes the package in a folder, with the credentials in the settings of npm. */
+  publish(folder: string): void {
+    // A registry for the scope, as `npm run registry` sets one, would win over `--registry`.
+    const target = [`--registry=${this.#url}/`, `--${SCOPE.slice(0, -1)}:registry=${this.#url}/`];
+    runIn(folder, "npm", "publish", "--ignore-scripts", ...target);
+  }
+}

@@ -1,0 +1,71 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type WorkspacePackage, workspacePackages } from "../lib/workspace.ts";
+import { git } from "./commands.ts";
+import { NpmRegistry } from "./npm-registry.ts";
+import { inPublishingOrder, neededBy } from "./order.ts";
+import { stage } from "./stage.ts";
+import { pushTags, remoteTags, tagOf } from "./tags.ts";
+import { pendingChangesets } from "./version.ts";
+
+export interface PublishOptions {
+  /** The URL of the npm registry, without a final `/`. */
+  readonly registry: string;
+  /** The web address of the repository, without a final `/`. */
+  readonly repository: string;
+  /** The Git remote that gets the tags. */
+  readonly remote: string;
+}
+
+/**
+ * Publishes the versions that the registry lacks, and pushes the tags that the remote lacks. The registry and the remote
+ * hold all state, so a run in another clone, or of a later commit, finishes a run that has failed.
+ */
+export async function publish(root: string, { registry: url, repository, remote }: PublishOptions): Promise<void> {
+  const commit = releasedCommit(root);
+  const registry = new NpmRegistry(url);
+  const packages = inPublishingOrder(workspacePackages(root).filter(({ manifest }) => manifest.private !== true));
+  const existingTags = remoteTags(root, remote);
+  const history = git(root, "rev-list", "HEAD");
+
+  const missing: WorkspacePackage[] = [];
+  const newTags = new Map<string, string>();
+  for (const pkg of packages) {
+    const listed = await registry.find(pkg.manifest);
+    if (listed === undefined) missing.push(pkg);
+    const tag = tagOf(pkg.manifest);
+    if (existingTags.has(tag)) continue;
+    const publishedFrom = listed === undefined ? commit : (listed.gitHead ?? "");
+    if (!history.includes(publishedFrom)) {
+      throw new Error(`${tag} was not published from a commit of this history. Push the tag ${tag} by hand.`);
+    }
+    newTags.set(tag, publishedFrom);
+  }
+
+  const copies = mkdtempSync(join(tmpdir(), "rollcall-release-"));
+  try {
+    for (const pkg of missing) stage(root, pkg, join(copies, pkg.folder), { repository, commit });
+    for (const pkg of missing) {
+      for (const { manifest } of neededBy(pkg, missing)) await registry.untilListed(manifest);
+      registry.publish(join(copies, pkg.folder));
+    }
+  } finally {
+    rmSync(copies, { recursive: true, force: true });
+  }
+  pushTags(root, remote, newTags);
+  console.log(`Published ${missing.length} of ${packages.length} packages, and pushed ${newTags.size} tags.`);
+}
+
+/** @throws Error if the working tree is not ready to be published */
+function releasedCommit(root: string): string {
+  const pending = pendingChangesets(root);
+  if (pending.length > 0) {
+    throw new Error(
+      `No version contains ${pending.join(", ")}. Run npm run release -- version, and commit the result.`,
+    );
+  }
+  const changes = git(root, "status", "--porcelain");
+  if (changes.length > 0) throw new Error(`Commit or remove these changes first:\n${changes.join("\n")}`);
+  return git(root, "rev-parse", "HEAD").join("");
+}
