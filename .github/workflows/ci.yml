@@ -24,62 +24,53 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [checks, simulations, tests]
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
-        with:
-          persist-credentials: false
-          # Released packages are built out of the history.
-          fetch-depth: 0
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
-        with:
-          node-version: 20
-          cache: npm
-          cache-dependency-path: "**/package-lock.json"
-      - run: npm ci
-      - run: npm run ci -- --only ${{ matrix.part }} ${{ inputs.nightly && '--nightly' || '' }}
-
-  with-servers:
-    name: ${{ matrix.part }}
-    strategy:
-      fail-fast: false
-      matrix:
         # The job of a server runs its whole suite, with the nightly tests.
-        part: [system, packages, consul, dns, etcd, http, kubernetes, mdns, mongodb, mysql, nats, postgres, redis]
+        part: [system, checks, simulations, tests, packages, consul, dns, etcd, http, kubernetes, mdns, mongodb, mysql, nats, postgres, redis]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    # Tests unpack their servers from the packages of Debian 12.
+    container:
+      image: debian:12
+      # Network namespaces and nftables need the privileges. The init process reaps the orphans of killed processes.
+      # Servers keep their data in /dev/shm if it has 8 GiB free. Tests listen on ::1.
+      options: --privileged --init --shm-size 12g --sysctl net.ipv6.conf.all.disable_ipv6=0
+      volumes:
+        # The runner's conda, which installs micromamba.
+        - /usr/share/miniconda:/usr/share/miniconda
+    defaults:
+      run:
+        shell: bash
     steps:
+      - name: Install Git, without which the checkout has no history
+        run: apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install --yes --no-install-recommends ca-certificates git
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
           persist-credentials: false
           # Released packages are built out of the history.
           fetch-depth: 0
+      - run: .github/prepare-debian.sh
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
           node-version: 20
           cache: npm
           cache-dependency-path: "**/package-lock.json"
+      - name: Install npm 11, because Node.js 20 comes with npm 10
+        run: npm install --global npm@11
       # Consul, CoreDNS and the newest etcd and NATS are built from source.
       - uses: actions/setup-go@d35c59abb061a4a6fb18e82ac0862c26744d6ab5 # v5.5.0
         with:
-          go-version: "1.24"
+          go-version: "1.26"
           cache: false
-      - name: Install micromamba, which fetches MongoDB, MySQL, Nomad and Kubernetes
+      - name: Install micromamba, which fetches MongoDB, MySQL, Nomad, Kubernetes and actionlint
         run: |
-          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba
-          sudo ln -s "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/micromamba
+          /usr/share/miniconda/bin/conda create --yes --quiet --prefix /opt/mamba --override-channels --channel conda-forge micromamba
+          ln -s /opt/mamba/bin/micromamba /usr/local/bin/micromamba
       - uses: actions/cache@5a3ec84eff668545956fd18022155c47e93e2684 # v4.2.3
         with:
           path: .cache/servers
           key: servers-${{ matrix.part }}-${{ hashFiles('integration/harness/servers/**', 'integration/system/linearizability/checker/**') }}
           restore-keys: servers-${{ matrix.part }}-
-      # Network namespaces and Debian packages take root.
-      - run: sudo --preserve-env=PATH,HOME,CI .ci/run --only ${{ matrix.part }} ${{ inputs.nightly && '--nightly' || '' }}
-      - name: Let the caches read what root has written
-        if: always()
-        run: sudo chown -R "$(id -u)" .cache ~/.npm
+      - run: .ci/run --only ${{ matrix.part }} ${{ inputs.nightly && '--nightly' || '' }}
 
   macos:
     runs-on: macos-15

@@ -17,16 +17,26 @@ jobs:
   search:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
+    # The container of ci.yml. All steps run as root, so each step can write into the folders of the steps before it.
+    container:
+      image: debian:12
+      options: --privileged --init --shm-size 12g --sysctl net.ipv6.conf.all.disable_ipv6=0
+    defaults:
+      run:
+        shell: bash
     steps:
+      - name: Install Git, without which the checkout has no history
+        run: apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install --yes --no-install-recommends ca-certificates git
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
           persist-credentials: false
+      - run: .github/prepare-debian.sh
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
           node-version: 20
+      - run: npm install --global npm@11
       - run: npm ci
-      # Real processes in network namespaces, which take root.
-      - run: sudo --preserve-env=PATH,HOME,CI npm run soak -- --minutes 10
+      - run: npm run soak -- --minutes 10
       # Other seeds every night.
       - run: npm run simulate -- --seeds "$((GITHUB_RUN_NUMBER * 20000))-$((GITHUB_RUN_NUMBER * 20000 + 19999))"
       - run: npm run simulate -- --planned --seeds "$((GITHUB_RUN_NUMBER * 20000))-$((GITHUB_RUN_NUMBER * 20000 + 19999))"
