@@ -3,12 +3,15 @@ import { adapterNames } from "../../scripts/lib/workspace.ts";
 import { breakLongNames, linkAdapters, markTextTables, showBraces, showIndentedCode } from "./markdown";
 
 const adapters = adapterNames().map((name) => ({ text: `@rollcall/${name}`, link: `/adapters/${name}` }));
+/** The path of the site on its host, such as `/rollcall/` on GitHub Pages. It begins and ends with `/`. */
+const base = process.env.ROLLCALL_SITE_BASE ?? "/";
 
 export default defineConfig({
   title: "Rollcall",
   description: "Clustering for Node.js in TypeScript, with service discovery as plugins.",
   lang: "en",
-  head: [["link", { rel: "icon", href: "/icon.svg" }]],
+  base,
+  head: [["link", { rel: "icon", href: `${base}icon.svg` }]],
   cleanUrls: true,
   srcExclude: ["README.md"],
   markdown: {

@@ -133,12 +133,17 @@ describe("the workflows", () => {
     }
   });
 
+  const granted: Readonly<Record<string, object>> = {
+    "release.yml": { publish: { contents: "write", "id-token": "write" } },
+    "site.yml": { build: { contents: "read", pages: "read" }, deploy: { pages: "write", "id-token": "write" } },
+  };
+
   it.each(workflows)(
-    "have read permissions only, except for the job that publishes: %s",
+    "have read permissions only, except for the jobs that publish: %s",
     (name, _, { permissions, jobs }) => {
       expect(permissions).toEqual({ contents: "read" });
-      const more = Object.entries(jobs).filter(([, job]) => job.permissions !== undefined);
-      expect(more.map(([job]) => job)).toEqual(name === "release.yml" ? ["publish"] : []);
+      const more = Object.entries(jobs).flatMap(([id, job]) => (job.permissions ? [[id, job.permissions]] : []));
+      expect(Object.fromEntries(more)).toEqual(granted[name] ?? {});
     },
   );
 });
