@@ -133,14 +133,21 @@ export class WorkerPlan {
 
   /** By node id, the number of workers beyond its share. At most 1 either way, so that a large type does not decide alone. */
   #excesses(): Map<string, number> {
+    this.#hosts.refresh();
     const hosts = [...this.#bySeat];
     const counts = new Map<number, number>();
     for (const entry of this.#entries) if (entry) counts.set(entry.seat, (counts.get(entry.seat) ?? 0) + entry.weight);
     const share = this.total / hosts.reduce((sum, [, { capacity }]) => sum + capacity, 0);
-    const excessOf = (seat: number, capacity: number) => (counts.get(seat) ?? 0) - share * capacity;
-    return new Map(
-      hosts.map(([seat, { capacity, node }]) => [node.id, Math.max(-1, Math.min(1, excessOf(seat, capacity)))]),
+    const excesses = new Map(
+      hosts.map(([seat, { capacity, node }]) => [node.id, (counts.get(seat) ?? 0) - share * capacity]),
     );
+    const sum = (sign: number) => [...excesses.values()].reduce((all, each) => all + Math.max(0, sign * each), 0);
+    const [surplus, deficit] = [sum(1), sum(-1)];
+    // The workers of a lost host will go to the hosts below their share. A type that is planned earlier leaves that room.
+    for (const [id, excess] of excesses) {
+      excesses.set(id, excess < 0 ? Math.max(-1, (excess * surplus) / deficit) : Math.min(1, excess));
+    }
+    return excesses;
   }
 
   /** Advertises the sizes that the plan does not have yet. */

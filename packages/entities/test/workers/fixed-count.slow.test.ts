@@ -31,9 +31,8 @@ describe("a fixed number of workers", () => {
     expect(world.logged).toEqual([]);
   });
 
-  it("of many small types are spread evenly together, and a loss moves no others", async () => {
-    // The spread of each type comes first. With some seeds, that leaves 5, 4 and 3 workers after the loss.
-    await using world = new WorkerWorld({ count: 1 }, { seed: 3 });
+  it.for(seeds(10))("of many small types are spread evenly together, also after a loss (seed %i)", async (seed) => {
+    await using world = new WorkerWorld({ count: 1 }, { seed });
     const add = async (count: number) => {
       const nodes = await world.add(count);
       for (const { system } of nodes) {
@@ -44,11 +43,11 @@ describe("a fixed number of workers", () => {
       await world.clock.advance(3_000);
       return nodes;
     };
-    const [first] = (await add(1)) as [WorkerNode];
-    await add(3);
+    const nodes = [...(await add(1)), ...(await add(3))];
     expect(world.spread).toEqual([3, 3, 3, 3]);
     world.runs.length = 0;
-    world.kill(first.system);
+    // The first two seeds lose the oldest node, which plans.
+    world.kill((nodes[seed <= 2 ? 0 : seed % nodes.length] as WorkerNode).system);
     await world.clock.advance(10_000);
     expect(world.spread).toEqual([4, 4, 4]);
     expect(world.runs).toHaveLength(3);
