@@ -85,6 +85,7 @@ const checks = part(
   { name: "types of tests", command: ["tsc", "-p", "."] },
   { name: "types of integration tests", command: ["tsc", "-p", "integration"] },
   { name: "unused code", command: run("check:unused") },
+  { name: "workflows", command: run("check:workflows") },
   { name: "supply chain", command: run("check:supply-chain") },
   { name: "bills of materials", command: run("sbom") },
   { name: "examples", command: ["node", "scripts/check-examples.ts"] },

@@ -1,4 +1,4 @@
-/** The first half of `npm run format`: writes the lists of packages and dependencies, from the manifests. */
+/** The first half of `npm run format`: writes the lists of packages, their dependencies and versions, from the manifests. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { outdatedFiles } from "./lib/derived-files.ts";

@@ -168,6 +168,22 @@ it("a later release raises versions through Changesets, and publishes only those
   expect(await scratch.remoteTags()).toMatchObject({ [`@rollcall/redis@${version}`]: commit });
 });
 
+it("a feature in core raises all packages that share its version, and the oldest core that adapters accept", async () => {
+  scratch.write(".changeset/feature.md", '---\n"@rollcall/core": minor\n---\n\nA feature.\n');
+  await scratch.release("version");
+  const manifestOf = (folder: string) => readJson<Manifest>(join(scratch.folder, folder, "package.json"));
+  const { version } = manifestOf("packages/core");
+  expect(version).toMatch(/^0\.\d+\.0$/);
+  expect(version).not.toBe(readJson<Manifest>(join(REPOSITORY, "packages/core/package.json")).version);
+  expect(read("packages/core/src/version.ts")).toContain(`"${version}"`);
+  expect(manifestOf("packages/entities")).toMatchObject({
+    version,
+    dependencies: { "@rollcall/core": version },
+    peerDependencies: { "@rollcall/cluster": version },
+  });
+  expect(manifestOf("adapters/consul").dependencies).toMatchObject({ "@rollcall/core": `>=${version} <1` });
+});
+
 /** Moves the service of the tutorial to SQLite and to loopback. */
 function onLoopback(code: string): string {
   return code

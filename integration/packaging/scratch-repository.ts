@@ -7,7 +7,7 @@ import { pendingChangesets } from "../../scripts/release/version.ts";
 import { run } from "./npm.ts";
 import { environmentOf } from "./user.ts";
 
-const FILES = [".changeset", ".gitignore", ".npmrc", "package.json", "package-lock.json"];
+const FILES = [".changeset", ".gitignore", ".npmrc", "package.json", "package-lock.json", "tsconfig.packages.json"];
 const FOLDERS = ["scripts", "packages", "adapters"];
 const IDENTITY = ["-c", "user.name=Owner", "-c", "user.email=owner@example.org"];
 

@@ -16,6 +16,8 @@ export function version(root: string): void {
     console.log("There is no changeset, so all versions stay.");
   } else if (!pending.includes(FIRST_RELEASE)) {
     runIn(root, "npm", "run", "changeset", "--", "version");
+    // Changesets leaves a range alone while it holds, but an adapter may now import what only the new core has.
+    runIn(root, process.execPath, "scripts/derive.ts");
     // The lock file repeats the versions and ranges of the packages.
     runIn(root, "npm", "install", "--package-lock-only", "--ignore-scripts");
   } else if (pending.length === 1) {
