@@ -13,7 +13,7 @@ import {
 import { FOURTH_RELEASE } from "./releases.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
-const release = (await findRelease(FOURTH_RELEASE)) ?? TODAY;
+const release = await findRelease(FOURTH_RELEASE);
 
 /** Whether a node lets in a process that has no credentials. The process ends the handshake before it is a member. */
 async function isOpen({ setup }: BackendNode): Promise<boolean> {
@@ -31,7 +31,7 @@ async function isOpen({ setup }: BackendNode): Promise<boolean> {
   return isAccepted;
 }
 
-describe.skipIf(release === TODAY || !postgres)(`processes of release ${FOURTH_RELEASE} with postgresBackend`, () => {
+describe.skipIf(!postgres)(`processes of release ${FOURTH_RELEASE} with postgresBackend`, () => {
   it("roll forward and back with one instance of a singleton and no failed call, and only old nodes are open", {
     timeout: 240_000,
   }, async () => {

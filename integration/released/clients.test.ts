@@ -5,7 +5,7 @@ import { FOURTH_RELEASE } from "./releases.ts";
 import { eachSeesAll, startCluster, startNode } from "./support/released-node.ts";
 import { findRelease, TODAY } from "./support/released-packages.ts";
 
-const release = (await findRelease(FOURTH_RELEASE)) ?? TODAY;
+const release = await findRelease(FOURTH_RELEASE);
 
 function startClient(contact: string): Promise<ClusterSystem> {
   return ClusterSystem.start("orders", (settings) => {
@@ -15,7 +15,7 @@ function startClient(contact: string): Promise<ClusterSystem> {
   });
 }
 
-describe.skipIf(release === TODAY)("a client", () => {
+describe("a client", () => {
   it("refuses a cluster of released nodes, and says why", async () => {
     const nodes = await startCluster([release, release], {}, onTestFinished);
     await using client = await startClient(nodes[0].address);

@@ -34,9 +34,9 @@ it.for([5, 6, 7] as const)("the programs of the releases compile with TypeScript
 });
 
 for (const commit of RELEASES) {
-  const release = (await findRelease(commit)) ?? TODAY;
+  const release = await findRelease(commit);
 
-  describe.skipIf(release === TODAY)(`programs written for release ${commit}`, () => {
+  describe(`programs written for release ${commit}`, () => {
     it("find all exports of that release unchanged", () => {
       const hint = "keep the old declaration, and make new members optional";
       expect(incompatibilities(release.folder, TODAY.folder, exceptionsOf(commit)), hint).toEqual([]);

@@ -4,9 +4,9 @@ import { type ReleasedNode, startCluster } from "./support/released-node.ts";
 import { findRelease, TODAY } from "./support/released-packages.ts";
 
 for (const commit of RELEASES.filter((each) => each !== FIRST_RELEASE)) {
-  const release = (await findRelease(commit)) ?? TODAY;
+  const release = await findRelease(commit);
 
-  describe.skipIf(release === TODAY)(`a node of release ${commit} and one of today`, () => {
+  describe(`a node of release ${commit} and one of today`, () => {
     it("exchange large Socket.IO events, and the reports of their management", async ({ expect, onTestFinished }) => {
       const nodes = await startCluster([TODAY, release], { newPackages: true }, onTestFinished);
       const [current, released] = nodes as [ReleasedNode, ReleasedNode];

@@ -12,7 +12,7 @@ import { load, MixedWorld } from "./support/mixed-world.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 import { hostWallets } from "./support/wallets.ts";
 
-const release = (await findRelease(FOURTH_RELEASE)) ?? TODAY;
+const release = await findRelease(FOURTH_RELEASE);
 const { isSafeToRepeat, withOptions } = load<typeof Actors>(TODAY, "@rollcall/cluster/actors");
 
 /** Three pages and a tail. */
@@ -61,7 +61,7 @@ class WalletWorld extends MixedWorld {
   }
 }
 
-describe.skipIf(release === TODAY)(`lists, idempotency keys and sends, with release ${FOURTH_RELEASE}`, () => {
+describe(`lists, idempotency keys and sends, with release ${FOURTH_RELEASE}`, () => {
   it.for(["released", "current"] as const)(
     "fail on a %s owner and change nothing, until the last host is upgraded",
     async (owner) => {

@@ -9,11 +9,11 @@ import { findRelease, type Packages, TODAY } from "./support/released-packages.t
 const VALUES = { at: new Date(0), big: 2n ** 70n, map: new Map([[1, new Set(["a"])]]), bytes: new Uint8Array([1, 2]) };
 
 for (const commit of RELEASES) {
-  const release = (await findRelease(commit)) ?? TODAY;
+  const release = await findRelease(commit);
   /** Whether these packages have zones, leases and contexts of calls. */
   const isRecent = (packages: Packages) => packages === TODAY || commit !== FIRST_RELEASE;
 
-  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, () => {
+  describe(`nodes of release ${commit} and of today`, () => {
     it.concurrent.for([
       ["a released node", release, TODAY],
       ["a current node", TODAY, release],

@@ -21,9 +21,9 @@ async function useTogether(nodes: readonly ReleasedNode[], expect: ExpectStatic)
 }
 
 for (const commit of RELEASES) {
-  const release = (await findRelease(commit)) ?? TODAY;
+  const release = await findRelease(commit);
 
-  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, () => {
+  describe(`nodes of release ${commit} and of today`, () => {
     const orders = [
       ["a released node", release, TODAY],
       ["a current node", TODAY, release],

@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
 import { COMPILERS } from "../../scripts/lib/compilers.ts";
 import { RELEASES } from "./releases.ts";
-import { findRelease, TODAY } from "./support/released-packages.ts";
+import { findRelease } from "./support/released-packages.ts";
 import { problemsOfExamples } from "./support/released-programs.ts";
 
 for (const commit of RELEASES) {
-  const release = (await findRelease(commit)) ?? TODAY;
+  const release = await findRelease(commit);
 
-  describe.skipIf(release === TODAY)(`the examples of release ${commit}`, () => {
+  describe(`the examples of release ${commit}`, () => {
     it.for([5, 6] as const)("compile with today's packages and TypeScript %i", (version) => {
       expect(problemsOfExamples(release, COMPILERS[version])).toEqual([]);
     });

@@ -5,7 +5,7 @@ import { THIRD_RELEASE } from "./releases.ts";
 import { MixedWorld } from "./support/mixed-world.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
-const release = (await findRelease(THIRD_RELEASE)) ?? TODAY;
+const release = await findRelease(THIRD_RELEASE);
 
 const SEEDS = numbersTo(3);
 /** Longer than a side keeps the lease or waits for it, in virtual milliseconds. */
@@ -46,7 +46,7 @@ async function cutOffFirst(world: MixedWorld, packages: readonly [Packages, ...P
   expect([...world.logged].filter((message) => /invalid|differ/.test(message))).toEqual([]);
 }
 
-describe.skipIf(release === TODAY)(`a partition of nodes of release ${THIRD_RELEASE} and of today`, () => {
+describe(`a partition of nodes of release ${THIRD_RELEASE} and of today`, () => {
   describe.for(SEEDS)("with seed %i", (seed) => {
     // The current node among the winners delays the start. Released nodes alone do not wait long enough.
     it.for([

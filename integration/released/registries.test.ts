@@ -49,9 +49,9 @@ type Trio = [ReleasedNode, ReleasedNode, ReleasedNode];
 const ACCESS = ["service", "url", "urls", "password"];
 
 for (const commit of RELEASES) {
-  const release = (await findRelease(commit)) ?? TODAY;
+  const release = await findRelease(commit);
 
-  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, () => {
+  describe(`nodes of release ${commit} and of today`, () => {
     for (const [name, open] of commit === FIRST_RELEASE ? FIRST_PLACES : PLACES) {
       it.skipIf(!open).concurrent(
         `discover each other in ${name}, and detect when one is removed`,

@@ -10,9 +10,9 @@ import { findRelease, type Packages, TODAY } from "./support/released-packages.t
 const SECRET = "c2VjcmV0IG9mIGEgdGVzdCBhbmQgbm9ib2R5IGVsc2U=";
 
 for (const commit of RELEASES) {
-  const release = (await findRelease(commit)) ?? TODAY;
+  const release = await findRelease(commit);
 
-  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today`, () => {
+  describe(`nodes of release ${commit} and of today`, () => {
     it.concurrent("authenticate each other with a secret", async ({ onTestFinished }) => {
       await startCluster([release, TODAY, release, TODAY], { secret: SECRET }, onTestFinished);
     });

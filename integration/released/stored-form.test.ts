@@ -76,9 +76,9 @@ async function takeTurn(packages: Packages, adapter: string, options: object, tu
 }
 
 for (const commit of RELEASES.slice(RELEASES.indexOf(FOURTH_RELEASE))) {
-  const release = (await findRelease(commit)) ?? TODAY;
+  const release = await findRelease(commit);
 
-  describe.skipIf(release === TODAY)(`a database that release ${commit} has created`, () => {
+  describe(`a database that release ${commit} has created`, () => {
     for (const [adapter, create] of Object.entries(DATABASES)) {
       it.skipIf(!create).concurrent(
         `keeps its keys, values, alarms and fences in an upgrade and a rollback, with ${adapter}Backend`,

@@ -33,9 +33,9 @@ async function countUp(actors: Packages, adapter: Packages, path: string): Promi
 }
 
 for (const commit of [THIRD_RELEASE, FOURTH_RELEASE]) {
-  const release = (await findRelease(commit)) ?? TODAY;
+  const release = await findRelease(commit);
 
-  describe.skipIf(release === TODAY)(`nodes of release ${commit} and of today on one store`, () => {
+  describe(`nodes of release ${commit} and of today on one store`, () => {
     it.for(["leave", "kill"] as const)("lose no write or alarm in an upgrade and a rollback by %s", async (how) => {
       await using world = new CounterWorld(1, "timeoutDowning");
       const { clock } = world.simulated;

@@ -28,9 +28,9 @@ async function startWorker(world: MixedWorld, packages: Packages, host: string, 
 }
 
 for (const commit of RELEASES.slice(RELEASES.indexOf(FOURTH_RELEASE))) {
-  const release = (await findRelease(commit)) ?? TODAY;
+  const release = await findRelease(commit);
 
-  describe.skipIf(release === TODAY)(`release ${commit} and today's packages`, () => {
+  describe(`release ${commit} and today's packages`, () => {
     it("share a pool, and run each call once while calls wait in mailboxes and nodes leave", async () => {
       await using world = new MixedWorld(1);
       const { clock } = world.simulated;

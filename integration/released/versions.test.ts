@@ -6,9 +6,9 @@ import { load, MixedWorld } from "./support/mixed-world.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
 const KEYS = Array.from({ length: 60 }, (_, index) => `key-${index}`);
-const release = (await findRelease(THIRD_RELEASE)) ?? TODAY;
+const release = await findRelease(THIRD_RELEASE);
 
-describe.skipIf(release === TODAY)(`a node of release ${THIRD_RELEASE} in a rolling update with versions`, () => {
+describe(`a node of release ${THIRD_RELEASE} in a rolling update with versions`, () => {
   it.each(["host", "proxy"] as const)("agrees on all owners if it uses entities through %s", async (use) => {
     await using world = new MixedWorld(1);
     const { clock } = world.simulated;

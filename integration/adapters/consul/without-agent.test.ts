@@ -15,6 +15,8 @@ import { findRelease } from "../../released/support/released-packages.ts";
 import { ConsulClient } from "./consul-client.ts";
 import { consul } from "./program.ts";
 
+const releases = await Promise.all(RELEASES.map(findRelease));
+
 /** The rules in the README for `register: "catalog"`. */
 const RULES = `
 service "orders" { policy = "write" }
@@ -54,8 +56,7 @@ describe.skipIf(!consul)("an announcement in the catalog of Consul's servers", {
     expect(await client.ask("GET", "catalog/nodes")).toHaveLength(1);
   });
 
-  it.for(RELEASES)("is listed by nodes of release %s", async (commit, { onTestFinished, expect, skip }) => {
-    const { folder } = (await findRelease(commit)) ?? skip("the release is not available");
+  it.for(releases)("is listed by nodes of release $commit", async ({ folder }, { onTestFinished, expect }) => {
     const { server, discovery } = await begin(onTestFinished);
     await using ours = discovery();
     await ours.announce({ ...instance(1), metadata: { zone: "b" } });

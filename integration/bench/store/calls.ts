@@ -39,7 +39,6 @@ export async function measureReads(url: string, rounds: number): Promise<void> {
 /** Two processes of the same code differ by up to a tenth, so each release has several. */
 export async function measureReadsAgainstRelease(url: string, rounds: number): Promise<void> {
   const release = await findRelease(THIRD_RELEASE);
-  if (release === undefined) throw new Error(`The commit ${THIRD_RELEASE} is missing in this clone.`);
   await using processes = new Processes();
   const copies = [1, 2, 3, 4, 5, 6];
   const nodes: Nodes = {};

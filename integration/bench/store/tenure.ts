@@ -97,7 +97,6 @@ const loseStore: Scenario = (world, nodes) => {
 
 export async function measureTenure(sizes: readonly number[], seeds: number): Promise<void> {
   const release = await findRelease(THIRD_RELEASE);
-  if (release === undefined) throw new Error(`The commit ${THIRD_RELEASE} is missing in this clone.`);
   const worst = async (scenario: Scenario, packages: Packages, size: number, strategy: Strategy) => {
     const results: number[] = [];
     const isAtRest = scenario === atRest || scenario === withoutActors;

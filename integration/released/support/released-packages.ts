@@ -2,8 +2,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdir, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
-import { fileURLToPath } from "node:url";
-import { type Found, findServer } from "../../../scripts/lib/server-report.ts";
+import { WITHOUT_VARIABLE } from "../../../scripts/lib/server-report.ts";
 import {
   REPOSITORY,
   readJson,
@@ -20,6 +19,10 @@ export interface Packages {
   readonly folder: string;
 }
 
+export interface Release extends Packages {
+  readonly commit: string;
+}
+
 /** The output of `npm run build`. */
 export const TODAY: Packages = { folder: REPOSITORY };
 
@@ -28,22 +31,26 @@ const CACHE = join(REPOSITORY, ".cache/released");
 const MODULES = join(REPOSITORY, "node_modules");
 
 /**
- * The packages of a release. Undefined if the commit is missing in the history, which the report at the end of the
- * run mentions.
+ * The packages of a release, which are built at the first use. Call this at the top of a test file, where no timeout applies.
+ *
+ * @throws Error if the clone lacks the commit, or if the release does not build. Tests with releases are never skipped
  */
-export function findRelease(commit: string): Promise<(Packages & Found) | undefined> {
-  return findServer(`released-${commit}`, async () => {
-    await run(["git", "-C", REPOSITORY, "cat-file", "-e", `${commit}^{commit}`]).catch((cause) => {
-      throw new Error(`The commit is missing in this clone. Run "git fetch --unshallow" (${cause.message})`, { cause });
-    });
-    // The folder's name depends on the installed modules and on this script.
-    const inputs = [join(MODULES, ".package-lock.json"), fileURLToPath(import.meta.url)].map((file) =>
-      readFileSync(file),
-    );
-    const key = createHash("sha256").update(Buffer.concat(inputs)).digest("hex").slice(0, 8);
-    const folder = await cached(`${commit}-${key}`, (root) => build(commit, root), CACHE);
-    return { folder, description: `built in ${relative(REPOSITORY, folder)}` };
+export async function findRelease(commit: string): Promise<Release> {
+  if (process.env[WITHOUT_VARIABLE]) {
+    throw new Error(`npm test builds no release ${commit}. End the name of this file with .slow.test.ts.`);
+  }
+  await run(["git", "-C", REPOSITORY, "cat-file", "-e", `${commit}^{commit}`]).catch((cause) => {
+    const advice = 'In a shallow clone, run "git fetch --unshallow". In a workflow, check out with "fetch-depth: 0"';
+    throw new Error(`Release ${commit} is required, but this clone does not have the commit. ${advice}.`, { cause });
   });
+  // The folder's name depends on the installed modules and on this script.
+  const inputs = [join(MODULES, ".package-lock.json"), import.meta.filename].map((file) => readFileSync(file));
+  const key = createHash("sha256").update(Buffer.concat(inputs)).digest("hex").slice(0, 8);
+  const folder = await cached(`${commit}-${key}`, (root) => build(commit, root), CACHE).catch((cause) => {
+    const advice = `Run "npm ci". If that does not help, adapt the build in ${relative(REPOSITORY, import.meta.filename)}`;
+    throw new Error(`Release ${commit} is required, but does not build. ${advice}.\n${cause.message}`, { cause });
+  });
+  return { commit, folder };
 }
 
 async function build(commit: string, folder: string): Promise<void> {

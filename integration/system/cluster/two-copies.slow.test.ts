@@ -6,6 +6,8 @@ import { startProgram } from "../../harness/processes/start-program.ts";
 import { RELEASES } from "../../released/releases.ts";
 import { findRelease } from "../../released/support/released-packages.ts";
 
+const releases = await Promise.all(RELEASES.map(findRelease));
+
 const PACKAGE = "packages/cluster";
 const TODAY = join(REPOSITORY, PACKAGE);
 /** The packages that a second installation duplicates, and that keep state per copy. */
@@ -72,13 +74,9 @@ describe("a program with two copies of the package", () => {
     expect(await run(copy, TODAY)).toEqual(EVERYTHING);
   });
 
-  for (const commit of RELEASES) {
-    it(`works with a copy of release ${commit}, except for features that the release does not have`, async ({
-      skip,
-    }) => {
-      const release = await findRelease(commit);
-      if (release === undefined) return skip();
-      const released = join(release.folder, PACKAGE);
+  for (const { commit, folder } of releases) {
+    it(`works with a copy of release ${commit}, except for features that the release does not have`, async () => {
+      const released = join(folder, PACKAGE);
       const { asFirst = {}, asSecond = {} } = MISSING[commit] ?? {};
       expect(await run(released, TODAY)).toEqual({ ...EVERYTHING, ...asFirst });
       expect(await run(TODAY, released)).toEqual({ ...EVERYTHING, ...asSecond });

@@ -12,10 +12,10 @@ const PARTITIONS = [1, 2, 3].map((machine): Fault => ({ kind: "partition", victi
 
 /** In this release, both sides of a partition run an instance of a key, and each responds to reads from its memory. */
 function runRelease(options: Pick<TrialOptions, "faults" | "ignoresVersions" | "signal">) {
-  return runTrial(tools as Tools, { strategy: "default", seed: chooseSeed(), packages: release?.folder, ...options });
+  return runTrial(tools as Tools, { strategy: "default", seed: chooseSeed(), packages: release.folder, ...options });
 }
 
-describe.skipIf(!tools || !release)(`in partitions of nodes of release ${THIRD_RELEASE}`, { timeout: 360_000 }, () => {
+describe.skipIf(!tools)(`in partitions of nodes of release ${THIRD_RELEASE}`, { timeout: 360_000 }, () => {
   it("Porcupine refuses histories of each model, although no write is lost", async ({ signal }) => {
     const trial = await runRelease({ faults: PARTITIONS, signal });
     printSummary(`Release ${THIRD_RELEASE}`, [trial]);

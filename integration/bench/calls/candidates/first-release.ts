@@ -7,7 +7,6 @@ import { findRelease } from "../../../released/support/released-packages.ts";
 import type { Candidate, Order } from "../candidate.ts";
 
 const release = await findRelease(FIRST_RELEASE);
-if (release === undefined) throw new Error(`The commit ${FIRST_RELEASE} is missing in this clone.`);
 const require = createRequire(join(release.folder, "package.json"));
 const { ClusterSystem } = require("@rollcall/cluster") as typeof Cluster;
 const { DistributedActor } = require("@rollcall/cluster/actors") as typeof Actors;
