@@ -43,6 +43,7 @@ export class DeclarationFiles {
   readonly #root: string;
   readonly #packages: readonly WorkspacePackage[];
   readonly #files = new Map<string, DeclarationFile>();
+  readonly #exports = new Map<string, ReadonlyMap<string, Exported>>();
 
   constructor(root: string, packages: readonly WorkspacePackage[]) {
     this.#root = root;
@@ -54,11 +55,11 @@ export class DeclarationFiles {
     return this.#files;
   }
 
-  /** The public entry points of the packages: `@rollcall/core`, `@rollcall/cluster/actors`. */
+  /** The public entry points of the packages: `@rollcall/core`, `@rollcall/cluster/actors`. No `internal` entry is public. */
   get modules(): string[] {
     return this.#packages.flatMap(({ manifest }) =>
       Object.entries(manifest.exports ?? {}).flatMap(([path, target]) => {
-        return typeof target === "object" && target.types !== undefined && path !== "./internal"
+        return typeof target === "object" && target.types !== undefined && !path.endsWith("/internal")
           ? [manifest.name + path.slice(1)]
           : [];
       }),
@@ -66,7 +67,9 @@ export class DeclarationFiles {
   }
 
   /** The exports of a module by name, without those of external packages. */
-  exportsOf(file: string): Map<string, Exported> {
+  exportsOf(file: string): ReadonlyMap<string, Exported> {
+    const known = this.#exports.get(file);
+    if (known !== undefined) return known;
     const { statements, declared } = this.read(file);
     const found = new Map<string, Exported>();
     for (const statement of statements) {
@@ -86,6 +89,7 @@ export class DeclarationFiles {
         if (what) found.set(exported.name, { ...what, isValue: what.isValue && !isTypeOnly });
       }
     }
+    this.#exports.set(file, found);
     return found;
   }
 
