@@ -1,77 +1,24 @@
 import { describe, expect, it } from "vitest";
-import { numbersTo } from "../harness/registries/numbers.ts";
 import { FOURTH_RELEASE } from "./releases.ts";
-import { BackendWorld, type WorldNode } from "./support/backend-world.ts";
+import {
+  expectLargerSideToStay,
+  expectOneCluster,
+  formCluster,
+  hostsOf,
+  partition,
+  rollForwardAndBack,
+  SEEDS,
+  SETTLED_MS,
+} from "./support/backend-scenarios.ts";
+import type { WorldNode } from "./support/backend-world.ts";
 import { findRelease, TODAY } from "./support/released-packages.ts";
 
 const release = await findRelease(FOURTH_RELEASE);
 
-/** Set `ROLLCALL_SEEDS` for a longer series. */
-const SEEDS = numbersTo(Number(process.env.ROLLCALL_SEEDS) || 1);
-/** Longer than a decision by leases and the minute for which its winner keeps the lease, in virtual milliseconds. */
-const SETTLED_MS = 150_000;
 /** Moments before, during and after a change of the arbiter, in virtual milliseconds. */
 const MOMENTS = [0, 5, 20, 100, 500, 2_000];
 
-const hostsOf = (nodes: readonly WorldNode[]) => nodes.map(({ host }) => host);
-const isUp = ({ system }: WorldNode) => system.cluster.situation.code === "UP";
-const arbiterOf = ({ system }: WorldNode) => system.cluster.explain().downing.record?.arbiter;
-
-/**
- * @param layout the nodes, oldest first, such as `old | new new`. The first runs the singleton
- * @returns the world, and the nodes before the bar
- */
-async function form(seed: number, layout: string) {
-  const world = new BackendWorld(seed);
-  const words = layout.split(" ");
-  for (const word of words) if (word !== "|") await world.join(word === "old" ? release : TODAY);
-  await world.simulated.clock.advance(20_000 + 5_000 * world.simulated.random());
-  await expectOneCluster(world);
-  return { world, clock: world.simulated.clock, side: world.running.slice(0, words.indexOf("|")) };
-}
-
-/** Checks that exactly these nodes are the cluster, with the right arbiter, and that no two instances have ever run. */
-async function expectOneCluster(world: BackendWorld, nodes = world.running): Promise<void> {
-  expect(world.instances.overlaps()).toEqual([]);
-  expect(hostsOf(world.running.filter(isUp))).toEqual(hostsOf(nodes));
-  const members = nodes.map(({ system }) => `${system.cluster.self.id} up`).sort();
-  const arbiter = nodes.some(({ packages }) => packages === release) ? "leases" : "record";
-  for (const each of nodes) {
-    expect([...each.system.cluster.membership].map(({ node, status }) => `${node.id} ${status}`).sort()).toEqual(
-      members,
-    );
-    if (each.packages === TODAY) expect(arbiterOf(each)).toBe(arbiter);
-    await world.simulated.clock.settle(each.touch());
-    const old = nodes.flatMap(({ packages, system }) => (packages === release ? system.cluster.self.address : []));
-    if (each.packages === TODAY)
-      expect(each.system.cluster.explain().protection?.exempt.toSorted()).toEqual(old.sort());
-  }
-  expect(world.instances.active).toHaveLength(1);
-  expect([...world.logged].filter((message) => /invalid|differ/.test(message))).toEqual([]);
-}
-
-/** Cuts a side off, restarts the nodes that go down behind the partition, and heals it. @returns the nodes that stayed up */
-async function partition(world: BackendWorld, side: readonly WorldNode[]): Promise<WorldNode[]> {
-  const { clock, network } = world.simulated;
-  const nodes = world.running;
-  const heal = network.partition(hostsOf(side), hostsOf(nodes.filter((node) => !side.includes(node))));
-  for (const { host, packages, system } of nodes) void system.terminated.then(() => world.start(packages, host));
-  await clock.advance(SETTLED_MS);
-  const winners = nodes.filter(isUp);
-  await expectOneCluster(world, winners);
-  heal();
-  await clock.advance(60_000);
-  expect(world.running).toHaveLength(nodes.length);
-  await expectOneCluster(world);
-  return winners;
-}
-
-/** Checks that the larger side stays. While leases decide, the one of two equal sides that notices first can win. */
-async function expectLargerSideToStay(world: BackendWorld, side: readonly WorldNode[]): Promise<void> {
-  const others = world.running.filter((node) => !side.includes(node));
-  const largest = [side, others].filter(({ length }) => 2 * length >= world.running.length);
-  expect(largest.map(hostsOf)).toContainEqual(hostsOf(await partition(world, side)));
-}
+const form = (seed: number, layout: string) => formCluster(release, seed, layout);
 
 describe.for(SEEDS)(`nodes of release ${FOURTH_RELEASE} and of today with a backend, seed %i`, (seed) => {
   it.for([
@@ -82,26 +29,8 @@ describe.for(SEEDS)(`nodes of release ${FOURTH_RELEASE} and of today with a back
   ] as const)(
     "roll forward and back without a failed call, from [%s] with each node %s the oldest",
     async ([layout, place]) => {
-      const { clock, world } = await form(seed, layout);
-      const calls: Promise<unknown>[] = [];
-      let leaving: WorldNode | undefined;
-      const call = () => {
-        for (const node of world.running) if (node !== leaving && isUp(node)) calls.push(node.touch().catch(String));
-        timer = clock.schedule(50, call);
-      };
-      let timer = clock.schedule(0, call);
-      for (const packages of [TODAY, release]) {
-        for (leaving of world.running) {
-          if (place === "beside") await world.join(packages);
-          await clock.settle(Promise.all(calls));
-          await clock.settle(leaving.system.shutdown());
-          if (place === "in place of") await world.join(packages, leaving.host);
-          await clock.advance(5_000);
-          await expectOneCluster(world);
-        }
-      }
-      timer.cancel();
-      expect(new Set(await clock.settle(Promise.all(calls)))).toEqual(new Set([undefined]));
+      const { world } = await form(seed, layout);
+      await rollForwardAndBack(world, release, place);
     },
   );
 

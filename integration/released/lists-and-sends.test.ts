@@ -8,58 +8,20 @@ import { temporaryFolder } from "../harness/cleanup.ts";
 import { numbersTo } from "../harness/registries/numbers.ts";
 import { run } from "../harness/servers/run.ts";
 import { FOURTH_RELEASE } from "./releases.ts";
-import { load, MixedWorld } from "./support/mixed-world.ts";
-import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
-import { hostWallets } from "./support/wallets.ts";
+import { load } from "./support/mixed-world.ts";
+import { findRelease, TODAY } from "./support/released-packages.ts";
+import { WalletWorld } from "./support/wallet-world.ts";
+import { hostWallets, NOTES, type WalletNode } from "./support/wallets.ts";
 
 const release = await findRelease(FOURTH_RELEASE);
-const { isSafeToRepeat, withOptions } = load<typeof Actors>(TODAY, "@rollcall/cluster/actors");
+const { isSafeToRepeat } = load<typeof Actors>(TODAY, "@rollcall/cluster/actors");
 
-/** Three pages and a tail. */
-const NOTES = numbersTo(200).map((number) => `note ${number}`);
+const addOnce = ({ once }: WalletNode, key: string) => once(key, "order").add(5);
 
-type Node = ReturnType<typeof hostWallets>;
-
-const addOnce = ({ wallets }: Node, key: string) => withOptions(wallets.get(key), { idempotencyKey: "order" }).add(5);
-
-const keyOn = ({ system, wallets }: Node) =>
+const keyOn = ({ system, wallets }: WalletNode) =>
   `${numbersTo(100).find((key) => wallets.ownerOf(`${key}`) === `${system.cluster.self}`)}`;
 
-const upgradeOf = ({ system }: Node) => `${system.cluster.self.address} runs an older release of Rollcall`;
-
-class WalletWorld extends MixedWorld {
-  readonly clock = this.simulated.clock;
-  #nodes = 0;
-
-  /** Begins with two members that host no wallets, so that the cluster outlasts all hosts. */
-  static async create(): Promise<WalletWorld> {
-    const world = new WalletWorld(1, "timeoutDowning");
-    for (const host of ["10.0.0.1", "10.0.0.2"]) await world.start(TODAY, host);
-    return world;
-  }
-
-  async add(packages: Packages, type?: string): Promise<Node> {
-    const host = `10.0.1.${++this.#nodes}`;
-    const system = await this.start(packages, host);
-    const node = hostWallets(packages, system, this.simulated.store.connect(this.clockOf(system), host), type);
-    await this.clock.advance(15_000);
-    return node;
-  }
-
-  async replace({ system }: Node, packages: Packages, type?: string): Promise<Node> {
-    await this.clock.settle(system.shutdown());
-    return await this.add(packages, type);
-  }
-
-  failureOf(call: Promise<unknown>): Promise<unknown> {
-    return this.clock.settle(call.catch((error: unknown) => error));
-  }
-
-  stored(key: string, type = "wallet") {
-    const { alarms = [], state = null } = this.simulated.store.read({ collection: `orders/${type}`, key }) ?? {};
-    return { alarms, state };
-  }
-}
+const upgradeOf = ({ system }: WalletNode) => `${system.cluster.self.address} runs an older release of Rollcall`;
 
 describe(`lists, idempotency keys and sends, with release ${FOURTH_RELEASE}`, () => {
   it.for(["released", "current"] as const)(
@@ -154,7 +116,7 @@ describe(`lists, idempotency keys and sends, with release ${FOURTH_RELEASE}`, ()
     const { ClusterSystem } = load<typeof Cluster>(TODAY, "@rollcall/cluster");
     const { sqliteBackend, sqliteStore } = load<typeof Sqlite>(TODAY, "@rollcall/sqlite");
     const [from, to, file] = [join(folder, "from.db"), join(folder, "to.db"), join(folder, "orders.jsonl")];
-    async function withNode(path: string, use: (node: Node) => Promise<void>): Promise<void> {
+    async function withNode(path: string, use: (node: WalletNode) => Promise<void>): Promise<void> {
       await using system = await ClusterSystem.start("orders", (settings) => {
         settings.node.host = "127.0.0.1";
         settings.node.port = 0;

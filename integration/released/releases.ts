@@ -10,8 +10,20 @@ export const THIRD_RELEASE = "c6e39c23";
 /** The first release with backends, workers, pools, and stores in MySQL and MongoDB. */
 export const FOURTH_RELEASE = "22bdf717";
 
+/** Speaks protocol 1.9. The first release with cluster and access records, clients, lists, receipts and sends. */
+export const FIFTH_RELEASE = "8f170df5";
+
 /**
  * The commits of all releases, oldest first. Tests check that today's nodes can join their clusters, and that
  * programs for them still compile. Each release adds a line.
  */
-export const RELEASES: readonly string[] = [FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE];
+export const RELEASES: readonly string[] = [
+  FIRST_RELEASE,
+  SECOND_RELEASE,
+  THIRD_RELEASE,
+  FOURTH_RELEASE,
+  FIFTH_RELEASE,
+];
+
+/** This release and all later ones. */
+export const releasesSince = (commit: string): readonly string[] => RELEASES.slice(RELEASES.indexOf(commit));

@@ -5,7 +5,7 @@ import type * as Sqlite from "@rollcall/sqlite";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { numbersTo } from "../harness/registries/numbers.ts";
-import { FOURTH_RELEASE, THIRD_RELEASE } from "./releases.ts";
+import { releasesSince, THIRD_RELEASE } from "./releases.ts";
 import { type CounterNode, CounterWorld } from "./support/counter-world.ts";
 import { load } from "./support/mixed-world.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
@@ -32,7 +32,7 @@ async function countUp(actors: Packages, adapter: Packages, path: string): Promi
   return await system.singleton.host("counter", { actor: Counter, store }).add();
 }
 
-for (const commit of [THIRD_RELEASE, FOURTH_RELEASE]) {
+for (const commit of releasesSince(THIRD_RELEASE)) {
   const release = await findRelease(commit);
 
   describe(`nodes of release ${commit} and of today on one store`, () => {

@@ -7,7 +7,7 @@ import type * as Resolver from "@rollcall/grpc";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { ask, startEcho } from "../extensions/grpc/support/echo.ts";
 import { IN_TIME_MS } from "../harness/timeouts.ts";
-import { FOURTH_RELEASE, RELEASES } from "./releases.ts";
+import { FOURTH_RELEASE, releasesSince } from "./releases.ts";
 import { load, MixedWorld } from "./support/mixed-world.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
@@ -27,7 +27,7 @@ async function startWorker(world: MixedWorld, packages: Packages, host: string, 
   return { system, pool: system.pool(key), listed: () => system.receptionist.lookup(key).length };
 }
 
-for (const commit of RELEASES.slice(RELEASES.indexOf(FOURTH_RELEASE))) {
+for (const commit of releasesSince(FOURTH_RELEASE)) {
   const release = await findRelease(commit);
 
   describe(`release ${commit} and today's packages`, () => {

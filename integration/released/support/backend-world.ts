@@ -32,7 +32,7 @@ export class BackendWorld {
   }
 
   /** @param host default: a new one */
-  async start(packages: Packages, host = `10.0.0.${++this.#hosts}`): Promise<WorldNode> {
+  async start(packages: Packages, host = `10.0.0.${++this.#hosts}`, secret?: string): Promise<WorldNode> {
     const { CLUSTER_TOKENS, ClusterSystem } = load<typeof Cluster>(packages, "@rollcall/cluster");
     const { DistributedActor } = load<typeof Actors>(packages, "@rollcall/cluster/actors");
     const { defineBackend } = load<typeof Backends>(packages, "@rollcall/core/backend");
@@ -47,6 +47,7 @@ export class BackendWorld {
     });
     const system = await ClusterSystem.start("orders", (settings) => {
       settings.node.host = host;
+      if (secret !== undefined) settings.secret = secret;
       settings.logger = { debug() {}, info() {}, warn: log, error: log };
       settings.backend = defineBackend({ name: "simulated", open });
       settings.register = (container) => {
@@ -76,8 +77,8 @@ export class BackendWorld {
   }
 
   /** Starts a node, and waits until it is up. */
-  async join(packages: Packages, host?: string): Promise<WorldNode> {
-    const node = await this.start(packages, host);
+  async join(packages: Packages, host?: string, secret?: string): Promise<WorldNode> {
+    const node = await this.start(packages, host, secret);
     await this.simulated.clock.settle(node.system.cluster.joined());
     return node;
   }

@@ -2,19 +2,38 @@ import type { ClusterSystem } from "@rollcall/cluster";
 import type * as Actors from "@rollcall/cluster/actors";
 import type { Store } from "@rollcall/core/store";
 import type * as Entities from "@rollcall/entities";
+import { numbersTo } from "../../harness/registries/numbers.ts";
 import { load } from "./mixed-world.ts";
 import type { Packages } from "./released-packages.ts";
 
-/** Hosts wallets with the packages of a release. `note`, `notes` and `pay` need lists and sends. */
-export function hostWallets(packages: Packages, system: ClusterSystem, store: Store | true, type = "wallet") {
-  const { DistributedActor } = load<typeof Actors>(packages, "@rollcall/cluster/actors");
+/** Three pages and a tail. */
+export const NOTES = numbersTo(200).map((number) => `note ${number}`);
+
+export type WalletNode = ReturnType<typeof hostWallets>;
+export type WalletOptions = Pick<Actors.StorageOptions, "receiptLifetimeMs">;
+
+/** Hosts wallets with the packages of a release. The methods for notes and `pay` need lists and sends. */
+export function hostWallets(
+  packages: Packages,
+  system: ClusterSystem,
+  store: Store | true,
+  type = "wallet",
+  options: WalletOptions = {},
+) {
+  const { DistributedActor, withOptions } = load<typeof Actors>(packages, "@rollcall/cluster/actors");
   const { entities } = load<typeof Entities>(packages, "@rollcall/entities");
 
-  class Wallet extends DistributedActor.with("add", "keep", "note", "notes", "pay") {
+  class Wallet extends DistributedActor.with("add", "freeze", "keep", "note", "notes", "dropNotes", "order", "pay") {
     add(amount: number): number {
+      if (amount > 0 && this.context.storage.get("isFrozen")) throw new RangeError("the wallet is frozen");
       const balance = (this.context.storage.get<number>("balance") ?? 0) + amount;
       if (amount !== 0) this.context.storage.set("balance", balance);
       return balance;
+    }
+
+    /** A frozen wallet takes no money, not even a refund. */
+    freeze(isFrozen: boolean): void {
+      this.context.storage.set("isFrozen", isFrozen);
     }
 
     keep(value: unknown, until: number): void {
@@ -32,15 +51,36 @@ export function hostWallets(packages: Packages, system: ClusterSystem, store: St
       return this.context.storage.list("notes").slice();
     }
 
+    /** @param keep how many stay. Default: the list is deleted */
+    dropNotes(keep?: number): void {
+      const notes = this.context.storage.list("notes");
+      if (keep === undefined) notes.delete();
+      else notes.trim(keep);
+    }
+
+    /** Costs 1, and ends in one of the ways that a receipt can store. */
+    async order(outcome: "small" | "large" | "error"): Promise<unknown> {
+      const balance = this.add(-1);
+      if (outcome !== "error") return outcome === "small" ? balance : { balance, at: new Date(1e12), notes: NOTES };
+      await this.context.storage.flush();
+      throw new RangeError(`sold out at ${balance}`);
+    }
+
     pay(to: string, amount: number, toType = type): void {
       this.add(-amount);
       this.context.storage.send(this.context.entity<Wallet>(toType, to)).add(amount);
+    }
+
+    onSendFailed({ args: [amount], error }: Actors.FailedSend<[number]>): void {
+      this.add(amount);
+      this.context.storage.list("notes").append(String(error));
     }
 
     onAlarm(name: string): void {
       this.context.storage.delete(name);
     }
   }
-  const wallets = entities(system).host(type, { actor: Wallet, store });
-  return { system, wallets, proxy: (other: string) => entities(system).proxy(other, Wallet) };
+  const wallets = entities(system).host(type, { actor: Wallet, store, ...options });
+  const once = (key: string, idempotencyKey: string) => withOptions(wallets.get(key), { idempotencyKey });
+  return { system, wallets, once, proxy: (other: string) => entities(system).proxy(other, Wallet) };
 }

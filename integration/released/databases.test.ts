@@ -1,0 +1,125 @@
+import { describe, type ExpectStatic, it } from "vitest";
+import { IN_TIME_MS } from "../harness/timeouts.ts";
+import { FIFTH_RELEASE, releasesSince } from "./releases.ts";
+import { backendOf, DATABASES, startOnDatabase } from "./support/databases.ts";
+import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
+import { hostWallets, NOTES, type WalletNode } from "./support/wallets.ts";
+
+const KEY = "Zoë/1";
+const OUTCOMES = ["small", "large", "error"] as const;
+
+interface Records {
+  readonly cluster: { readonly disputes: number };
+  readonly access: { readonly ids: readonly string[]; readonly secrets: readonly string[] };
+}
+
+/** Clusters that use one database one after the other. Each leaves notes, receipts and an undelivered send. */
+class Turns {
+  readonly #adapter: string;
+  readonly #options: object;
+  readonly #expect: ExpectStatic;
+  readonly #logged: string[] = [];
+  /** For each earlier turn, how its orders have ended. */
+  readonly #orders: unknown[][] = [];
+  #records: Records | undefined;
+
+  constructor(adapter: string, options: object, expect: ExpectStatic) {
+    this.#adapter = adapter;
+    this.#options = options;
+    this.#expect = expect;
+  }
+
+  /** Runs a node, which reads all that earlier turns have left, lets a guest join and leave, and writes. */
+  async take(packages: Packages, guest?: Packages): Promise<void> {
+    const turn = this.#orders.length;
+    {
+      await using system = await this.#start(packages);
+      const node = hostWallets(packages, system, true);
+      await this.#expectEarlierTurns(node);
+      if (turn > 0) await this.#expectDelivery(hostWallets(packages, system, true, `bank-${turn - 1}`));
+      if (guest !== undefined) await this.#visit(node, guest);
+
+      const wallet = node.wallets.get(KEY);
+      await wallet.note(NOTES);
+      this.#orders.push(await order(node, turn));
+      // Only the next turn hosts the receiver.
+      node.proxy(`bank-${turn}`);
+      for (const amount of [1, 2]) await wallet.pay(KEY, amount, `bank-${turn}`);
+      await this.#expectRecordsToContinue();
+    }
+    this.#expect(this.#logged.filter((message) => /damaged|vanished|gone back|later release/.test(message))).toEqual(
+      [],
+    );
+  }
+
+  #start(packages: Packages) {
+    const log = (_: object, message: string) => void this.#logged.push(message);
+    return startOnDatabase(packages, this.#adapter, this.#options, { debug() {}, info() {}, warn: log, error: log });
+  }
+
+  async #expectEarlierTurns(node: WalletNode): Promise<void> {
+    const wallet = node.wallets.get(KEY);
+    this.#expect(await wallet.notes()).toEqual(this.#orders.flatMap(() => NOTES));
+    for (const [turn, outcomes] of this.#orders.entries()) this.#expect(await order(node, turn)).toEqual(outcomes);
+    // In each turn, the notes cost 1, the orders 3, and the sends 3.
+    this.#expect(await wallet.add(0)).toBe(0 - 7 * this.#orders.length);
+  }
+
+  async #expectDelivery({ wallets }: WalletNode): Promise<void> {
+    await this.#expect.poll(() => wallets.get(KEY).add(0), { timeout: IN_TIME_MS }).toBeGreaterThanOrEqual(3);
+    this.#expect(await wallets.get(KEY).add(0)).toBe(3);
+  }
+
+  /** The guest needs the generated secret of the access record, and a place in the cluster record. */
+  async #visit(host: WalletNode, guest: Packages): Promise<void> {
+    await using system = await this.#start(guest);
+    await system.cluster.joined();
+    await system.cluster.joined(host.system.cluster.self);
+    for (const { cluster } of [host.system, system]) {
+      const { downing, protection } = cluster.explain();
+      this.#expect(protection).toMatchObject({ requires: ["generated secret"], exempt: [] });
+      this.#expect(downing.record?.arbiter).toBe("record");
+    }
+    await this.#expectEarlierTurns(hostWallets(guest, system, true));
+  }
+
+  /** A node that cannot read a record begins a new one. */
+  async #expectRecordsToContinue(): Promise<void> {
+    await using parts = backendOf(TODAY, this.#adapter, this.#options).open({ system: "orders" });
+    const read = async (key: string) => JSON.parse((await parts.lease?.values?.read(`orders/${key}`))?.value ?? "");
+    const before = this.#records;
+    this.#records = { cluster: await read("$cluster"), access: await read("$access") };
+    if (before === undefined) return;
+    const { access, cluster } = this.#records;
+    this.#expect(cluster.disputes).toBeGreaterThan(before.cluster.disputes);
+    this.#expect(access.ids).toEqual(this.#expect.arrayContaining([...before.access.ids]));
+    this.#expect(access.secrets).toContain(before.access.secrets[0]);
+  }
+}
+
+/** Makes the calls of a turn, with its idempotency keys. @returns their results and errors */
+async function order({ once }: WalletNode, turn: number): Promise<unknown[]> {
+  const outcomes: unknown[] = [];
+  const soldOut = (error: Error) => /sold out at -\d+/.exec(error.message)?.[0] ?? Promise.reject(error);
+  for (const outcome of OUTCOMES) outcomes.push(await once(KEY, `${outcome} ${turn}`).order(outcome).catch(soldOut));
+  return outcomes;
+}
+
+for (const commit of releasesSince(FIFTH_RELEASE)) {
+  const release = await findRelease(commit);
+
+  describe(`nodes of release ${commit} and of today on one database`, () => {
+    for (const [adapter, create] of Object.entries(DATABASES)) {
+      it.skipIf(!create).concurrent(
+        `keep the cluster and access records, lists, receipts and sends in an upgrade and a rollback, with ${adapter}Backend`,
+        { timeout: 240_000 },
+        async ({ expect, onTestFinished }) => {
+          const turns = new Turns(adapter, (await create?.(onTestFinished)) ?? {}, expect);
+          await turns.take(release);
+          await turns.take(TODAY, release);
+          await turns.take(release, TODAY);
+        },
+      );
+    }
+  });
+}
