@@ -2,9 +2,11 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { Fixture } from "../workspace/fixture.ts";
 import { incompatibilities } from "./support/compatibility.ts";
 
+const INTERNAL_ENTRIES = ["internal", "traffic/internal"];
 const START = "export declare function start(options: Options): void;";
 const STATUS = "export declare function status(): Status;";
 const CASE = "export declare const testCase: { run(context: Context): void }; export {};";
+const actorWith = (context: string) => `export declare abstract class Actor { protected get context(): ${context}; }`;
 
 /** A change, the declarations before and after it, and the expected message. */
 const CHANGES: readonly (readonly [what: string, then: string, now: string, said?: RegExp])[] = [
@@ -124,6 +126,35 @@ const CHANGES: readonly (readonly [what: string, then: string, now: string, said
     /Letters .* is not what it was: .*'end'/s,
   ],
   [
+    "a new required member of a type that a subclass can supply, as a test double does",
+    `export interface Context { id: string } ${actorWith("Context")}`,
+    `export interface Context { id: string; key: string } ${actorWith("Context")}`,
+    /Context .* is not accepted as it was: .*'key'/s,
+  ],
+  [
+    "a new required member of a part of a test double",
+    `export interface Storage { get(): 1 } export interface Context { readonly storage: Storage } ${actorWith("Context")}`,
+    `export interface Storage { get(): 1; list(): 1 } export interface Context { readonly storage: Storage } ${actorWith("Context")}`,
+    /Storage .* is not accepted as it was: .*'list'/s,
+  ],
+  [
+    "a protected member that gets a type with more members",
+    `export interface Context { id: string } ${actorWith("Context")}`,
+    `export interface Context { id: string } export interface Keyed extends Context { key: string } ${actorWith("Keyed")}`,
+    /member context of Actor .* cannot be overridden as it was: .*'key'/s,
+  ],
+  [
+    "a new optional member of a test double",
+    `export interface Context { id: string } ${actorWith("Context")}`,
+    `export interface Context { id: string; key?: string } ${actorWith("Context")}`,
+  ],
+  [
+    "a removed protected member",
+    actorWith("string"),
+    "export declare abstract class Actor {}",
+    /member context of Actor .* is not what it was/,
+  ],
+  [
     "a type with a symbol as its brand",
     "declare const REF: unique symbol; export interface Ref { readonly [REF]: 1 } export declare function stop(ref: Ref): void;",
     "declare const REF: unique symbol; export interface Ref { readonly [REF]: 1 } export declare function stop(ref: Ref): void;",
@@ -140,8 +171,14 @@ describe("the comparison of a release with today's packages", () => {
 
   // Compile all changes together, each in its own module, because starting the compiler is slow.
   beforeAll(() => {
-    using release = packageOf(CHANGES.map(([, then]) => then));
-    using today = packageOf(CHANGES.map(([, , now]) => now));
+    using release = packageOf(
+      CHANGES.map(([, then]) => then),
+      "export declare const shared: 1;",
+    );
+    using today = packageOf(
+      CHANGES.map(([, , now]) => now),
+      "export {};",
+    );
     found = incompatibilities(release.root, today.root);
   });
 
@@ -150,13 +187,21 @@ describe("the comparison of a release with today's packages", () => {
     const messages = found.filter((message) => new RegExp(`change-${index}\\b`).test(message));
     expect(messages).toEqual(said ? [expect.stringMatching(said)] : []);
   });
+
+  it.each(INTERNAL_ENTRIES)("accepts an export that is removed from the entry %s", (entry) => {
+    expect(found.filter((message) => message.includes(`@rollcall/core/${entry}`))).toEqual([]);
+  });
 });
 
-/** A built core package with one module for each of these declarations. */
-function packageOf(declarations: readonly string[]): Fixture {
-  const exports = declarations.map((_, index) => [`./change-${index}`, { types: `./dist/change-${index}.d.ts` }]);
+/** A built core package with one module for each of these declarations. @param internal what its internal entries declare */
+function packageOf(declarations: readonly string[], internal: string): Fixture {
+  const modules = [
+    ...declarations.map((text, index) => [`change-${index}`, text] as const),
+    ...INTERNAL_ENTRIES.map((entry) => [entry, internal] as const),
+  ];
+  const exports = modules.map(([entry]) => [`./${entry}`, { types: `./dist/${entry}.d.ts` }]);
   const manifest = { name: "@rollcall/core", version: "0.0.0", type: "module", exports: Object.fromEntries(exports) };
   const fixture = new Fixture({ "packages/core/package.json": JSON.stringify(manifest) });
-  for (const [index, text] of declarations.entries()) fixture.write(`packages/core/dist/change-${index}.d.ts`, text);
+  for (const [entry, text] of modules) fixture.write(`packages/core/dist/${entry}.d.ts`, text);
   return fixture;
 }

@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { describe, expect, it } from "vitest";
 import { COMPILERS } from "../../scripts/lib/compilers.ts";
 import { workspacePackages } from "../../scripts/lib/workspace.ts";
-import { exceptionsOf, NO_EXCEPTIONS } from "./intended-changes.ts";
+import { breaksOf, exceptionsOf, NO_EXCEPTIONS } from "./intended-changes.ts";
 import { FIRST_RELEASE, RELEASES } from "./releases.ts";
 import { COMPILER_OPTIONS, incompatibilities } from "./support/compatibility.ts";
 import { DeclarationFiles } from "./support/declaration-files.ts";
@@ -39,7 +39,8 @@ for (const commit of RELEASES) {
   describe(`programs written for release ${commit}`, () => {
     it("find all exports of that release unchanged", () => {
       const hint = "keep the old declaration, and make new members optional";
-      expect(incompatibilities(release.folder, TODAY.folder, exceptionsOf(commit)), hint).toEqual([]);
+      const breaks = breaksOf(commit).map((message) => expect.stringMatching(message));
+      expect(incompatibilities(release.folder, TODAY.folder, exceptionsOf(commit)), hint).toEqual(breaks);
     });
 
     it("reach nothing from a system that the comparison leaves out", () => {

@@ -1,4 +1,4 @@
-import { FIRST_RELEASE } from "./releases.ts";
+import { FIFTH_RELEASE, FIRST_RELEASE, releasesSince } from "./releases.ts";
 
 /** What the comparison with the declarations of a release leaves out. Each entry has its reason. */
 export interface Exceptions {
@@ -26,4 +26,15 @@ const OF_FIRST_RELEASE: Exceptions = {
 
 export function exceptionsOf(commit: string): Exceptions {
   return commit === FIRST_RELEASE ? OF_FIRST_RELEASE : NO_EXCEPTIONS;
+}
+
+/**
+ * What the comparison reports for a release, because programs of later releases need the change. Each break has its step
+ * under "Test doubles of context" in docs/guide/upgrading.md. The list takes no further entry.
+ */
+export function breaksOf(commit: string): readonly RegExp[] {
+  if (releasesSince(FIFTH_RELEASE).includes(commit)) return [];
+  const override = /^the protected member context of DistributedActor .* cannot be overridden as it was/;
+  const double = /^ActorContext .* is not accepted as it was: .* 'ActorContext': signal, fence$/;
+  return commit === FIRST_RELEASE ? [override, double] : [override];
 }

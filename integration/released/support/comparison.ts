@@ -25,11 +25,15 @@ interface Comparison {
 type Edit = readonly [start: number, end: number, text: string];
 
 /** Type arguments for conditional types, which the compiler can compare only with concrete arguments. */
-const SAMPLES: Readonly<Record<string, string>> = { ActorRef: "<SampleActor>", MethodsOf: "<SampleActor>" };
+const SAMPLES: Readonly<Record<string, string>> = {
+  ActorRef: "<SampleActor>",
+  MethodsOf: "<SampleActor>",
+  Sender: "<SampleRef>",
+};
 
 /** Types that the comparisons use. */
 export const HELPERS = `
-import type { DistributedActor } from "@rollcall/cluster/actors";
+import type { ActorRef, DistributedActor } from "@rollcall/cluster/actors";
 export interface SampleActor extends DistributedActor<"plain" | "later" | "nothing" | "anything" | "fails"> {
   plain(name: string, times?: number): string[];
   later(...values: number[]): Promise<Map<string, Date>>;
@@ -38,6 +42,7 @@ export interface SampleActor extends DistributedActor<"plain" | "later" | "nothi
   fails(): never;
   local(): void;
 }
+export type SampleRef = ActorRef<SampleActor>;
 /** The alternatives of a union that today's type no longer has. */
 export type Lost<Then, Now> = Then extends unknown ? (true extends (Now extends Then ? true : never) ? never : Then) : never;
 type Keys<T> = T extends unknown ? keyof T : never;
@@ -60,7 +65,7 @@ export function comparisonModule(
   helpers: string,
 ): { readonly text: string; readonly faults: ReadonlyMap<number, string> } {
   const edits: Edit[] = [];
-  const imports = [`import type { AnyTexts, Lost, LostKeys, SampleActor } from "${helpers}";`];
+  const imports = [`import type { AnyTexts, Lost, LostKeys, SampleActor, SampleRef } from "${helpers}";`];
   const comparisons: Comparison[] = [];
   for (const one of declared.values()) {
     const place = places.get(one);
@@ -71,7 +76,11 @@ export function comparisonModule(
     imports.push(`import { ${place.name} as ${one.name} } from "${place.module}"; export { ${one.name} };`);
     for (const node of one.nodes) edits.push(...editsOf(one, node, text, exceptions));
     if (one.name in exceptions.notForPrograms) continue;
-    comparisons.push(...comparisonsOf(one, place, uses, text), ...constructorComparisons(one, place, exceptions));
+    comparisons.push(
+      ...comparisonsOf(one, place, uses, text),
+      ...constructorComparisons(one, place, exceptions),
+      ...subclassComparisons(one, place, exceptions, text),
+    );
   }
   const head = [edited(text, edits), ...imports].join("\n");
   const from = head.split("\n").length + 1;
@@ -89,11 +98,10 @@ function comparisonsOf(declared: Declared, place: Place, { given, made }: Uses, 
   if (place.isValue) {
     return [{ code: `const ${now}$value: AnyTexts<typeof ${then}> = ${now};`, fault: `${what} is not what it was` }];
   }
-  const { start = 0, end = 0, params = [] } = node.typeParameters ?? {};
-  const names: string[] = params.map(({ name }: SyntaxNode) => name.name);
-  const args = SAMPLES[now] ?? (names.length === 0 ? "" : `<${names.join(", ")}>`);
+  const generics = genericsOf(node, text);
+  const args = SAMPLES[now] ?? generics.args;
   const compare = (name: string, from: string, to: string, fault: string): Comparison => {
-    const signature = `${now}$${name}${text.slice(start, end)}(value: ${from}): ${to}`;
+    const signature = `${now}$${name}${generics.parameters}(value: ${from}): ${to}`;
     return { code: `function ${signature} { return value; }`, fault: `${what} ${fault}` };
   };
   const isPlainAlias = node.type === "TSTypeAliasDeclaration" && args === "";
@@ -112,13 +120,52 @@ function comparisonsOf(declared: Declared, place: Place, { given, made }: Uses, 
 
 /** The comparison of two classes accepts a constructor that asks for more, so its parameters need one of their own. */
 function constructorComparisons(declared: Declared, place: Place, exceptions: Exceptions): Comparison[] {
-  const { name, nodes } = declared;
-  const members: SyntaxNode[] = nodes[0]?.type === "ClassDeclaration" ? nodes[0].body.body : [];
-  const own = members.find(({ kind }) => kind === "constructor");
+  const { name } = declared;
+  const own = classMembersOf(declared).find(({ kind }) => kind === "constructor");
   if (place.isUnexported || !own || own.accessibility || !isForPrograms(declared, own, exceptions)) return [];
   const taking = (version: string) => `(...args: ConstructorParameters<typeof ${version}>) => void`;
   const code = `function ${name}$new(value: ${taking(name)}): ${taking(name + RELEASED)} { return value; }`;
   return [{ code, fault: `the constructor of ${place.name} of ${place.module} does not accept what it did` }];
+}
+
+/** The comparison of two classes leaves out protected members. A subclass uses them, and can override them. */
+function subclassComparisons(declared: Declared, place: Place, exceptions: Exceptions, text: string): Comparison[] {
+  if (!place.isValue) return [];
+  const { name, nodes } = declared;
+  const members = classMembersOf(declared).filter((member) => {
+    const { accessibility, kind } = member;
+    return accessibility === "protected" && kind !== "constructor" && isForPrograms(declared, member, exceptions);
+  });
+  const { parameters, args } = genericsOf(nodes[0] as SyntaxNode, text);
+  return [...Map.groupBy(members, ({ key }): string => key.name)].flatMap(([member, overloads]) => {
+    const what = `the protected member ${member} of ${place.name} of ${place.module}`;
+    const subclass = `${name}$with$${member}`;
+    const body = overloads.map(({ start, end }) => text.slice(start, end).replaceAll("\n", " ")).join(" ");
+    // A subclass uses the fields that it inherits, and overrides only methods and accessors.
+    const base = overloads[0]?.type === "PropertyDefinition" ? "" : `extends ${name}${args}`;
+    const [now, then] = [name, subclass].map((type) => `${type}${args}["${member}"]`);
+    return [
+      {
+        code: `declare abstract class ${subclass}${parameters} ${base} { ${body} }`,
+        fault: `${what} cannot be overridden as it was`,
+      },
+      {
+        code: `function ${subclass}$used${parameters}(value: ${now}): ${then} { return value; }`,
+        fault: `${what} is not what it was`,
+      },
+    ];
+  });
+}
+
+function classMembersOf({ nodes: [node] }: Declared): SyntaxNode[] {
+  return node?.type === "ClassDeclaration" ? node.body.body : [];
+}
+
+/** The type parameters of a declaration as they are written, and as arguments. Both are empty if it has none. */
+function genericsOf({ typeParameters }: SyntaxNode, text: string): { parameters: string; args: string } {
+  const { start = 0, end = 0, params = [] } = typeParameters ?? {};
+  const names: string[] = params.map(({ name }: SyntaxNode) => name.name);
+  return { parameters: text.slice(start, end), args: names.length === 0 ? "" : `<${names.join(", ")}>` };
 }
 
 /** Renames a declaration, makes it local to its module, and removes members that programs cannot use. */

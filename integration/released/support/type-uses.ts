@@ -12,7 +12,7 @@ import {
 export interface Uses {
   /** Programs read them: members may be added but not removed. */
   readonly given: ReadonlySet<Declared>;
-  /** Programs create them, such as options and implementations of an interface: new members have to be optional. */
+  /** Programs create them, such as options, implementations and test doubles: new members have to be optional. */
   readonly made: ReadonlySet<Declared>;
 }
 
@@ -38,7 +38,10 @@ export function usesOf(files: DeclarationFiles, exported: Iterable<Declared>, ex
     const meant = name?.type === "Identifier" ? files.lookUp(within.file, name.name) : undefined;
     if (meant !== undefined) enter(meant, use);
     for (const child of childrenOf(node)) {
-      if (isForPrograms(within, child, exceptions)) visit(within, child, useOf(child, node, use));
+      if (!isForPrograms(within, child, exceptions)) continue;
+      visit(within, child, useOf(child, node, use));
+      // A subclass can override the member, as a test does that gives an actor a context of its own.
+      if (child.accessibility === "protected") visit(within, child, "made");
     }
   }
 }
