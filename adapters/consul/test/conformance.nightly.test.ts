@@ -1,5 +1,5 @@
 import { discoveryConformance, faultProxy } from "@rollcall/conformance";
-import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.js";
 import { ConsulStandIn } from "./support/consul-stand-in.js";
 import { consulHarness } from "./support/harness.js";
 
@@ -20,4 +20,4 @@ const start = async () => {
   };
 };
 
-discoveryConformance(vitest, consulHarness("consul stand-in", start));
+discoveryConformance(runner, consulHarness("consul stand-in", start));

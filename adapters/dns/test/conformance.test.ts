@@ -2,6 +2,7 @@ import { discoveryConformance } from "@rollcall/conformance";
 import type { ServiceInstance } from "@rollcall/core";
 import type { Answer } from "dns-packet";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.js";
 import { dnsDiscovery } from "../src/index.js";
 import { NameServer } from "./support/name-server.js";
 import { a, aaaa, NXDOMAIN, soa, srv } from "./support/replies.js";
@@ -34,7 +35,7 @@ class Zone {
 }
 
 vitest.describe.each([false, true])("preferTcp %s", (preferTcp) => {
-  discoveryConformance(vitest, {
+  discoveryConformance(runner, {
     name: "dns, SRV records",
     quietMs: 400, // polls are 100 ms apart
     settleMs: 10_000,

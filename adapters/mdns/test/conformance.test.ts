@@ -1,5 +1,5 @@
 import { discoveryConformance } from "@rollcall/conformance";
-import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.js";
 import { mdnsDiscovery } from "../src/index.js";
 import { fastClock } from "./support/fast-clock.js";
 import { freeUdpPort, RawResponder } from "./support/raw-responder.js";
@@ -18,7 +18,7 @@ const shared = Object.freeze({
 });
 let places = 0;
 
-discoveryConformance(vitest, {
+discoveryConformance(runner, {
   name: "mdns on loopback",
   quietMs: 3500 / TIMES, // two renewals, at 80 % of hostTtlMs, and the second announcement
   releaseMs: 500,

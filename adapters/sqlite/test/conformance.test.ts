@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { storeConformance } from "@rollcall/conformance";
-import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.js";
 import { sqliteStore } from "../src/index.js";
 
-storeConformance(vitest, {
+storeConformance(runner, {
   name: "sqlite",
   without: {
     door: "there is no connection",

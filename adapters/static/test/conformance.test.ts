@@ -1,7 +1,7 @@
 import { discoveryConformance } from "@rollcall/conformance";
-import { afterAll, describe, it } from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.js";
 import { envHarness, fileHarness, listHarness } from "./harnesses.js";
 
 for (const harness of [fileHarness("lines"), fileHarness("json"), listHarness, envHarness]) {
-  discoveryConformance({ describe, it, afterAll }, harness, { print: () => {} });
+  discoveryConformance(runner, harness, { print: () => {} });
 }

@@ -1,6 +1,6 @@
 import { cloudMapDiscovery, ec2Discovery, ecsDiscovery } from "@rollcall/aws";
 import { discoveryConformance, faultProxy } from "@rollcall/conformance";
-import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { INSTANCES, MACHINES, startAws, TASKS } from "./registry.ts";
 
 const READS = "the adapter only reads";
@@ -20,7 +20,7 @@ for (const [create, kind, without] of [
   [ec2Discovery, MACHINES, { metadata: "the keys of tags get a prefix", ports: "all instances have one port" }],
   [cloudMapDiscovery, INSTANCES, {}],
 ] as const) {
-  discoveryConformance(vitest, {
+  discoveryConformance(runner, {
     name: create.name,
     without: { announce: READS, listsItself: READS, forget: READS, ...without },
     settleMs: 30_000,

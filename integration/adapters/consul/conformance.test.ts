@@ -8,6 +8,7 @@ import {
   type HarnessOptions,
   type TestedConsul,
 } from "../../../adapters/consul/test/support/harness.ts";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { type ConsulOptions, ConsulServer } from "../../harness/servers/consul.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { ConsulClient } from "./consul-client.ts";
@@ -69,7 +70,7 @@ for (const [name, agent, options] of variants) {
   }
   const program = consul;
   discoveryConformance(
-    vitest,
+    runner,
     consulHarness(name, () => start(program, agent), options),
   );
 }

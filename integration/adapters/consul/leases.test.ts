@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { faultProxy, leaseConformance, type PassOptions } from "@rollcall/conformance";
 import { consulLease } from "@rollcall/consul";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { ConsulServer } from "../../harness/servers/consul.ts";
 import { ConsulClient } from "./consul-client.ts";
 import { consul } from "./program.ts";
@@ -25,7 +26,7 @@ else {
   await client.createToken(READER, 'key_prefix "rollcall/" { policy = "read" } session_prefix "" { policy = "write" }');
   let places = 0;
 
-  leaseConformance(vitest, {
+  leaseConformance(runner, {
     name: "consul",
     expiryMs: EXPIRY_MS + 5_000,
     open() {

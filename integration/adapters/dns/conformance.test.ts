@@ -2,6 +2,7 @@ import { discoveryConformance } from "@rollcall/conformance";
 import type { ServiceInstance } from "@rollcall/core";
 import { dnsDiscovery } from "@rollcall/dns";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { nameServers } from "./name-servers.ts";
 import { addressRecord, serviceRecord, silence, ZONE, type ZoneRecord } from "./zone-server.ts";
 
@@ -15,7 +16,7 @@ for (const { name, start } of nameServers) {
   }
   const server = await start();
 
-  discoveryConformance(vitest, {
+  discoveryConformance(runner, {
     name: `dns, SRV records in ${name}`,
     quietMs: 500, // polls are 100 ms apart
     settleMs: 30_000,

@@ -2,6 +2,7 @@ import { discoveryConformance, faultProxy, type PassOptions } from "@rollcall/co
 import { etcdDiscovery } from "@rollcall/etcd";
 import { Etcd3 } from "etcd3";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import type { EtcdVersion } from "./versions.ts";
@@ -28,7 +29,7 @@ export async function etcdConformance(
   const server = await EtcdServer.start(program);
   const client = new EtcdClient(server.port);
 
-  discoveryConformance(vitest, {
+  discoveryConformance(runner, {
     name: withClient ? `${name} with a client of etcd3` : name,
     settleMs: 30_000,
     quietMs: 1500, // two renewals, at a third of the shortest lease

@@ -2,6 +2,7 @@ import { faultProxy, leaseConformance, type PassOptions } from "@rollcall/confor
 import { etcdLease } from "@rollcall/etcd";
 import { Etcd3 } from "etcd3";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { etcdNew, etcdOld } from "./versions.ts";
@@ -35,7 +36,7 @@ for (const { name: version, program, withClient } of variants) {
   const root = new EtcdClient(server.port, { auth: ROOT });
   let places = 0;
 
-  leaseConformance(vitest, {
+  leaseConformance(runner, {
     name,
     without: withClient ? { connecting: "the sockets belong to the client, whose close() leaves them" } : {},
     // etcd checks twice a second for expired leases.

@@ -1,5 +1,6 @@
 import { discoveryConformance, faultProxy } from "@rollcall/conformance";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { type ListServer, listRegistries, nginx } from "./registry.ts";
 
 const READS = "the adapter only reads";
@@ -11,7 +12,7 @@ for (const { create, name, start, without } of nginx ? listRegistries(nginx) : [
   const accounts = without?.accounts === undefined;
   const server = (await start({ accounts })) as ListServer;
 
-  discoveryConformance(vitest, {
+  discoveryConformance(runner, {
     name,
     without: {
       announce: READS,

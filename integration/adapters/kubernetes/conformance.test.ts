@@ -1,5 +1,6 @@
 import { discoveryConformance } from "@rollcall/conformance";
-import { afterAll, describe, it } from "vitest";
+import { describe } from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { atEnd, once } from "./support/at-end.ts";
 import { podsHarness, slicesHarness } from "./support/harnesses.ts";
@@ -13,7 +14,7 @@ for (const source of [standInServer, ...(programs ? [realServer(programs)] : [])
     const onEnd = atEnd();
     const start = once(() => source.start(onEnd));
     for (const harness of [slicesHarness, podsHarness]) {
-      discoveryConformance({ describe, it, afterAll }, harness(start, onEnd), { print: () => {} });
+      discoveryConformance(runner, harness(start, onEnd), { print: () => {} });
     }
   });
 }

@@ -2,6 +2,7 @@ import { faultProxy, leaseConformance, type PassOptions } from "@rollcall/confor
 import { kubernetesLease } from "@rollcall/kubernetes";
 import * as vitest from "vitest";
 import { folder, kubeconfigFile } from "../../../adapters/kubernetes/test/support/kubeconfig-file.ts";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { atEnd } from "./support/at-end.ts";
 import { findKubernetes, realServer } from "./support/real-server.ts";
@@ -17,7 +18,7 @@ if (programs) {
   const guest = await account(where);
   let places = 0;
 
-  leaseConformance(vitest, {
+  leaseConformance(runner, {
     name: "Kubernetes",
     // The next owner waits for the whole time, which begins when it first asks.
     expiryMs: 2 * TTL_MS,

@@ -1,6 +1,7 @@
 import { discoveryConformance, faultProxy } from "@rollcall/conformance";
 import { mongodbDiscovery } from "@rollcall/mongodb";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { MongodbServer, ROOT } from "../../harness/servers/mongodb.ts";
 import { MongodbPeers } from "./mongodb-peers.ts";
 import { mongodb } from "./programs.ts";
@@ -13,7 +14,7 @@ if (mongodb) {
   const server = await MongodbServer.start(mongodb, { accounts: true });
   const peers = new MongodbPeers(server.client.db("shop"));
 
-  discoveryConformance(vitest, {
+  discoveryConformance(runner, {
     name: "MongoDB",
     without: { order: "the index has one order", duplicates: "_id has host and port" },
     settleMs: 30_000,

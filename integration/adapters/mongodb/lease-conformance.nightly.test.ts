@@ -1,6 +1,7 @@
 import { faultProxy, leaseConformance, type PassOptions } from "@rollcall/conformance";
 import { mongodbLease } from "@rollcall/mongodb";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { MongodbServer } from "../../harness/servers/mongodb.ts";
 import { mongodb } from "./programs.ts";
 
@@ -13,7 +14,7 @@ if (mongodb) {
   for (const role of ["read", "readWrite"]) await shop.command({ createUser: role, pwd: "sesame", roles: [role] });
   let places = 0;
 
-  leaseConformance(vitest, {
+  leaseConformance(runner, {
     name: "MongoDB",
     // The next owner waits for the whole time, which begins when it first asks.
     expiryMs: 2 * TTL_MS,

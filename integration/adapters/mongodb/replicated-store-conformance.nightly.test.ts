@@ -1,5 +1,6 @@
 import { storeConformance } from "@rollcall/conformance";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { ReplicaSet } from "../../harness/servers/mongodb.ts";
 import { mongodb } from "./programs.ts";
 import { operations, storeWithClient, WEAK } from "./stores.ts";
@@ -8,7 +9,7 @@ if (mongodb) {
   const set = await ReplicaSet.start(mongodb);
   let places = 0;
 
-  storeConformance(vitest, {
+  storeConformance(runner, {
     name: "MongoDB, a replica set with the client of the application",
     without: { door: "the driver connects to the addresses that the members report" },
     settleMs: 30_000,

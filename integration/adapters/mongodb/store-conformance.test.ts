@@ -1,6 +1,7 @@
 import { faultProxy, storeConformance } from "@rollcall/conformance";
 import { mongodbStore } from "@rollcall/mongodb";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { MongodbServer } from "../../harness/servers/mongodb.ts";
 import { mongodb } from "./programs.ts";
 import { operations, WEAK } from "./stores.ts";
@@ -9,7 +10,7 @@ if (mongodb) {
   const server = await MongodbServer.start(mongodb);
   let places = 0;
 
-  storeConformance(vitest, {
+  storeConformance(runner, {
     name: "MongoDB, standalone",
     open() {
       const collectionPrefix = `c${++places}`;

@@ -8,6 +8,7 @@ import {
 import type { Store } from "@rollcall/core/store";
 import { createTablesSql, mysqlDiscovery, mysqlLease, mysqlStore } from "@rollcall/mysql";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import type { Mysql } from "../../harness/servers/install/mysql.ts";
 import { ADMIN, DATABASE, MysqlServer } from "../../harness/servers/mysql.ts";
 import { peersOn } from "./peers.ts";
@@ -28,7 +29,7 @@ export async function discoverySuite(program: Mysql | undefined): Promise<void> 
   await server.run(createTablesSql().join(";"));
   const peers = peersOn(server);
   let places = 0;
-  discoveryConformance(vitest, {
+  discoveryConformance(runner, {
     name: program.kind,
     without: { order: "rows have no order", duplicates: "the primary key has host and port" },
     settleMs: 30_000,
@@ -64,7 +65,7 @@ export async function leaseSuite(program: Mysql | undefined): Promise<void> {
   await server.run(`${createTablesSql().join(";")}; CREATE USER ${GUEST.name} IDENTIFIED BY '${GUEST.secret}';
     GRANT SELECT ON ${DATABASE}.* TO ${GUEST.name}`);
   let places = 0;
-  leaseConformance(vitest, {
+  leaseConformance(runner, {
     name: program.kind,
     // The next owner waits for the whole time, which begins when it first asks.
     expiryMs: 2 * TTL_MS,
@@ -107,7 +108,7 @@ export async function storeSuite(program: Mysql | undefined, through: "url" | "p
     };
   };
 
-  storeConformance(vitest, {
+  storeConformance(runner, {
     name: `${program.kind} with ${through}`,
     open() {
       const tablePrefix = `c${++places}`;

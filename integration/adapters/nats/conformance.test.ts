@@ -1,6 +1,7 @@
 import { discoveryConformance, faultProxy } from "@rollcall/conformance";
 import { natsDiscovery } from "@rollcall/nats";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { freePort } from "../../harness/ports.ts";
 import { NatsServer } from "../../harness/servers/nats.ts";
 import { NatsPeers } from "./nats-peers.ts";
@@ -21,7 +22,7 @@ for (const { name, program, webPort } of variants) {
   const server = await NatsServer.start(program, web);
   const peers = new NatsPeers({ port: server.port });
 
-  discoveryConformance(vitest, {
+  discoveryConformance(runner, {
     name,
     settleMs: 30_000,
     without: { credentials: "the server has no users; faults.test.ts has" },

@@ -1,6 +1,7 @@
 import { discoveryConformance, faultProxy } from "@rollcall/conformance";
 import { postgresDiscovery } from "@rollcall/postgres";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { ADMIN, PostgresServer } from "../../harness/servers/postgres.ts";
 import { PostgresPeers } from "./postgres-peers.ts";
 import { postgres } from "./programs.ts";
@@ -13,7 +14,7 @@ if (postgres) {
   const server = await PostgresServer.start(postgres);
   const peers = await PostgresPeers.open(server.url());
 
-  discoveryConformance(vitest, {
+  discoveryConformance(runner, {
     name: "PostgreSQL",
     without: { order: "rows have no order", duplicates: "the primary key has host and port" },
     settleMs: 30_000,

@@ -1,6 +1,7 @@
 import { faultProxy, leaseConformance, type PassOptions } from "@rollcall/conformance";
 import { createLeaseTableSql, postgresLease } from "@rollcall/postgres";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { ADMIN, PostgresServer } from "../../harness/servers/postgres.ts";
 import { PostgresPeers } from "./postgres-peers.ts";
 import { postgres } from "./programs.ts";
@@ -16,7 +17,7 @@ if (postgres) {
   await peers.run(createLeaseTableSql());
   let places = 0;
 
-  leaseConformance(vitest, {
+  leaseConformance(runner, {
     name: "PostgreSQL",
     // The next owner waits for the whole time, which begins when it first asks.
     expiryMs: 2 * TTL_MS,

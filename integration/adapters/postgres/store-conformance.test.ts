@@ -3,6 +3,7 @@ import type { Store } from "@rollcall/core/store";
 import { postgresStore } from "@rollcall/postgres";
 import pg from "pg";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { ADMIN, PostgresServer, startPgBouncer } from "../../harness/servers/postgres.ts";
 import { pgbouncer, postgres } from "./programs.ts";
 
@@ -60,7 +61,7 @@ for (const [name, connect, isPooled] of [
     "CREATE EXTENSION pg_stat_statements; CREATE ROLE anon; ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO anon",
   );
 
-  storeConformance(vitest, {
+  storeConformance(runner, {
     name,
     async open() {
       // One for each case, because PgBouncer 1.18 can crash if a door cuts off a request to cancel.

@@ -2,6 +2,7 @@ import { discoveryConformance, faultProxy } from "@rollcall/conformance";
 import { formatEndpoint } from "@rollcall/core";
 import { redisDiscovery } from "@rollcall/redis";
 import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { RedisServer } from "../../harness/servers/redis.ts";
 import { keyOf, RedisPeers } from "./redis-peers.ts";
 import { redis, valkey } from "./versions.ts";
@@ -17,7 +18,7 @@ for (const { name, program } of [redis, valkey]) {
   const server = await RedisServer.start(program, [`requirepass ${PASSWORD}`]);
   const peers = new RedisPeers(server.port, { password: PASSWORD });
 
-  discoveryConformance(vitest, {
+  discoveryConformance(runner, {
     name,
     without: { order: "a set has no order" },
     settleMs: 30_000,

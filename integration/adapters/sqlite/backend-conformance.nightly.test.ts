@@ -7,7 +7,7 @@ import type { ServiceInstance } from "@rollcall/core";
 import type { OpenBackend } from "@rollcall/core/backend";
 import type { Lease } from "@rollcall/core/lease";
 import { sqliteBackend } from "@rollcall/sqlite";
-import * as vitest from "vitest";
+import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 
 /** A file with its tables. Each part that the suite disposes also closes its thread. */
 async function file() {
@@ -34,7 +34,7 @@ async function file() {
 const NO_SERVER = "there is no server";
 const addressOf = ({ host, port }: ServiceInstance) => `${host} ${port}`;
 
-discoveryConformance(vitest, {
+discoveryConformance(runner, {
   name: "sqlite",
   quietMs: 1_100,
   settleMs: 15_000,
@@ -65,7 +65,7 @@ discoveryConformance(vitest, {
   },
 });
 
-leaseConformance(vitest, {
+leaseConformance(runner, {
   name: "sqlite",
   without: { door: NO_SERVER, restart: NO_SERVER, rights: NO_SERVER, check: "the file needs no rights of its own" },
   async open() {

@@ -13,7 +13,7 @@ export interface ConformanceRunner {
 export interface ConformanceIt {
   /** Only vitest uses `timeoutMs`. */
   (name: string, body: () => Promise<void>, timeoutMs?: number): unknown;
-  /** Not called: the suite defines no test for a case that does not apply. */
+  /** Called for each case that does not apply. Without `skip`, the suite defines no test for such a case. */
   skip?(name: string, body: () => Promise<void>): unknown;
 }
 
@@ -84,13 +84,15 @@ export function defineSuite<Need extends string, Context>(
   { kind, harness, groups, timeoutMs, print, run }: Suite<Need, Context>,
 ): readonly Skipped<Need>[] {
   const skipped: Skipped<Need>[] = [];
-  const applies = ({ name, needs }: Case<Need, Context>) => {
-    const capability = needs.find((need) => harness.without?.[need] !== undefined);
-    if (capability !== undefined) skipped.push({ name, capability, reason: harness.without?.[capability] as string });
-    return capability === undefined;
-  };
+  const lackedBy = ({ needs }: Case<Need, Context>) => needs.find((need) => harness.without?.[need] !== undefined);
   const define = (one: Case<Need, Context>) => {
     const { name } = one;
+    const lacked = lackedBy(one);
+    if (lacked !== undefined) {
+      skipped.push({ name, capability: lacked, reason: harness.without?.[lacked] as string });
+      runner.it.skip?.(name, async () => {});
+      return;
+    }
     const body = (skip: (reason: string) => void) =>
       run(one, (capability, reason) => {
         skipped.push({ name, capability, reason });
@@ -100,9 +102,11 @@ export function defineSuite<Need extends string, Context>(
   };
   runner.describe(`${harness.name}: ${kind} conformance`, () => {
     for (const { name, cases } of groups) {
-      const applicable = cases.filter(applies);
+      const defineAll = () => cases.forEach(define);
+      const hasTests = runner.it.skip !== undefined || cases.some((one) => lackedBy(one) === undefined);
       // vitest fails a group without tests.
-      if (applicable.length > 0) runner.describe(name, () => applicable.forEach(define));
+      if (hasTests) runner.describe(name, defineAll);
+      else defineAll();
     }
     const afterLast = runner.after ?? runner.afterAll;
     afterLast?.(async () => {

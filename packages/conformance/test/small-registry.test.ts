@@ -1,8 +1,9 @@
 import * as vitest from "vitest";
 import { discoveryConformance } from "../src/index.js";
 import { smallHarness, startServer } from "./small/harness.ts";
+import { runner } from "./support/vitest-runner.js";
 
 const server = await startServer();
 vitest.afterAll(() => void server.process.kill());
 
-discoveryConformance(vitest, smallHarness(server.port));
+discoveryConformance(runner, smallHarness(server.port));

@@ -48,7 +48,7 @@ describe("a case with a missing capability", () => {
     expect(printed).toHaveLength(skipped.length);
   });
 
-  it("is not defined as a test, not even as a skipped one", () => {
+  it("is passed to it.skip of the runner, and does not run", () => {
     const skipped: string[] = [];
     const run: string[] = [];
     const runner: ConformanceRunner = {
@@ -57,7 +57,7 @@ describe("a case with a missing capability", () => {
       afterAll: () => {},
     };
     const returned = discoveryConformance(runner, registryHarness(undefined, { without }));
-    expect(skipped).toEqual([]);
+    expect(skipped).toEqual(returned.map(({ name }) => name));
     expect(returned.map(({ name }) => name)).toContain("listings contain the registered ids");
     expect(run).not.toContain("listings contain the registered ids");
   });

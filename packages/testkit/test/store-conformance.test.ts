@@ -1,10 +1,10 @@
 import { storeConformance } from "@rollcall/conformance";
 import { systemClock } from "@rollcall/core";
-import * as vitest from "vitest";
+import { runner } from "../../conformance/test/support/vitest-runner.js";
 import { SimulatedStore } from "../src/index.js";
 
 storeConformance(
-  vitest,
+  runner,
   {
     name: "SimulatedStore",
     without: {
