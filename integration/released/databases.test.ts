@@ -41,6 +41,7 @@ class Turns {
 
       const wallet = node.wallets.get(KEY);
       await wallet.note(NOTES);
+      await this.#untilPaged(node);
       this.#orders.push(await order(node, turn));
       // Only the next turn hosts the receiver.
       node.proxy(`bank-${turn}`);
@@ -55,6 +56,10 @@ class Turns {
   #start(packages: Packages) {
     const log = (_: object, message: string) => void this.#logged.push(message);
     return startOnDatabase(packages, this.#adapter, this.#options, { debug() {}, info() {}, warn: log, error: log });
+  }
+
+  #open() {
+    return backendOf(TODAY, this.#adapter, this.#options).open({ system: "orders" });
   }
 
   async #expectEarlierTurns(node: WalletNode): Promise<void> {
@@ -83,9 +88,19 @@ class Turns {
     await this.#expectEarlierTurns(hostWallets(guest, system, true));
   }
 
+  /** Entries leave the record with the first commit after their page is durable. */
+  async #untilPaged({ wallets }: WalletNode): Promise<void> {
+    await using parts = this.#open();
+    const commit = async () => {
+      await wallets.get(KEY).freeze(false);
+      return `${await parts.store?.peek?.([{ collection: "orders/wallet", key: KEY }])}`;
+    };
+    await this.#expect.poll(commit, { timeout: IN_TIME_MS }).toMatch(/"notes":\{[^{]*"full":\[\]/);
+  }
+
   /** A node that cannot read a record begins a new one. */
   async #expectRecordsToContinue(): Promise<void> {
-    await using parts = backendOf(TODAY, this.#adapter, this.#options).open({ system: "orders" });
+    await using parts = this.#open();
     const read = async (key: string) => JSON.parse((await parts.lease?.values?.read(`orders/${key}`))?.value ?? "");
     const before = this.#records;
     this.#records = { cluster: await read("$cluster"), access: await read("$access") };

@@ -119,11 +119,12 @@ for (const commit of releasesSince(FIFTH_RELEASE)) {
       const orderAll = (node: WalletNode) => clock.settle(Promise.all(numbersTo(200).map((id) => order(node, id))));
       const first = await world.add(writer);
       const balances = await orderAll(first);
+      await clock.advance(1_000);
+      expect(await pagesIn(world)).not.toEqual([]);
 
       const next = await world.replace(first, reader);
       await clock.advance(60_000);
       expect(await orderAll(next)).toEqual(balances);
-      expect(await pagesIn(world)).not.toEqual([]);
       await clock.advance(120_000);
       expect(await pagesIn(world)).toEqual([]);
       expect(await clock.settle(order(next, 1))).toBe(-201);
