@@ -121,13 +121,16 @@ for (const commit of releasesSince(FIFTH_RELEASE)) {
       const balances = await orderAll(first);
       await clock.advance(1_000);
       expect(await pagesIn(world)).not.toEqual([]);
+      await clock.advance(80_000);
+      const late = await clock.settle(order(first, 0));
 
       const next = await world.replace(first, reader);
-      await clock.advance(60_000);
       expect(await orderAll(next)).toEqual(balances);
+      await clock.advance(80_000);
+      expect(await clock.settle(order(next, 0))).toBe(late);
       await clock.advance(120_000);
       expect(await pagesIn(world)).toEqual([]);
-      expect(await clock.settle(order(next, 1))).toBe(-201);
+      expect(await clock.settle(order(next, 1))).toBe(-202);
     });
 
     it("and count calls and sends between the two once", async () => {
