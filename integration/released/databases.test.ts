@@ -36,6 +36,7 @@ class Turns {
       await using system = await this.#start(packages);
       const node = hostWallets(packages, system, true);
       await this.#expectEarlierTurns(node);
+      if (this.#records !== undefined) await this.#expectRecordsToContinue(this.#records);
       if (turn > 0) await this.#expectDelivery(hostWallets(packages, system, true, `bank-${turn - 1}`));
       if (guest !== undefined) await this.#visit(node, guest);
 
@@ -46,7 +47,7 @@ class Turns {
       // Only the next turn hosts the receiver.
       node.proxy(`bank-${turn}`);
       for (const amount of [1, 2]) await wallet.pay(KEY, amount, `bank-${turn}`);
-      await this.#expectRecordsToContinue();
+      this.#records = await this.#readRecords();
     }
     this.#expect(this.#logged.filter((message) => /damaged|vanished|gone back|later release/.test(message))).toEqual(
       [],
@@ -81,9 +82,8 @@ class Turns {
     await system.cluster.joined();
     await system.cluster.joined(host.system.cluster.self);
     for (const { cluster } of [host.system, system]) {
-      const { downing, protection } = cluster.explain();
-      this.#expect(protection).toMatchObject({ requires: ["generated secret"], exempt: [] });
-      this.#expect(downing.record?.arbiter).toBe("record");
+      await this.#expect.poll(() => cluster.explain().downing.record?.arbiter, { timeout: IN_TIME_MS }).toBe("record");
+      this.#expect(cluster.explain().protection).toMatchObject({ requires: ["generated secret"], exempt: [] });
     }
     await this.#expectEarlierTurns(hostWallets(guest, system, true));
   }
@@ -98,14 +98,15 @@ class Turns {
     await this.#expect.poll(commit, { timeout: IN_TIME_MS }).toMatch(/"notes":\{[^{]*"full":\[\]/);
   }
 
-  /** A node that cannot read a record begins a new one. */
-  async #expectRecordsToContinue(): Promise<void> {
+  async #readRecords(): Promise<Records> {
     await using parts = this.#open();
     const read = async (key: string) => JSON.parse((await parts.lease?.values?.read(`orders/${key}`))?.value ?? "");
-    const before = this.#records;
-    this.#records = { cluster: await read("$cluster"), access: await read("$access") };
-    if (before === undefined) return;
-    const { access, cluster } = this.#records;
+    return { cluster: await read("$cluster"), access: await read("$access") };
+  }
+
+  /** A node that cannot read a record begins a new one. */
+  async #expectRecordsToContinue(before: Records): Promise<void> {
+    const { access, cluster } = await this.#readRecords();
     this.#expect(cluster.disputes).toBeGreaterThan(before.cluster.disputes);
     this.#expect(access.ids).toEqual(this.#expect.arrayContaining([...before.access.ids]));
     this.#expect(access.secrets).toContain(before.access.secrets[0]);
