@@ -93,6 +93,18 @@ describe.for(SEEDS)(`nodes of release ${FOURTH_RELEASE} and of today with a back
     },
   );
 
+  it.for(["old old", "old new"])(
+    "let a new node meet the first of [%s], which has left the listing before the new node started",
+    async (layout) => {
+      const { clock, world } = await form(seed, layout);
+      const { host, id, port } = (world.running[0] as WorldNode).system.cluster.self;
+      world.simulated.registry.lie((listing) => listing.filter((instance) => instance.id !== id));
+      const newcomer = await world.join(TODAY);
+      await clock.settle(newcomer.touch());
+      expect(newcomer.system.cluster.explain().protection?.exempt).toContain(`${host}:${port}`);
+    },
+  );
+
   describe("after all new nodes have crashed, and old ones have started over their record", () => {
     async function rollBackByCrash() {
       const { clock, world } = await form(seed, "new new new");

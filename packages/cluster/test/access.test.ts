@@ -49,7 +49,7 @@ function setUp(seed = 1) {
     };
     const { values } = leases.store;
     const secret = (): string => JSON.parse(values.get(KEY)?.value ?? "").secrets[0];
-    return { leases, values, start, up, secret };
+    return { leases, registry, values, start, up, secret };
   };
   /** Whether a node without a backend gets in. */
   const admits = async (member: ClusterSystem, more: Partial<ClusterSettings> = {}) => {
@@ -71,6 +71,23 @@ describe("a backend with a store and no secret", () => {
     expect([await admits(first), await admits(second, { secret: OLD })]).toEqual([false, false]);
     expect(first.cluster.explain().protection).toMatchObject({ requires: ["generated secret"], exempt: [] });
     expect(JSON.stringify([first.cluster.explain(), values.get("simulated/$cluster")])).not.toContain(secret());
+  });
+
+  it("refuses a process with the id of a member that this node has never met, and that is not listed", async () => {
+    const { clock, registry, start, up, world } = setUp();
+    const [first, lost] = [await up(), await up()];
+    const { host, id, port } = lost.cluster.self;
+    world.powerOff(lost);
+    registry.unlist({ host, port, id });
+    const newcomer = await start();
+    await clock.until(() => newcomer.cluster.membership.get(id) !== undefined, 3_000);
+
+    // The first node has met the member, and is not deceived.
+    world.network.partition([host], [first.cluster.self.host]);
+    const impostor = await world.start({ host, nodeId: id });
+    const joining = impostor.cluster.join(newcomer.cluster.self.address, { maxAttempts: 1 });
+    await expect(clock.settle(joining)).rejects.toThrow("UNAUTHENTICATED");
+    expect([first, newcomer].map(({ cluster }) => cluster.explain().protection?.exempt)).toEqual([[], []]);
   });
 
   it("stays open with settings.insecure, which rolling restarts can remove", async () => {

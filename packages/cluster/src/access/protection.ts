@@ -82,6 +82,7 @@ export async function protect(
       nonce,
       handshakeTimeoutMs: settings.association.handshakeTimeoutMs,
       isMember: (nodeId) => shell().isMember(nodeId),
+      lacksRecord: () => shell().core.arbiter?.decides === false,
       onReplaced: (nodeId, address) => {
         if (shell().memberAt(address) === nodeId) shell().core.moveTo(nodeId, "down");
       },

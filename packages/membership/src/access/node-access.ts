@@ -40,6 +40,8 @@ export interface NodeAccessContext {
   readonly logger: Logger;
   readonly nonce: () => Uint8Array;
   readonly isMember: (nodeId: string) => boolean;
+  /** Whether this node has read that its cluster runs without the cluster record, as it does with an older member. */
+  readonly lacksRecord: () => boolean;
   /** Called when a new process has the address of a node, and cannot finish a handshake without its database. */
   readonly onReplaced: (nodeId: string, address: Endpoint) => void;
   /** Called when {@link NodeAccess.obstacle} has changed. */
@@ -60,14 +62,14 @@ export class NodeAccess implements Authentication {
   #putOff: { readonly address: string; readonly reason: string; readonly at: number } | undefined;
 
   constructor(context: NodeAccessContext) {
-    const { clock, discovery, logger, nonce, rules, self, values } = context;
+    const { discovery, nonce, rules, self, values } = context;
     this.isRequired = rules.isSecretRequired || rules.isGenerated;
     this.#context = context;
     this.#rules = rules;
     this.#waitMs = 0.4 * context.handshakeTimeoutMs;
     this.#credentials = new Credentials(rules, nonce);
     this.client = values && new AccessClient({ ...context, values, key: `${self.system}/$access` });
-    this.#older = discovery && new OlderNodes(discovery, clock, logger);
+    this.#older = discovery && new OlderNodes({ ...context, discovery });
     this.checks = new PeerChecks({ ...context, client: this.client, older: this.#older });
   }
 
@@ -96,7 +98,7 @@ export class NodeAccess implements Authentication {
   }
 
   listed(listing: Listing): void {
-    if (this.#older !== undefined) this.#older.listing = listing;
+    this.#older?.listed(listing);
   }
 
   stop(): void {

@@ -6,33 +6,68 @@ import { SharedRequest } from "./shared-request.js";
 /** Part of the announcement of each node that reads the access record. */
 export const READS_ACCESS = Object.freeze({ access: "1" });
 
+export interface OlderNodesContext {
+  readonly discovery: ServiceDiscovery;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly isMember: (nodeId: string) => boolean;
+}
+
 /**
  * Which nodes cannot prove a generated secret, according to the backend. Only a process with the credentials of the
  * database can be listed there, so the word of a peer counts for nothing.
  */
 export class OlderNodes {
-  listing: Listing = [];
   readonly #clock: Clock;
+  readonly #isMember: (nodeId: string) => boolean;
   readonly #lookup: SharedRequest;
+  #listing: Listing = [];
+  /** Whether each member that has left the listing was listed as older, by node id. */
+  readonly #unlisted = new Map<string, boolean>();
 
-  constructor(discovery: ServiceDiscovery, clock: Clock, logger: Logger) {
-    const lookUp = async (signal: AbortSignal) => {
-      this.listing = await discovery.lookup({ signal });
-    };
+  constructor({ clock, discovery, isMember, logger }: OlderNodesContext) {
+    const lookUp = async (signal: AbortSignal) => this.listed(await discovery.lookup({ signal }));
     this.#clock = clock;
+    this.#isMember = isMember;
     // The subscription of the join scheduler reports an outage.
     this.#lookup = new SharedRequest(clock, lookUp, (err) => logger.debug({ err }, "cannot look for older nodes"));
   }
 
+  /**
+   * Takes a new listing, and remembers the members that it lacks. A node ends its announcement before it hands over, and
+   * an outage of the database ends all announcements.
+   */
+  listed(listing: Listing): void {
+    const ids = new Set(listing.map(({ id }) => id));
+    for (const instance of this.#listing) {
+      if (instance.id !== undefined && !ids.has(instance.id)) this.#unlisted.set(instance.id, isOlder(instance));
+    }
+    for (const id of this.#unlisted.keys()) if (ids.has(id) || !this.#isMember(id)) this.#unlisted.delete(id);
+    this.#listing = listing;
+  }
+
+  /** Whether a member is older, or was while it was listed. */
+  get includeMember(): boolean {
+    const isListed = this.#listing.some((instance) => isOlder(instance) && this.#isMember(instance.id ?? ""));
+    return isListed || [...this.#unlisted].some(([id, wasOlder]) => wasOlder && this.#isMember(id));
+  }
+
+  /** Undefined if this node has not seen the member leave the listing. */
+  had(nodeId: string): boolean | undefined {
+    return this.#unlisted.get(nodeId);
+  }
+
   /** Undefined if the node is not listed. */
   has(nodeId: string): boolean | undefined {
-    return isOlder(this.listing.find(({ id }) => id === nodeId));
+    const instance = this.#listing.find(({ id }) => id === nodeId);
+    return instance && isOlder(instance);
   }
 
   /** Undefined if the address is not listed. */
   hasAt(endpoint: Endpoint): boolean | undefined {
     const key = addressKey(endpoint);
-    return isOlder(this.listing.find((each) => addressKey(each) === key));
+    const instance = this.#listing.find((each) => addressKey(each) === key);
+    return instance && isOlder(instance);
   }
 
   /** Waits until a node is listed. A node that starts dials while its announcement is on the way. */
@@ -48,6 +83,6 @@ export class OlderNodes {
   }
 }
 
-function isOlder(instance: ServiceInstance | undefined): boolean | undefined {
-  return instance && instance.metadata?.access === undefined;
+function isOlder(instance: ServiceInstance): boolean {
+  return instance.metadata?.access === undefined;
 }

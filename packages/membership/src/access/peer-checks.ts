@@ -20,6 +20,8 @@ export interface PeerChecksContext {
   readonly client: AccessClient | undefined;
   readonly older: OlderNodes | undefined;
   readonly isMember: (nodeId: string) => boolean;
+  /** Whether this node has read that its cluster runs without the cluster record, as it does with an older member. */
+  readonly lacksRecord: () => boolean;
 }
 
 /** Decides whether what a peer has proved is enough, and whether it uses the database of this node. */
@@ -37,12 +39,21 @@ export class PeerChecks {
     return this.#proofs.get(nodeId);
   }
 
-  /** Whether a node is admitted without a proof. */
+  /**
+   * Whether a node is admitted without a proof. That takes evidence from the database, because any process can claim the
+   * id of a member.
+   */
   isExempt(nodeId: string): boolean {
-    const { isMember, older, rules } = this.#context;
+    const { isMember, older, lacksRecord, rules } = this.#context;
     if (!rules.isGenerated) return true;
-    // An older node ends its announcement before it hands over, and an outage of the database ends all announcements.
-    return older?.has(nodeId) ?? (isMember(nodeId) && (this.proofOf(nodeId) ?? "nothing") === "nothing");
+    const isListedAsOlder = older?.has(nodeId);
+    if (isListedAsOlder !== undefined) return isListedAsOlder;
+    if (!isMember(nodeId)) return false;
+    const proof = this.proofOf(nodeId);
+    if (proof !== undefined) return proof === "nothing";
+    // An older member may have begun to leave before this node started, and still has states to hand over. Nothing is
+    // known of such a member itself. But while the cluster has an older member, any process can join through that one.
+    return older?.had(nodeId) ?? (older?.includeMember === true || lacksRecord());
   }
 
   /** @param withinMs how long the database may take. @returns the message, or the refusal of its sender */
