@@ -8,12 +8,17 @@ import { SWIM_PRESETS, type SwimOptions } from "@rollcall/swim";
 import { hostIn } from "../address/gather-clues.js";
 import type { ClusterSettings } from "../settings.js";
 import { type Filled, placeOf } from "./assignments.js";
+import { type TurnedOff, turnedOffBy } from "./turned-off.js";
 
 /**
  * A stall or a blackout of 8 s downs no member, and a process that refuses connections is unreachable at once. The times
  * of the sides follow the interval of the probes, so they outlast the suspicion.
  */
-const PATIENT: Partial<SwimOptions> = { probeIntervalMs: 1_000, suspicionMinMs: 11_000, suspicionMaxMs: 15_000 };
+const PATIENT = {
+  probeIntervalMs: 1_000,
+  suspicionMinMs: 11_000,
+  suspicionMaxMs: 15_000,
+} satisfies Partial<SwimOptions>;
 /** One of two nodes has no other member to confirm that a process refuses connections. In milliseconds. */
 const LONE_REFUSAL_SPAN_MS = 200;
 const DOWNING = { stableMs: 500, holdMs: 60_000 };
@@ -37,6 +42,8 @@ export interface UsedBackend extends AsyncDisposable {
   readonly name: string;
   /** The settings that came from it. */
   readonly settings: readonly string[];
+  /** @internal */
+  readonly turnedOff?: readonly TurnedOff[];
   readonly store: Store | undefined;
   /** @internal */
   readonly sharedStore?: OpenBackend["sharedStore"];
@@ -83,8 +90,12 @@ export async function useBackend(
   // The lease keeps a single node from forming a second cluster.
   if ((settings.downing?.lease ?? settings.formation?.lease) !== undefined) fill("leadership.minimumMembers", 1);
   const isPatient = fill("failureDetector", patient(settings.failureDetector));
-  const keepsRecord = isOwnLease && filled.includes("downing") && typeof settings.formation?.lease !== "object";
-  const values = keepsRecord ? open.lease?.values : undefined;
+  const againstRecord = turnedOffBy("cluster record", {
+    lease: !isOwnLease,
+    downing: assigned.has("downing"),
+    "formation.lease": typeof settings.formation?.lease === "object",
+  });
+  const values = againstRecord.length === 0 && filled.includes("downing") ? open.lease?.values : undefined;
   const leaseDetector = settings.failureDetector;
   const leastPatienceMs = isPatient ? 0 : leaseDetector?.suspicionMinMs;
   // The record has a patience of its own, which can only begin when a probe has failed.
@@ -108,7 +119,9 @@ export async function useBackend(
   const needsDefault = (required.secret ?? required.tls) === undefined && !isMissing;
   const credentials = (required.secret ?? required.tls) ? "required" : settings.transition ? "optional" : "none";
   const access = open.store && open.lease?.values;
-  const generatesSecret = needsDefault && access !== undefined && isOwnDiscovery && !settings.insecure;
+  const canGenerateSecret = needsDefault && access !== undefined;
+  const againstSecret = turnedOffBy("generated secret", { discovery: !isOwnDiscovery, insecure: settings.insecure });
+  const generatesSecret = canGenerateSecret && againstSecret.length === 0;
   if (needsDefault && isAuto && !generatesSecret) fill("insecure", true);
   const mayUseLoopback = isAuto && (await isOnLoopback(open));
   if (mayUseLoopback) fill("node.hostTimeoutMs", LAPTOP_TIMEOUT_MS);
@@ -116,6 +129,13 @@ export async function useBackend(
   return {
     name: backend.name,
     settings: filled,
+    turnedOff: [
+      ...(open.lease?.values ? againstRecord : []),
+      ...turnedOffBy("tolerance of stalls", {
+        failureDetector: leaseDetector?.suspicionMinMs < PATIENT.suspicionMinMs,
+      }),
+      ...(canGenerateSecret ? againstSecret : []),
+    ],
     store: open.store,
     sharedStore: filled.includes("discovery") ? open.sharedStore : undefined,
     record: values && { values, leaseDetector, leastPatienceMs, holdMs: DOWNING.holdMs, credentials },

@@ -12,6 +12,7 @@ import type { OwnerGuardExplanation, SettingDifference } from "@rollcall/members
 import type { SwimExplanation } from "@rollcall/swim";
 import type { ProtectionExplanation } from "../access/protection.js";
 import type { AddressExplanation } from "../address/address-rules.js";
+import type { TurnedOff } from "../backend/turned-off.js";
 import type { LeaseExplanation } from "../lease/node-leases.js";
 import type { RecentChange } from "../node/recent-changes.js";
 
@@ -49,7 +50,12 @@ export interface ClusterExplanation {
   /** Settings that have to be the same on all nodes, and in which members differ from this node. Absent if none do. */
   readonly differentSettings?: readonly SettingDifference[];
   /** `settings.backend`, and the settings that came from it. Absent without one. */
-  readonly backend?: { readonly name: string; readonly settings: readonly string[] };
+  readonly backend?: {
+    readonly name: string;
+    readonly settings: readonly string[];
+    /** The protections of the backend that settings of the program have turned off. Absent if there are none. */
+    readonly turnedOff?: readonly TurnedOff[];
+  };
   /** The registries that give leases to this node. Undefined if the settings name none. */
   readonly leases: readonly LeaseExplanation[] | undefined;
   /** Whether this node is announced through the discovery. */

@@ -1,5 +1,6 @@
 import { describeThrown, formatEndpoint } from "@rollcall/core";
 import { redacted } from "@rollcall/core/internal";
+import type { UsedBackend } from "../backend/use-backend.js";
 import type { RunningNode } from "../node/running-node.js";
 import type { ClusterExplanation } from "./cluster-explanation.js";
 
@@ -44,7 +45,7 @@ function reportsOf(node: RunningNode): ClusterExplanation {
     changes: node.changes.explain(),
     downing: { strategy: node.settings.downing.name, ...shell.guard.explain() },
     ...(differentSettings.length > 0 && { differentSettings }),
-    ...(node.backend && { backend: { name: node.backend.name, settings: node.backend.settings } }),
+    ...(node.backend && { backend: explainBackend(node.backend) }),
     leases: node.leases?.explain(core.arbiter?.explain().problem),
     announcement: { state, lastError: lastError && describeThrown(lastError) },
     rejections: refusals.counts,
@@ -65,4 +66,8 @@ function reportsOf(node: RunningNode): ClusterExplanation {
       logLines: peerLog.heldBack,
     },
   };
+}
+
+function explainBackend({ name, settings, turnedOff = [] }: UsedBackend): NonNullable<ClusterExplanation["backend"]> {
+  return { name, settings, ...(turnedOff.length > 0 && { turnedOff }) };
 }

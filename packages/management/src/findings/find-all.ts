@@ -19,6 +19,7 @@ import { alarmFindings, storageFindings } from "./storage.js";
 import { suspensionFindings } from "./suspensions.js";
 import { enumerate } from "./text.js";
 import { topicFindings } from "./topics.js";
+import { turnedOffFindings } from "./turned-off.js";
 import { workerFindings } from "./workers.js";
 
 /** Everything that needs attention. The first one is the answer to "what is wrong". */
@@ -51,6 +52,7 @@ export function findAll(clusterReport: ClusterReport): Finding[] {
     ...registryFindings(clusterReport),
     ...spareFindings(clusterReport),
     ...protectionFindings(clusterReport),
+    ...turnedOffFindings(clusterReport),
   ];
   const rank = ({ severity }: Finding) => SEVERITIES.indexOf(severity);
   return mergeOutages(found).sort((a, b) => rank(a) - rank(b));

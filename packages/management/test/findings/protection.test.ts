@@ -35,6 +35,7 @@ describe("explain", () => {
   it("reports one insecure node among closed ones", async () => {
     expect(await explain(true, {}, { insecure: true })).toEqual([
       expect.stringMatching(/^warning: Any process that reaches 10.0.0.2:7337/),
+      "notice: The generated secret is turned off on 10.0.0.2:7337, by settings.insecure.",
       expect.stringMatching(/^Protection of 10.0.0.1:7337: joining takes/),
       expect.stringMatching(/^Protection of 10.0.0.2:7337: any process/),
     ]);
