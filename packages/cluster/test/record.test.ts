@@ -16,12 +16,17 @@ async function form(size: number, hasBackend = true, hasStore = true) {
   );
   if (!hasStore) vi.spyOn(world.store, "connect").mockReturnValue(undefined as never);
   const warnings: string[] = [];
+  const infos: { readonly message: string; readonly members?: string[] }[] = [];
   const owners = new Set<ClusterSystem>();
   const start = async (host?: string, configure?: (settings: ClusterSettings) => void) => {
     const system = await world.start({
       ...(host && { host }),
       configure(settings) {
-        settings.logger = { ...settings.logger, warn: (_, message) => void warnings.push(message) };
+        settings.logger = {
+          ...settings.logger,
+          info: (details, message) => void infos.push({ ...details, message }),
+          warn: (_, message) => void warnings.push(message),
+        };
         settings.leadership.minimumMembers = 1;
         configure?.(settings);
       },
@@ -53,8 +58,45 @@ async function form(size: number, hasBackend = true, hasStore = true) {
       .sort();
   const running = () => [...owners].filter((system) => world.isRunning(system));
   const nodes = world.running as [ClusterSystem, ClusterSystem, ClusterSystem, ...ClusterSystem[]];
-  return { world, nodes, values, warnings, start, msUntil, record, recorded, running };
+  return { world, nodes, values, infos, warnings, start, msUntil, record, recorded, running };
 }
+
+describe("the log", () => {
+  /** The lines about the record after a fault of the last of three nodes. */
+  async function linesAfter(fault: (world: SimulatedCluster, node: ClusterSystem) => unknown) {
+    const { infos, nodes, world } = await form(3);
+    const { address, id } = nodes[2].cluster.self;
+    await fault(world, nodes[2]);
+    await world.clock.advance(20_000);
+    const lines = infos.filter(({ message }) => /accus|from the cluster record/.test(message));
+    for (const { members } of lines) expect(members).toEqual([`${address}#${id}`]);
+    return lines.map(({ message }) => message);
+  }
+
+  it("names a member that is cut off when it is accused, objects and is removed", async () => {
+    expect(
+      await linesAfter((world, node) => world.network.partition([hostOf(node)], ["10.0.0.1", "10.0.0.2"])),
+    ).toEqual([
+      "accused members that do not respond",
+      "objected to the accusation of members that run",
+      "removed accused members from the cluster record",
+    ]);
+  });
+
+  it("says that the accusation of a stalled member has ended", async () => {
+    const lines = await linesAfter((world, node) => world.pause(node, 5_000));
+    expect([lines[0], lines.at(-1)]).toEqual([
+      "accused members that do not respond",
+      "ended the accusation of members",
+    ]);
+  });
+
+  it("names a member that has left, without an accusation", async () => {
+    expect(await linesAfter((world, node) => world.clock.settle(node.shutdown()))).toEqual([
+      "removed members that have ended from the cluster record",
+    ]);
+  });
+});
 
 describe("the cluster record", () => {
   it("lists the members, and is not read at rest", async () => {

@@ -20,6 +20,7 @@ import { FormationHolder } from "../record/formation-holder.js";
 import { Lockout, type OwnCredentials } from "../record/lockout.js";
 import type { OwnSide, Role } from "../record/own-side.js";
 import type { RecordClient } from "../record/record-client.js";
+import { logWrite } from "../record/record-log.js";
 import type { RecordPeers } from "../record/record-peers.js";
 import type { RecordTimes } from "../record/record-times.js";
 import { Succession } from "../record/succession.js";
@@ -190,6 +191,7 @@ export class RecordWriter {
     const before = this.#client.record;
     if (next === undefined) return;
     this.#client.write(next, () => {
+      logWrite(logger, before, next);
       onWritten?.();
       if (next.members === before?.members) return;
       const isNew = next.arbiter !== before?.arbiter || next.id !== before.id;
