@@ -72,7 +72,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: SIDE_RULES.oneInstance,
     fault: "a node that cannot read the record goes on beside silent members",
-    file: `${RECORD}/confirmation.ts`,
+    file: `${RECORD}/one-instance.ts`,
     edits: [["(hasEnded ? 0 : graceMs)", "(hasEnded ? 0 : 1e9)"]],
   },
   {

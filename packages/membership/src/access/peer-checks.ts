@@ -91,7 +91,8 @@ export class PeerChecks {
     const hadRecord = client.record !== undefined;
     const isRead = await client.refresh(withinMs);
     if (client.record?.ids.includes(id)) return undefined;
-    // Otherwise no rollout could replace this node. The node that dials still looks up the id of this one.
+    // This node has lost its database, perhaps by a new password. Admit the peer, so that the peer can take over. The
+    // peer still looks up the id of this node.
     if (isOffer && !isRead && client.isCutOff) return undefined;
     // The first record may have been read before the peer wrote its id.
     if (isRead && hadRecord) return unread("WRONG_CLUSTER", OTHER_DATABASE);

@@ -1,4 +1,5 @@
 import type { ClusterRecord } from "./cluster-record.js";
+import { removableAt } from "./one-instance.js";
 import type { RecordTimes } from "./record-times.js";
 import type { RegistryHealth } from "./registry-health.js";
 
@@ -83,7 +84,7 @@ export class AccusationClock {
   /** From when the node may be removed. Infinite if it is not accused, or while the registry fails. */
   dueAt(charge: Charge): number {
     const { id, isByMinority, missingSince } = charge;
-    const { confirmedMs, noticeMs, patienceMs, stoppedMs, undisputedMs } = this.#times;
+    const { confirmedMs, patienceMs } = this.#times;
     const { failedMs, latencyMs, worksSince } = this.#registry;
     const sighting = this.#sightings.get(id);
     if (sighting === undefined || worksSince === Infinity) return Infinity;
@@ -95,11 +96,9 @@ export class AccusationClock {
     if (this.isEnded(charge))
       return Math.max(earliest, heardAt + OBJECTION_MS[isByMinority ? "byMinority" : "refusing"]);
     const objects = this.#objectors.has(id);
-    // After a long outage, an unchanged record shows that the node has had no confirmation either.
-    const unconfirmedAt = Math.max(sighting.calmSince + confirmedMs, missingSince + noticeMs + undisputedMs);
-    const stoppedAt = Math.min(sighting.at + confirmedMs, unconfirmedAt) + stoppedMs;
+    const stoppedAt = removableAt(this.#times, { missingSince, accusedAt: sighting.at, calmSince: sighting.calmSince });
     // If most nodes run and no side is larger, the whole network has failed. Removing them would gain little.
-    const patientUntil = missingSince + (isByMinority && objects ? 2 : 1) * patienceMs;
+    const patientUntil = isByMinority && objects ? missingSince + 2 * patienceMs : -Infinity;
     const objectedAt = heardAt + (isByMinority ? confirmedMs : OBJECTION_MS.silent);
     return Math.max(stoppedAt, patientUntil, objectedAt, earliest);
   }

@@ -1,11 +1,12 @@
 import { counts } from "../sides/missing-members.js";
 import { type ClusterRecord, isAccused, isListed } from "./cluster-record.js";
+import { confirmedUntil } from "./one-instance.js";
 import type { OwnSide } from "./own-side.js";
 import type { RecordTimes } from "./record-times.js";
 
 /**
  * Until when a node that misses members may run its instances. Each read that finds it listed and not accused confirms
- * it for a while. `AccusationClock` is the counterpart on the other side, and waits for these times.
+ * it for a while. `one-instance.ts` says why the other side waits long enough.
  */
 export class Confirmation {
   /**
@@ -42,7 +43,7 @@ export class Confirmation {
   /** From when the node is suspended. */
   doubtsAt(now: number): number {
     const { missing, selfId } = this.#side;
-    const { graceMs, noticeMs, patienceMs, undisputedMs } = this.#times;
+    const { noticeMs, patienceMs } = this.#times;
     // A node that was never up owns nothing.
     if (!this.#side.isUp(selfId)) return Infinity;
     const isMajority = missing.size === 0 || this.#side.lead > 0;
@@ -51,15 +52,14 @@ export class Confirmation {
       // A node that stood still may have been removed by members that have ended since.
       const hasEnded = missing.hasEnded(member.node.id) && !isAfterPause;
       if (!counts(member) || (hasEnded && isMajority)) continue;
-      const undisputedUntil = Math.min(this.#undisputedUntil, since + undisputedMs);
-      // If this node is refused by a proxy of its own, the others take it for ended, and do not wait.
-      const until = Math.max(since + (hasEnded ? 0 : graceMs), undisputedUntil, this.#until);
+      const confirmations = { disputedUntil: this.#until, undisputedUntil: this.#undisputedUntil };
+      const until = confirmedUntil(this.#times, { missingSince: since, hasEnded, ...confirmations });
       const { id } = member.node;
       if (until <= now && !this.witnesses.has(id))
         this.witnesses.set(id, hasEnded ? Infinity : since + patienceMs - noticeMs);
       doubtsAt = Math.min(doubtsAt, until);
     }
-    // A member that is gone later may have left a cluster behind.
+    // Forget a witness only if it went down before it could have removed this node.
     for (const [id, until] of this.witnesses) if (now < until && this.#side.isGone(id)) this.witnesses.delete(id);
     return this.witnesses.size > 0 ? Math.min(doubtsAt, now) : doubtsAt;
   }

@@ -124,7 +124,7 @@ export class Dispute {
       this.#speaker(),
       ids.filter((id) => !due.includes(id)),
     );
-    // A listed node that this side has never met was admitted by the other side. It must not be left to speak for that.
+    // Remove nodes that only the other side has admitted. Otherwise they could accuse this side later.
     const members = next.members.filter(({ id }) => table.get(id) !== undefined);
     if (due.length > 0) return without({ ...next, members }, due);
     const isSame = ids.length === Object.keys(own.accused).length && ids.every((id) => id in own.accused);

@@ -1,7 +1,10 @@
 import type { SwimOptions } from "@rollcall/swim";
 import { type SideTimes, sideTimes } from "../sides/side-times.js";
 
-/** The times by which the record keeps the sides apart, in milliseconds. The comments give them for a backend's defaults. */
+/**
+ * The times by which the record keeps the sides apart, in milliseconds. The comments give them for a backend's defaults.
+ * `one-instance.ts` has the inequality that they have to satisfy.
+ */
 export interface RecordTimes extends SideTimes {
   /** How long a node that misses a member goes on before its first confirmation: 1.5 s. */
   readonly graceMs: number;

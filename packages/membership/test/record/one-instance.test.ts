@@ -1,0 +1,51 @@
+import { SWIM_PRESETS } from "@rollcall/swim";
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { confirmedUntil, removableAt } from "../../src/record/one-instance.js";
+import { recordTimes } from "../../src/record/record-times.js";
+
+/** Faults of these rules lie at the ends of a range, so those are tried often. */
+const share = fc.oneof(fc.constantFrom(0, 1), fc.double({ min: 0, max: 1, noNaN: true }));
+
+/** The times depend on these settings alone. The range of `probesAtOnce` is that of `resolveSwimOptions`. */
+const allTimes = fc
+  .record({
+    probeIntervalMs: fc.oneof(fc.integer({ min: 1, max: 2_000 }), fc.integer({ min: 1, max: 2 ** 31 - 1 })),
+    probesAtOnce: fc.integer({ min: 1, max: 16 }),
+    leastPatienceMs: fc.oneof(fc.constant(0), fc.nat()),
+  })
+  .map(({ leastPatienceMs, ...probes }) => recordTimes({ ...SWIM_PRESETS.lan, ...probes }, leastPatienceMs));
+
+/** What happens after a partition at the time 0. Each number is a share of the range that the test gives it. */
+const histories = fc.record({
+  accuserNotices: share,
+  accusedNotices: share,
+  outage: share,
+  calmBegins: share,
+  /** Whether the accuser has seen the record without an accusation, just before its own. */
+  knowsCalm: fc.boolean(),
+  disputedRead: share,
+  undisputedRead: share,
+});
+
+it("a node that is cut off has stopped its instances before the other side may remove it, with any settings", () => {
+  const holds = fc.property(allTimes, histories, (times, history) => {
+    const { confirmedMs, holdMs, noticeMs, stopMs } = times;
+    const between = (first: number, last: number, share: number) => first + share * (last - first);
+    const longAgo = -10 * noticeMs;
+    const missingSince = history.accuserNotices * noticeMs;
+    const accusedAt = missingSince + history.outage * 10 * noticeMs;
+    // Until then, the record has accused other nodes.
+    const calmAt = between(longAgo, accusedAt, history.calmBegins);
+
+    const suspendedAt = confirmedUntil(times, {
+      missingSince: history.accusedNotices * noticeMs,
+      hasEnded: false,
+      disputedUntil: between(longAgo, calmAt, history.disputedRead) + confirmedMs,
+      undisputedUntil: between(longAgo, accusedAt, history.undisputedRead) + confirmedMs,
+    });
+    const calmSince = history.knowsCalm ? calmAt : accusedAt;
+    expect(suspendedAt + holdMs + stopMs).toBeLessThan(removableAt(times, { missingSince, accusedAt, calmSince }));
+  });
+  fc.assert(holds, { seed: 1, numRuns: 5_000 });
+});
