@@ -38,6 +38,8 @@ const NOT_HERE = ["**/{node_modules,dist,.cache}/**", SCAFFOLDED_TESTS, PACKED_T
 const LEFT_OUT = [...NOT_HERE, ...(process.env[WITHOUT_NIGHTLY_VARIABLE] ? NIGHTLY_TESTS : [])];
 /** More than there are processors, as many tests wait for time to pass, or for processes that they have started. */
 const WORKERS = availableParallelism() + 3;
+/** The conformance suites in `npm test` wait for up to a minute each. With fewer workers, the processors would be idle. */
+const QUICK_WORKERS = WORKERS + 3;
 /** Each of these tests starts several processes, and another project runs at the same time. */
 const SYSTEM_WORKERS = Math.min(Math.ceil(availableParallelism() / 2), 4);
 
@@ -74,7 +76,7 @@ const withProcesses = (name: string, include: string, exclude: readonly string[]
     include: [include],
     exclude: [...NOT_HERE, ...SLOW_TESTS, ...exclude],
     env: { [WITHOUT_VARIABLE]: "1" },
-    maxWorkers: WORKERS,
+    maxWorkers: name.startsWith("quick") ? QUICK_WORKERS : WORKERS,
   },
 });
 
@@ -119,7 +121,7 @@ export default defineConfig({
           include: ["**/*.test.ts"],
           exclude: [...NOT_HERE, ...SLOW_TESTS, ...UNITS, "integration/**"],
           env: { [WITHOUT_VARIABLE]: "1" },
-          maxWorkers: WORKERS,
+          maxWorkers: QUICK_WORKERS,
         },
       },
       {
@@ -131,7 +133,7 @@ export default defineConfig({
           include: UNITS,
           exclude: [...SLOW_TESTS, ...ACTOR_UNITS],
           env: { [WITHOUT_VARIABLE]: "1" },
-          maxWorkers: WORKERS,
+          maxWorkers: QUICK_WORKERS,
           // Starting a process for each file would take half of the time.
           isolate: false,
           unstubEnvs: true,
