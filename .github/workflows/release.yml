@@ -34,8 +34,6 @@ jobs:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
           node-version: 24.20.0
-          # Makes npm read its token from NODE_AUTH_TOKEN.
-          registry-url: https://registry.npmjs.org
       - run: npm ci --ignore-scripts
       - run: npm ci --ignore-scripts --prefix docs
       - run: npm ci --ignore-scripts --prefix integration/toolchains
@@ -44,7 +42,12 @@ jobs:
           ROLLCALL_REQUIRE: signatures
       - run: npm run build
       - run: npm run sbom
-      - run: npm run release -- publish --registry https://registry.npmjs.org --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+      - name: Publish to npm's default registry
+        run: |
+          registry=$(npm config get registry)
+          # The file names the variable, so the token is not written to disk.
+          echo "${registry#https:}:_authToken=\${NODE_AUTH_TOKEN}" >>~/.npmrc
+          npm run release -- publish --registry "$registry" --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
         env:
           NPM_CONFIG_PROVENANCE: "true"
           # Trusted publishing cannot create a package. npm tries it first, and uses this token only if that fails.
