@@ -84,7 +84,10 @@ describe.skipIf(!chromium || !postgres)("the operator of three processes with on
   });
 
   it("is told of a rollback, until the program says that it reads the later states", async () => {
+    // The finding names the nodes that have met a later state, so each node has to meet one.
+    await expect.poll(() => seats.nodes[0]?.ask("bookTour")).toBe(0);
     await seats.deploy();
+    await seats.nodes[0]?.ask("tour");
     expect((await seats.explains(...quotedFor("rollback"))).more).toContain("readsUpToMigration: 1");
     await seats.deploy({ readsUpToMigration: 1 });
     await seats.explains();

@@ -88,6 +88,13 @@ const served = {
   },
   hold: (key: string, customer: string) => count(shows.get(key).hold(customer)),
   hang: (key: string) => count(shows.get(key).hang()),
+  /** Books so many shows that each node hosts some of them. @returns how many of the calls have failed */
+  async bookTour(): Promise<number> {
+    const calls = await Promise.allSettled(Array.from({ length: 90 }, (_, at) => shows.get(`tour-${at}`).book()));
+    return calls.filter(({ status }) => status === "rejected").length;
+  },
+  /** Goes on booking those shows, which may still be moving to the nodes that have joined last. */
+  tour: (): void => void setInterval(served.bookTour, 1_000),
   /** Makes no further calls, and returns the counts when all have ended. */
   async pause() {
     isPaused = true;
