@@ -1,4 +1,4 @@
-import type { DecidingLease, LeaseStanding } from "./kept-lease.js";
+import type { LeaseStanding } from "./kept-lease.js";
 
 /**
  * How long a node leaves the lease of the formation to others before it uses it, as a share of the time to live. In
@@ -6,18 +6,25 @@ import type { DecidingLease, LeaseStanding } from "./kept-lease.js";
  */
 export const OFFER = 0.4;
 
+/** The part of a `DecidingLease` that a claim needs. */
+export interface ClaimedLease {
+  readonly lease: { readonly ttlMs: number };
+  readonly standing: LeaseStanding;
+  want(isWanted: boolean): void;
+}
+
 /**
  * The proof that a side needs if it asks so late that another one may have won and released the lease of the decision.
  * The winner holds the lease of the formation for as long as it exists. So a late side needs that one first, and gets
  * it only like a new cluster: it leaves it free for a while, in case it had it all along or was merely faster.
  */
 export class LateClaim {
-  readonly #lease: DecidingLease;
+  readonly #lease: ClaimedLease;
   /** Undefined until the node has had the lease once. */
   #offersUntil: number | undefined;
 
   /** @param lease that of the formation */
-  constructor(lease: DecidingLease) {
+  constructor(lease: ClaimedLease) {
     this.#lease = lease;
   }
 

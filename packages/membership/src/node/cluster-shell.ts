@@ -220,7 +220,7 @@ export class ClusterShell implements Joiner, MembershipView {
         this.core.dissociated(peer.id);
         if (!this.isMember(peer.id)) this.sharedSettings.forget(peer.id);
         this.detector.evidence(peer.id, "connection-lost");
-        this.#keeper?.connectionLost(peer.id);
+        this.#keeper?.note({ kind: "connectionLost", nodeId: peer.id });
         this.#observer()?.connectionLost?.(peer.id);
         this.leaving.connectionLost(peer.id);
       },
@@ -234,7 +234,7 @@ export class ClusterShell implements Joiner, MembershipView {
       onUnreached: (peer, evidence) => {
         if (this.servers !== undefined) return;
         this.detector.evidence(peer.id, evidence);
-        if (evidence === "replaced") this.#keeper?.replaced(peer);
+        if (evidence === "replaced") this.#keeper?.note({ kind: "replaced", node: peer });
       },
       trustsHangUp: (nodeId) => this.#keeper?.trustsHangUp(nodeId) === true,
       onFrame: (peer, frame) => this.#receive(peer, frame),
@@ -466,7 +466,7 @@ export class ClusterShell implements Joiner, MembershipView {
     if (change.kind === "membership" && change.to === "down") {
       void this.#closeUnlessMember(change.member.node.id, CLOSE_DOWN_AFTER_MS);
       this.sharedSettings.forget(change.member.node.id);
-      this.#keeper?.forget(change.member.node.id);
+      this.#keeper?.note({ kind: "memberDown", nodeId: change.member.node.id });
       this.#messenger.links.changed();
     }
     // Only a connection shows whether the process has ended, and then no instance has to wait for it.

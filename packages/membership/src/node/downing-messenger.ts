@@ -36,7 +36,7 @@ export class DowningMessenger {
   constructor(context: DowningMessengerContext) {
     this.#context = context;
     this.links = new LinkMessenger(context);
-    this.#standIns = new StandIns({ ...context, takeFormation: () => context.keeper?.standIn() });
+    this.#standIns = new StandIns({ ...context, takeFormation: () => context.keeper?.note({ kind: "standIn" }) });
     this.#warning = new Alarm(context.clock, (now) => this.#warn(now));
   }
 
@@ -106,7 +106,7 @@ export class DowningMessenger {
       if (core.rivals.meet(message.by, now) === "lost") this.#giveWay(message.by);
     } else if (message.kind === "unable" || message.kind === "able" || message.kind === "speaker") {
       if (core.table.get(from.id)?.status === "up") this.#standIns.receive(from, message);
-    } else if (keeper !== undefined) keeper.receive(from, message);
+    } else if (keeper !== undefined) keeper.note({ kind: "message", from, message });
     else if (message.kind === "enrol") this.#send(from, { kind: "entry", places: null });
   }
 

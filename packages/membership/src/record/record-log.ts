@@ -1,14 +1,15 @@
-import type { Logger } from "../logging/logger.js";
 import { addressKey } from "../members/node.js";
 import { type ClusterRecord, isAccused } from "./cluster-record.js";
+import type { Emit } from "./record-io.js";
 
 /** Logs each accusation, objection and removal that this node has written into the record. */
-export function logWrite(logger: Logger, before: ClusterRecord | undefined, next: ClusterRecord): void {
+export function logWrite(emit: Emit, before: ClusterRecord | undefined, next: ClusterRecord): void {
   if (before === undefined) return;
   const log = (message: string, ids: readonly string[]) => {
     if (ids.length === 0) return;
     const names = new Map(before.members.map((member) => [member.id, `${addressKey(member)}#${member.id}`]));
-    logger.info({ members: ids.map((id) => names.get(id) ?? id), revision: next.revision }, message);
+    const details = { members: ids.map((id) => names.get(id) ?? id), revision: next.revision };
+    emit({ kind: "log", level: "info", details, message });
   };
   const added = (old: readonly string[] = [], all: readonly string[] = []) => all.filter((id) => !old.includes(id));
   const accusedIn = ({ accusation }: ClusterRecord) => Object.keys(accusation?.accused ?? {});

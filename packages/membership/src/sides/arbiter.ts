@@ -29,8 +29,8 @@ export interface Arbiter {
   readonly predecessors: readonly string[];
   /** What this node does about the missing members, as a sentence. */
   readonly because: string;
-  /** From when this node is suspended, unless the record confirms it again. */
-  doubtsAt(now: number): number;
+  /** Decides from when this node is suspended, unless the record confirms it again. */
+  confirm(now: number): number;
   /** Whether this node has just read the record, and has found nothing against itself. */
   isConfirmed(now: number): boolean;
   /** Whether the leader may make a member up. */

@@ -1,9 +1,7 @@
-import { quietLogger } from "@rollcall/cluster";
-import type { Lease, VersionedValues } from "@rollcall/core/lease";
-import { VirtualClock } from "@rollcall/testkit";
-import { expect, it, vi } from "vitest";
-import { type ClusterRecord, formatRecord } from "../../src/record/cluster-record.js";
+import { expect, it } from "vitest";
+import { type ClusterRecord, formatRecord, parseRecord } from "../../src/record/cluster-record.js";
 import { RecordClient } from "../../src/record/record-client.js";
+import type { RecordOutput } from "../../src/record/record-io.js";
 
 const RECORD: ClusterRecord = {
   id: "cluster",
@@ -15,52 +13,37 @@ const RECORD: ClusterRecord = {
   tombstones: [],
 };
 
-function clientOf(value: string) {
-  const clock = new VirtualClock();
-  const warn = vi.fn();
-  const values = {
-    read: vi.fn<VersionedValues["read"]>(async () => ({ value, version: "7" })),
-    replace: vi.fn(async () => "8"),
-  };
+function setUp() {
+  const outputs: RecordOutput[] = [];
   const client = new RecordClient({
-    clock,
-    values,
-    key: "record",
-    lease: { name: "registry", ttlMs: 5_000 } as Lease,
-    logger: { ...quietLogger, warn },
-    insists: () => false,
-    onRecord() {},
-    onSettled() {},
+    emit: (output) => void outputs.push(output),
+    where: { lease: "registry", key: "record" },
+    restoresRecord: () => false,
   });
-  const read = async () => {
-    client.follow(0);
-    await clock.advance(5_001);
-  };
-  return { client, read, values, warn };
+  const warnings = () => outputs.flatMap((output) => (output.kind === "log" ? output.message : []));
+  return { client, outputs, warnings };
 }
 
 it.each([
   ["is no JSON", "{"],
   ["has an incomplete accusation", formatRecord({ ...RECORD, accusation: { by: "a" } as never })],
-])("a cluster record that %s is reported once, and replaced at its version", async (_, value) => {
-  const { client, read, values, warn } = clientOf(value);
-  await read();
-  await read();
-  expect(client.record).toBeUndefined();
-  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.anything(), expect.stringContaining("is damaged"));
-  client.write(RECORD);
-  expect(values.replace).toHaveBeenCalledWith(
-    "record",
-    formatRecord(RECORD),
-    expect.objectContaining({ version: "7" }),
-  );
+])("a cluster record that %s is reported once, and replaced at its version", (_, value) => {
+  const { client, outputs, warnings } = setUp();
+  for (const request of [1, 2]) {
+    client.follow(0, request);
+    client.respond({ kind: "read", request, record: parseRecord(value), version: "7" }, request);
+  }
+  expect([client.record, warnings()]).toEqual([undefined, [expect.stringContaining("is damaged")]]);
+  client.write(RECORD, 3);
+  expect(outputs.at(-1)).toEqual({ kind: "write", request: 3, record: RECORD, version: "7" });
 });
 
-it("a read of the cluster record that never ends is given up, and the next read clears the problem", async () => {
-  const { client, read, values } = clientOf(formatRecord(RECORD));
-  values.read.mockReturnValueOnce(new Promise(() => {}));
-  await read();
-  expect(client.problem).toBe("registry did not respond");
-  await read();
-  expect([client.problem, client.record]).toMatchObject([undefined, RECORD]);
+it("a read of the cluster record that has failed is reported, and the next read clears the problem", () => {
+  const { client, warnings } = setUp();
+  client.follow(0, 0);
+  client.respond({ kind: "failed", request: 1, problem: "registry did not respond" }, 5_000);
+  expect([client.problem, warnings()]).toEqual(["registry did not respond", ["cannot use the cluster record"]]);
+  client.follow(0, 5_000);
+  client.respond({ kind: "read", request: 2, record: RECORD, version: "7" }, 5_001);
+  expect([client.problem, client.record]).toEqual([undefined, RECORD]);
 });

@@ -1,39 +1,33 @@
-import { addressKey } from "../members/node.js";
+import { addressKey } from "../../members/node.js";
+import { accusing, type ClusterRecord, founded, isAccused, type RecordedMember, without } from "../cluster-record.js";
+import type { OwnSide } from "../own-side.js";
+import type { Emit, Presence } from "../record-io.js";
 import type { AccusationClock } from "./accusation-clock.js";
-import { accusing, type ClusterRecord, founded, isAccused, type RecordedMember, without } from "./cluster-record.js";
-import type { OwnSide } from "./own-side.js";
 
 /** How long a founder waits for the result of the first dial, for which the peer may ask its database. In milliseconds. */
 const FIRST_RESULT_MS = 1_000;
 /** How often a listed node is dialled, in milliseconds. */
 const DIAL_EVERY_MS = 500;
 /** How often a node without a predecessor tries to join a listed node, in milliseconds. */
-const KNOCK_EVERY_MS = 1_000;
+const TRY_EVERY_MS = 1_000;
 /** How long after the last attempt the listed nodes count as predecessors, in milliseconds. */
 const LATELY_MS = 5_000;
 /** Any member outweighs a successor. */
 const NO_WEIGHT = { size: 0, oldest: 0, beatMs: 0 };
 
-/**
- * The result of a dial. `replaced`: another process has the address, or the node has said that it is down. `closes` is
- * no proof: besides a proxy, a running node with other settings of TLS closes connections.
- */
-export type Presence = "joined" | "rejects" | "refuses" | "closes" | "replaced" | "silent";
-
 export interface SuccessionContext {
   readonly side: OwnSide;
   readonly own: RecordedMember;
   readonly accusations: AccusationClock;
-  /** Dials a listed node, and joins it if it runs. Never rejects. */
-  readonly dial: (member: RecordedMember) => Promise<Presence>;
-  readonly onChange: () => void;
+  readonly emit: Emit;
 }
 
 interface Predecessor {
   readonly member: RecordedMember;
   presence: Presence | undefined;
   missingSince: number;
-  dialAt: number;
+  dialledAt: number;
+  isDialling: boolean;
 }
 
 /**
@@ -46,7 +40,7 @@ export class Succession {
   readonly #context: SuccessionContext;
   #predecessors = new Map<string, Predecessor>();
   #triedAt = -Infinity;
-  #knocks: { count: number; at: number } | undefined;
+  #tries: { count: number; at: number } | undefined;
 
   constructor(context: SuccessionContext) {
     this.#context = context;
@@ -61,6 +55,16 @@ export class Succession {
     this.#predecessors.clear();
   }
 
+  /** @returns whether this node has waited for the result */
+  dialled(nodeId: string, presence: Presence): boolean {
+    const predecessor = this.#predecessors.get(nodeId);
+    if (!predecessor?.isDialling) return false;
+    if (runs(presence)) predecessor.missingSince = predecessor.dialledAt;
+    predecessor.presence = presence;
+    predecessor.isDialling = false;
+    return true;
+  }
+
   /** Whether each listed node has had the chance to take this node in. After an outage, discovery may not list it. */
   hasTriedAll(record: ClusterRecord, now: number): boolean {
     return this.#dial(record, now).every(({ missingSince, presence }) =>
@@ -72,7 +76,7 @@ export class Succession {
   next(record: ClusterRecord, now: number): ClusterRecord | undefined {
     const { accusations, own } = this.#context;
     if (!record.members.some((member) => member.id !== own.id && this.#isNeighbour(member))) {
-      this.knock(record, now);
+      this.tryNext(record, now);
       return undefined;
     }
     const all = this.#dial(record, now);
@@ -95,13 +99,13 @@ export class Succession {
   }
 
   /** Tries the listed nodes in turn. After an outage of the registry, discovery can take half a minute to list them. */
-  knock({ members }: ClusterRecord, now: number): void {
-    this.#knocks ??= { count: 0, at: now };
-    const { at, count } = this.#knocks;
+  tryNext({ members }: ClusterRecord, now: number): void {
+    this.#tries ??= { count: 0, at: now };
+    const { at, count } = this.#tries;
     const member = members[count % members.length];
-    if (member === undefined || now < at + KNOCK_EVERY_MS * Math.log2(2 + count)) return;
-    this.#knocks = { count: count + 1, at: now };
-    if (addressKey(member) !== addressKey(this.#context.own)) void this.#context.dial(member);
+    if (member === undefined || now < at + TRY_EVERY_MS * Math.log2(2 + count)) return;
+    this.#tries = { count: count + 1, at: now };
+    if (addressKey(member) !== addressKey(this.#context.own)) this.#context.emit({ kind: "dial", to: member });
   }
 
   /** Whether a node has listened in this node's network namespace, so that nothing stands between the two. */
@@ -110,11 +114,19 @@ export class Succession {
   }
 
   #dial(record: ClusterRecord, now: number): Predecessor[] {
-    const { dial, onChange, own, side } = this.#context;
+    const { emit, own, side } = this.#context;
     const all = record.members
       .filter(({ id }) => !side.has(id))
       .map((member): Predecessor => {
-        return this.#predecessors.get(member.id) ?? { member, presence: undefined, missingSince: now, dialAt: now };
+        return (
+          this.#predecessors.get(member.id) ?? {
+            member,
+            presence: undefined,
+            missingSince: now,
+            dialledAt: -Infinity,
+            isDialling: false,
+          }
+        );
       });
     this.#triedAt = now;
     this.#predecessors = new Map(all.map((each) => [each.member.id, each]));
@@ -124,14 +136,10 @@ export class Succession {
       // Two machines may advertise the same address by mistake, such as that of loopback.
       if (addressKey(member) === addressKey(own)) each.presence = this.#isNeighbour(member) ? "replaced" : "silent";
       else if (side.isGone(member.id) || (successor && successor.id !== member.id)) each.presence = "replaced";
-      else if (each.presence !== "replaced" && now >= each.dialAt) {
-        each.dialAt = Infinity;
-        void dial(member).then((presence) => {
-          if (runs(presence)) each.missingSince = now;
-          each.presence = presence;
-          each.dialAt = now + DIAL_EVERY_MS;
-          onChange();
-        });
+      else if (each.presence !== "replaced" && !each.isDialling && now >= each.dialledAt + DIAL_EVERY_MS) {
+        each.dialledAt = now;
+        each.isDialling = true;
+        emit({ kind: "dial", to: member });
       }
     }
     return all;

@@ -1,5 +1,5 @@
-import type { KeptLease } from "../lease/kept-lease.js";
-import { LateClaim } from "../lease/late-claim.js";
+import { type ClaimedLease, LateClaim } from "../../lease/late-claim.js";
+import type { Emit, RecordView } from "../record-io.js";
 
 /** How long a member asks for the lease in place of the leader, in milliseconds. */
 const STAND_IN_MS = 5_000;
@@ -9,12 +9,18 @@ const STAND_IN_MS = 5_000;
  * members take it under the name in the record, so none of them waits for its expiry.
  */
 export class FormationHolder {
-  readonly #lease: KeptLease;
+  readonly #lease: ClaimedLease;
   #standsInUntil = -Infinity;
   #lateClaim: LateClaim | undefined;
 
-  constructor(lease: KeptLease) {
-    this.#lease = lease;
+  constructor(formation: RecordView["formation"], emit: Emit) {
+    this.#lease = {
+      lease: formation.lease,
+      get standing() {
+        return formation.standing;
+      },
+      want: (isWanted) => emit({ kind: "wantLease", isWanted }),
+    };
   }
 
   /** The leader cannot keep the lease, or may be on the other side. */
@@ -32,7 +38,7 @@ export class FormationHolder {
   claim(isLeader: boolean, now: number): boolean {
     this.#lateClaim = isLeader ? (this.#lateClaim ?? new LateClaim(this.#lease)) : undefined;
     if (this.#lateClaim === undefined) this.#lease.want(false);
-    this.#lateClaim?.proceed(now);
-    return this.#lateClaim?.isProven === true;
+    const offersUntil = this.#lateClaim?.proceed(now);
+    return offersUntil === Infinity && this.#lateClaim?.isProven === true;
   }
 }

@@ -1,5 +1,3 @@
-import type { UniqueNode } from "../members/node.js";
-import type { AccusationClock, Charge } from "./accusation-clock.js";
 import {
   type Accusation,
   accusing,
@@ -9,9 +7,11 @@ import {
   type Speaker,
   type Weight,
   without,
-} from "./cluster-record.js";
-import type { OwnSide } from "./own-side.js";
-import type { RecordTimes } from "./record-times.js";
+} from "../cluster-record.js";
+import type { OwnSide } from "../own-side.js";
+import type { Emit } from "../record-io.js";
+import type { RecordTimes } from "../record-times.js";
+import type { AccusationClock, Suspect } from "./accusation-clock.js";
 
 /** Each time this has passed without an accusation, twice as many members try to speak. In milliseconds. */
 const TURN_MS = 200;
@@ -28,10 +28,7 @@ export interface DisputeContext {
   readonly side: OwnSide;
   readonly times: RecordTimes;
   readonly accusations: AccusationClock;
-  /** Pings all members. @param needsAck whether only a response shows that a member is present */
-  readonly callRoll: (needsAck: boolean) => void;
-  /** Opens a new connection, even if an earlier attempt is still waiting. */
-  readonly dial: (node: UniqueNode) => void;
+  readonly emit: Emit;
 }
 
 /**
@@ -50,8 +47,8 @@ export class Dispute {
     this.#context = context;
   }
 
-  /** Another member says that this node is accused. The node may hear the others without being heard. */
-  checkOwnVoice(now: number): void {
+  /** This node is accused. It may hear the others without being heard, so it checks which of them respond. */
+  noteOwnAccusation(now: number): void {
     const { at, needsAck } = this.#rollCall;
     if (!needsAck || now > at + this.#context.times.graceMs) this.#callRoll(true, now);
   }
@@ -132,7 +129,7 @@ export class Dispute {
   }
 
   #due(ids: readonly string[], now: number): string[] {
-    const { accusations, dial, side, times } = this.#context;
+    const { accusations, emit, side, times } = this.#context;
     const { missing, table } = side;
     const isByMinority = side.lead < 0;
     const firstAt = Math.min(...this.#missedAt.values());
@@ -140,13 +137,13 @@ export class Dispute {
     return ids.filter((id) => {
       const missedAt = this.#missedAt.get(id) ?? now;
       const missingSince = Math.max(firstAt, missedAt - SAME_FAULT_MS);
-      const charge: Charge = { id, missingSince, isByMinority, hasEnded: missing.hasEnded(id) };
-      const dueAt = accusations.dueAt(charge);
-      if (accusations.isEnded(charge)) return now >= dueAt;
+      const suspect: Suspect = { id, missingSince, isByMinority, hasEnded: missing.hasEnded(id) };
+      const dueAt = accusations.dueAt(suspect);
+      if (accusations.isEnded(suspect)) return now >= dueAt;
       const node = table.get(id)?.node;
       if (node !== undefined && mayDial && now >= dueAt - LAST_CALL.beforeMs && now < dueAt) {
         this.#dialledAt = now;
-        dial(node);
+        emit({ kind: "dial", to: node });
       }
       const refutesUntil = Math.min(missing.lastContact(id) + REFUTE_MS, dueAt + times.noticeMs);
       return now >= Math.max(dueAt, refutesUntil);
@@ -155,7 +152,7 @@ export class Dispute {
 
   #callRoll(needsAck: boolean, at: number): void {
     this.#rollCall = { at, needsAck };
-    this.#context.callRoll(needsAck);
+    this.#context.emit({ kind: "callRoll", needsAck });
   }
 }
 

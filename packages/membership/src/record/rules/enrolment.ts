@@ -1,7 +1,8 @@
-import type { Member } from "../members/member.js";
-import type { UniqueNode } from "../members/node.js";
-import { type ClusterRecord, type RecordedMember, rebuilt, revised, without } from "./cluster-record.js";
-import type { OwnSide } from "./own-side.js";
+import type { Member } from "../../members/member.js";
+import type { UniqueNode } from "../../members/node.js";
+import { type ClusterRecord, type RecordedMember, rebuilt, revised, without } from "../cluster-record.js";
+import type { OwnSide } from "../own-side.js";
+import type { Emit, RecordView } from "../record-io.js";
 
 /** How long a member has to introduce itself before it is asked again, in milliseconds. */
 const ASK_AGAIN_MS = 500;
@@ -9,10 +10,8 @@ const ASK_AGAIN_MS = 500;
 export interface EnrolmentContext {
   readonly side: OwnSide;
   readonly own: RecordedMember;
-  /** Whether a member is known to have a protocol without the record. */
-  readonly isOlder: (nodeId: string) => boolean;
-  /** Asks a member to introduce itself. @returns false if there is no connection yet */
-  readonly ask: (node: UniqueNode) => boolean;
+  readonly view: RecordView;
+  readonly emit: Emit;
 }
 
 /** Keeps the list in the record equal to the membership. A member that does not keep the record leaves all to the leases. */
@@ -21,10 +20,43 @@ export class Enrolment {
   /** Null for a member that does not keep the record. */
   readonly #places = new Map<string, readonly string[] | null>();
   readonly #askedAt = new Map<string, number>();
+  /** The members that wait for the entry of this node. */
+  readonly #askers = new Map<string, UniqueNode>();
 
   constructor(context: EnrolmentContext) {
     this.#context = context;
     this.#places.set(context.own.id, context.own.places);
+  }
+
+  /** The members to which this node has to connect before it can be admitted. */
+  get unmet(): UniqueNode[] {
+    const { side, view } = this.#context;
+    const { missing, selfId, table } = side;
+    // While a large cluster forms, all its connections would be opened at once.
+    if (side.isUp(selfId) || table.isFilling) return [];
+    const isMet = (id: string) => missing.lastContact(id) > -Infinity || missing.hasEnded(id) || view.peers.isOpen(id);
+    return [...table.members()].flatMap(({ node, status }) => (status === "up" && !isMet(node.id) ? node : []));
+  }
+
+  askedBy(member: UniqueNode): void {
+    this.#askers.set(member.id, member);
+  }
+
+  /**
+   * Sends the entry of this node to the members that have asked for it. A node with a broken link stays out: otherwise it
+   * would fail calls again after each restart.
+   *
+   * @returns whether the node still has to connect to some members first
+   */
+  introduce(): boolean {
+    const { emit, own } = this.#context;
+    if (this.#askers.size === 0) return false;
+    const { unmet } = this;
+    for (const to of unmet) emit({ kind: "connect", to });
+    if (unmet.length > 0) return true;
+    for (const to of this.#askers.values()) emit({ kind: "send", to, message: { kind: "entry", places: own.places } });
+    this.#askers.clear();
+    return false;
   }
 
   introduced(nodeId: string, places: readonly string[] | null): void {
@@ -34,6 +66,7 @@ export class Enrolment {
   forget(nodeId: string): void {
     this.#places.delete(nodeId);
     this.#askedAt.delete(nodeId);
+    this.#askers.delete(nodeId);
   }
 
   /** How the record differs from the membership. */
@@ -57,16 +90,18 @@ export class Enrolment {
   }
 
   needsLeases({ node }: Member): boolean {
-    return this.#places.get(node.id) === null || this.#context.isOlder(node.id);
+    return this.#places.get(node.id) === null || this.#context.view.peers.isOlder(node.id);
   }
 
   /** The entries of those members that have said that they keep the record. Asks the others. */
   entriesOf(members: readonly Member[], now: number): RecordedMember[] {
+    const { emit, view } = this.#context;
     return members.flatMap(({ node }) => {
       const { host, id, port } = node;
       const places = this.#places.get(id);
       const isDue = places === undefined && now >= (this.#askedAt.get(id) ?? -Infinity) + ASK_AGAIN_MS;
-      if (isDue && this.#context.ask(node)) this.#askedAt.set(id, now);
+      if (isDue) emit({ kind: "send", to: node, message: { kind: "enrol" } });
+      if (isDue && view.peers.isOpen(id)) this.#askedAt.set(id, now);
       return places ? { id, host, port, places } : [];
     });
   }

@@ -1,7 +1,7 @@
-import type { ClusterRecord } from "./cluster-record.js";
-import { removableAt } from "./one-instance.js";
-import type { RecordTimes } from "./record-times.js";
-import type { RegistryHealth } from "./registry-health.js";
+import type { ClusterRecord } from "../cluster-record.js";
+import { removableAt } from "../one-instance.js";
+import type { RecordTimes } from "../record-times.js";
+import type { RegistryHealth } from "../registry-health.js";
 
 /**
  * How long an accused node has to object, in milliseconds: one that refuses connections, the same if a minority accuses
@@ -15,27 +15,28 @@ const BEAT_MS = 1_000;
 const MISSED_BEATS = 2.5;
 
 /** What the accuser knows of an accused node. */
-export interface Charge {
+export interface Suspect {
   readonly id: string;
   readonly missingSince: number;
   readonly hasEnded: boolean;
   readonly isByMinority: boolean;
 }
 
-interface Sighting {
+/** When this node first saw that a node is accused. */
+interface SeenAccusation {
   readonly revision: number;
   readonly at: number;
   /** Since when the record had held no accusation before this one. */
   readonly calmSince: number;
-  /** `RegistryHealth.failedMs` when the time to object began. */
-  failedMs?: number;
+  /** `RegistryHealth.failedMs` at that time. */
+  readonly failedMs: number;
 }
 
 /** Measures on this node's own clock how long an accusation has stood, and when an accused node may be removed. */
 export class AccusationClock {
   readonly #times: RecordTimes;
   readonly #registry: RegistryHealth;
-  #sightings = new Map<string, Sighting>();
+  #seen = new Map<string, SeenAccusation>();
   #objectors = new Set<string>();
   #beat = { revision: 0, at: 0, everyMs: 0 };
   #calm: { readonly disputes: number; readonly revision: number; readonly since: number } | undefined;
@@ -58,9 +59,10 @@ export class AccusationClock {
 
   /** @returns the nodes that are newly accused */
   note({ accusation, disputes, revision }: ClusterRecord, now: number): string[] {
-    const before = this.#sightings;
+    const before = this.#seen;
     const calm = this.#calm;
-    this.#sightings = new Map();
+    const { failedMs } = this.#registry;
+    this.#seen = new Map();
     this.#objectors = new Set(accusation?.objectors);
     if (accusation === undefined) {
       this.#calm = { disputes, revision, since: calm?.disputes === disputes ? calm.since : now };
@@ -71,32 +73,31 @@ export class AccusationClock {
     for (const [id, since] of Object.entries(accusation.accused)) {
       const known = before.get(id);
       const calmSince = since - 1 === calm?.revision ? calm.since : now;
-      this.#sightings.set(id, known?.revision === since ? known : { revision: since, at: now, calmSince });
+      this.#seen.set(id, known?.revision === since ? known : { revision: since, at: now, calmSince, failedMs });
     }
-    return [...this.#sightings].flatMap(([id, sighting]) => (before.get(id) === sighting ? [] : id));
+    return [...this.#seen].flatMap(([id, seen]) => (before.get(id) === seen ? [] : id));
   }
 
   /** Whether a node counts as ended, so that nothing waits for it to stop. */
-  isEnded({ hasEnded, id }: Charge): boolean {
+  isEnded({ hasEnded, id }: Suspect): boolean {
     return hasEnded && !this.#objectors.has(id);
   }
 
   /** From when the node may be removed. Infinite if it is not accused, or while the registry fails. */
-  dueAt(charge: Charge): number {
-    const { id, isByMinority, missingSince } = charge;
+  dueAt(suspect: Suspect): number {
+    const { id, isByMinority, missingSince } = suspect;
     const { confirmedMs, patienceMs } = this.#times;
     const { failedMs, latencyMs, worksSince } = this.#registry;
-    const sighting = this.#sightings.get(id);
-    if (sighting === undefined || worksSince === Infinity) return Infinity;
-    sighting.failedMs ??= failedMs;
+    const seen = this.#seen.get(id);
+    if (seen === undefined || worksSince === Infinity) return Infinity;
     // The time to object stands still while the registry fails.
-    const heardAt = sighting.at + failedMs - sighting.failedMs + OBJECTION_REQUESTS * latencyMs;
+    const heardAt = seen.at + failedMs - seen.failedMs + OBJECTION_REQUESTS * latencyMs;
     // After an outage, the node may notice later that the registry is back. The network may have come back with it.
     const earliest = worksSince + OBJECTION_MS.silent;
-    if (this.isEnded(charge))
+    if (this.isEnded(suspect))
       return Math.max(earliest, heardAt + OBJECTION_MS[isByMinority ? "byMinority" : "refusing"]);
     const objects = this.#objectors.has(id);
-    const stoppedAt = removableAt(this.#times, { missingSince, accusedAt: sighting.at, calmSince: sighting.calmSince });
+    const stoppedAt = removableAt(this.#times, { missingSince, accusedAt: seen.at, calmSince: seen.calmSince });
     // If most nodes run and no side is larger, the whole network has failed. Removing them would gain little.
     const patientUntil = isByMinority && objects ? missingSince + 2 * patienceMs : -Infinity;
     const objectedAt = heardAt + (isByMinority ? confirmedMs : OBJECTION_MS.silent);

@@ -1,5 +1,6 @@
-import { type ClusterRecord, type RecordedMember, revised } from "./cluster-record.js";
-import type { OwnSide } from "./own-side.js";
+import { type ClusterRecord, type RecordedMember, revised } from "../cluster-record.js";
+import type { OwnSide } from "../own-side.js";
+import type { RecordView } from "../record-io.js";
 
 /** How long a node is listed without joining before the leader records it as locked out, in milliseconds. */
 const JOIN_WITHIN_MS = 3_000;
@@ -14,8 +15,7 @@ export interface LockoutContext {
   readonly side: OwnSide;
   readonly own: RecordedMember;
   readonly credentials: OwnCredentials;
-  /** Whether a handshake of this node has failed for its secret, its certificate or an admission hook. */
-  readonly wasRefused: () => boolean;
+  readonly view: RecordView;
 }
 
 /**
@@ -55,7 +55,7 @@ export class Lockout {
 
   /** Why this node must not form a cluster. */
   obstacle(record: ClusterRecord | undefined, now: number): string | undefined {
-    const { credentials, own, wasRefused } = this.#context;
+    const { credentials, own, view } = this.#context;
     if (record === undefined || record.members.some(({ id }) => this.#side.has(id))) return undefined;
     // A process that has started since could form the cluster by itself.
     const isLockedOut = this.#side.present.every(({ node }) => record.lockedOut?.includes(node.id));
@@ -68,7 +68,7 @@ export class Lockout {
     const isOver = now >= this.#clusterSeenAt + RETURN_WITHIN_MS;
     const remedy = lacksCredentials ? "restart this process with ROLLCALL_TRANSITION=secret" : "restart this process";
     const when = `${RETURN_WITHIN_MS / 1_000} s after that has gone. If that cluster has been stopped for good, ${remedy}`;
-    if (isLockedOut && wasRefused()) {
+    if (isLockedOut && view.wasRefused) {
       this.hasToEnd = isOver;
       return `the cluster has refused this process, which does not take its place, and ends ${when}`;
     }

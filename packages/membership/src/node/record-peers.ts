@@ -4,7 +4,7 @@ import { lacks, supports } from "../connections/handshake/protocol-features.js";
 import { isHangUp, isRefusal, isReplacement } from "../connections/reconnector.js";
 import { encodeDowning, type RecordMessage } from "../downing/downing-codec.js";
 import type { UniqueNode } from "../members/node.js";
-import type { Presence } from "./succession.js";
+import type { Presence } from "../record/record-io.js";
 
 /** What the keeper of the record needs of the connections. */
 export class RecordPeers {
@@ -16,16 +16,27 @@ export class RecordPeers {
     this.#clock = clock;
   }
 
+  get open(): number {
+    return this.#associations.open;
+  }
+
+  isOpen(nodeId: string): boolean {
+    return this.#associations.isOpen(nodeId);
+  }
+
   isOlder(nodeId: string): boolean {
     return lacks(this.#associations.find(nodeId)?.minorVersion ?? 0, "record");
   }
 
-  /** Sends a message over an open connection, or opens one for the next attempt. @returns whether it was sent */
-  tell(node: UniqueNode, message: RecordMessage): boolean {
+  /** Sends a message over an open connection, or opens one for the next attempt. */
+  tell(node: UniqueNode, message: RecordMessage): void {
     const { connection, minorVersion = 0 } = this.#associations.find(node.id) ?? {};
     if (connection === undefined) this.#associations.reach(node);
-    else if (supports(minorVersion, "record")) return this.#associations.send(node, encodeDowning(message));
-    return false;
+    else if (supports(minorVersion, "record")) this.#associations.send(node, encodeDowning(message));
+  }
+
+  connect(node: UniqueNode): void {
+    if (this.#associations.find(node.id) === undefined) this.#associations.reach(node);
   }
 
   /** Opens a new connection, which replaces a silent one. @param node without an id: any process at that address */

@@ -1,0 +1,179 @@
+import type { UniqueNode } from "../members/node.js";
+import {
+  type ClusterRecord,
+  formatRecord,
+  founded,
+  isAccused,
+  isListed,
+  type RecordedMember,
+  revised,
+} from "./cluster-record.js";
+import type { OwnSide, Role } from "./own-side.js";
+import type { RecordClient, Write } from "./record-client.js";
+import type { Emit, RecordOutput, RecordView } from "./record-io.js";
+import { logWrite } from "./record-log.js";
+import type { RecordTimes } from "./record-times.js";
+import type { AccusationClock } from "./rules/accusation-clock.js";
+import type { Confirmation } from "./rules/confirmation.js";
+import { Dispute } from "./rules/dispute.js";
+import { Enrolment } from "./rules/enrolment.js";
+import { FormationHolder } from "./rules/formation-holder.js";
+import { Lockout, type OwnCredentials } from "./rules/lockout.js";
+import { Succession } from "./rules/succession.js";
+
+/** How many members keep the list in the record up to date, and how long each leaves that to the one before. */
+const LIST_WRITERS = 3;
+const TURN_MS = 500;
+
+export interface RecordWriterContext {
+  readonly own: RecordedMember;
+  readonly view: RecordView;
+  readonly side: OwnSide;
+  readonly client: RecordClient;
+  readonly accusations: AccusationClock;
+  readonly confirmation: Confirmation;
+  readonly times: RecordTimes;
+  readonly credentials: OwnCredentials;
+  readonly emit: Emit;
+}
+
+/** Asks the rule that fits the role of this node what to write into the cluster record, and writes it. */
+export class RecordWriter {
+  readonly dispute: Dispute;
+  readonly enrolment: Enrolment;
+  readonly succession: Succession;
+  readonly holder: FormationHolder;
+  readonly lockout: Lockout;
+  readonly #context: RecordWriterContext;
+  #behindSince = Infinity;
+  #delegatedAt = -Infinity;
+  #sharedSince = Infinity;
+
+  constructor(context: RecordWriterContext) {
+    this.#context = context;
+    this.dispute = new Dispute(context);
+    this.enrolment = new Enrolment(context);
+    this.succession = new Succession(context);
+    this.holder = new FormationHolder(context.view.formation, context.emit);
+    this.lockout = new Lockout(context);
+  }
+
+  /** @param role undefined while leases decide. @returns whether something is left to do */
+  act(role: Role | undefined, record: ClusterRecord | undefined, now: number): boolean {
+    const { client, confirmation, own, side, times, view } = this.#context;
+    const { leaderId, missing, table } = view;
+    if (role === undefined) return this.#rebuild(record, now);
+    if (role === "outsider" || record === undefined) return this.#found(record, now);
+    this.#sharedSince = Infinity;
+    if (role === "guest") this.succession.forget();
+    const standsAccused = isAccused(record, own.id);
+    const rank = side.rank(leaderId);
+    const next = role === "member" ? this.dispute.next(record, rank, now) : undefined;
+    // The holder of the lease may be among the accused. Most accusations end too soon for that to matter.
+    const isLasting = [...missing].some(([, { since }]) => now - since > times.stoppedMs);
+    if (record.accusation?.by === own.id && isLasting) this.holder.standIn(now);
+    const isSure = !standsAccused && (missing.size === 0 || confirmation.isValid(now));
+    if (table.lastUpNumber > 0) this.holder.keep(leaderId === own.id, isSure, now);
+    // A removed node releases the lease if it is the last that has taken it.
+    if (next !== undefined)
+      client.write(next, now, next.tombstones === record.tombstones ? [] : [{ kind: "retakeLease" }]);
+    if (next !== undefined || (role !== "guest" && !standsAccused && this.#enrol(record, rank, now))) return true;
+    const isCalm = role === "member" && missing.size === 0 && record.accusation === undefined;
+    const lockout = isCalm && leaderId === own.id ? this.lockout.next(record, now) : undefined;
+    this.#write(lockout, now);
+    return lockout !== undefined;
+  }
+
+  /** Writes what a member has decided, with the condition that its own write would have. */
+  writeFor(member: UniqueNode, next: ClusterRecord, now: number): void {
+    const { client, emit, side } = this.#context;
+    const { record } = client;
+    if (record === undefined || !side.has(member.id)) return;
+    if (record.id === next.id && record.revision + 1 === next.revision) client.write(next, now);
+    else emit({ kind: "send", to: member, message: { kind: "record", text: formatRecord(record) } });
+  }
+
+  /** Tells the members that have to know of a write, because they may not reach the registry themselves. */
+  written({ afterwards, before, next }: Write): void {
+    const { emit, own, side, view } = this.#context;
+    logWrite(emit, before, next);
+    afterwards.forEach(emit);
+    if (next.members === before?.members) return;
+    const isNew = next.arbiter !== before?.arbiter || next.id !== before.id;
+    const details = { arbiter: next.arbiter };
+    if (isNew) emit({ kind: "log", level: "info", details, message: "wrote a new cluster record" });
+    const message = { kind: "record", text: formatRecord(next) } as const;
+    for (const { node: to } of side.present) {
+      const isConcerned = isNew || to.id === view.leaderId || (isListed(next, to.id) && !isListed(before, to.id));
+      if (isConcerned && to.id !== own.id) emit({ kind: "send", to, message });
+    }
+  }
+
+  /** After a change of the password, only the new nodes reach the registry. */
+  #delegate(record: ClusterRecord, now: number): void {
+    const { client, emit, view } = this.#context;
+    if (client.problem === undefined || view.missing.size > 0 || now < this.#delegatedAt + TURN_MS) return;
+    const next = this.enrolment.next(record, now);
+    if (next === undefined) return;
+    this.#delegatedAt = now;
+    const message = { kind: "write", text: formatRecord(next) } as const;
+    for (const { node } of this.enrolment.compare(record).unlisted) emit({ kind: "send", to: node, message });
+  }
+
+  #enrol(record: ClusterRecord, rank: number, now: number): boolean {
+    const { client, times, view } = this.#context;
+    const { gone, unlisted } = this.enrolment.compare(record);
+    const { heldAs: owner = record.owner } = view.formation;
+    const isOurTask =
+      rank < LIST_WRITERS ? unlisted.length + gone.length > 0 : unlisted.some(({ upNumber }) => upNumber === 0);
+    const isBehind = isOurTask || owner !== record.owner;
+    this.#behindSince = isBehind ? Math.min(this.#behindSince, now) : Infinity;
+    const turnAt = this.#behindSince + rank * TURN_MS;
+    if (now < turnAt) return isBehind;
+    if (rank === 0 && now >= turnAt + LIST_WRITERS * TURN_MS) this.#delegate(record, now);
+    if (rank > 0 && client.readAt < Math.max(turnAt, now - times.confirmedMs)) client.follow(TURN_MS / 2, now);
+    else this.#write(owner === record.owner ? this.enrolment.next(record, now) : revised(record, { owner }), now);
+    return true;
+  }
+
+  /** Takes the record as the successor of the listed nodes, or as the holder of the lease of the formation. */
+  #found(record: ClusterRecord | undefined, now: number): boolean {
+    const { emit, own, view } = this.#context;
+    const { formation } = view;
+    if (view.isHeldBack) {
+      const reason = "the cluster that has refused this process has gone, and only a new process may form the next one";
+      if (this.lockout.hasToEnd) emit({ kind: "expel", reason });
+      else if (record !== undefined) this.succession.tryNext(record, now);
+      return true;
+    }
+    const mayFound = view.table.lastUpNumber === 0 ? view.mayForm : this.holder.claim(view.leaderId === own.id, now);
+    // Under the name in the record, the lease excludes no member. A running cluster would take it back within its time.
+    const isShared = record?.arbiter === "record" && formation.heldAs === record.owner;
+    this.#sharedSince = isShared ? Math.min(this.#sharedSince, now) : Infinity;
+    const isAlone = !isShared || now >= this.#sharedSince + formation.lease.ttlMs;
+    const owner = mayFound && isAlone ? formation.heldAs : undefined;
+    if (owner === undefined) this.#write(record && this.succession.next(record, now), now);
+    else if (record === undefined || this.succession.hasTriedAll(record, now)) {
+      const former: RecordOutput = { kind: "down", nodeIds: this.succession.tried(now) };
+      this.#write(founded(record, owner, [own], view.wallTimeMs), now, [former]);
+    }
+    return true;
+  }
+
+  /** Lets the record decide again when all members keep it, and no side that has lost by a lease can still ask for one. */
+  #rebuild(record: ClusterRecord | undefined, now: number): boolean {
+    const { view } = this.#context;
+    const owner = view.formation.heldAs;
+    const members = [...view.table.members()];
+    if (owner === undefined || view.missing.size > 0) return false;
+    if (members.some((member) => member.status !== "up" || this.enrolment.needsLeases(member))) return false;
+    if (view.hasRecentDowning(now)) return true;
+    const entries = this.enrolment.entriesOf(members, now);
+    if (entries.length === members.length) this.#write(founded(record, owner, entries, view.wallTimeMs), now);
+    return true;
+  }
+
+  #write(next: ClusterRecord | undefined, now: number, afterwards?: readonly RecordOutput[]): void {
+    if (next !== undefined) this.#context.client.write(next, now, afterwards);
+  }
+}
