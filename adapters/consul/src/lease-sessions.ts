@@ -35,11 +35,15 @@ export class LeaseSessions {
     };
   }
 
-  /** Resolves with the id of a new session, which the caller ends, even if the signal has aborted meanwhile. */
-  async open(signal: AbortSignal): Promise<string> {
+  /**
+   * Resolves with the id of a new session, which the caller ends, even if the signal has aborted meanwhile.
+   *
+   * @param isAdvisory omits the lock delay if the session cannot end with the node of an agent
+   */
+  async open(signal: AbortSignal, isAdvisory = false): Promise<string> {
     if (this.#clock.now() >= this.#refusedUntil) {
       try {
-        return await this.#openOnOwnNode(signal);
+        return await this.#openOnOwnNode(isAdvisory ? { LockDelay: "0s" } : {}, signal);
       } catch (error) {
         if (!isDiscoveryError(error) || error.code !== "FORBIDDEN") throw error;
         this.#refusedUntil = this.#clock.now() + REFUSED_MS;
@@ -57,16 +61,16 @@ export class LeaseSessions {
     await this.#ask("destroy/{session}", { params: { session } }, signal);
   }
 
-  async #openOnOwnNode(signal: AbortSignal): Promise<string> {
+  async #openOnOwnNode(more: object, signal: AbortSignal): Promise<string> {
     const Node = this.#node;
     try {
-      return await this.#create({ Node }, signal);
+      return await this.#create({ ...more, Node }, signal);
     } catch (error) {
       if (!NO_NODE.test((error as Error).message)) throw error;
     }
     const asked = { what: "the registration of the node for leases", needs: `node:write on ${JSON.stringify(Node)}` };
     await this.#calls.ask("/catalog/register", { ...asked, put: { Node, SkipNodeUpdate: true } }, signal);
-    return this.#create({ Node }, signal);
+    return this.#create({ ...more, Node }, signal);
   }
 
   async #create(more: object, signal: AbortSignal): Promise<string> {

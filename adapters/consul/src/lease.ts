@@ -41,11 +41,11 @@ export function consulLease(options: ConsulLeaseOptions): DefinedLease {
     return counter !== undefined && !counter.Flags && Number(counter.LockIndex) >= seen;
   };
 
-  const take = async (key: string, { owner, signal, started }: TakeRequest<string>) => {
+  const take = async (key: string, { isAdvisory, owner, signal, started }: TakeRequest<string>) => {
     const Value = Buffer.from(owner).toString("base64");
     const held = await entryOf(keyOf(key), signal);
     if (held?.Session && held.Value !== Value) return undefined;
-    const Session = await sessions.open(signal);
+    const Session = await sessions.open(signal, isAdvisory);
     started(Session);
     const locks = (Flags: number): Operation[] => [
       // The folder itself is a key that counts, because Consul forgets the count of a deleted key.

@@ -34,6 +34,7 @@ export function defaultSettings(): ClusterSettings {
     discovery: undefined,
     backend: undefined,
     client: false,
+    withoutRegistry: undefined,
     development: undefined,
     announce: true,
     lease: undefined,
@@ -151,6 +152,9 @@ export const RULES: { readonly [Name in keyof Required<ClusterSettings>]: Option
     isSecret: true,
   },
   client: optional(flag),
+  withoutRegistry: optional(
+    rule('"auto", "suspend" or "continue"', (value) => value === "auto" || value === "suspend" || value === "continue"),
+  ),
   development: optional(flag),
   announce: flag,
   lease: optional(rule(A_LEASE, isLease)),

@@ -63,6 +63,14 @@ export interface ClusterSettings extends MembershipSettings {
    */
   backend?: Backend | undefined;
   /**
+   * With a backend: what a node does with its singletons, entities and jobs when it has not reached the backend's server
+   * for 7 s, although all members respond. With `suspend`, it stops them until the server is back, so they never run
+   * beside those of a replacement. With `continue`, they outlast any outage of the server, but they can run twice if the
+   * whole cluster is cut off and replaced. Default `auto`: `suspend` while all members advertise the same host, and
+   * `continue` otherwise.
+   */
+  withoutRegistry?: "auto" | "suspend" | "continue" | undefined;
+  /**
    * Makes this node a client, for a script or a web tier. A client calls actors and uses topics. It hosts nothing, is
    * not a member, and reconnects by itself. It ignores the settings for ports, for announcing, and for the decisions of
    * members. Default `false`.
@@ -135,7 +143,7 @@ export interface ClusterSettings extends MembershipSettings {
      * was downed stops its singletons, entities and jobs at once, and cannot return to the cluster. Default `shutdown`.
      */
     action: "shutdown" | "none" | (() => void);
-    /** Delay before the action. Default 3,000. */
+    /** Delay before the action. A process that the cluster has refused, and that ends for it, does not wait. Default 3,000. */
     delayMs: number;
   };
   /** How a node leaves the cluster gracefully. */

@@ -20,8 +20,9 @@ function setUp(seed = 1) {
   const world = new SimulatedCluster({ seed });
   const { clock, random } = world;
   const warnings: string[] = [];
-  const launch = (configure: (settings: ClusterSettings) => void) =>
+  const launch = (configure: (settings: ClusterSettings) => void, host?: string) =>
     world.start({
+      ...(host && { host }),
       configure(settings) {
         settings.logger = {
           ...settings.logger,
@@ -39,10 +40,10 @@ function setUp(seed = 1) {
       store: world.store.connect(clock),
     });
     const backend = defineBackend({ name: "simulated", open });
-    const start = (more: Partial<ClusterSettings> = {}) =>
-      launch((settings) => Object.assign(settings, { backend }, more));
-    const up = async (more?: Partial<ClusterSettings>) => {
-      const node = await start(more);
+    const start = (more: Partial<ClusterSettings> = {}, host?: string) =>
+      launch((settings) => Object.assign(settings, { backend }, more), host);
+    const up = async (more?: Partial<ClusterSettings>, host?: string) => {
+      const node = await start(more, host);
       await clock.settle(node.cluster.joined({ withinMs: 3_000 }));
       await clock.advance(1_000);
       return node;
@@ -139,7 +140,9 @@ describe("a backend with a store and no secret", () => {
       const stranger = await world.start({ configure: (settings) => Object.assign(settings, { secret: OLD }) });
       void stranger.cluster.join(address, { maxAttempts: 1 }).catch(() => {});
     }
-    expect(reads.mock.calls.length).toSatisfy((count: number) => count > 10 && count <= 25);
+    expect(reads.mock.calls.filter(([key]) => key === KEY).length).toSatisfy(
+      (count: number) => count > 10 && count <= 25,
+    );
   });
 
   it("says why a node waits while the database is unavailable, and lets it join afterwards", async () => {
@@ -207,15 +210,10 @@ it.for([1, 3])("a rollout replaces %i nodes that have lost their database, in on
   expect(world.running.map(sizeOf)).toEqual(Array(size).fill(size));
 });
 
-it("a process without a secret that starts during a deployment leaves the database to the cluster", async () => {
-  const { clock, start, up } = setUp();
+it("a process without a secret forms a cluster while none runs, because it has the credentials of the database", async () => {
+  const { clock, up } = setUp();
   await clock.settle((await up({ secret: OLD })).shutdown());
-  const laptop = await start();
-  await clock.advance(60_000);
-  expect(laptop.cluster.situation.message).toContain("lacks the secret or TLS");
-  const next = await start({ secret: OLD });
-  await clock.advance(10_000);
-  expect([next, laptop].map(isUp)).toEqual([true, false]);
+  expect(isUp(await up())).toBe(true);
 });
 
 it("a client says that the servers have another secret", async () => {
@@ -227,32 +225,52 @@ it("a client says that the servers have another secret", async () => {
 });
 
 describe("a process that the cluster has refused", () => {
-  it("does not take its place, alone or with another one, and ends if the cluster does not return", async () => {
+  it.for(["leaves", "crashes"])(
+    "does not take its place, and ends with another one when the cluster %s",
+    async (how) => {
+      const { clock, start, up, warnings, world } = setUp();
+      const staging = await up({ secret: OLD });
+      const laptops = [await start(), await start()];
+      await clock.advance(120_000);
+      expect(laptops.map(({ cluster }) => cluster.situation.message)).toContainEqual(
+        expect.stringContaining("the cluster of 10.0.0.1:7337 has refused this process"),
+      );
+      if (how === "leaves") await clock.settle(staging.shutdown());
+      else world.powerOff(staging);
+      const ends = Promise.all(laptops.map(({ terminated }) => terminated));
+      expect(await clock.settle(ends, how === "leaves" ? 3_000 : 20_000)).toEqual([
+        { reason: "downed" },
+        { reason: "downed" },
+      ]);
+      expect(warnings).toContainEqual(expect.stringContaining("the cluster that has refused this process has gone"));
+    },
+  );
+
+  it("stays while the cluster is rolled", async () => {
     const { clock, start, up } = setUp();
-    const staging = await up({ secret: OLD });
-    const laptops = [await start(), await start()];
-    await clock.advance(8_000);
-    await clock.settle(staging.shutdown());
-    await clock.advance(110_000);
-    expect(laptops[0]?.cluster.situation.message).toMatch(/has refused this process.*restart/);
-    await clock.settle((await up({ secret: OLD })).shutdown());
-    expect(laptops.map(isUp)).toEqual([false, false]);
-    expect(await clock.settle(Promise.all(laptops.map(({ terminated }) => terminated)), 130_000)).toEqual([
-      { reason: "downed" },
-      { reason: "downed" },
-    ]);
+    const old = [await up({ secret: OLD }), await up({ secret: OLD })];
+    const laptop = await start();
+    for (const node of old) {
+      await clock.advance(5_000);
+      await up({ secret: OLD });
+      await clock.settle(node.shutdown());
+    }
+    await clock.advance(30_000);
+    expect(laptop.cluster.situation.message).toContain("has refused this process");
   });
 
-  it("joins a process with its secret that starts after the cluster has stopped", async () => {
-    const { clock, start, up } = setUp();
-    const old = await up({ secret: OLD });
-    const early = await start({ secret: NEW });
-    await clock.advance(20_000);
-    await clock.settle(old.shutdown());
-    await start({ secret: NEW });
-    await clock.advance(10_000);
-    expect(sizeOf(early)).toBe(2);
-  });
+  it.for(seeds(5))(
+    "is restarted with a new secret, and is up 3 s after the old cluster has left (seed %i)",
+    async (seed) => {
+      const { clock, start, up } = setUp(seed);
+      const old = await up({ secret: OLD });
+      const refused = await start({ secret: NEW });
+      await clock.advance(15_000 + 1_300 * seed);
+      await clock.settle(old.shutdown());
+      const restarted = refused.terminated.then(async () => (await start({ secret: NEW })).cluster.joined());
+      await expect(clock.settle(restarted, 3_000)).resolves.toBeDefined();
+    },
+  );
 
   it.for([0, 1_000])("forms the next cluster if the last one stops within %i ms", async (ms) => {
     const { clock, start, up } = setUp();
@@ -280,17 +298,14 @@ describe("a process that the cluster has refused", () => {
   );
 });
 
-it("a process behind a firewall takes the place of the cluster only two minutes after that has stopped", async () => {
-  const { clock, start, up, world } = setUp();
-  const staging = await up();
-  world.network.partition(["10.0.0.1"], ["10.0.0.2"]);
-  const laptop = await start();
-  await clock.advance(200_000);
-  await clock.settle(staging.shutdown());
-  await clock.advance(115_000);
-  expect(laptop.cluster.situation.message).toContain("could not join the cluster");
-  await clock.advance(15_000);
-  expect(laptop.cluster.situation.message).toBe("the node is up");
+it("a refusal by another program at the address of a crashed node does not end a new process", async () => {
+  const { clock, database, start, up, world } = setUp();
+  const crashed = await up();
+  world.kill(crashed);
+  await database().up({}, crashed.cluster.self.host);
+  const next = await start();
+  await clock.advance(12_000);
+  expect([isUp(next), sizeOf(next)]).toEqual([true, 1]);
 });
 
 describe("ROLLCALL_SECRET", () => {

@@ -1,65 +1,7 @@
-import { type ClusterSettings, type ClusterSystem, leaseMajority } from "@rollcall/cluster";
-import { DistributedActor } from "@rollcall/cluster/actors";
-import { SimulatedCluster } from "@rollcall/testkit";
+import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
+import type { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it, vi } from "vitest";
-
-const KEY = "simulated/$cluster";
-const hostOf = ({ cluster }: ClusterSystem) => cluster.self.host;
-const isUp = ({ cluster }: ClusterSystem) => cluster.situation.code === "UP";
-const idsOf = (nodes: ClusterSystem[]) => nodes.map(({ cluster }) => cluster.self.id).sort();
-const byLease = (settings: ClusterSettings) => void Object.assign(settings, { downing: leaseMajority() });
-
-/** Nodes that all host a singleton, which runs on the first one. */
-async function form(size: number, hasBackend = true, hasStore = true) {
-  const world = new SimulatedCluster(
-    hasBackend ? { backend: true } : { discovery: true, leases: true, configure: byLease },
-  );
-  if (!hasStore) vi.spyOn(world.store, "connect").mockReturnValue(undefined as never);
-  const warnings: string[] = [];
-  const infos: { readonly message: string; readonly members?: string[] }[] = [];
-  const owners = new Set<ClusterSystem>();
-  const start = async (host?: string, configure?: (settings: ClusterSettings) => void) => {
-    const system = await world.start({
-      ...(host && { host }),
-      configure(settings) {
-        settings.logger = {
-          ...settings.logger,
-          info: (details, message) => void infos.push({ ...details, message }),
-          warn: (_, message) => void warnings.push(message),
-        };
-        settings.leadership.minimumMembers = 1;
-        configure?.(settings);
-      },
-    });
-    class Owned extends DistributedActor.with("work") {
-      work() {}
-      onActivate() {
-        owners.add(system);
-      }
-      override onStop() {
-        owners.delete(system);
-      }
-    }
-    system.singleton.host("owned", Owned);
-    return system;
-  };
-  const msUntil = async (holds: () => boolean) => {
-    const since = world.clock.now();
-    while (!holds() && world.clock.now() < since + 90_000) await world.clock.advance(50);
-    return world.clock.now() - since;
-  };
-  for (let count = 0; count < size; count++) await world.clock.settle((await start()).cluster.joined());
-  await world.clock.advance(6_000);
-  const { values } = world.leases.store;
-  const record = () => JSON.parse(values.get(KEY)?.value ?? "{}") as { arbiter: string; members: { id: string }[] };
-  const recorded = () =>
-    record()
-      .members.map(({ id }) => id)
-      .sort();
-  const running = () => [...owners].filter((system) => world.isRunning(system));
-  const nodes = world.running as [ClusterSystem, ClusterSystem, ClusterSystem, ...ClusterSystem[]];
-  return { world, nodes, values, infos, warnings, start, msUntil, record, recorded, running };
-}
+import { byLease, form, hostOf, idsOf, isUp, KEY } from "./support/recorded-cluster.js";
 
 describe("the log", () => {
   /** The lines about the record after a fault of the last of three nodes. */
@@ -99,13 +41,14 @@ describe("the log", () => {
 });
 
 describe("the cluster record", () => {
-  it("lists the members, and is not read at rest", async () => {
-    const { nodes, recorded, values, world } = await form(5);
+  it.for([3, 12])("lists %i members, which at rest read it four times a second and do not write it", async (size) => {
+    const { nodes, recorded, values, world } = await form(size + 1);
     await world.clock.settle(nodes[0].shutdown());
     await world.clock.advance(10_000);
-    const reads = vi.spyOn(values, "get");
-    await world.clock.advance(70_000);
-    expect([reads.mock.calls.length, recorded()]).toEqual([0, idsOf(world.running)]);
+    const [reads, writes] = [vi.spyOn(values, "get"), vi.spyOn(values, "set")];
+    await world.clock.advance(60_000);
+    expect(reads.mock.calls.length / 60).toSatisfy((perSecond: number) => perSecond >= 2 && perSecond <= 4);
+    expect([writes.mock.calls, recorded()]).toEqual([[], idsOf(world.running)]);
   });
 
   it("lets a majority go on without the registry after a crash, and explains why no node goes down", async () => {
@@ -350,12 +293,12 @@ describe("after all nodes with a backend have crashed", () => {
     expect(neighbour.cluster.situation.code).toBe("AWAITING_FORMATION");
   });
 
-  it("a process on another machine waits for the lease, because a firewall can refuse connections, too", async () => {
+  it("a process on another machine takes a refusal for no proof, because a firewall can refuse connections, too", async () => {
     const { msUntil, nodes, start, world } = await form(1);
     world.kill(nodes[0]);
     const stranger = await start();
     const tookMs = await msUntil(() => isUp(stranger));
-    expect([tookMs > 10_000, isUp(stranger)]).toEqual([true, true]);
+    expect([tookMs > 9_500, isUp(stranger)]).toEqual([true, true]);
   });
 });
 

@@ -10,6 +10,7 @@ import {
   type Acquisition,
   acquired,
   isHeldBy,
+  isLongOverdue,
   type LeaseObject,
   ownerOf,
   released,
@@ -76,13 +77,13 @@ export function kubernetesLease(options: KubernetesLeaseOptions): DefinedLease {
     timeoutMs: 1.5 * timeoutMs,
     clock,
     random,
-    async take(key, { owner, started, signal }) {
+    async take(key, { isAdvisory, owner, started, signal }) {
       const name = leaseName(service, key);
       const missing: LeaseObject = { metadata: { name } };
       const handle: Handle = { owner, id: randomUUID() };
       for (;;) {
         const { object = missing, seconds } = await objects.find(name, signal);
-        if (![owner, ""].includes(ownerOf(object))) {
+        if (![owner, ""].includes(ownerOf(object)) && !(isAdvisory && isLongOverdue(object, seconds))) {
           const version = versionOf(object);
           changes.saw(key, version, 1_000 * (object.spec?.leaseDurationSeconds ?? 0) || ttlMs);
           if (changes.overdue(key) !== version) return undefined;

@@ -2,11 +2,15 @@ import type { KubernetesObject, ObjectMeta } from "../resources/kubernetes-objec
 
 /** The used fields of `Lease` in `coordination.k8s.io/v1`. */
 export interface LeaseObject extends KubernetesObject {
-  readonly metadata: ObjectMeta & { readonly annotations?: Readonly<Record<string, string>> | null };
+  readonly metadata: ObjectMeta & {
+    readonly annotations?: Readonly<Record<string, string>> | null;
+    /** The API server notes here when each client has last changed the object. */
+    readonly managedFields?: readonly { readonly time?: string | null }[] | null;
+  };
   readonly spec?: LeaseSpec | null;
 }
 
-/** Times have six decimals and come from the clock of the holder. They are for people. */
+/** Times have six decimals and come from the clock of the holder. */
 export interface LeaseSpec {
   readonly holderIdentity?: string | null;
   readonly leaseDurationSeconds?: number | null;
@@ -37,6 +41,18 @@ export function tokenOf({ metadata }: LeaseObject): number {
 
 export function isHeldBy(object: LeaseObject, { owner, id }: Acquisition): boolean {
   return ownerOf(object) === owner && object.metadata.annotations?.[ACQUISITION] === id;
+}
+
+/**
+ * Whether the last renewal is three times as old as the lease lasts, by the clock of the holder and by that of the API
+ * server. One wrong clock does not make a lease look so.
+ *
+ * @param seconds the present time of the API server
+ */
+export function isLongOverdue({ metadata, spec }: LeaseObject, seconds: number): boolean {
+  const changes = metadata.managedFields?.map(({ time }) => time) ?? [];
+  const latestMs = Math.max(...[spec?.renewTime, ...changes].map((time) => Date.parse(time ?? "")));
+  return changes.length > 0 && seconds - latestMs / 1_000 > 3 * (spec?.leaseDurationSeconds ?? Infinity);
 }
 
 /** Changes with each renewal, and not when another program adds a label. */

@@ -52,20 +52,21 @@ export function expectations(plan: OutagePlan): Expectations {
 
 function backAfter(fault: Fault, { faults, restartMs, size }: OutagePlan, wins: boolean): number {
   const { afterMs, kind, lastsMs } = fault;
+  const isMostSilent = faults.some((each) => /machines|cut off/.test(each.kind) && 2 * each.nodes.length > size);
+  const silentMs = isMostSilent ? BOUND_MS.mostSilent : BOUND_MS.silent;
   const isDuring = (other: Fault) =>
     other.afterMs < afterMs + BOUND_MS.killed && afterMs < endOf(other) + BOUND_MS.recovered;
   if (ENDS.test(kind) && faults.some((other) => SEPARATES.test(other.kind) && isDuring(other)))
-    return afterMs + BOUND_MS.silent;
+    return afterMs + silentMs;
   if (/all crash|most crash/.test(kind)) return afterMs + restartMs + BOUND_MS.restarted;
   if (/crashes|killed|leaves/.test(kind)) return afterMs + (faults.length > 1 ? BOUND_MS.restarted : BOUND_MS.killed);
-  if (/machines/.test(kind)) return afterMs + BOUND_MS.silent;
+  if (/machines/.test(kind)) return afterMs + silentMs;
   if (/lacks/.test(kind)) return afterMs + Math.min(BOUND_MS.storeless, lastsMs + BOUND_MS.silent);
-  const isMostSilent = faults.some((each) => /machines|cut off/.test(each.kind) && 2 * each.nodes.length > size);
   if (/stops|falls silent/.test(kind)) return endOf(fault) + BOUND_MS.recovered * (isMostSilent ? 2 : 1);
   if (!SEPARATES.test(kind)) return afterMs;
   const isClean = wins && kind !== "one-way partition" && lastsMs > BOUND_MS.silent;
-  if (isClean) return afterMs + BOUND_MS.silent;
-  return endOf(fault) + (lastsMs > BOUND_MS.tolerated ? BOUND_MS.silent : BOUND_MS.recovered);
+  if (isClean) return afterMs + silentMs;
+  return endOf(fault) + (lastsMs > BOUND_MS.tolerated ? silentMs : BOUND_MS.recovered);
 }
 
 export function endOf({ afterMs, lastsMs }: Fault): number {

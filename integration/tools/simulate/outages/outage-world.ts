@@ -17,8 +17,8 @@ const RECORD_KEY = "simulated/$cluster";
 export class OutageWorld extends SupervisedWorld {
   /** Added to each request for a lease or the record, in milliseconds. */
   slowMs = 0;
-  /** The number of requests for the record. */
-  requests = 0;
+  /** The number of reads of the record. */
+  reads = 0;
   /** Hosts whose sidecar refuses all connections, in both directions. */
   readonly refusing = new Set<string>();
   /** Hosts whose program sets a strategy, so that their nodes do not keep the record. */
@@ -39,7 +39,7 @@ export class OutageWorld extends SupervisedWorld {
     const { values } = leases.store;
     const [get, set] = [values.get.bind(values), values.set.bind(values)];
     values.get = (key) => {
-      this.requests++;
+      if (key === RECORD_KEY) this.reads++;
       return get(key);
     };
     values.set = (key, stored) => {

@@ -6,7 +6,7 @@ export const OUTAGE_RULES = Object.freeze({
   healthyJob: "a stored job on a healthy node is on time while the database works",
   inBeforeUp: "a node is in the record before it is up, or leases decide",
   recorded: "the record lists the members",
-  rest: "no node uses the record at rest",
+  rest: "at rest, no node writes the record, and the nodes read it only a few times a second",
 });
 
 /** The times of docs/guide/guarantees.md, in milliseconds. */
@@ -15,6 +15,8 @@ export const BOUND_MS = Object.freeze({
   /** From the restart, if all or most processes have crashed. */
   restarted: 3_000,
   silent: 12_000,
+  /** If most machines are silent. */
+  mostSilent: 15_000,
   /** From the end of an outage of the database, or of a fault that has removed no node. */
   recovered: 3_000,
   /** A fault that is no longer than this removes no node. */

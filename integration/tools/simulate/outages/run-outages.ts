@@ -14,8 +14,9 @@ import { OUTAGE_RULES } from "./rules.ts";
 
 /** How long a cluster may take to form, and to be one again after the last fault, in milliseconds. */
 const UNITED_MS = 150_000;
-/** How long the nodes have to leave the record alone, in milliseconds. */
+/** How long the nodes have to be at rest, in milliseconds, and how often in a second they may then read the record. */
 const REST_MS = 8_000;
+const READS_AT_REST = 4;
 /** How long before their deadline all keys are called, and how often one is called before that. In milliseconds. */
 const LAST_CALLS_MS = 200;
 const CALL_EVERY_MS = 200;
@@ -110,9 +111,11 @@ async function comesToRest(world: OutageWorld, owners: OwnersProgram): Promise<b
   const isWhole = () => world.isUnited && owners.singletonHosts.length === 1;
   const isRecorded = () =>
     String(world.recorded.sort()) === String(world.running.map(({ cluster }) => cluster.self.id).sort());
-  let last = { requests: -1, at: 0 };
+  const count = () => ({ at: world.now, reads: world.reads, writes: world.backups.length });
+  let last = count();
   const rests = () => {
-    if (world.requests !== last.requests) last = { requests: world.requests, at: world.now };
+    const mayRead = (READS_AT_REST * (world.now - last.at)) / 1_000 + world.running.length;
+    if (world.backups.length !== last.writes || world.reads - last.reads > mayRead) last = count();
     return world.now - last.at >= REST_MS && isWhole() && isRecorded();
   };
   if ((await world.until(rests, UNITED_MS, 1_000)) !== undefined) return true;

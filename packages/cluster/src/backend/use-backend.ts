@@ -34,7 +34,7 @@ export interface RecordSettings {
   readonly leaseDetector: SwimOptions;
   readonly leastPatienceMs: number;
   readonly holdMs: number;
-  readonly credentials: "required" | "optional" | "none";
+  readonly withoutRegistry: NonNullable<ClusterSettings["withoutRegistry"]>;
 }
 
 /** The backend of one node. */
@@ -117,7 +117,6 @@ export async function useBackend(
   // A program that has meant to set a secret fails without it.
   const isMissing = assigned.has("secret") && settings.secret === undefined;
   const needsDefault = (required.secret ?? required.tls) === undefined && !isMissing;
-  const credentials = (required.secret ?? required.tls) ? "required" : settings.transition ? "optional" : "none";
   const access = open.store && open.lease?.values;
   const canGenerateSecret = needsDefault && access !== undefined;
   const againstSecret = turnedOffBy("generated secret", { discovery: !isOwnDiscovery, insecure: settings.insecure });
@@ -125,6 +124,7 @@ export async function useBackend(
   if (needsDefault && isAuto && !generatesSecret) fill("insecure", true);
   const mayUseLoopback = isAuto && (await isOnLoopback(open));
   if (mayUseLoopback) fill("node.hostTimeoutMs", LAPTOP_TIMEOUT_MS);
+  const { withoutRegistry = "auto" } = settings;
   const announces = settings.announce && settings.discovery !== undefined && canAnnounce(Object(settings.discovery));
   return {
     name: backend.name,
@@ -138,7 +138,7 @@ export async function useBackend(
     ],
     store: open.store,
     sharedStore: filled.includes("discovery") ? open.sharedStore : undefined,
-    record: values && { values, leaseDetector, leastPatienceMs, holdMs: DOWNING.holdMs, credentials },
+    record: values && { values, leaseDetector, leastPatienceMs, holdMs: DOWNING.holdMs, withoutRegistry },
     database: access && { values: access, discovery: isOwnDiscovery ? open.discovery : undefined },
     generatesSecret,
     secretVariable: isFromFile ? "ROLLCALL_SECRET_FILE" : isFromVariable ? "ROLLCALL_SECRET" : undefined,

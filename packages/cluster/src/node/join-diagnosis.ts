@@ -26,11 +26,7 @@ export function denialOf(node: NodeParts): string | undefined {
     .endpoints.find(({ lastCode = "" }) => REFUSING.test(lastCode) || lastCode === "WRONG_CLUSTER")?.lastReason;
 }
 
-/** Whether a listed node runs with other credentials, and is not locked out. */
+/** Whether a listed node runs with other credentials. */
 export function hasRefusingPeer(node: NodeParts): boolean {
-  return node.scheduler
-    .explain()
-    .endpoints.some(
-      ({ id = "", lastCode = "" }) => REFUSING.test(lastCode) && !node.shell.core.arbiter?.isLockedOut(id),
-    );
+  return node.scheduler.explain().endpoints.some(({ lastCode = "" }) => REFUSING.test(lastCode));
 }

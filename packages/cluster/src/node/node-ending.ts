@@ -61,12 +61,13 @@ export class NodeEnding {
   }
 
   /** Runs `onDown` once after the cluster has downed this node, unless the node is already leaving. */
-  expel(reason: string): void {
+  expel(reason: string, isAtOnce = false): void {
     // Also a node that leaves has to stop what it owns.
     if (this.#ending !== undefined) this.#node.shell.core.moveTo(this.#node.self.id, "down");
     if (this.#expelled || this.#ending !== undefined) return;
     this.#expelled = true;
-    const { action, delayMs } = this.#node.settings.onDown;
+    const { action } = this.#node.settings.onDown;
+    const delayMs = isAtOnce ? 0 : this.#node.settings.onDown.delayMs;
     this.#logger.warn({ reason, action: typeof action === "function" ? "function" : action, delayMs }, "expelled");
     this.#node.shell.core.moveTo(this.#node.self.id, "down");
     void this.#node.scheduler.stop();

@@ -193,7 +193,7 @@ export class RunningNode {
         this.events.publish(change);
       },
       onChange: (change) => this.#changed(change),
-      onExpelled: (reason) => this.#ending.expel(reason),
+      onExpelled: (reason, isAtOnce) => this.#ending.expel(reason, isAtOnce),
       ownsInstances: () => (this.actors.running?.handover?.instances ?? 0) > 0,
       sharedValues: {
         lease: settings.lease?.name ?? "not set",
@@ -254,10 +254,6 @@ export class RunningNode {
     this.scheduler.start((listing) => {
       this.sharedAddress.listed(listing);
       if (this.#listsBackend) this.protection.access?.listed(listing);
-      // Only announcements have node ids.
-      this.shell.core.arbiter?.listed(
-        listing.flatMap(({ id, metadata }) => (metadata?.system === this.self.system && id) || []),
-      );
       if (this.settings.formation.stableMs > 0) this.shell.core.listingChanged();
     });
     this.#reminder = this.#clock.schedule(LONG_JOINING_MS, () => warnIfJoining(this, this.#logger));

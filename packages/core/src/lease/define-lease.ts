@@ -58,7 +58,7 @@ export function defineLease<Handle>(definition: LeaseDefinition<Handle>): Define
   const requireKey = (key: string) =>
     requireOption(name, "key", typeof key === "string" && key !== "", "a string that is not empty");
 
-  const acquire = async (key: string, { owner, signal: parent }: AcquireRequest = { owner: "" }) => {
+  const acquire = async (key: string, { isAdvisory, owner, signal: parent }: AcquireRequest = { owner: "" }) => {
     requireKey(key);
     requireOption(name, "owner", typeof owner === "string" && owner !== "", "a string that is not empty");
     const { signal, close } = sessions.open(parent);
@@ -66,7 +66,7 @@ export function defineLease<Handle>(definition: LeaseDefinition<Handle>): Define
     const unused = new Set<Handle>();
     const started = (handle: Handle) => void unused.add(handle);
     const taking = detached(async () => {
-      const taken = await definition.take(key, { owner, ttlMs, signal, started });
+      const taken = await definition.take(key, { owner, ttlMs, signal, started, ...(isAdvisory && { isAdvisory }) });
       if (taken) {
         started(taken.handle);
         const earlier = current.get(key);

@@ -14,6 +14,11 @@ export interface TakeRequest<Handle> {
    * given up, or finds another owner. So nothing remains of a write whose answer was lost.
    */
   readonly started: (handle: Handle) => void;
+  /**
+   * Set if the owners of the key also keep apart by other means, as the nodes of a backend do by their cluster record. The
+   * adapter may then skip a delay that only guards against rare faults. It may ignore this.
+   */
+  readonly isAdvisory?: boolean | undefined;
 }
 
 export interface Taken<Handle> {

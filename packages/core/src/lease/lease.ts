@@ -29,6 +29,8 @@ export interface AcquireRequest {
   /** Names the owner in the registry. Two owners need different names, also on one node. */
   readonly owner: string;
   readonly signal?: AbortSignal | undefined;
+  /** @internal See `TakeRequest.isAdvisory`. */
+  readonly isAdvisory?: boolean | undefined;
 }
 
 /** A key that this process holds. It is renewed until `release`. */

@@ -183,7 +183,9 @@ export class NodeAccess implements Authentication {
 
   async #check(message: Offer | Accept, proof: Proof): Promise<HandshakeMessage | Unread> {
     const checked = await this.checks.check(message, proof, this.#waitMs);
-    if (checked === message && this.#putOff?.address === addressKey(message.from)) this.#putOff = undefined;
+    // An offer does not count: its sender looks this node up only afterwards, and may fail again.
+    const isAdmitted = checked === message && message.kind === "accept";
+    if (isAdmitted && this.#putOff?.address === addressKey(message.from)) this.#putOff = undefined;
     return checked;
   }
 

@@ -1,5 +1,6 @@
 import { type Accuser, readAccuser, writeAccuser } from "../connections/handshake/handshake-message.js";
 import type { NodeReader } from "../gossip/gossip-codec.js";
+import { type NodePromise, readPromise } from "../record/promise.js";
 import type { ToldAbsence } from "../sides/missing-members.js";
 import { readJson } from "../transport/frame-decoder.js";
 import type { Downing } from "./downing-watch.js";
@@ -23,11 +24,18 @@ export interface DownRequest {
 /** A message between two members, by their ids. Another member may pass it on. */
 export type LinkMessage = (LinkReport | DownRequest) & { readonly from: string; readonly to: string };
 
+/** What the cluster record is to say of the sender. `places` is null if the sender does not keep the record. */
+export interface EntryMessage {
+  readonly kind: "entry";
+  readonly places: readonly string[] | null;
+  readonly promise?: NodePromise | undefined;
+}
+
 /** About the cluster record. */
 export type RecordMessage =
-  /** Asks for an `entry`, whose `places` are null if its sender does not keep the record. */
+  /** Asks for an `entry`. */
   | { readonly kind: "enrol" }
-  | { readonly kind: "entry"; readonly places: readonly string[] | null }
+  | EntryMessage
   /** The sender has written or read this record. */
   | { readonly kind: "record"; readonly text: string }
   /** The sender cannot reach the registry, and asks the receiver to write this revision for it. */
@@ -105,7 +113,11 @@ export function decodeDowning(frame: Uint8Array, toNode: NodeReader): DowningMes
   }
   if (kind === "entry") {
     const fits = Array.isArray(places) && JSON.stringify(places).length <= MAX_PLACES_LENGTH;
-    return { kind, places: places === null ? null : fits ? places.map(toText) : [] };
+    return {
+      kind,
+      places: places === null ? null : fits ? places.map(toText) : [],
+      promise: readPromise(fields.promise),
+    };
   }
   if (kind === "doubt" || kind === "vouch") return { kind, since: toDuration(fields.since) };
   if (kind === "behind") return { kind, revision: toDuration(fields.revision) };

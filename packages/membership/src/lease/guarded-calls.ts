@@ -17,7 +17,7 @@ export interface LeaseCaller {
 export async function guardedAcquire(
   caller: LeaseCaller,
   key: string,
-  { owner, signal: parent }: AcquireRequest,
+  { signal: parent, ...asked }: AcquireRequest,
 ): Promise<HeldLease | undefined> {
   const { clock, lease } = caller;
   const { name, ttlMs } = lease;
@@ -33,7 +33,7 @@ export async function guardedAcquire(
     return await new Promise((resolve, reject) => {
       signal.addEventListener("abort", () => reject(signal.reason));
       detached(async () => {
-        const held = await lease.acquire(key, { owner, signal });
+        const held = await lease.acquire(key, { ...asked, signal });
         if (held !== undefined && !isHeldLease(held)) {
           throw new TypeError(`acquire of ${name} resolved with neither a HeldLease nor undefined`);
         }

@@ -45,6 +45,8 @@ export class KeptLease implements DecidingLease {
   onChange: () => void = () => {};
   /** The name under which the registry has last refused the lease. */
   refusedAs: string | undefined;
+  /** See `TakeRequest.isAdvisory`. */
+  isAdvisory = false;
   readonly #context: KeptLeaseContext;
   #state: LeaseState = "unused";
   #problem: string | undefined;
@@ -116,7 +118,7 @@ export class KeptLease implements DecidingLease {
     for (let failures = 0; !signal.aborted; ) {
       const owner = this.#owner;
       try {
-        let held = await guardedAcquire(this.#context, key, { owner, signal });
+        let held = await this.#acquire(owner, signal);
         if (held !== undefined) failures = 0;
         else if (owner !== this.#owner) continue;
         else if (!signal.aborted) {
@@ -132,6 +134,11 @@ export class KeptLease implements DecidingLease {
       }
       await this.#pause([signal], retry.delayMs(++failures, random));
     }
+  }
+
+  #acquire(owner: string, signal: AbortSignal): Promise<HeldLease | undefined> {
+    const { isAdvisory } = this;
+    return guardedAcquire(this.#context, this.key, { owner, signal, ...(isAdvisory && { isAdvisory }) });
   }
 
   /** Resolves when one of the signals aborts, after `ms`, or when it is woken. */
@@ -162,7 +169,7 @@ export class KeptLease implements DecidingLease {
       while (isKept() && next === undefined) {
         await this.#pause([held.lost, signal]);
         if (!isKept()) break;
-        next = await guardedAcquire(this.#context, key, { owner: held.owner, signal }).catch((err: unknown) => {
+        next = await this.#acquire(held.owner, signal).catch((err: unknown) => {
           return void logger.debug(
             { lease: lease.name, key, err },
             "cannot take a lease again; its next renewal decides",

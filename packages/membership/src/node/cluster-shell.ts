@@ -88,7 +88,7 @@ export interface ClusterShellContext
     >,
     Pick<AssociationsContext, "authentication" | "clock" | "listedAt" | "logger" | "transport"> {
   /** Called when the cluster has removed this node. */
-  readonly onExpelled: (reason: string) => void;
+  readonly onExpelled: (reason: string, isAtOnce?: boolean) => void;
   /** Whether singletons or entities run on this node. */
   readonly ownsInstances?: () => boolean;
   /** Further settings that have to be the same on all nodes. */

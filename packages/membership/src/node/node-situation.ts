@@ -50,6 +50,8 @@ export function nodeSituation(
   const unconnected = unmet.length === 0 ? "" : `; this node has no connection to ${unmet.join(", ")} yet`;
   if (!core.isLeader) return situation("AWAITING_LEADER", `: ${core.leader.node}${unconnected}${unrecorded}`);
   const hold = core.formationHold;
+  const awaited = hold === undefined || hold.code === "LEASE" ? core.arbiter?.awaited : undefined;
+  if (awaited !== undefined && problem === undefined) return situation("AWAITING_FORMATION", `: ${awaited}`);
   if (hold !== undefined) return situation("AWAITING_FORMATION", `: ${hold.because}`);
   if (core.convergence.converged && core.arbiter?.admits(core.selfId) === false) {
     return situation("AWAITING_FORMATION", `: the cluster record has not admitted it yet${unrecorded}`);

@@ -119,7 +119,10 @@ export class NodeGuard implements OwnerGuard {
 
   mayBegin(): boolean {
     if (this.work !== "running") return false;
-    if (!this.keepsOneSide || !this.#context.detector.hasPaused) return true;
+    if (!this.keepsOneSide) return true;
+    const { clock, core, detector } = this.#context;
+    // After a pause, a call can arrive before the timer that suspends this node.
+    if (!detector.hasPaused && clock.now() < core.suspension.nextAt) return true;
     this.#isOwed = true;
     return false;
   }

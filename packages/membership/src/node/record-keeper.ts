@@ -8,10 +8,11 @@ import type { KeptLease } from "../lease/kept-lease.js";
 import type { Logger } from "../logging/logger.js";
 import type { UniqueNode } from "../members/node.js";
 import { formatRecord, parseRecord } from "../record/cluster-record.js";
+import { stoppedWithinMs } from "../record/one-instance.js";
+import type { WithoutRegistry } from "../record/promise.js";
 import type { RecordInput, RecordOutput, RecordView, RegistryResponse } from "../record/record-io.js";
 import { RecordMachine } from "../record/record-machine.js";
 import { type RecordTimes, recordTimes } from "../record/record-times.js";
-import type { OwnCredentials } from "../record/rules/lockout.js";
 import type { Arbiter, RecordExplanation } from "../sides/arbiter.js";
 import type { ClusterCore } from "./cluster-core.js";
 import { RecordPeers } from "./record-peers.js";
@@ -26,7 +27,7 @@ export interface RecordOptions {
   readonly leastPatienceMs: number;
   /** How long the strategy keeps its lease after a downing, in milliseconds. */
   readonly holdMs: number;
-  readonly credentials: OwnCredentials;
+  readonly withoutRegistry: WithoutRegistry;
 }
 
 export interface RecordKeeperContext {
@@ -37,7 +38,7 @@ export interface RecordKeeperContext {
   readonly failureDetector: SwimOptions;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly onExpelled: (reason: string) => void;
+  readonly onExpelled: (reason: string, isAtOnce?: boolean) => void;
   /** See `RecordView.wasRefused`. */
   readonly wasRefused: () => boolean;
 }
@@ -54,12 +55,14 @@ export class RecordKeeper implements Arbiter {
   #isStopped = false;
 
   constructor(context: RecordKeeperContext & RecordOptions) {
-    const { associations, clock, credentials, key, places, self } = context;
-    const own = { id: self.id, host: self.host, port: self.port, places };
+    const { associations, clock, key, places, self, withoutRegistry } = context;
     this.#context = context;
     this.times = recordTimes(context.failureDetector, context.leastPatienceMs);
+    const promise = { withoutRegistry, withinMs: stoppedWithinMs(this.times) };
+    const own = { id: self.id, host: self.host, port: self.port, places, promise };
+    context.formation.isAdvisory = true;
     this.#peers = new RecordPeers(associations, clock);
-    this.#machine = new RecordMachine({ own, key, credentials, times: this.times, view: viewOf(context, this.#peers) });
+    this.#machine = new RecordMachine({ own, key, times: this.times, view: viewOf(context, this.#peers) });
     this.#alarm = new Alarm(clock, () => this.#step({ kind: "tick" }));
   }
 
@@ -67,24 +70,20 @@ export class RecordKeeper implements Arbiter {
     return this.#machine.decides;
   }
 
-  get isInherited(): boolean {
-    return this.#machine.isInherited;
+  get findsRivals(): boolean {
+    return this.#machine.findsRivals;
   }
 
   get isDisputed(): boolean {
     return this.#machine.record?.accusation !== undefined;
   }
 
-  get obstacle(): string | undefined {
-    return this.#machine.obstacle(this.#context.clock.now());
+  get yieldsLease(): boolean {
+    return this.#machine.yieldsLease(this.#context.clock.now());
   }
 
-  isLockedOut(nodeId: string): boolean {
-    return this.#machine.record?.lockedOut?.includes(nodeId) === true;
-  }
-
-  listed(nodeIds: readonly string[]): void {
-    this.#step({ kind: "listed", nodeIds });
+  get awaited(): string | undefined {
+    return this.#machine.awaited(this.#context.clock.now());
   }
 
   get predecessors(): readonly string[] {
@@ -175,7 +174,7 @@ export class RecordKeeper implements Arbiter {
     else if (output.kind === "connect") this.#peers.connect(output.to);
     else if (output.kind === "callRoll") detector.callRoll(output.needsAck);
     else if (output.kind === "down") core.downAll(output.nodeIds);
-    else if (output.kind === "expel") onExpelled(output.reason);
+    else if (output.kind === "expel") onExpelled(output.reason, output.isAtOnce);
     else if (output.kind === "wantLease") formation.want(output.isWanted);
     else if (output.kind === "leaseAs") formation.actAs(output.owner);
     else if (output.kind === "retakeLease") formation.retake();

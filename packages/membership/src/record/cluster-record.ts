@@ -1,4 +1,5 @@
 import { isHost, isPort } from "@rollcall/core";
+import type { NodePromise } from "./promise.js";
 
 /** See docs/reference/cluster-record.md. */
 const FORMAT = 1;
@@ -11,6 +12,11 @@ export interface RecordedMember {
   readonly port: number;
   /** Hashes of where the process listens. Two processes with a common one cannot listen on the same port. */
   readonly places: readonly string[];
+  readonly promise?: NodePromise | undefined;
+}
+
+export interface OwnEntry extends RecordedMember {
+  readonly promise: NodePromise;
 }
 
 /** How a side compares with another one. */
@@ -54,10 +60,6 @@ export interface ClusterRecord {
   /** Grows whenever an accusation is opened, or the record is built anew. */
   readonly disputes: number;
   readonly accusation?: Accusation | undefined;
-  /** Whether joining takes a secret or a certificate that the database does not give. */
-  readonly isGuarded?: boolean | undefined;
-  /** The ids of listed nodes that could not join. They form no cluster when this one stops. */
-  readonly lockedOut?: readonly string[] | undefined;
 }
 
 export function formatRecord(record: ClusterRecord): string {
@@ -83,7 +85,6 @@ export function parseRecord(text: string): ClusterRecord | undefined {
     format === FORMAT &&
     areStrings([id, owner]) &&
     areStrings(tombstones) &&
-    areStrings(record.lockedOut ?? []) &&
     [revision, disputes].every(Number.isSafeInteger) &&
     (arbiter === "record" || arbiter === "leases") &&
     Array.isArray(members) &&
@@ -98,6 +99,11 @@ export function isListed(record: ClusterRecord | undefined, nodeId: string): boo
 
 export function isAccused(record: ClusterRecord | undefined, nodeId: string): boolean {
   return record?.accusation?.accused[nodeId] !== undefined;
+}
+
+/** Whether a process outside the cluster has written an accusation. It has no weight, so any member may replace it. */
+export function isBySuccessor(accusation: Accusation | undefined): boolean {
+  return accusation?.size === 0;
 }
 
 /** The next revision. */
@@ -117,7 +123,7 @@ export function founded(
   members: readonly RecordedMember[],
   timeMs: number,
 ): ClusterRecord {
-  const { disputes = 0, lockedOut, revision: last = 0, tombstones = [] } = before ?? {};
+  const { disputes = 0, revision: last = 0, tombstones = [] } = before ?? {};
   const revision = Math.max(last + 1, Math.floor(timeMs));
   const id = `${members[0]?.id}-${revision}`;
   return {
@@ -128,7 +134,6 @@ export function founded(
     members,
     tombstones,
     disputes: disputes + 1,
-    ...(lockedOut && { lockedOut }),
   };
 }
 

@@ -2,29 +2,46 @@
  * The inequality that keeps two instances apart while the record decides:
  *
  *     confirmedUntil(accused) + holdMs + stopMs  <  removableAt(accuser)
+ *     claimedUntil(accused)   + holdMs + stopMs  <  replaceableAt(successor)
  *
- * The left side is when a node that is cut off has stopped its instances. The right side is when the other side may remove
- * that node, and start the instances again. Each node measures on its own clock, so only durations matter. The race:
+ * The left side is when a node that is cut off has stopped its instances. The right side is when another node may remove
+ * that node, and start the instances again. Each node measures on its own clock, so only durations matter.
+ *
+ * The race between two sides of a cluster:
  *
  * 1. The network splits. Within `noticeMs`, each side misses a member.
- * 2. The accused node goes on for `graceMs` without a confirmation. The accuser waits for `patienceMs`, which is longer
- *    than the time to notice, the grace and the time to stop together.
+ * 2. The accused node goes on for `graceMs` without a confirmation. So the accuser waits for the time to notice and the
+ *    grace, and then for the time to stop.
  * 3. Each read that finds the node listed and not accused confirms the node for `confirmedMs`, from when the read was sent.
  *    Every such read was sent before the accusation was written. So the accuser waits for `confirmedMs` from when it saw
  *    its accusation, and then for the time to stop.
  * 4. An outage of the registry delays the accusation, and step 3 would add its wait to the outage. So a record without any
  *    accusation confirms a node only for `undisputedMs` after the node has missed a member. If the record has had no
  *    accusation for a time, the accuser knows that only such confirmations can be left, and that they have ended.
+ * 5. The fault may have taken the leader of the registry, too. A majority goes on for `INTERRUPTION_MS` longer, to outlast
+ *    the election. A node that accuses most members waits that much longer.
  *
  * A node that refuses connections counts as ended, and gets only the time to object. See `AccusationClock`.
+ *
+ * The race between a cluster that suspends itself without the registry, and a new process that does not reach it:
+ *
+ * 1. The cluster misses no member, but it reads the record at rest. Each read that does not accuse a node renews the
+ *    node's claim for `claimMs`, from when the read was sent.
+ * 2. The new process accuses all members. Every read that has renewed a claim was sent before that.
+ * 3. A member that still reads the record ends the accusation, and the new process has to begin again.
+ * 4. Otherwise the new process waits for the `withinMs` that the members have promised, from when it saw its accusation.
+ * 5. If the lease of the formation is free, the cluster has released it, or has not renewed it for most of its time to
+ *    live. That time counts as waited. So a node whose claim has lapsed needs the lease before it resumes.
  */
-import type { RecordTimes } from "./record-times.js";
+import { INTERRUPTION_MS, type RecordTimes } from "./record-times.js";
 
 /** What a node knows of one member that it misses, and of its own confirmations. All are times on its own clock. */
 export interface ViewOfAccused {
   readonly missingSince: number;
   /** Whether the address of the missing member refuses connections. */
   readonly hasEnded: boolean;
+  /** Whether this node reaches most members, and all members know step 5. */
+  readonly isMajority: boolean;
   /** The end of the last confirmation by a record that accused only other nodes. */
   readonly disputedUntil: number;
   /** The end of the last confirmation by a record without any accusation. */
@@ -38,20 +55,47 @@ export interface ViewOfAccuser {
   readonly accusedAt: number;
   /** Since when the record had held no accusation before this one. `accusedAt` if the node does not know of such a time. */
   readonly calmSince: number;
+  /** Whether the member may take itself for part of a majority. */
+  readonly mayBeMajority: boolean;
 }
 
 /** Until when a node that misses a member may run its instances. */
 export function confirmedUntil({ graceMs, undisputedMs }: RecordTimes, view: ViewOfAccused): number {
-  const { disputedUntil, hasEnded, missingSince, undisputedUntil } = view;
+  const { disputedUntil, hasEnded, isMajority, missingSince, undisputedUntil } = view;
   // A proxy in front of this node may be what refuses. The others then take this node for ended, and do not wait for it.
   const graceUntil = missingSince + (hasEnded ? 0 : graceMs);
-  return Math.max(graceUntil, Math.min(undisputedUntil, missingSince + undisputedMs), disputedUntil);
+  const until = Math.max(graceUntil, Math.min(undisputedUntil, missingSince + undisputedMs), disputedUntil);
+  return until + (isMajority ? INTERRUPTION_MS : 0);
 }
 
 /** From when a silent member has certainly stopped its instances. */
-export function removableAt(times: RecordTimes, { accusedAt, calmSince, missingSince }: ViewOfAccuser): number {
-  const { confirmedMs, noticeMs, patienceMs, stoppedMs, undisputedMs } = times;
+export function removableAt(times: RecordTimes, view: ViewOfAccuser): number {
+  const { accusedAt, calmSince, mayBeMajority, missingSince } = view;
+  const { confirmedMs, graceMs, noticeMs, stoppedMs, undisputedMs } = times;
+  const afterGrace = missingSince + noticeMs + graceMs;
   const afterAccusation = accusedAt + confirmedMs;
   const afterCalm = Math.max(calmSince + confirmedMs, missingSince + noticeMs + undisputedMs);
-  return Math.max(missingSince + patienceMs, Math.min(afterAccusation, afterCalm) + stoppedMs);
+  const suspendedAt = Math.max(afterGrace, Math.min(afterAccusation, afterCalm));
+  return suspendedAt + (mayBeMajority ? INTERRUPTION_MS : 0) + stoppedMs;
+}
+
+/** Until when a node that suspends itself without the registry may run its instances. */
+export function claimedUntil({ claimMs }: RecordTimes, lastReadAt: number): number {
+  return lastReadAt + claimMs;
+}
+
+/** What a node promises in its entry: so long after its last read, it has stopped its instances. */
+export function stoppedWithinMs({ claimMs, stoppedMs }: RecordTimes): number {
+  return claimMs + stoppedMs;
+}
+
+/**
+ * From when a new process may take the place of members that have not ended its accusation.
+ *
+ * @param withinMs what the members have promised
+ * @param freeLeaseTtlMs the time to live of the lease of the formation, if that lease was free. Otherwise 0
+ */
+export function replaceableAt(accusedAt: number, withinMs: number, freeLeaseTtlMs: number): number {
+  // A holder renews its lease three times in the time to live.
+  return accusedAt + withinMs - (2 / 3) * freeLeaseTtlMs;
 }

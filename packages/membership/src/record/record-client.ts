@@ -1,12 +1,11 @@
 import { type ClusterRecord, rebuilt } from "./cluster-record.js";
 import type { Emit, RecordOutput, RegistryResponse } from "./record-io.js";
+import { RESPONSE_MS, RETRY_MS } from "./record-times.js";
 import { RegistryHealth, type RequestKind } from "./registry-health.js";
 
-/** A read without a response does not hold up the next one for longer than this, in milliseconds. */
-const OVERTAKE_MS = 700;
+/** A read without a response does not hold up the next one for longer than this. */
+const OVERTAKE_MS = RESPONSE_MS - RETRY_MS;
 const MAX_OPEN_READS = 6;
-/** The pause after a request has failed, in milliseconds. */
-const RETRY_MS = 250;
 
 export interface RecordClientContext {
   readonly emit: Emit;
@@ -66,9 +65,10 @@ export class RecordClient {
     return this.#problems.read ?? this.#problems.write;
   }
 
-  /** The node needs nothing of the registry. The next incident begins without the faults of this one. */
-  rest(): void {
-    this.#problems.read = this.#problems.write = undefined;
+  /** The node has nothing to write. The next incident begins without the faults of this one. */
+  rest(readsOn: boolean): void {
+    this.#problems.write = undefined;
+    if (!readsOn) this.#problems.read = undefined;
     this.health.rest();
   }
 

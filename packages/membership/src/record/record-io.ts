@@ -67,7 +67,6 @@ export type RecordInput =
   /** Another process has the address of a member. */
   | { readonly kind: "replaced"; readonly node: UniqueNode }
   | { readonly kind: "memberDown"; readonly nodeId: string }
-  | { readonly kind: "listed"; readonly nodeIds: readonly string[] }
   /** The leader cannot keep the lease of the formation, and asks this node to take it. */
   | { readonly kind: "standIn" };
 
@@ -89,8 +88,8 @@ export type RecordOutput =
   /** Pings all members. With `needsAck`, only a response shows that a member is present. */
   | { readonly kind: "callRoll"; readonly needsAck: boolean }
   | { readonly kind: "down"; readonly nodeIds: readonly string[] }
-  /** This node is down. */
-  | { readonly kind: "expel"; readonly reason: string }
+  /** This node is down. With `isAtOnce`, it has nothing to tell other nodes before it ends. */
+  | { readonly kind: "expel"; readonly reason: string; readonly isAtOnce?: boolean }
   /** These three concern the lease of the formation. See `want`, `actAs` and `retake` of `KeptLease`. */
   | { readonly kind: "wantLease"; readonly isWanted: boolean }
   | { readonly kind: "leaseAs"; readonly owner: string | undefined }

@@ -5,34 +5,28 @@ import {
   type ClusterRecord,
   formatRecord,
   isAccused,
+  isBySuccessor,
   isListed,
+  type OwnEntry,
   parseRecord,
-  type RecordedMember,
 } from "./cluster-record.js";
 import { OwnSide, type Role } from "./own-side.js";
+import { promiseOf } from "./promise.js";
 import { RecordClient } from "./record-client.js";
 import type { Emit, RecordInput, RecordOutput, RecordView, RegistryResponse } from "./record-io.js";
-import type { RecordTimes } from "./record-times.js";
+import { INTERRUPTION_MS, POLL_MS, RESPONSE_MS, RETRY_MS, type RecordTimes, TICK_MS } from "./record-times.js";
 import { RecordWriter } from "./record-writer.js";
 import { AccusationClock } from "./rules/accusation-clock.js";
+import { Claim } from "./rules/claim.js";
 import { Confirmation } from "./rules/confirmation.js";
 import { describeDispute } from "./rules/dispute.js";
-import type { OwnCredentials } from "./rules/lockout.js";
-
-/** How often a node decides again while anything is open, in milliseconds. */
-const TICK_MS = { speaker: 25, other: 100 };
-/** The time between two reads in milliseconds: of a node that may be taken for ended, and in small and large clusters. */
-const READ_MS = { alert: 100, least: 250, perMember: 10, most: 1_000 };
-/** How long a node follows the record after it has lost a connection, or was asked for its entry. In milliseconds. */
-const ALERT_MS = 1_500;
 
 export interface RecordMachineOptions {
   /** The entry of this node. */
-  readonly own: RecordedMember;
+  readonly own: OwnEntry;
   readonly key: string;
   readonly times: RecordTimes;
   readonly view: RecordView;
-  readonly credentials: OwnCredentials;
 }
 
 /**
@@ -45,12 +39,13 @@ export interface RecordMachineOptions {
 export class RecordMachine {
   /** When the machine needs the input `tick`. */
   nextAt = Infinity;
-  readonly #own: RecordedMember;
+  readonly #own: OwnEntry;
   readonly #view: RecordView;
   readonly #side: OwnSide;
   readonly #client: RecordClient;
   readonly #accusations: AccusationClock;
   readonly #confirmation: Confirmation;
+  readonly #claim: Claim;
   readonly #writer: RecordWriter;
   readonly #outputs: RecordOutput[] = [];
   readonly #emit: Emit = (output) => void this.#outputs.push(output);
@@ -70,13 +65,15 @@ export class RecordMachine {
     const client = new RecordClient({ emit, where, restoresRecord: () => side.isUp(own.id) });
     const accusations = new AccusationClock(times, client.health);
     const confirmation = new Confirmation({ side, times, emit });
+    const claim = new Claim(options);
     this.#own = own;
+    this.#claim = claim;
     this.#view = view;
     this.#side = side;
     this.#client = client;
     this.#accusations = accusations;
     this.#confirmation = confirmation;
-    this.#writer = new RecordWriter({ ...options, emit, side, client, accusations, confirmation });
+    this.#writer = new RecordWriter({ ...options, emit, side, client, accusations, confirmation, claim });
   }
 
   /** @throws Error if a member has sent the record of a later release */
@@ -108,24 +105,30 @@ export class RecordMachine {
 
   /** As of the last input `confirm`. */
   get confirmedUntil(): number {
-    return this.#confirmation.until;
+    return Math.min(this.#confirmation.until, this.#claim.until);
   }
 
   isConfirmed(now: number): boolean {
     return this.#confirmation.isValid(now);
   }
 
-  get isInherited(): boolean {
+  get findsRivals(): boolean {
+    const role = this.#role;
+    if (role === "outsider") return promiseOf(this.record) !== undefined;
     // Nodes that do not keep the record may have formed a cluster since. They hold the lease under another name.
-    return this.#role === "heir" && this.#view.formation.refusedAs !== this.record?.owner;
+    return role === "heir" && this.#view.formation.refusedAs !== this.record?.owner;
   }
 
-  obstacle(now: number): string | undefined {
-    return this.#writer.lockout.obstacle(this.record, now);
+  yieldsLease(now: number): boolean {
+    return this.#writer.succession.yieldsLease(now);
+  }
+
+  awaited(now: number): string | undefined {
+    return this.#writer.succession.describe(this.record, now);
   }
 
   predecessors(now: number): string[] {
-    return this.#writer.succession.tried(now);
+    return this.#writer.succession.predecessors.ids(now);
   }
 
   get unmet(): readonly UniqueNode[] {
@@ -133,6 +136,10 @@ export class RecordMachine {
   }
 
   get because(): string {
+    if (this.#claim.hasLapsed) {
+      const problem = this.problem ?? this.#view.formation.standing.problem ?? "no response yet";
+      return `The registry has not confirmed that no other process has taken the place of this node: ${problem}.`;
+    }
     return describeDispute(this.#side, this.record, this.problem);
   }
 
@@ -150,7 +157,7 @@ export class RecordMachine {
   }
 
   #handle(input: RecordInput, now: number): void {
-    const { enrolment, holder, lockout, succession } = this.#writer;
+    const { enrolment, holder, succession } = this.#writer;
     switch (input.kind) {
       case "tick":
         this.nextAt = Infinity;
@@ -160,18 +167,19 @@ export class RecordMachine {
         this.#viewChanged(now);
         break;
       case "confirm":
-        this.#confirmation.review(this.decides, now);
+        this.#confirmation.review(this.record, this.decides, now);
+        this.#claim.review(this.record, this.decides && this.#side.isUp(this.#own.id), now);
         break;
       case "message":
         this.#receive(input.from, input.message, now);
         this.#wakeBy(now);
         break;
       case "dialled":
-        if (succession.dialled(input.nodeId, input.presence)) this.#wakeBy(now);
+        if (succession.predecessors.dialled(input.nodeId, input.presence)) this.#wakeBy(now);
         break;
       case "connectionLost":
         // The members may take this node for ended, for example if its proxy has closed all connections.
-        if (this.#view.table.get(input.nodeId)?.status === "up") this.#followFor(ALERT_MS, now);
+        if (this.#view.table.get(input.nodeId)?.status === "up") this.#followFor(RESPONSE_MS + POLL_MS, now);
         break;
       case "replaced":
         // Without the registry, the new process cannot find the cluster by itself.
@@ -180,10 +188,6 @@ export class RecordMachine {
         break;
       case "memberDown":
         enrolment.forget(input.nodeId);
-        break;
-      case "listed":
-        lockout.listed(input.nodeIds, now);
-        this.#watchOutsiders(now);
         break;
       case "standIn":
         holder.standIn(now);
@@ -204,11 +208,6 @@ export class RecordMachine {
     this.#wakeBy(now);
   }
 
-  #watchOutsiders(now: number): void {
-    if (this.#view.leaderId !== this.#own.id || this.#role !== "member") return;
-    this.#wakeBy(Math.max(now + TICK_MS.other, this.#writer.lockout.dueAt(this.record)));
-  }
-
   #viewChanged(now: number): void {
     const { formation, table } = this.#view;
     const { state } = formation.standing;
@@ -226,10 +225,10 @@ export class RecordMachine {
     switch (message.kind) {
       case "enrol":
         enrolment.askedBy(from);
-        if (!this.decides) this.#followFor(ALERT_MS, now);
+        if (!this.decides) this.#followFor(RESPONSE_MS + POLL_MS, now);
         break;
       case "entry":
-        enrolment.introduced(from.id, message.places);
+        enrolment.introduced(from.id, message);
         break;
       case "accused":
         dispute.noteOwnAccusation(now);
@@ -272,58 +271,95 @@ export class RecordMachine {
     if (this.#side.isGone(selfId)) return;
     if (record?.arbiter !== "record") this.#isOurs = false;
     if (record !== undefined) {
-      if (this.#isRemovedBy(record)) {
-        const reason = "the other members could not reach this node, and have removed it from the cluster record";
+      const reason = this.#removalBy(record);
+      if (reason !== undefined) {
         this.#emit({ kind: "expel", reason });
         return;
       }
       if (isListed(record, selfId)) this.#listedIn = record.id;
       else if (record.id !== this.#listedIn || record.arbiter === "leases") this.#listedIn = undefined;
-      for (const id of this.#accusations.note(record, now)) {
+      const accused = this.#accusations.note(record, now);
+      // The first member that reads the accusation of a new process ends it, so the others need not know.
+      for (const id of isBySuccessor(record.accusation) ? [] : accused) {
         const to = table.get(id)?.node;
         if (id === selfId) this.#writer.dispute.noteOwnAccusation(now);
         else if (to !== undefined && peers.isOpen(id)) this.#emit({ kind: "send", to, message: { kind: "accused" } });
       }
     }
+    if (this.#role === "outsider") this.#writer.succession.note(record, now);
+    if (foundAt !== undefined) this.#claim.note(record, foundAt);
     this.#confirmation.note(record, this.decides, foundAt, now);
-    const nodeIds = record?.tombstones.filter((id) => table.get(id) !== undefined && !this.#side.isGone(id)) ?? [];
+    this.#downRemoved();
+  }
+
+  /** A removed node can appear among the members later, if it belonged to the cluster that this one has replaced. */
+  #downRemoved(): void {
+    const { table } = this.#view;
+    const nodeIds = this.record?.tombstones.filter((id) => table.get(id) !== undefined && !this.#side.isGone(id)) ?? [];
     if (nodeIds.length > 0) this.#emit({ kind: "down", nodeIds });
   }
 
-  #isRemovedBy(record: ClusterRecord): boolean {
+  /** Why this node is down, if the record says so. */
+  #removalBy(record: ClusterRecord): string | undefined {
     const { id: selfId } = this.#own;
-    if (record.tombstones.includes(selfId)) return true;
-    if (this.#listedIn === undefined) return false;
-    // The tombstone has been dropped since.
-    if (record.id === this.#listedIn) return this.#isOurs && !isListed(record, selfId) && this.#role === "outsider";
-    // Another cluster has formed while this node was suspended, and may run its instances.
-    return this.#confirmation.needsWitnesses;
+    const isOutside = !isListed(record, selfId) && this.#role === "outsider";
+    if (record.id !== (this.#listedIn ?? record.id)) {
+      // While leases decide, a record lists no node. It can then be a later one of this node's own cluster.
+      const isForeign = isOutside && record.arbiter === "record" && this.#side.isUp(selfId);
+      const wasSuspended = this.#confirmation.needsWitnesses || this.#claim.hasLapsed;
+      if (isForeign || wasSuspended || record.tombstones.includes(selfId))
+        return "another cluster has taken the place of this one in the cluster record, because it could not reach this one";
+    }
+    // The record keeps only the last tombstones.
+    const isDropped = record.id === this.#listedIn && this.#isOurs && isOutside;
+    if (!isDropped && !record.tombstones.includes(selfId)) return undefined;
+    return "the other members could not reach this node, and have removed it from the cluster record";
   }
 
   /** Decides what to write, whom to ask, and when to read the record next. */
   #review(now: number): void {
-    const { missing, peers, table } = this.#view;
     const { id: selfId } = this.#own;
     const { readAt, record } = this.#client;
     if (this.#side.isGone(selfId)) {
       this.#emit({ kind: "wantLease", isWanted: false });
       return;
     }
+    this.#downRemoved();
     const role = this.decides ? this.#role : undefined;
     this.#emit({ kind: "leaseAs", owner: role === undefined || role === "outsider" ? undefined : record?.owner });
     const isBusy = (readAt === -Infinity && record === undefined) || this.#writer.act(role, record, now);
-    if (this.#writer.enrolment.introduce()) this.#wakeBy(now + TICK_MS.speaker);
+    if (this.#writer.enrolment.introduce()) this.#wakeBy(now + TICK_MS / 4);
     this.#confirmation.askWitnesses(record, now);
 
-    if (missing.size > 0 || this.#confirmation.needsWitnesses) this.#doubtedAt = Math.max(this.#doubtedAt, now);
-    const isSettled = role === undefined ? this.#side.isUp(selfId) : role === "member" && !record?.accusation;
-    const follows = !isSettled || readAt === -Infinity || readAt < this.#doubtedAt;
-    const isAlert = now < this.#doubtedAt && 2 * peers.open < table.living;
-    const usualMs = Math.min(READ_MS.most, Math.max(READ_MS.least, READ_MS.perMember * table.size));
-    if (follows) this.#client.follow(isAlert ? READ_MS.alert : usualMs, now);
-    const isSpeaker = record?.accusation?.by === selfId && this.problem === undefined;
-    if (follows || isBusy || now <= this.#doubtedAt) this.#wakeBy(now + TICK_MS[isSpeaker ? "speaker" : "other"]);
-    else this.#client.rest();
-    this.#watchOutsiders(now);
+    this.#read(role, isBusy, now);
+  }
+
+  /** A node follows the record closely while it has a doubt, and slowly at rest. */
+  #read(role: Role | undefined, isBusy: boolean, now: number): void {
+    const { leaderId, missing, peers, table } = this.#view;
+    const { id: selfId } = this.#own;
+    const client = this.#client;
+    const { accusation } = client.record ?? {};
+    const isInDoubt = missing.size > 0 || this.#confirmation.needsWitnesses || this.#claim.hasLapsed;
+    if (isInDoubt) this.#doubtedAt = Math.max(this.#doubtedAt, now);
+    const isSettled = role === undefined ? this.#side.isUp(selfId) : role === "member" && !accusation;
+    const follows = !isSettled || client.readAt === -Infinity || client.readAt < this.#doubtedAt;
+    if (follows) {
+      // A node that has lost most of its connections may be taken for ended, and has little time to object.
+      const isAlert = now < this.#doubtedAt && 2 * peers.open < table.living;
+      // Up to a hundred members make a hundred reads a second together.
+      const usualMs = Math.min(RESPONSE_MS, Math.max(RETRY_MS, (RESPONSE_MS * table.size) / 100));
+      client.follow(isAlert ? TICK_MS : usualMs, now);
+    } else if (role !== undefined) {
+      // The leader reads for the cluster. All other members together read as often, unless each needs its own claim.
+      const everyMs = leaderId === selfId || this.#claim.binds(client.record) ? POLL_MS : POLL_MS * table.size;
+      const restMs = this.problem === undefined ? everyMs : Math.min(everyMs, INTERRUPTION_MS);
+      client.follow(restMs, now);
+      this.#wakeBy(Math.max(now + TICK_MS, client.askedAt + restMs));
+    }
+    // The accuser removes members at the times that it has computed, so it looks more often.
+    const isSpeaker = accusation?.by === selfId && this.problem === undefined;
+    if (follows || isBusy || now <= this.#doubtedAt) this.#wakeBy(now + (isSpeaker ? TICK_MS / 4 : TICK_MS));
+    else client.rest(role !== undefined);
   }
 }

@@ -1,10 +1,23 @@
+/**
+ * All times of the cluster record, in milliseconds. They follow from the four durations below, and from `noticeMs` and
+ * `stopMs`, which `sideTimes` derives from the failure detector.
+ */
 import type { SwimOptions } from "@rollcall/swim";
 import { type SideTimes, sideTimes } from "../sides/side-times.js";
 
-/**
- * The times by which the record keeps the sides apart, in milliseconds. The comments give them for a backend's defaults.
- * `one-instance.ts` has the inequality that they have to satisfy.
- */
+/** How often a node decides again while anything is open. */
+export const TICK_MS = 100;
+/** The pause between two attempts, such as two reads of a node that follows the record. */
+export const RETRY_MS = 250;
+/** How long a process that runs may take to respond, to a peer or through the record. */
+export const RESPONSE_MS = 1_000;
+/** How long the registry may be away, as for an election, without stopping an instance. */
+export const INTERRUPTION_MS = 5_000;
+
+/** The pause between two reads at rest, and between two questions to one node. Two of them fit into a response. */
+export const POLL_MS = RESPONSE_MS / 2;
+
+/** The comments give the times for a backend's defaults. `one-instance.ts` has the inequality that they have to satisfy. */
 export interface RecordTimes extends SideTimes {
   /** How long a node that misses a member goes on before its first confirmation: 1.5 s. */
   readonly graceMs: number;
@@ -12,9 +25,11 @@ export interface RecordTimes extends SideTimes {
   readonly confirmedMs: number;
   /** For how long after a member went missing a record without any accusation confirms a node: 3.6 s. */
   readonly undisputedMs: number;
+  /** How long a node that suspends itself without the registry goes on after its last read: 7 s. */
+  readonly claimMs: number;
   /** From the end of its confirmations until a node has stopped its instances, with a margin: 2.5 s. */
   readonly stoppedMs: number;
-  /** How long a silent member is missing before it is removed: 8.8 s. After a blackout of 8 s, it has to reconnect. */
+  /** How long a silent member is missing before it is removed: 8.8 s. */
   readonly patienceMs: number;
   /** How long a roll call takes until its result is reported: 0.56 s. */
   readonly rollCallMs: number;
@@ -22,15 +37,21 @@ export interface RecordTimes extends SideTimes {
 
 export function recordTimes(options: SwimOptions, leastPatienceMs = 0): RecordTimes {
   const sides = sideTimes(options);
-  const { holdMs, noticeMs, stopMs } = sides;
+  const { noticeMs, stopMs } = sides;
+  const holdMs = stopMs;
+  const toleratedStallMs = 2 * noticeMs;
+  // A tenth of a time is left for what follows it: a connection after a stall, a request after a confirmation.
+  const slack = 1 / 10;
   return {
     ...sides,
-    graceMs: holdMs - stopMs,
-    holdMs: stopMs,
+    holdMs,
+    graceMs: sides.holdMs - holdMs,
     confirmedMs: noticeMs,
-    undisputedMs: 0.9 * noticeMs,
-    stoppedMs: 2.5 * stopMs,
-    patienceMs: Math.max(2.2 * noticeMs, leastPatienceMs),
+    undisputedMs: noticeMs - slack * noticeMs,
+    // The last read can lie a poll before the interruption, and the next one a poll and a new connection after it.
+    claimMs: INTERRUPTION_MS + 2 * POLL_MS + RESPONSE_MS,
+    stoppedMs: holdMs + stopMs + stopMs / 2,
+    patienceMs: Math.max(toleratedStallMs + slack * toleratedStallMs, leastPatienceMs),
     rollCallMs: options.probeIntervalMs + 60,
   };
 }

@@ -10,20 +10,19 @@ import {
 } from "./cluster-record.js";
 import type { OwnSide, Role } from "./own-side.js";
 import type { RecordClient, Write } from "./record-client.js";
-import type { Emit, RecordOutput, RecordView } from "./record-io.js";
+import type { Emit, RecordView } from "./record-io.js";
 import { logWrite } from "./record-log.js";
-import type { RecordTimes } from "./record-times.js";
+import { POLL_MS, RETRY_MS, type RecordTimes } from "./record-times.js";
 import type { AccusationClock } from "./rules/accusation-clock.js";
+import type { Claim } from "./rules/claim.js";
 import type { Confirmation } from "./rules/confirmation.js";
 import { Dispute } from "./rules/dispute.js";
 import { Enrolment } from "./rules/enrolment.js";
 import { FormationHolder } from "./rules/formation-holder.js";
-import { Lockout, type OwnCredentials } from "./rules/lockout.js";
 import { Succession } from "./rules/succession.js";
 
-/** How many members keep the list in the record up to date, and how long each leaves that to the one before. */
+/** How many members keep the list in the record up to date. Each leaves that to the one before for a poll. */
 const LIST_WRITERS = 3;
-const TURN_MS = 500;
 
 export interface RecordWriterContext {
   readonly own: RecordedMember;
@@ -32,8 +31,8 @@ export interface RecordWriterContext {
   readonly client: RecordClient;
   readonly accusations: AccusationClock;
   readonly confirmation: Confirmation;
+  readonly claim: Claim;
   readonly times: RecordTimes;
-  readonly credentials: OwnCredentials;
   readonly emit: Emit;
 }
 
@@ -43,7 +42,6 @@ export class RecordWriter {
   readonly enrolment: Enrolment;
   readonly succession: Succession;
   readonly holder: FormationHolder;
-  readonly lockout: Lockout;
   readonly #context: RecordWriterContext;
   #behindSince = Infinity;
   #delegatedAt = -Infinity;
@@ -53,35 +51,32 @@ export class RecordWriter {
     this.#context = context;
     this.dispute = new Dispute(context);
     this.enrolment = new Enrolment(context);
-    this.succession = new Succession(context);
+    this.succession = new Succession({ ...context, health: context.client.health });
     this.holder = new FormationHolder(context.view.formation, context.emit);
-    this.lockout = new Lockout(context);
   }
 
   /** @param role undefined while leases decide. @returns whether something is left to do */
   act(role: Role | undefined, record: ClusterRecord | undefined, now: number): boolean {
-    const { client, confirmation, own, side, times, view } = this.#context;
+    const { claim, client, confirmation, own, side, times, view } = this.#context;
     const { leaderId, missing, table } = view;
     if (role === undefined) return this.#rebuild(record, now);
     if (role === "outsider" || record === undefined) return this.#found(record, now);
     this.#sharedSince = Infinity;
-    if (role === "guest") this.succession.forget();
+    this.succession.reset();
+    if (role === "guest") this.succession.predecessors.forget();
     const standsAccused = isAccused(record, own.id);
     const rank = side.rank(leaderId);
     const next = role === "member" ? this.dispute.next(record, rank, now) : undefined;
     // The holder of the lease may be among the accused. Most accusations end too soon for that to matter.
     const isLasting = [...missing].some(([, { since }]) => now - since > times.stoppedMs);
     if (record.accusation?.by === own.id && isLasting) this.holder.standIn(now);
+    if (claim.hasLapsed && claim.isValid(now)) this.holder.standIn(now);
     const isSure = !standsAccused && (missing.size === 0 || confirmation.isValid(now));
     if (table.lastUpNumber > 0) this.holder.keep(leaderId === own.id, isSure, now);
     // A removed node releases the lease if it is the last that has taken it.
     if (next !== undefined)
       client.write(next, now, next.tombstones === record.tombstones ? [] : [{ kind: "retakeLease" }]);
-    if (next !== undefined || (role !== "guest" && !standsAccused && this.#enrol(record, rank, now))) return true;
-    const isCalm = role === "member" && missing.size === 0 && record.accusation === undefined;
-    const lockout = isCalm && leaderId === own.id ? this.lockout.next(record, now) : undefined;
-    this.#write(lockout, now);
-    return lockout !== undefined;
+    return next !== undefined || (role !== "guest" && !standsAccused && this.#enrol(record, rank, now));
   }
 
   /** Writes what a member has decided, with the condition that its own write would have. */
@@ -112,7 +107,7 @@ export class RecordWriter {
   /** After a change of the password, only the new nodes reach the registry. */
   #delegate(record: ClusterRecord, now: number): void {
     const { client, emit, view } = this.#context;
-    if (client.problem === undefined || view.missing.size > 0 || now < this.#delegatedAt + TURN_MS) return;
+    if (client.problem === undefined || view.missing.size > 0 || now < this.#delegatedAt + POLL_MS) return;
     const next = this.enrolment.next(record, now);
     if (next === undefined) return;
     this.#delegatedAt = now;
@@ -126,24 +121,22 @@ export class RecordWriter {
     const { heldAs: owner = record.owner } = view.formation;
     const isOurTask =
       rank < LIST_WRITERS ? unlisted.length + gone.length > 0 : unlisted.some(({ upNumber }) => upNumber === 0);
-    const isBehind = isOurTask || owner !== record.owner;
+    const isBehind = isOurTask || this.enrolment.lacksOwnPromise(record) || owner !== record.owner;
     this.#behindSince = isBehind ? Math.min(this.#behindSince, now) : Infinity;
-    const turnAt = this.#behindSince + rank * TURN_MS;
+    const turnAt = this.#behindSince + rank * POLL_MS;
     if (now < turnAt) return isBehind;
-    if (rank === 0 && now >= turnAt + LIST_WRITERS * TURN_MS) this.#delegate(record, now);
-    if (rank > 0 && client.readAt < Math.max(turnAt, now - times.confirmedMs)) client.follow(TURN_MS / 2, now);
+    if (rank === 0 && now >= turnAt + LIST_WRITERS * POLL_MS) this.#delegate(record, now);
+    if (rank > 0 && client.readAt < Math.max(turnAt, now - times.confirmedMs)) client.follow(RETRY_MS, now);
     else this.#write(owner === record.owner ? this.enrolment.next(record, now) : revised(record, { owner }), now);
     return true;
   }
 
   /** Takes the record as the successor of the listed nodes, or as the holder of the lease of the formation. */
   #found(record: ClusterRecord | undefined, now: number): boolean {
-    const { emit, own, view } = this.#context;
+    const { own, view } = this.#context;
     const { formation } = view;
     if (view.isHeldBack) {
-      const reason = "the cluster that has refused this process has gone, and only a new process may form the next one";
-      if (this.lockout.hasToEnd) emit({ kind: "expel", reason });
-      else if (record !== undefined) this.succession.tryNext(record, now);
+      if (record !== undefined) this.succession.predecessors.dialNext(record, now);
       return true;
     }
     const mayFound = view.table.lastUpNumber === 0 ? view.mayForm : this.holder.claim(view.leaderId === own.id, now);
@@ -152,11 +145,8 @@ export class RecordWriter {
     this.#sharedSince = isShared ? Math.min(this.#sharedSince, now) : Infinity;
     const isAlone = !isShared || now >= this.#sharedSince + formation.lease.ttlMs;
     const owner = mayFound && isAlone ? formation.heldAs : undefined;
-    if (owner === undefined) this.#write(record && this.succession.next(record, now), now);
-    else if (record === undefined || this.succession.hasTriedAll(record, now)) {
-      const former: RecordOutput = { kind: "down", nodeIds: this.succession.tried(now) };
-      this.#write(founded(record, owner, [own], view.wallTimeMs), now, [former]);
-    }
+    if (record !== undefined) this.#write(this.succession.next(record, owner, now), now);
+    else if (owner !== undefined) this.#write(founded(record, owner, [own], view.wallTimeMs), now);
     return true;
   }
 
@@ -173,7 +163,7 @@ export class RecordWriter {
     return true;
   }
 
-  #write(next: ClusterRecord | undefined, now: number, afterwards?: readonly RecordOutput[]): void {
-    if (next !== undefined) this.#context.client.write(next, now, afterwards);
+  #write(next: ClusterRecord | undefined, now: number): void {
+    if (next !== undefined) this.#context.client.write(next, now);
   }
 }

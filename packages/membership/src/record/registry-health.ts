@@ -1,5 +1,4 @@
-/** A shorter time without a response is a single failure, and no outage. In milliseconds. */
-const OUTAGE_MS = 1_000;
+import { RESPONSE_MS } from "./record-times.js";
 
 export type RequestKind = "read" | "write";
 
@@ -33,7 +32,8 @@ export class RegistryHealth {
   succeeded(kind: RequestKind, sentAt: number, now: number): void {
     const gapMs = this.#isFailing ? now - (this.#respondedAt ?? now) : 0;
     this.failedMs += gapMs;
-    if (gapMs > OUTAGE_MS) this.#recoveredAt = now;
+    // A shorter time without a response is a single failure, and no outage.
+    if (gapMs > RESPONSE_MS) this.#recoveredAt = now;
     this.#isFailing = false;
     this.#respondedAt = now;
     this.askedAt = Math.max(this.askedAt, sentAt);
@@ -42,6 +42,7 @@ export class RegistryHealth {
 
   failed(sentAt: number): void {
     this.#isFailing ||= sentAt >= this.askedAt;
+    this.#respondedAt ??= sentAt;
   }
 
   /** The next incident begins without the measurements of this one. */

@@ -16,15 +16,17 @@ export interface Arbiter {
   readonly times: SideTimes & { readonly patienceMs: number };
   /** The members to which this node has to connect before it can be admitted. */
   readonly unmet: readonly UniqueNode[];
-  /** Whether the record lists only nodes that this one reaches, so that no other cluster can be running under it. */
-  readonly isInherited: boolean;
+  /**
+   * Whether the record shows any cluster that runs, before this node can form another one. Otherwise only the lease of the
+   * formation shows that, and a node that has waited for the lease first leaves it to such a cluster.
+   */
+  readonly findsRivals: boolean;
   /** Whether the record has an accusation. The accuser may have left, and released the lease of a cluster that runs. */
   readonly isDisputed: boolean;
-  /** Why this node must not form a cluster, if the last one has locked it out. */
-  readonly obstacle: string | undefined;
-  isLockedOut(nodeId: string): boolean;
-  /** Must be called with the node ids of each listing. */
-  listed(nodeIds: readonly string[]): void;
+  /** Whether this node has to leave the lease of the formation to a cluster that runs. */
+  readonly yieldsLease: boolean;
+  /** What this node waits for before it takes the place of the recorded cluster, as a sentence. */
+  readonly awaited: string | undefined;
   /** The nodes of a crashed cluster, whose place this node may be taking. */
   readonly predecessors: readonly string[];
   /** What this node does about the missing members, as a sentence. */

@@ -1,7 +1,13 @@
 import { SWIM_PRESETS } from "@rollcall/swim";
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { confirmedUntil, removableAt } from "../../src/record/one-instance.js";
+import {
+  claimedUntil,
+  confirmedUntil,
+  removableAt,
+  replaceableAt,
+  stoppedWithinMs,
+} from "../../src/record/one-instance.js";
 import { recordTimes } from "../../src/record/record-times.js";
 
 /** Faults of these rules lie at the ends of a range, so those are tried often. */
@@ -24,6 +30,7 @@ const histories = fc.record({
   calmBegins: share,
   /** Whether the accuser has seen the record without an accusation, just before its own. */
   knowsCalm: fc.boolean(),
+  isMajority: fc.boolean(),
   disputedRead: share,
   undisputedRead: share,
 });
@@ -41,11 +48,28 @@ it("a node that is cut off has stopped its instances before the other side may r
     const suspendedAt = confirmedUntil(times, {
       missingSince: history.accusedNotices * noticeMs,
       hasEnded: false,
+      isMajority: history.isMajority,
       disputedUntil: between(longAgo, calmAt, history.disputedRead) + confirmedMs,
       undisputedUntil: between(longAgo, accusedAt, history.undisputedRead) + confirmedMs,
     });
     const calmSince = history.knowsCalm ? calmAt : accusedAt;
-    expect(suspendedAt + holdMs + stopMs).toBeLessThan(removableAt(times, { missingSince, accusedAt, calmSince }));
+    expect(suspendedAt + holdMs + stopMs).toBeLessThan(
+      removableAt(times, { missingSince, accusedAt, calmSince, mayBeMajority: history.isMajority }),
+    );
+  });
+  fc.assert(holds, { seed: 1, numRuns: 5_000 });
+});
+
+it("a cluster that is cut off has stopped its instances before a new process may replace it, with any settings", () => {
+  const ttls = fc.oneof(fc.constant(15_000), fc.integer({ min: 1_000, max: 600_000 }));
+  // The cluster is cut off at the time 0. The times of the new process do not matter, because the record has the promise.
+  const holds = fc.property(allTimes, ttls, share, fc.boolean(), (times, ttlMs, sinceRenewal, waitsForLease) => {
+    const stoppedAt = claimedUntil(times, 0) + times.holdMs + times.stopMs;
+    const leaseFreeAt = ttlMs - (sinceRenewal * ttlMs) / 3;
+    const replacedAt = waitsForLease
+      ? replaceableAt(leaseFreeAt, stoppedWithinMs(times), ttlMs)
+      : replaceableAt(0, stoppedWithinMs(times), 0);
+    expect(stoppedAt).toBeLessThan(replacedAt);
   });
   fc.assert(holds, { seed: 1, numRuns: 5_000 });
 });

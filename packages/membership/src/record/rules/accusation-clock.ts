@@ -1,17 +1,11 @@
 import type { ClusterRecord } from "../cluster-record.js";
 import { removableAt } from "../one-instance.js";
-import type { RecordTimes } from "../record-times.js";
+import { POLL_MS, RESPONSE_MS, type RecordTimes } from "../record-times.js";
 import type { RegistryHealth } from "../registry-health.js";
 
-/**
- * How long an accused node has to object, in milliseconds: one that refuses connections, the same if a minority accuses
- * it, and a silent one whose other waits are over.
- */
-const OBJECTION_MS = { refusing: 500, byMinority: 1_500, silent: 1_000 };
 /** An objection takes a read that has just missed the accusation, another read and a write. */
 const OBJECTION_REQUESTS = 3;
-/** How often the accuser repeats its accusation, in milliseconds, and after how many missed times others replace it. */
-const BEAT_MS = 1_000;
+/** After how many missed repetitions other nodes replace an accusation. */
 const MISSED_BEATS = 2.5;
 
 /** What the accuser knows of an accused node. */
@@ -20,6 +14,8 @@ export interface Suspect {
   readonly missingSince: number;
   readonly hasEnded: boolean;
   readonly isByMinority: boolean;
+  /** See `ViewOfAccuser`. */
+  readonly mayBeMajority: boolean;
 }
 
 /** When this node first saw that a node is accused. */
@@ -79,33 +75,41 @@ export class AccusationClock {
   }
 
   /** Whether a node counts as ended, so that nothing waits for it to stop. */
-  isEnded({ hasEnded, id }: Suspect): boolean {
+  isEnded({ hasEnded, id }: Pick<Suspect, "hasEnded" | "id">): boolean {
     return hasEnded && !this.#objectors.has(id);
+  }
+
+  /**
+   * When the time of an accused node to object has begun. That time stands still while the registry fails, and leaves room
+   * for the requests of an objection. Infinite if the node is not accused, or while the registry fails.
+   */
+  readableAt(nodeId: string): number {
+    const { failedMs, latencyMs, worksSince } = this.#registry;
+    const seen = this.#seen.get(nodeId);
+    if (seen === undefined || worksSince === Infinity) return Infinity;
+    return seen.at + failedMs - seen.failedMs + OBJECTION_REQUESTS * latencyMs;
   }
 
   /** From when the node may be removed. Infinite if it is not accused, or while the registry fails. */
   dueAt(suspect: Suspect): number {
     const { id, isByMinority, missingSince } = suspect;
     const { confirmedMs, patienceMs } = this.#times;
-    const { failedMs, latencyMs, worksSince } = this.#registry;
     const seen = this.#seen.get(id);
-    if (seen === undefined || worksSince === Infinity) return Infinity;
-    // The time to object stands still while the registry fails.
-    const heardAt = seen.at + failedMs - seen.failedMs + OBJECTION_REQUESTS * latencyMs;
+    if (seen === undefined) return Infinity;
+    const readableAt = this.readableAt(id);
     // After an outage, the node may notice later that the registry is back. The network may have come back with it.
-    const earliest = worksSince + OBJECTION_MS.silent;
-    if (this.isEnded(suspect))
-      return Math.max(earliest, heardAt + OBJECTION_MS[isByMinority ? "byMinority" : "refusing"]);
-    const objects = this.#objectors.has(id);
-    const stoppedAt = removableAt(this.#times, { missingSince, accusedAt: seen.at, calmSince: seen.calmSince });
+    const earliest = this.#registry.worksSince + RESPONSE_MS;
+    // A node that has lost most connections reads the record very often. A majority has not, so it needs longer.
+    if (this.isEnded(suspect)) return Math.max(earliest, readableAt + POLL_MS + (isByMinority ? RESPONSE_MS : 0));
+    const stoppedAt = removableAt(this.#times, { ...suspect, accusedAt: seen.at, calmSince: seen.calmSince });
     // If most nodes run and no side is larger, the whole network has failed. Removing them would gain little.
-    const patientUntil = isByMinority && objects ? missingSince + 2 * patienceMs : -Infinity;
-    const objectedAt = heardAt + (isByMinority ? confirmedMs : OBJECTION_MS.silent);
+    const patientUntil = missingSince + patienceMs * (isByMinority && this.#objectors.has(id) ? 2 : 1);
+    const objectedAt = readableAt + (isByMinority ? confirmedMs : RESPONSE_MS);
     return Math.max(stoppedAt, patientUntil, objectedAt, earliest);
   }
 
   /** An objection has to fit between two beats, or its compare-and-set would always fail. */
   get beatMs(): number {
-    return Math.ceil(BEAT_MS + 2 * OBJECTION_REQUESTS * this.#registry.usualLatencyMs);
+    return Math.ceil(RESPONSE_MS + 2 * OBJECTION_REQUESTS * this.#registry.usualLatencyMs);
   }
 }

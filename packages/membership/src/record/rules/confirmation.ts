@@ -3,9 +3,7 @@ import { type ClusterRecord, isAccused, isListed } from "../cluster-record.js";
 import { confirmedUntil } from "../one-instance.js";
 import type { OwnSide } from "../own-side.js";
 import type { Emit } from "../record-io.js";
-import type { RecordTimes } from "../record-times.js";
-
-const ASK_EVERY_MS = 250;
+import { RETRY_MS, type RecordTimes } from "../record-times.js";
 
 export interface ConfirmationContext {
   readonly side: OwnSide;
@@ -70,7 +68,7 @@ export class Confirmation {
   /** For a witness that is gone, the members are asked in turn for a record that has removed it. */
   askWitnesses(record: ClusterRecord | undefined, now: number): void {
     const { emit, side } = this.#context;
-    if (!this.needsWitnesses || now < this.#askedAt + ASK_EVERY_MS) return;
+    if (!this.needsWitnesses || now < this.#askedAt + RETRY_MS) return;
     this.#askedAt = now;
     const others = side.present.flatMap(({ node }) => (node.id === side.selfId ? [] : node));
     for (const to of others) {
@@ -83,18 +81,19 @@ export class Confirmation {
   }
 
   /** Computes {@link until}. */
-  review(decides: boolean, now: number): void {
+  review(record: ClusterRecord | undefined, decides: boolean, now: number): void {
     const { side } = this.#context;
     // Nodes without the record vouch for no member.
     if (!decides) this.#witnesses.clear();
     // A node that was never up owns nothing.
-    this.until = side.isUp(side.selfId) ? this.#besideMissing(now) : Infinity;
+    this.until = side.isUp(side.selfId) ? this.#besideMissing(record, now) : Infinity;
   }
 
-  #besideMissing(now: number): number {
+  #besideMissing(record: ClusterRecord | undefined, now: number): number {
     const { side, times } = this.#context;
     const { missing } = side;
     const isMajority = missing.size === 0 || side.lead > 0;
+    const outlastsElection = missing.size > 0 && this.#outlastsElection(record);
     const confirmations = { disputedUntil: this.#disputedUntil, undisputedUntil: this.#undisputedUntil };
     let earliest = Infinity;
     for (const [member, { isAfterPause, since }] of missing) {
@@ -102,7 +101,12 @@ export class Confirmation {
       // A node that stood still may have been removed by members that have ended since.
       const hasEnded = missing.hasEnded(id) && !isAfterPause;
       if (!counts(member) || (hasEnded && isMajority)) continue;
-      const until = confirmedUntil(times, { missingSince: since, hasEnded, ...confirmations });
+      const until = confirmedUntil(times, {
+        missingSince: since,
+        hasEnded,
+        isMajority: outlastsElection && !isAfterPause,
+        ...confirmations,
+      });
       if (until <= now && !this.#witnesses.has(id))
         this.#witnesses.set(id, hasEnded ? Infinity : since + times.patienceMs - times.noticeMs);
       earliest = Math.min(earliest, until);
@@ -110,5 +114,16 @@ export class Confirmation {
     // Forget a witness only if it went down before it could have removed this node.
     for (const [id, until] of this.#witnesses) if (now < until && side.isGone(id)) this.#witnesses.delete(id);
     return this.needsWitnesses ? Math.min(earliest, now) : earliest;
+  }
+
+  /**
+   * Whether every possible accuser waits for this side as for a majority. A missing member counts even if it is joining,
+   * because the other side may have admitted it. A member without a promise is of a release that would not wait.
+   */
+  #outlastsElection(record: ClusterRecord | undefined): boolean {
+    const { side } = this.#context;
+    const promising = new Set(record?.members.flatMap(({ id, promise }) => (promise ? id : [])));
+    const mayAccuse = [...side.missing].map(([{ node }]) => node.id);
+    return side.weight.size > mayAccuse.length && [side.selfId, ...mayAccuse].every((id) => promising.has(id));
   }
 }

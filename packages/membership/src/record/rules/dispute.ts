@@ -3,6 +3,7 @@ import {
   accusing,
   type ClusterRecord,
   isAccused,
+  isBySuccessor,
   revised,
   type Speaker,
   type Weight,
@@ -10,19 +11,8 @@ import {
 } from "../cluster-record.js";
 import type { OwnSide } from "../own-side.js";
 import type { Emit } from "../record-io.js";
-import type { RecordTimes } from "../record-times.js";
+import { RESPONSE_MS, RETRY_MS, type RecordTimes } from "../record-times.js";
 import type { AccusationClock, Suspect } from "./accusation-clock.js";
-
-/** Each time this has passed without an accusation, twice as many members try to speak. In milliseconds. */
-const TURN_MS = 200;
-/** Members that go missing within this time have had the same fault, and are removed together. In milliseconds. */
-const SAME_FAULT_MS = 1_000;
-/** How long before its removal a silent member is dialled, and how often, in milliseconds. */
-const LAST_CALL = { beforeMs: 1_000, everyMs: 300 };
-/** A member that has just been heard gets this long to refute its suspicion, in milliseconds. */
-const REFUTE_MS = 1_000;
-/** Less than it takes to miss a silent member, in milliseconds. */
-const JUST_HEARD_MS = 300;
 
 export interface DisputeContext {
   readonly side: OwnSide;
@@ -42,6 +32,8 @@ export class Dispute {
   #concernedSince = Infinity;
   #rollCall = { at: -Infinity, needsAck: false };
   #dialledAt = -Infinity;
+  /** Whether most members have been silent at once. It stays set, because the others do not learn at once that one has returned. */
+  #facesMajority = false;
 
   constructor(context: DisputeContext) {
     this.#context = context;
@@ -63,6 +55,7 @@ export class Dispute {
         return [node.id, isAfterPause ? Math.max(since, this.#missedAt.get(node.id) ?? now) : since];
       }),
     );
+    this.#facesMajority = missing.size > 0 && (this.#facesMajority || this.#isMostSilent(record));
     const standsAccused = isAccused(record, selfId);
     const isSpeaker = accusation?.by === selfId;
     const isConcerned =
@@ -70,7 +63,8 @@ export class Dispute {
         ? missing.size > 0
         : isSpeaker || standsAccused || accusations.isAbandoned || !this.#speaksForThisSide(accusation);
     this.#concernedSince = isConcerned ? Math.min(this.#concernedSince, now) : Infinity;
-    if (!isSpeaker && now < this.#concernedSince + TURN_MS * Math.log2(1 + rank)) return this.#objection(record, now);
+    // With each pause that passes without an accusation, twice as many members try to speak.
+    if (!isSpeaker && now < this.#concernedSince + RETRY_MS * Math.log2(1 + rank)) return this.#objection(record, now);
 
     // A side that has just been cut off takes itself for the larger one until it has asked all members.
     const lastMissedAt = Math.max(...this.#missedAt.values());
@@ -85,19 +79,28 @@ export class Dispute {
     return accusation === undefined && ids.length === 0 ? undefined : accusing(record, this.#speaker(), ids);
   }
 
+  #isMostSilent({ members }: ClusterRecord): boolean {
+    const { accusations, side } = this.#context;
+    const listed = members.filter(({ id }) => !side.isGone(id));
+    const silent = listed.filter(
+      ({ id }) => !side.has(id) && !accusations.isEnded({ id, hasEnded: side.missing.hasEnded(id) }),
+    );
+    return 2 * silent.length > listed.length;
+  }
+
   #speaker(): Speaker {
     const { accusations, side } = this.#context;
     return { ...side.weight, by: side.selfId, beatMs: accusations.beatMs };
   }
 
-  #speaksForThisSide({ by, size }: Accusation): boolean {
-    return size > 0 && this.#context.side.has(by);
+  #speaksForThisSide(accusation: Accusation): boolean {
+    return !isBySuccessor(accusation) && this.#context.side.has(accusation.by);
   }
 
   #mayReplace(accusation: Accusation, standsAccused: boolean, isCounted: boolean): boolean {
     const { accusations, side } = this.#context;
-    const { by, size } = accusation;
-    if (size === 0 || side.isGone(by) || (!standsAccused && side.missing.hasEnded(by))) return true;
+    const { by } = accusation;
+    if (isBySuccessor(accusation) || side.isGone(by) || (!standsAccused && side.missing.hasEnded(by))) return true;
     return isCounted && (accusations.isAbandoned || outweighs(side.weight, accusation));
   }
 
@@ -106,7 +109,7 @@ export class Dispute {
     const { side } = this.#context;
     const { accusation } = record;
     if (accusation?.accused[side.selfId] === undefined || accusation.objectors.includes(side.selfId)) return undefined;
-    const isHeard = (id: string) => now < side.missing.lastContact(id) + JUST_HEARD_MS && !side.missing.hasEnded(id);
+    const isHeard = (id: string) => now < side.missing.lastContact(id) + RETRY_MS && !side.missing.hasEnded(id);
     const runs = (id: string) => accusation.objectors.includes(id) || id === side.selfId || isHeard(id);
     return revised(record, { accusation: { ...accusation, objectors: Object.keys(accusation.accused).filter(runs) } });
   }
@@ -115,7 +118,7 @@ export class Dispute {
   #pursue(record: ClusterRecord, own: Accusation, ids: readonly string[], now: number): ClusterRecord | undefined {
     const { accusations, side } = this.#context;
     const { table, weight } = side;
-    const due = this.#due(ids, now);
+    const due = this.#due(record, ids, now);
     const next = accusing(
       record,
       this.#speaker(),
@@ -128,24 +131,29 @@ export class Dispute {
     return isSame && weight.size === own.size && now < accusations.nextBeatAt ? undefined : next;
   }
 
-  #due(ids: readonly string[], now: number): string[] {
+  #due(record: ClusterRecord, ids: readonly string[], now: number): string[] {
     const { accusations, emit, side, times } = this.#context;
     const { missing, table } = side;
     const isByMinority = side.lead < 0;
     const firstAt = Math.min(...this.#missedAt.values());
-    const mayDial = now >= this.#dialledAt + LAST_CALL.everyMs;
+    // A majority of an older release does not go on for longer than other nodes.
+    const mayBeMajority = this.#facesMajority && record.members.some(({ id, promise }) => promise && !side.has(id));
+    const mayDial = now >= this.#dialledAt + RETRY_MS;
     return ids.filter((id) => {
       const missedAt = this.#missedAt.get(id) ?? now;
-      const missingSince = Math.max(firstAt, missedAt - SAME_FAULT_MS);
-      const suspect: Suspect = { id, missingSince, isByMinority, hasEnded: missing.hasEnded(id) };
+      // Members that go missing at almost the same time have had the same fault, and are removed together.
+      const missingSince = Math.max(firstAt, missedAt - RESPONSE_MS);
+      const suspect: Suspect = { id, missingSince, isByMinority, mayBeMajority, hasEnded: missing.hasEnded(id) };
       const dueAt = accusations.dueAt(suspect);
       if (accusations.isEnded(suspect)) return now >= dueAt;
       const node = table.get(id)?.node;
-      if (node !== undefined && mayDial && now >= dueAt - LAST_CALL.beforeMs && now < dueAt) {
+      // The network may have healed, while the attempt to connect still waits for its timeout.
+      if (node !== undefined && mayDial && now >= dueAt - RESPONSE_MS && now < dueAt) {
         this.#dialledAt = now;
         emit({ kind: "dial", to: node });
       }
-      const refutesUntil = Math.min(missing.lastContact(id) + REFUTE_MS, dueAt + times.noticeMs);
+      // A member that has just been heard gets the time to refute its suspicion.
+      const refutesUntil = Math.min(missing.lastContact(id) + RESPONSE_MS, dueAt + times.noticeMs);
       return now >= Math.max(dueAt, refutesUntil);
     });
   }

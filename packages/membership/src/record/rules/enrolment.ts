@@ -1,11 +1,10 @@
+import type { EntryMessage } from "../../downing/downing-codec.js";
 import type { Member } from "../../members/member.js";
 import type { UniqueNode } from "../../members/node.js";
 import { type ClusterRecord, type RecordedMember, rebuilt, revised, without } from "../cluster-record.js";
 import type { OwnSide } from "../own-side.js";
 import type { Emit, RecordView } from "../record-io.js";
-
-/** How long a member has to introduce itself before it is asked again, in milliseconds. */
-const ASK_AGAIN_MS = 500;
+import { POLL_MS } from "../record-times.js";
 
 export interface EnrolmentContext {
   readonly side: OwnSide;
@@ -18,14 +17,14 @@ export interface EnrolmentContext {
 export class Enrolment {
   readonly #context: EnrolmentContext;
   /** Null for a member that does not keep the record. */
-  readonly #places = new Map<string, readonly string[] | null>();
+  readonly #entries = new Map<string, Pick<RecordedMember, "places" | "promise"> | null>();
   readonly #askedAt = new Map<string, number>();
   /** The members that wait for the entry of this node. */
   readonly #askers = new Map<string, UniqueNode>();
 
   constructor(context: EnrolmentContext) {
     this.#context = context;
-    this.#places.set(context.own.id, context.own.places);
+    this.#entries.set(context.own.id, context.own);
   }
 
   /** The members to which this node has to connect before it can be admitted. */
@@ -52,19 +51,20 @@ export class Enrolment {
     const { emit, own } = this.#context;
     if (this.#askers.size === 0) return false;
     const { unmet } = this;
+    const { places, promise } = own;
     for (const to of unmet) emit({ kind: "connect", to });
     if (unmet.length > 0) return true;
-    for (const to of this.#askers.values()) emit({ kind: "send", to, message: { kind: "entry", places: own.places } });
+    for (const to of this.#askers.values()) emit({ kind: "send", to, message: { kind: "entry", places, promise } });
     this.#askers.clear();
     return false;
   }
 
-  introduced(nodeId: string, places: readonly string[] | null): void {
-    if (this.#askedAt.has(nodeId)) this.#places.set(nodeId, places);
+  introduced(nodeId: string, { places, promise }: EntryMessage): void {
+    if (this.#askedAt.has(nodeId)) this.#entries.set(nodeId, places && { places, promise });
   }
 
   forget(nodeId: string): void {
-    this.#places.delete(nodeId);
+    this.#entries.delete(nodeId);
     this.#askedAt.delete(nodeId);
     this.#askers.delete(nodeId);
   }
@@ -85,12 +85,19 @@ export class Enrolment {
       return rebuilt(record, { arbiter: "leases", members: [] });
     }
     const added = this.entriesOf(unlisted, now);
-    if (added.length === 0 && gone.length === 0) return undefined;
-    return without(revised(record, { members: [...record.members, ...added] }), gone);
+    if (added.length === 0 && gone.length === 0 && !this.lacksOwnPromise(record)) return undefined;
+    const { own } = this.#context;
+    const members = [...record.members.map((member) => (member.id === own.id ? own : member)), ...added];
+    return without(revised(record, { members }), gone);
+  }
+
+  /** A member of an older release lists this node without its promise. */
+  lacksOwnPromise({ members }: ClusterRecord): boolean {
+    return members.some(({ id, promise }) => id === this.#context.own.id && promise === undefined);
   }
 
   needsLeases({ node }: Member): boolean {
-    return this.#places.get(node.id) === null || this.#context.view.peers.isOlder(node.id);
+    return this.#entries.get(node.id) === null || this.#context.view.peers.isOlder(node.id);
   }
 
   /** The entries of those members that have said that they keep the record. Asks the others. */
@@ -98,11 +105,11 @@ export class Enrolment {
     const { emit, view } = this.#context;
     return members.flatMap(({ node }) => {
       const { host, id, port } = node;
-      const places = this.#places.get(id);
-      const isDue = places === undefined && now >= (this.#askedAt.get(id) ?? -Infinity) + ASK_AGAIN_MS;
+      const entry = this.#entries.get(id);
+      const isDue = entry === undefined && now >= (this.#askedAt.get(id) ?? -Infinity) + POLL_MS;
       if (isDue) emit({ kind: "send", to: node, message: { kind: "enrol" } });
       if (isDue && view.peers.isOpen(id)) this.#askedAt.set(id, now);
-      return places ? { id, host, port, places } : [];
+      return entry ? { id, host, port, places: entry.places, promise: entry.promise } : [];
     });
   }
 }

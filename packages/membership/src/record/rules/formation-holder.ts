@@ -1,8 +1,6 @@
 import { type ClaimedLease, LateClaim } from "../../lease/late-claim.js";
 import type { Emit, RecordView } from "../record-io.js";
-
-/** How long a member asks for the lease in place of the leader, in milliseconds. */
-const STAND_IN_MS = 5_000;
+import { INTERRUPTION_MS } from "../record-times.js";
 
 /**
  * Keeps the lease of the formation while the record decides. The lease only tells new processes that a cluster runs. All
@@ -23,9 +21,9 @@ export class FormationHolder {
     };
   }
 
-  /** The leader cannot keep the lease, or may be on the other side. */
+  /** This node asks for the lease for a while, even if it does not lead. */
   standIn(now: number): void {
-    this.#standsInUntil = now + STAND_IN_MS;
+    this.#standsInUntil = now + INTERRUPTION_MS;
   }
 
   /** @param isSure false if this node may have been removed. It would release the lease of the winner when it learns that */

@@ -1,155 +1,180 @@
 import { addressKey } from "../../members/node.js";
-import { accusing, type ClusterRecord, founded, isAccused, type RecordedMember, without } from "../cluster-record.js";
-import type { OwnSide } from "../own-side.js";
-import type { Emit, Presence } from "../record-io.js";
+import { accusing, type ClusterRecord, founded, isAccused, isBySuccessor, without } from "../cluster-record.js";
+import { replaceableAt } from "../one-instance.js";
+import { type ClusterPromise, promiseOf } from "../promise.js";
+import type { RecordView } from "../record-io.js";
+import { INTERRUPTION_MS, RESPONSE_MS } from "../record-times.js";
+import type { RegistryHealth } from "../registry-health.js";
 import type { AccusationClock } from "./accusation-clock.js";
+import {
+  hasEnded,
+  isTried,
+  type Predecessor,
+  Predecessors,
+  type PredecessorsContext,
+  runs,
+  seemsEnded,
+} from "./predecessors.js";
 
-/** How long a founder waits for the result of the first dial, for which the peer may ask its database. In milliseconds. */
-const FIRST_RESULT_MS = 1_000;
-/** How often a listed node is dialled, in milliseconds. */
-const DIAL_EVERY_MS = 500;
-/** How often a node without a predecessor tries to join a listed node, in milliseconds. */
-const TRY_EVERY_MS = 1_000;
-/** How long after the last attempt the listed nodes count as predecessors, in milliseconds. */
-const LATELY_MS = 5_000;
-/** Any member outweighs a successor. */
-const NO_WEIGHT = { size: 0, oldest: 0, beatMs: 0 };
+/** After the registry has returned, a cluster needs this long to reach it and to take its lease again. */
+const RETURN_MS = INTERRUPTION_MS + RESPONSE_MS;
 
-export interface SuccessionContext {
-  readonly side: OwnSide;
-  readonly own: RecordedMember;
+export interface SuccessionContext extends PredecessorsContext {
+  readonly view: RecordView;
   readonly accusations: AccusationClock;
-  readonly emit: Emit;
-}
-
-interface Predecessor {
-  readonly member: RecordedMember;
-  presence: Presence | undefined;
-  missingSince: number;
-  dialledAt: number;
-  isDialling: boolean;
+  readonly health: RegistryHealth;
 }
 
 /**
- * Lets a new process take the record from a cluster that has crashed, without waiting for the lease of the formation.
+ * Lets a new process take the record from a cluster that has gone. The process accuses all listed nodes, and a cluster that
+ * runs ends the accusation. But that cluster has to be reading the record, so the process needs one of these:
  *
- * The process needs proof that one listed node has ended. Any survivor misses that node, so it follows the record and
- * sees the accusation. Without proof, a cluster may be at rest behind a partition, and would not notice.
+ * - **Proof** that a listed node has ended. Any survivor misses that node, and follows the record.
+ * - **A promise** of all listed nodes to read the record at rest.
+ *
+ * Without either, the process waits for the lease of the formation, and accuses no node.
  */
 export class Succession {
+  readonly predecessors: Predecessors;
   readonly #context: SuccessionContext;
-  #predecessors = new Map<string, Predecessor>();
-  #triedAt = -Infinity;
-  #tries: { count: number; at: number } | undefined;
+  /** The last revision that this node has seen. */
+  #revision: number | undefined;
+  /** Since when this node has been outside the recorded cluster. */
+  #outsideSince: number | undefined;
+  /** When this node has last seen that the cluster has written the record. */
+  #aliveAt = -Infinity;
+  #hasAccusedWithLease = false;
+  /** When the cluster was found alive although this node held the lease. Cleared when the cluster has the lease again. */
+  #refutedAt: number | undefined;
+  #dueAt = Infinity;
 
   constructor(context: SuccessionContext) {
     this.#context = context;
+    this.predecessors = new Predecessors(context);
   }
 
-  /** The listed nodes that this node has lately tried to reach. */
-  tried(now: number): string[] {
-    return now < this.#triedAt + LATELY_MS ? [...this.#predecessors.keys()] : [];
+  /** Must be called with each record that this node sees while it is outside the cluster. */
+  note(record: ClusterRecord | undefined, now: number): void {
+    const hasChanged = this.#revision !== undefined && this.#revision !== record?.revision;
+    this.#revision = record?.revision;
+    if (!hasChanged || record === undefined || isBySuccessor(record.accusation)) return;
+    this.#aliveAt = now;
+    if (this.#hasAccusedWithLease) this.#refutedAt = now;
+    this.#hasAccusedWithLease = false;
   }
 
-  forget(): void {
-    this.#predecessors.clear();
+  /** This node has reached the cluster, or has taken its place. */
+  reset(): void {
+    this.#revision = this.#outsideSince = this.#refutedAt = undefined;
+    this.#aliveAt = -Infinity;
+    this.#hasAccusedWithLease = false;
+    this.#dueAt = Infinity;
   }
 
-  /** @returns whether this node has waited for the result */
-  dialled(nodeId: string, presence: Presence): boolean {
-    const predecessor = this.#predecessors.get(nodeId);
-    if (!predecessor?.isDialling) return false;
-    if (runs(presence)) predecessor.missingSince = predecessor.dialledAt;
-    predecessor.presence = presence;
-    predecessor.isDialling = false;
-    return true;
+  /** Whether this node has to leave the lease of the formation to a cluster that has turned out to run. */
+  yieldsLease(now: number): boolean {
+    return this.#refutedAt !== undefined && now < this.#refutedAt + RETURN_MS;
   }
 
-  /** Whether each listed node has had the chance to take this node in. After an outage, discovery may not list it. */
-  hasTriedAll(record: ClusterRecord, now: number): boolean {
-    return this.#dial(record, now).every(({ missingSince, presence }) =>
-      presence === undefined ? now >= missingSince + FIRST_RESULT_MS : presence !== "joined",
-    );
+  /** What this node waits for, as a sentence. Undefined unless the listed nodes have made a promise. */
+  describe(record: ClusterRecord | undefined, now: number): string | undefined {
+    const promise = promiseOf(record);
+    if (record === undefined || promise === undefined || this.#outsideSince === undefined) return undefined;
+    const { members } = record;
+    const names = members.slice(0, 3).map(addressKey).join(", ") + (members.length > 3 ? " and others" : "");
+    if (this.#isRefused)
+      return `the cluster of ${names} has refused this process. The process ends when that cluster has gone, and a new one can form the next cluster`;
+    if (this.#aliveAt > -Infinity && now < this.#aliveAt + promise.withinMs + 2 * RESPONSE_MS)
+      return `the cluster of ${names} runs, but this node cannot join it. Check the network between them`;
+    const leftMs = Math.min(this.#dueAt - now, RESPONSE_MS + waitMs(promise));
+    const seconds = Math.max(1, Math.ceil(leftMs / 1_000));
+    return `the previous cluster, at ${names}, does not respond. It may be cut off, so this node waits for up to ${seconds} s before it takes its place`;
   }
 
-  /** @returns what to write */
-  next(record: ClusterRecord, now: number): ClusterRecord | undefined {
-    const { accusations, own } = this.#context;
-    if (!record.members.some((member) => member.id !== own.id && this.#isNeighbour(member))) {
-      this.tryNext(record, now);
-      return undefined;
-    }
-    const all = this.#dial(record, now);
-    const isProven = ({ member, presence }: Predecessor) =>
-      this.#isNeighbour(member) && (presence === "refuses" || presence === "replaced");
-    if (!all.some(isProven) || all.some(({ presence }) => runs(presence))) return undefined;
-    const open = all.filter((each) => !isProven(each) && each.presence !== "replaced");
-    // A majority goes on without a confirmation if all that it misses have ended.
-    if (2 * open.filter(({ presence }) => !seemsEnded(presence)).length > record.members.length) return undefined;
+  /**
+   * @param leaseOwner the name under which this node holds the lease of the formation, if it may form a cluster by that
+   * @returns what to write
+   */
+  next(record: ClusterRecord, leaseOwner: string | undefined, now: number): ClusterRecord | undefined {
+    const { accusations, emit, own, view } = this.#context;
+    this.#outsideSince ??= now;
+    if (view.formation.standing.state === "refused") this.#refutedAt = undefined;
+    const all = this.predecessors.list(record, now);
+    if (leaseOwner !== undefined || all.some(({ isNeighbour }) => isNeighbour)) this.predecessors.dialAll(now);
+    else this.predecessors.dialNext(record, now);
+    if (all.some(({ presence }) => presence === "joined")) return undefined;
 
+    const promise = promiseOf(record);
+    const hasLease = leaseOwner !== undefined && this.#refutedAt === undefined;
+    // A cluster that has lost its database has lost the lease, too. It can still take this node in.
+    const isLeaseFree = hasLease && all.every((each) => isTried(each, now) && (promise === undefined || !runs(each)));
+    const byProof = this.#dueByProof(record, all);
+    const byPromise = promise && this.#dueByPromise(record, all, promise, isLeaseFree);
+    // A refused process only has to know when to end, and an end that comes too early does no harm.
+    const isByLease = isLeaseFree && (promise === undefined || this.#isRefused);
+    this.#dueAt = Math.min(byProof ?? Infinity, byPromise ?? Infinity);
     const ids = all.map(({ member }) => member.id);
     const { accusation } = record;
-    const isMemberSpeaking = open.some(({ member }) => member.id === accusation?.by) && !accusations.isAbandoned;
-    if (isMemberSpeaking) return undefined;
-    if (!open.every(({ member }) => isAccused(record, member.id)))
-      return accusing(record, { ...NO_WEIGHT, by: own.id }, ids);
-    const isDue = ({ member: { id }, missingSince, presence }: Predecessor) =>
-      now >= accusations.dueAt({ id, missingSince, hasEnded: seemsEnded(presence), isByMinority: true });
-    return open.every(isDue) ? without(founded(record, record.owner, [own], 0), ids) : undefined;
-  }
+    const isMemberSpeaking = all.some(
+      (each) => each.member.id === accusation?.by && !hasEnded(each) && each.presence !== "replaced",
+    );
+    if (isMemberSpeaking && !accusations.isAbandoned && !isByLease) return undefined;
 
-  /** Tries the listed nodes in turn. After an outage of the registry, discovery can take half a minute to list them. */
-  tryNext({ members }: ClusterRecord, now: number): void {
-    this.#tries ??= { count: 0, at: now };
-    const { at, count } = this.#tries;
-    const member = members[count % members.length];
-    if (member === undefined || now < at + TRY_EVERY_MS * Math.log2(2 + count)) return;
-    this.#tries = { count: count + 1, at: now };
-    if (addressKey(member) !== addressKey(this.#context.own)) this.#context.emit({ kind: "dial", to: member });
-  }
-
-  /** Whether a node has listened in this node's network namespace, so that nothing stands between the two. */
-  #isNeighbour({ places }: RecordedMember): boolean {
-    return places.some((place) => this.#context.own.places.includes(place));
-  }
-
-  #dial(record: ClusterRecord, now: number): Predecessor[] {
-    const { emit, own, side } = this.#context;
-    const all = record.members
-      .filter(({ id }) => !side.has(id))
-      .map((member): Predecessor => {
-        return (
-          this.#predecessors.get(member.id) ?? {
-            member,
-            presence: undefined,
-            missingSince: now,
-            dialledAt: -Infinity,
-            isDialling: false,
-          }
-        );
-      });
-    this.#triedAt = now;
-    this.#predecessors = new Map(all.map((each) => [each.member.id, each]));
-    for (const each of all) {
-      const { member } = each;
-      const successor = side.table.livingAt(member)?.node;
-      // Two machines may advertise the same address by mistake, such as that of loopback.
-      if (addressKey(member) === addressKey(own)) each.presence = this.#isNeighbour(member) ? "replaced" : "silent";
-      else if (side.isGone(member.id) || (successor && successor.id !== member.id)) each.presence = "replaced";
-      else if (each.presence !== "replaced" && !each.isDialling && now >= each.dialledAt + DIAL_EVERY_MS) {
-        each.dialledAt = now;
-        each.isDialling = true;
-        emit({ kind: "dial", to: member });
-      }
+    if (isByLease || now >= this.#dueAt) {
+      if (!this.#isRefused) return without(founded(record, leaseOwner ?? record.owner, [own], view.wallTimeMs), ids);
+      const reason = "the cluster that has refused this process has gone, and only a new process may form the next one";
+      emit({ kind: "expel", reason, isAtOnce: true });
+      return undefined;
     }
-    return all;
+    const isAccusing = isBySuccessor(accusation) && ids.every((id) => isAccused(record, id));
+    this.#hasAccusedWithLease = isAccusing && leaseOwner !== undefined;
+    // A node that is about to join does not disturb the cluster, and one that cannot join asks only now and then.
+    const askAt = Math.max(this.#outsideSince + RESPONSE_MS, this.#aliveAt + (promise?.withinMs ?? Infinity));
+    const asks = byProof !== undefined || (promise !== undefined && (hasLease || now >= askAt));
+    return asks && !isAccusing ? accusing(record, { by: own.id, size: 0, oldest: 0, beatMs: 0 }, ids) : undefined;
+  }
+
+  /**
+   * Whether a cluster that ran has refused this process. A refusal alone does not show that: another program may have got
+   * the address of a listed node.
+   */
+  get #isRefused(): boolean {
+    return this.#aliveAt > -Infinity && this.#context.view.wasRefused;
+  }
+
+  /** Undefined without a proof. */
+  #dueByProof(record: ClusterRecord, all: readonly Predecessor[]): number | undefined {
+    if (!all.some(hasEnded) || all.some(runs)) return undefined;
+    const open = all.filter((each) => !hasEnded(each) && each.presence !== "replaced");
+    // A majority goes on without a confirmation if all that it misses have ended.
+    if (2 * open.filter((each) => !seemsEnded(each)).length > record.members.length) return undefined;
+    const dueAt = (each: Predecessor) => {
+      const { member, missingSince } = each;
+      const suspect = { id: member.id, missingSince, hasEnded: seemsEnded(each) };
+      return this.#context.accusations.dueAt({ ...suspect, isByMinority: true, mayBeMajority: false });
+    };
+    return Math.max(...open.map(dueAt));
+  }
+
+  #dueByPromise(
+    record: ClusterRecord,
+    all: readonly Predecessor[],
+    promise: ClusterPromise,
+    isLeaseFree: boolean,
+  ): number {
+    const { accusations, health, view } = this.#context;
+    const open = all.filter((each) => !hasEnded(each));
+    const accusedAt = Math.max(...open.map(({ member }) => accusations.readableAt(member.id)));
+    const isFree = isLeaseFree && (record.accusation?.objectors.length ?? 0) === 0;
+    const stoppedAt = isFree
+      ? replaceableAt(accusedAt, promise.withinMs, view.formation.lease.ttlMs)
+      : replaceableAt(accusedAt, waitMs(promise), 0);
+    // A cluster can lack its lease for a moment. It then ends the accusation after its next read.
+    return Math.max(stoppedAt, accusedAt + RESPONSE_MS, health.worksSince + RETURN_MS);
   }
 }
 
-function runs(presence: Presence | undefined): boolean {
-  return presence === "joined" || presence === "rejects";
-}
-
-function seemsEnded(presence: Presence | undefined): boolean {
-  return presence === "refuses" || presence === "closes";
+/** A cluster that goes on without the registry never stops. It only gets more time to reach the registry again. */
+function waitMs({ suspends, withinMs }: ClusterPromise): number {
+  return suspends ? withinMs : 2 * withinMs;
 }

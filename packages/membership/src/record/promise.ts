@@ -1,0 +1,48 @@
+/** What a node does while it cannot read the record. See `settings.withoutRegistry`. */
+export type WithoutRegistry = "auto" | "suspend" | "continue";
+
+/**
+ * Part of a node's entry in the record. The node promises to read the record at rest, and to end an accusation by a new
+ * process. The entries of older releases have no promise.
+ */
+export interface NodePromise {
+  readonly withoutRegistry: WithoutRegistry;
+  /** If the node suspends itself: it has stopped its instances so long after its last read. In milliseconds. */
+  readonly withinMs: number;
+}
+
+interface Promiser {
+  readonly host: string;
+  readonly promise?: unknown;
+}
+
+/** What all listed nodes have promised. */
+export interface ClusterPromise {
+  /** Whether each of them suspends itself without the registry. */
+  readonly suspends: boolean;
+  readonly withinMs: number;
+}
+
+/** Nodes that advertise the same host count as one machine: one fault cuts them all off, and none misses a member. */
+export function suspends(withoutRegistry: WithoutRegistry, isOneMachine: boolean): boolean {
+  return withoutRegistry === "suspend" || (withoutRegistry === "auto" && isOneMachine);
+}
+
+/** Undefined if the record lists no node, or a node that has promised nothing. */
+export function promiseOf(record: { readonly members: readonly Promiser[] } | undefined): ClusterPromise | undefined {
+  const members = record?.members ?? [];
+  const promises = members.flatMap(({ promise }) => readPromise(promise) ?? []);
+  if (members.length === 0 || promises.length < members.length) return undefined;
+  const isOneMachine = members.every(({ host }) => host === members[0]?.host);
+  return {
+    suspends: promises.every(({ withoutRegistry }) => suspends(withoutRegistry, isOneMachine)),
+    withinMs: Math.max(...promises.map(({ withinMs }) => withinMs)),
+  };
+}
+
+/** Undefined for a promise that this release does not understand. */
+export function readPromise(value: unknown): NodePromise | undefined {
+  const { withinMs, withoutRegistry } = Object(value) as NodePromise;
+  const isKnown = ["auto", "suspend", "continue"].includes(withoutRegistry) && Number.isFinite(withinMs);
+  return isKnown ? { withoutRegistry, withinMs } : undefined;
+}
