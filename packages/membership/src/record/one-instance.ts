@@ -19,7 +19,8 @@
  *    accusation confirms a node only for `undisputedMs` after the node has missed a member. If the record has had no
  *    accusation for a time, the accuser knows that only such confirmations can be left, and that they have ended.
  * 5. The fault may have taken the leader of the registry, too. A majority goes on for `INTERRUPTION_MS` longer, to outlast
- *    the election. A node that accuses most members waits that much longer.
+ *    the election. A node that misses most members waits that much longer. If enough of them return, the rest notice within
+ *    `noticeMs` that they are no majority, and the longer wait ends then.
  *
  * A node that refuses connections counts as ended, and gets only the time to object. See `AccusationClock`.
  *
@@ -55,8 +56,8 @@ export interface ViewOfAccuser {
   readonly accusedAt: number;
   /** Since when the record had held no accusation before this one. `accusedAt` if the node does not know of such a time. */
   readonly calmSince: number;
-  /** Whether the member may take itself for part of a majority. */
-  readonly mayBeMajority: boolean;
+  /** When the node has last missed most members. Negative infinity if it never has. */
+  readonly missedMostAt: number;
 }
 
 /** Until when a node that misses a member may run its instances. */
@@ -70,13 +71,14 @@ export function confirmedUntil({ graceMs, undisputedMs }: RecordTimes, view: Vie
 
 /** From when a silent member has certainly stopped its instances. */
 export function removableAt(times: RecordTimes, view: ViewOfAccuser): number {
-  const { accusedAt, calmSince, mayBeMajority, missingSince } = view;
+  const { accusedAt, calmSince, missedMostAt, missingSince } = view;
   const { confirmedMs, graceMs, noticeMs, stoppedMs, undisputedMs } = times;
   const afterGrace = missingSince + noticeMs + graceMs;
   const afterAccusation = accusedAt + confirmedMs;
   const afterCalm = Math.max(calmSince + confirmedMs, missingSince + noticeMs + undisputedMs);
   const suspendedAt = Math.max(afterGrace, Math.min(afterAccusation, afterCalm));
-  return suspendedAt + (mayBeMajority ? INTERRUPTION_MS : 0) + stoppedMs;
+  const afterElection = Math.min(suspendedAt + INTERRUPTION_MS, missedMostAt + noticeMs);
+  return Math.max(suspendedAt, afterElection) + stoppedMs;
 }
 
 /** Until when a node that suspends itself without the registry may run its instances. */

@@ -31,6 +31,8 @@ const histories = fc.record({
   /** Whether the accuser has seen the record without an accusation, just before its own. */
   knowsCalm: fc.boolean(),
   isMajority: fc.boolean(),
+  /** When enough members return to the accuser that the accused side is no majority any more. */
+  majorityEnds: share,
   disputedRead: share,
   undisputedRead: share,
 });
@@ -45,17 +47,18 @@ it("a node that is cut off has stopped its instances before the other side may r
     // Until then, the record has accused other nodes.
     const calmAt = between(longAgo, accusedAt, history.calmBegins);
 
-    const suspendedAt = confirmedUntil(times, {
+    const view = {
       missingSince: history.accusedNotices * noticeMs,
       hasEnded: false,
-      isMajority: history.isMajority,
       disputedUntil: between(longAgo, calmAt, history.disputedRead) + confirmedMs,
       undisputedUntil: between(longAgo, accusedAt, history.undisputedRead) + confirmedMs,
-    });
+    };
+    const missedMostAt = history.isMajority ? between(missingSince, 20 * noticeMs, history.majorityEnds) : -Infinity;
+    const asMajority = Math.min(confirmedUntil(times, { ...view, isMajority: true }), missedMostAt + noticeMs);
+    const suspendedAt = Math.max(confirmedUntil(times, { ...view, isMajority: false }), asMajority);
     const calmSince = history.knowsCalm ? calmAt : accusedAt;
-    expect(suspendedAt + holdMs + stopMs).toBeLessThan(
-      removableAt(times, { missingSince, accusedAt, calmSince, mayBeMajority: history.isMajority }),
-    );
+    const removedAt = removableAt(times, { missingSince, accusedAt, calmSince, missedMostAt });
+    expect(suspendedAt + holdMs + stopMs).toBeLessThan(removedAt);
   });
   fc.assert(holds, { seed: 1, numRuns: 5_000 });
 });

@@ -15,7 +15,7 @@ export interface Suspect {
   readonly hasEnded: boolean;
   readonly isByMinority: boolean;
   /** See `ViewOfAccuser`. */
-  readonly mayBeMajority: boolean;
+  readonly missedMostAt: number;
 }
 
 /** When this node first saw that a node is accused. */

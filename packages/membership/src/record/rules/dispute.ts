@@ -32,8 +32,7 @@ export class Dispute {
   #concernedSince = Infinity;
   #rollCall = { at: -Infinity, needsAck: false };
   #dialledAt = -Infinity;
-  /** Whether most members have been silent at once. It stays set, because the others do not learn at once that one has returned. */
-  #facesMajority = false;
+  #missedMostAt = -Infinity;
 
   constructor(context: DisputeContext) {
     this.#context = context;
@@ -55,7 +54,7 @@ export class Dispute {
         return [node.id, isAfterPause ? Math.max(since, this.#missedAt.get(node.id) ?? now) : since];
       }),
     );
-    this.#facesMajority = missing.size > 0 && (this.#facesMajority || this.#isMostSilent(record));
+    if (this.#missesMost(record)) this.#missedMostAt = now;
     const standsAccused = isAccused(record, selfId);
     const isSpeaker = accusation?.by === selfId;
     const isConcerned =
@@ -79,13 +78,14 @@ export class Dispute {
     return accusation === undefined && ids.length === 0 ? undefined : accusing(record, this.#speaker(), ids);
   }
 
-  #isMostSilent({ members }: ClusterRecord): boolean {
+  /** A majority of an older release does not count, because it goes on no longer than other nodes. */
+  #missesMost({ members }: ClusterRecord): boolean {
     const { accusations, side } = this.#context;
     const listed = members.filter(({ id }) => !side.isGone(id));
     const silent = listed.filter(
       ({ id }) => !side.has(id) && !accusations.isEnded({ id, hasEnded: side.missing.hasEnded(id) }),
     );
-    return 2 * silent.length > listed.length;
+    return 2 * silent.length > listed.length && silent.some(({ promise }) => promise !== undefined);
   }
 
   #speaker(): Speaker {
@@ -118,7 +118,7 @@ export class Dispute {
   #pursue(record: ClusterRecord, own: Accusation, ids: readonly string[], now: number): ClusterRecord | undefined {
     const { accusations, side } = this.#context;
     const { table, weight } = side;
-    const due = this.#due(record, ids, now);
+    const due = this.#due(ids, now);
     const next = accusing(
       record,
       this.#speaker(),
@@ -131,19 +131,23 @@ export class Dispute {
     return isSame && weight.size === own.size && now < accusations.nextBeatAt ? undefined : next;
   }
 
-  #due(record: ClusterRecord, ids: readonly string[], now: number): string[] {
+  #due(ids: readonly string[], now: number): string[] {
     const { accusations, emit, side, times } = this.#context;
     const { missing, table } = side;
     const isByMinority = side.lead < 0;
     const firstAt = Math.min(...this.#missedAt.values());
-    // A majority of an older release does not go on for longer than other nodes.
-    const mayBeMajority = this.#facesMajority && record.members.some(({ id, promise }) => promise && !side.has(id));
     const mayDial = now >= this.#dialledAt + RETRY_MS;
     return ids.filter((id) => {
       const missedAt = this.#missedAt.get(id) ?? now;
       // Members that go missing at almost the same time have had the same fault, and are removed together.
       const missingSince = Math.max(firstAt, missedAt - RESPONSE_MS);
-      const suspect: Suspect = { id, missingSince, isByMinority, mayBeMajority, hasEnded: missing.hasEnded(id) };
+      const suspect: Suspect = {
+        id,
+        missingSince,
+        isByMinority,
+        missedMostAt: this.#missedMostAt,
+        hasEnded: missing.hasEnded(id),
+      };
       const dueAt = accusations.dueAt(suspect);
       if (accusations.isEnded(suspect)) return now >= dueAt;
       const node = table.get(id)?.node;

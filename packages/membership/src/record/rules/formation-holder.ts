@@ -26,6 +26,12 @@ export class FormationHolder {
     this.#standsInUntil = now + INTERRUPTION_MS;
   }
 
+  /** The registry is back. A request that was sent before may hang until its timeout, or be waiting for its backoff. */
+  askAfresh(now: number): void {
+    if (now >= this.#standsInUntil && this.#lease.standing.state !== "held") this.#lease.want(false);
+    this.standIn(now);
+  }
+
   /** @param isSure false if this node may have been removed. It would release the lease of the winner when it learns that */
   keep(isLeader: boolean, isSure: boolean, now: number): void {
     this.#lateClaim = undefined;

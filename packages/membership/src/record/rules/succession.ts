@@ -151,7 +151,7 @@ export class Succession {
     const dueAt = (each: Predecessor) => {
       const { member, missingSince } = each;
       const suspect = { id: member.id, missingSince, hasEnded: seemsEnded(each) };
-      return this.#context.accusations.dueAt({ ...suspect, isByMinority: true, mayBeMajority: false });
+      return this.#context.accusations.dueAt({ ...suspect, isByMinority: true, missedMostAt: -Infinity });
     };
     return Math.max(...open.map(dueAt));
   }
