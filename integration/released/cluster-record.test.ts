@@ -50,6 +50,48 @@ for (const commit of releasesSince(FIFTH_RELEASE)) {
       expectReadableRecords(world);
     });
 
+    it.for(["old old | new", "new new | old", "new old | new", "old new | old"])(
+      "keep one instance if the first side of [%s] also loses the registry",
+      async (layout) => {
+        const { clock, side, world } = await formCluster(release, seed, layout);
+        const others = world.running.filter((node) => !side.includes(node));
+        world.simulated.network.partition(hostsOf(side), hostsOf(others));
+        world.simulated.leases.cutOff(hostsOf(side));
+        await clock.advance(30_000);
+        world.simulated.leases.recover();
+        await clock.advance(10_000);
+        await expectOneCluster(world, others);
+      },
+    );
+
+    it("promise to read the record only when the last released node has left", async () => {
+      const { clock, world } = await formCluster(release, seed, "old new new");
+      const promises = () => {
+        const { members } = JSON.parse(world.simulated.leases.store.values.get("orders/$cluster")?.value ?? "");
+        return (members as { promise?: object }[]).map(({ promise }) => promise !== undefined);
+      };
+      expect(promises()).toEqual([false, true, true]);
+      await clock.settle((world.running[0] as WorldNode).system.shutdown());
+      await clock.advance(5_000);
+      expect(promises()).toEqual([true, true]);
+    });
+
+    it.for([
+      ["old", TODAY],
+      ["new", release],
+      ["old new", TODAY],
+    ] as const)(
+      "leave the cluster [%s] alone if a filter keeps a process of the other release out",
+      async ([layout, packages]) => {
+        const { clock, world } = await formCluster(release, seed, layout);
+        const members = world.running;
+        world.simulated.network.partition(hostsOf(members), ["10.0.1.1"]);
+        await world.start(packages, "10.0.1.1");
+        await clock.advance(60_000);
+        await expectOneCluster(world, members);
+      },
+    );
+
     it.for(["old new old", "new old new"])("remove the first of [%s] within 5 s of its crash", async (layout) => {
       const { clock, world } = await formCluster(release, seed, layout);
       world.kill(world.running[0] as WorldNode);
@@ -83,24 +125,23 @@ for (const commit of releasesSince(FIFTH_RELEASE)) {
         expectReadableRecords(world);
       });
 
-      it("form no cluster if the previous one has locked them out", async () => {
+      // The released nodes rely on their cluster to list the refused processes, and today's cluster keeps no such list.
+      it(`${reader === TODAY ? "end" : "form a cluster"} when the cluster that has refused them has left`, async () => {
         const { clock, stopWriters, world } = await formWriters(SECRET);
         const stranger = await world.start(reader, undefined, OTHER_SECRET);
         await clock.advance(20_000);
-        await stopWriters();
-        await clock.advance(60_000);
         expect(isUp(stranger)).toBe(false);
-        await clock.settle(stranger.system.terminated, 180_000);
+        await stopWriters();
+        await clock.advance(12_000);
+        expect(stranger.system.cluster.situation.code).toBe(reader === TODAY ? "STOPPED" : "UP");
         expectReadableRecords(world);
       });
 
-      it("wait two minutes if they lack the secret that the previous cluster had", async () => {
+      it("form a cluster without the secret that the previous cluster had", async () => {
         const { clock, stopWriters, world } = await formWriters(SECRET);
         await stopWriters();
         const node = await world.start(reader);
-        await clock.advance(100_000);
-        expect(isUp(node)).toBe(false);
-        await clock.advance(50_000);
+        await clock.advance(10_000);
         await expectOneCluster(world, [node]);
         expectReadableRecords(world);
       });

@@ -8,7 +8,11 @@ export function sideFindings(clusterReport: ClusterReport): Finding[] {
 }
 
 function suspended({ reports }: ClusterReport): Finding[] {
-  const nodes = reports.filter(({ explanation }) => explanation?.downing.suspended !== undefined);
+  // A node that misses only the registry has a finding of its own.
+  const nodes = reports.filter(({ explanation }) => {
+    const { record, suspended } = explanation?.downing ?? {};
+    return suspended !== undefined && (suspended.missing > 0 || record?.problem === undefined);
+  });
   if (nodes.length === 0) return [];
   const names = enumerate(nodes.map(({ node }) => addressOf(node)).sort());
   const what = `Singletons, entities and jobs are suspended on ${names}, which may be on the losing side of a partition.`;

@@ -6,11 +6,16 @@ import { enumerate } from "./text.js";
 export function suspensionFindings({ reports }: ClusterReport): Finding[] {
   const affected = reports.flatMap(({ explanation, node }) => {
     const { record, suspended } = explanation?.downing ?? {};
-    return suspended === undefined || record?.problem === undefined ? [] : [{ node, problem: record.problem }];
+    return suspended === undefined || record?.problem === undefined
+      ? []
+      : [{ node, problem: record.problem, missing: suspended.missing }];
   });
   if (affected[0] === undefined) return [];
   const names = enumerate(affected.map(({ node }) => addressOf(node)).sort());
-  const what = `Singletons, entities and jobs are suspended on ${names}, because the cluster record cannot be used while members are missing.`;
+  const why = affected.some(({ missing }) => missing > 0)
+    ? "while members are missing"
+    : "to rule out a replacement of this cluster";
+  const what = `Singletons, entities and jobs are suspended on ${names}, because the cluster record cannot be used ${why}.`;
   const todo = "Check that the registry runs, and the rights of these nodes. The work resumes by itself.";
   return [{ severity: "critical", what, todo, more: excerpt(affected[0].problem, MAX_MESSAGE) }];
 }
