@@ -23,6 +23,7 @@ const HELP = `npm run simulate -- [options]
   --transfers      the faults of --stored, for wallets with lists, idempotency keys and sends
   --sides          one partition or crash in a cluster of any size, whose supervisor restarts what ends
   --outages        one fault or two in a cluster with a backend; also checks that keys respond in time
+  --faults 5       with --outages: so many faults, without a deadline for the keys
   --check TEXT     checks only the invariants whose name contains this text: "state", "no call"
   --trace          with --seed: prints each event with time and node; for a failing scenario, only the necessary ones
   --nodes 5-9      size of the clusters (default: 5-9; with --planned 3-6; with --sides 2-200; with --outages 1-200)
@@ -46,6 +47,7 @@ const { values: options } = parseArgs({
     transfers: { type: "boolean", default: false },
     sides: { type: "boolean", default: false },
     outages: { type: "boolean", default: false },
+    faults: { type: "string" },
     check: { type: "string" },
     trace: { type: "boolean", default: false },
     nodes: { type: "string" },
@@ -81,6 +83,7 @@ async function main(): Promise<number> {
     if (outages && (sides || misbehaving || planned || stored || options.steps !== undefined)) {
       throw new Error("--outages excludes --sides, --misbehaving, --planned, --stored and --steps");
     }
+    if (options.faults !== undefined && !outages) throw new Error("--faults needs --outages");
     if (sides && (misbehaving || planned || stored || options.steps !== undefined)) {
       throw new Error("--sides excludes --misbehaving, --planned, --stored and --steps");
     }
@@ -107,6 +110,7 @@ async function main(): Promise<number> {
         ...(transfers ? { transfers } : {}),
         ...(sides ? { sides } : {}),
         ...(outages ? { outages } : {}),
+        ...(options.faults === undefined ? {} : { faults: parseRange("--faults", options.faults).most }),
         ...(check === undefined ? {} : { check }),
       },
       shards: parseRange("--shards", options.shards ?? `${misbehaving ? 1_024 : FEW_SHARDS}`).most,
@@ -164,7 +168,7 @@ function chooseSeeds({ first, last }: SeedRange, about: string | undefined, task
 
 function describe(seed: number, task: StoryOptions): string {
   if (options.sides) return makeSidesPlan(seed, task.nodes as Task["nodes"]).about;
-  if (options.outages) return makeOutagePlan(seed, task.nodes as Task["nodes"]).about;
+  if (options.outages) return makeOutagePlan(seed, task.nodes as Task["nodes"], Number(options.faults ?? 0)).about;
   if (options.transfers) return makeTransfersPlan(seed).about;
   if (options.stored) return makeStoredPlan(seed).about;
   return options.misbehaving ? makePlan(seed).about : describeStory(seed, task);

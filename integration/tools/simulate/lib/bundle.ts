@@ -23,7 +23,10 @@ export interface Mutant extends Patch {
   readonly plannedMoves?: boolean;
   /** Whether scenarios with a store have to detect it. */
   readonly stored?: boolean;
-  /** The step that these scenarios repeat, if the fault is rare otherwise, such as `kill while the store fails`. */
+  /**
+   * For a fault that is rare otherwise. With a store: the step that the scenarios repeat, such as `kill while the store
+   * fails`. With a backend: a regular expression that their description has to match.
+   */
   readonly focus?: string;
   /** Whether scenarios with lists, idempotency keys and sends have to detect it. */
   readonly transfers?: boolean;

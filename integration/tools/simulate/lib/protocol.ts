@@ -16,6 +16,8 @@ export interface Task {
   readonly sides?: boolean;
   /** Whether one fault or two strike a cluster with a backend. */
   readonly outages?: boolean;
+  /** With `outages`: so many faults strike instead, and no deadline applies to the keys. */
+  readonly faults?: number;
   /** Checks only the invariants whose name contains this text. */
   readonly check?: string;
   /** The events of the scenario. Default: generated from the seed. */

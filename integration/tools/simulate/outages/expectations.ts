@@ -12,13 +12,16 @@ export interface Expectations {
   readonly backAfterMs: number;
 }
 
-const SEPARATES = /partition|cut off|stalls|sidecar|blackout/;
-const ENDS = /crash|killed|leaves|machines/;
+const SEPARATES = /partition|cut off|isolated|stalls|sidecar|blackout/;
+const ENDS = /crash|killed|leaves|machines|lost/;
 /** So many requests for the record and a fence follow each other between a fault and the next owner. */
 const REQUESTS = 10;
 
 export function expectations(plan: OutagePlan): Expectations {
   const { faults, size } = plan;
+  // The guarantees give no times for so many faults. The cluster only has to be safe, and to recover in the end.
+  if (faults.length > 2)
+    return { staying: [], untouched: [], backAfterMs: Math.max(...faults.map(endOf)) + BOUND_MS.byLease };
   const all = Array.from({ length: size }, (_, number) => number);
   const of = (kinds: RegExp) => faults.filter(({ kind }) => kinds.test(kind));
   const has = (kinds: RegExp) => of(kinds).length > 0;
@@ -34,11 +37,12 @@ export function expectations(plan: OutagePlan): Expectations {
   const isByLease = has(/without the record/) && faults.length > 1;
   const staying = isByLease ? [] : !isLong ? outside(of(ENDS)) : wins ? untouched : [];
 
-  // A successor needs its predecessor in the record, and a response or a refusal from most addresses.
-  const hasNoSurvivor = outside(of(/crash|killed|leaves|machines|stalls|cut off|lacks/)).length === 0;
-  const waitsForLease =
-    isByLease || (hasNoSurvivor && has(/restored|machines|lacks/)) || (hasNoSurvivor && has(SEPARATES));
+  // Without a survivor, a successor needs its predecessor in the record, and a response or a refusal from most addresses.
+  const hasNoSurvivor = outside(of(/crash|killed|leaves|machines|lost|stalls|cut off|isolated|lacks/)).length === 0;
+  const isReplaced =
+    hasNoSurvivor && faults.length > 1 && (has(/restored|machines|lost|lacks|filtered/) || has(SEPARATES));
   const times = faults.map((fault) => backAfter(fault, plan, wins));
+  const overAt = Math.max(...faults.map(endOf));
   const slowMs = has(/slow|loses/) ? REQUESTS * SLOW_MS : 0;
   return {
     staying,
@@ -46,7 +50,9 @@ export function expectations(plan: OutagePlan): Expectations {
       wins && !has(/the database (stops|falls)|loses|without the record/)
         ? outside(faults.filter(({ kind }) => kind !== "a node leaves"))
         : [],
-    backAfterMs: waitsForLease ? Math.max(...faults.map(endOf)) + BOUND_MS.byLease : Math.max(...times) + slowMs,
+    backAfterMs: isByLease
+      ? overAt + BOUND_MS.byLease
+      : (isReplaced ? overAt + BOUND_MS.allReplaced : Math.max(...times)) + slowMs,
   };
 }
 
@@ -58,6 +64,8 @@ function backAfter(fault: Fault, { faults, restartMs, size }: OutagePlan, wins: 
     other.afterMs < afterMs + BOUND_MS.killed && afterMs < endOf(other) + BOUND_MS.recovered;
   if (ENDS.test(kind) && faults.some((other) => SEPARATES.test(other.kind) && isDuring(other)))
     return afterMs + silentMs;
+  if (/lost/.test(kind)) return afterMs + (size === 1 ? BOUND_MS.replaced : BOUND_MS.allReplaced);
+  if (/isolated/.test(kind) && size === 1) return afterMs + BOUND_MS.replaced;
   if (/all crash|most crash/.test(kind)) return afterMs + restartMs + BOUND_MS.restarted;
   if (/crashes|killed|leaves/.test(kind)) return afterMs + (faults.length > 1 ? BOUND_MS.restarted : BOUND_MS.killed);
   if (/machines/.test(kind)) return afterMs + silentMs;

@@ -18,7 +18,8 @@ export function strike(world: OutageWorld, program: OwnersProgram, fault: Fault)
       for (const undo of undos) undo();
     };
   const leave = (number: number) => {
-    const system = world.node(number);
+    const system = world.nodes.get(number);
+    if (system === undefined) return;
     world.nodes.delete(number);
     world.cluster.clockOf(system).whenRunning(() => void system.shutdown());
   };
@@ -39,6 +40,21 @@ export function strike(world: OutageWorld, program: OwnersProgram, fault: Fault)
     case "machines fall silent":
       for (const number of nodes) world.end(number, "power-off");
       return () => void world.start(world.newNumber());
+    case "all are lost and replaced":
+      for (const number of [...world.nodes.keys()]) world.end(number, "power-off");
+      for (const _ of fault.nodes) void world.start(world.newNumber());
+      return;
+    case "the oldest is isolated and replaced":
+      void world.start(world.newNumber());
+      return all(network.cut(hosts, others), world.cutFromDatabase(hosts));
+    case "a filtered process starts": {
+      const number = world.newNumber();
+      void world.start(number);
+      return network.cut(
+        [hostOf(number)],
+        world.hosts.filter((host) => host !== hostOf(number)),
+      );
+    }
     case "a node joins":
       void world.start(world.newNumber());
       return;

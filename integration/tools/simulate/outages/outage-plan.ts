@@ -13,6 +13,9 @@ const LEAST_SIZES = {
   "a node joins": 1,
   "a node without the record visits": 1,
   "the record is restored": 1,
+  "all are lost and replaced": 1,
+  "the oldest is isolated and replaced": 1,
+  "a filtered process starts": 1,
   "a node crashes": 2,
   "a node is killed": 2,
   "a node leaves": 2,
@@ -46,13 +49,17 @@ export interface OutagePlan extends WorldPlan {
 /** Pairs that break a documented condition of the guarantees. */
 const UNCOVERED: readonly (readonly [RegExp, RegExp])[] = [
   // A node that refuses connections and cannot object counts as ended.
-  [/sidecar/, /stalls|cut off|lacks|loses|without the record|restored/],
+  [/sidecar/, /stalls|cut off|isolated|lacks|loses|without the record|restored/],
   // The registry keeps its data.
-  [/restored/, /partition|blackout|cut off|stalls/],
+  [/restored/, /partition|blackout|cut off|isolated|filtered|stalls/],
 ];
 
-/** One fault or two. Sizes are spread evenly on a logarithmic scale, because large clusters take far longer. */
-export function makeOutagePlan(seed: number, [least, most]: readonly [number, number]): OutagePlan {
+/**
+ * Sizes are spread evenly on a logarithmic scale, because large clusters take far longer.
+ *
+ * @param count the number of faults. Default: one or two
+ */
+export function makeOutagePlan(seed: number, [least, most]: readonly [number, number], count = 0): OutagePlan {
   const random = seededRandom(`${seed} outages`);
   const size = Math.min(most, Math.floor(least * ((most + 1) / least) ** random()));
   const kinds = (Object.keys(LEAST_SIZES) as FaultKind[]).filter((kind) => LEAST_SIZES[kind] <= size);
@@ -71,14 +78,17 @@ export function makeOutagePlan(seed: number, [least, most]: readonly [number, nu
     };
   };
   const first = make(pick(random, kinds), 0);
-  const fits = (kind: FaultKind) =>
-    !(/database|registry/.test(kind) && /database|registry/.test(first.kind)) &&
-    !UNCOVERED.some(([a, b]) => (a.test(kind) && b.test(first.kind)) || (b.test(kind) && a.test(first.kind)));
-  const afterMs = between(random, 0, pick(random, [1_000, 12_000, 12_000, 40_000]));
-  // A deployment goes on while a machine is silent.
-  const isDeployed = /machines|cut off/.test(first.kind) && random() < 0.25;
-  const second = make(isDeployed ? "a node leaves" : pick(random, kinds.filter(fits)), afterMs);
-  const faults = random() < 0.2 ? [first] : [first, second];
+  const faults = [first];
+  const goTogether = (kind: FaultKind, other: FaultKind) =>
+    !(/database|registry/.test(kind) && /database|registry/.test(other)) &&
+    !UNCOVERED.some(([a, b]) => (a.test(kind) && b.test(other)) || (b.test(kind) && a.test(other)));
+  const fits = (kind: FaultKind) => faults.every((other) => goTogether(kind, other.kind));
+  for (let left = count > 0 ? count - 1 : Number(random() >= 0.2); left > 0; left--) {
+    const afterMs = between(random, 0, pick(random, [1_000, 12_000, 12_000, 40_000]));
+    // A deployment goes on while a machine is silent.
+    const isDeployed = faults.length === 1 && /machines|cut off/.test(first.kind) && random() < 0.25;
+    faults.push(make(isDeployed ? "a node leaves" : pick(random, kinds.filter(fits)), afterMs));
+  }
   const about = `${size} nodes; ${faults.map(describe).join("; ")}`;
   return {
     seed,
@@ -97,9 +107,9 @@ function victims(random: () => number, kind: FaultKind, size: number, spared: nu
   const keyed = others.map((number) => [random(), number] as const).sort(([a], [b]) => a - b);
   const order = random() < 0.5 ? others : keyed.map(([, number]) => number);
   const half = Math.floor(size / 2);
-  if (kind === "all crash" || kind === "blackout") return all;
+  if (/^all /.test(kind) || kind === "blackout") return all;
   if (kind === "most crash") return order.slice(0, half + 1);
-  if (kind === "the oldest lacks the database") return [0];
+  if (/the oldest/.test(kind)) return [0];
   if (/partition/.test(kind)) return order.slice(0, pick(random, [1, Math.ceil(size / 5), half]));
   if (/machines|cut off/.test(kind)) return order.slice(0, pick(random, [1, 1, Math.ceil(size / 3), half, half + 1]));
   return LEAST_SIZES[kind] === 1 ? [] : order.slice(0, 1);
@@ -107,5 +117,5 @@ function victims(random: () => number, kind: FaultKind, size: number, spared: nu
 
 function describe({ afterMs, kind, lastsMs, nodes }: Fault): string {
   const which = nodes.length === 0 ? "" : ` [${nodes.length > 4 ? `${nodes.length} nodes` : nodes.join(" ")}]`;
-  return `${kind}${which} at ${afterMs}${/crash|killed|leaves|joins|restored/.test(kind) ? "" : ` for ${lastsMs}`} ms`;
+  return `${kind}${which} at ${afterMs}${/crash|killed|leaves|joins|restored|lost/.test(kind) ? "" : ` for ${lastsMs}`} ms`;
 }

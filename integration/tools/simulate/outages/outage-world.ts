@@ -28,11 +28,13 @@ export class OutageWorld extends SupervisedWorld {
   readonly #cutOff = new Set<readonly string[]>();
   /** Each node that the record has ever listed, and `leases` once those have decided. */
   readonly #admitted = new Set<string>();
+  readonly #hostCount: number;
   #numbers: number;
 
   constructor(plan: OutagePlan, onTrace?: (line: string) => void) {
     super(plan, onTrace);
     this.#numbers = plan.size;
+    this.#hostCount = (plan.faults.length + 1) * (plan.size + 1);
     const lagMs = (random: () => number) => this.slowMs + 1 + 9 * random();
     const leases = new SimulatedLeases({ clock: this.cluster.clock, random: seededRandom(plan.seed), lagMs });
     Object.assign(this.cluster, { leases });
@@ -64,7 +66,7 @@ export class OutageWorld extends SupervisedWorld {
 
   /** Also those of nodes that start later. */
   get hosts(): string[] {
-    return Array.from({ length: 3 * this.plan.size + 2 }, (_, number) => hostOf(number));
+    return Array.from({ length: this.#hostCount }, (_, number) => hostOf(number));
   }
 
   /** Whether a node may be up. After a restore, a cluster may begin without a record. */

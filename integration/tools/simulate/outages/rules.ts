@@ -17,6 +17,9 @@ export const BOUND_MS = Object.freeze({
   silent: 12_000,
   /** If most machines are silent. */
   mostSilent: 15_000,
+  /** From the start of the new processes, if the only machine is lost, and if all of several are. */
+  replaced: 12_000,
+  allReplaced: 25_000,
   /** From the end of an outage of the database, or of a fault that has removed no node. */
   recovered: 3_000,
   /** A fault that is no longer than this removes no node. */

@@ -25,7 +25,7 @@ const JOB_GAP_MS = 3_000;
 
 /** Runs one fault or two on a cluster with a backend, and reports each rule that it violates. */
 export function runOutages(task: Task, onTrace?: (line: string) => void): Promise<Report> {
-  return report(task, (tell) => play(makeOutagePlan(task.seed, task.nodes), tell), onTrace);
+  return report(task, (tell) => play(makeOutagePlan(task.seed, task.nodes, task.faults), tell), onTrace);
 }
 
 async function play(plan: OutagePlan, onTrace?: (line: string) => void): Promise<Played> {

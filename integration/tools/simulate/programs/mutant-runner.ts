@@ -3,6 +3,7 @@
  * its own process.
  */
 import { runScenario } from "../lib/run-scenario.ts";
+import { makeOutagePlan } from "../outages/outage-plan.ts";
 import { runOutages } from "../outages/run-outages.ts";
 import { runSides } from "../sides/run-sides.ts";
 import { runStored } from "../stored/run-stored.ts";
@@ -48,12 +49,15 @@ async function firstFailure({
 }: MutantTask): Promise<Finding> {
   const scenario = plannedMoves
     ? ({ nodes: [3, 6], steps: 8, plannedMoves } as const)
-    : ({ nodes: sides ? ([2, 30] as const) : outages ? ([2, 6] as const) : ([5, 9] as const), steps: 25 } as const);
+    : ({ nodes: sides ? ([2, 30] as const) : outages ? ([1, 6] as const) : ([5, 9] as const), steps: 25 } as const);
   const runWithStore = stored ? runStored : transfers ? runTransfers : undefined;
   const run = runWithStore ?? (sides ? runSides : outages ? runOutages : runScenario);
-  for (let turn = 0; turn <= lastSeed; turn++) {
-    if (turn === knownSeed) continue;
+  const focus = new RegExp((outages && task.focus) || "");
+  const isInFocus = (seed: number) => !outages || focus.test(makeOutagePlan(seed, scenario.nodes).about);
+  for (let turn = 0, tried = 0; tried <= lastSeed; turn++) {
     const seed = turn === 0 ? knownSeed : turn;
+    if (turn === knownSeed || !isInFocus(seed)) continue;
+    tried++;
     const report = await run({ ...scenario, ...task, seed, shrinkAttempts: 0 });
     if (report.kind === "failed") return { seed, invariant: report.invariant };
   }

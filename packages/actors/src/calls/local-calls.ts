@@ -10,6 +10,8 @@ import { type CallContext, CallerContext, checkContext } from "../interception/c
 import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
 import { enterScope, type Once, type OutputScope } from "../interception/output-scope.js";
+import { SUSPENDED } from "../lifecycle/cell-diagnosis.js";
+import { guardOf } from "../ownership/guard.js";
 import { CALL_BYTES, checkSize, sizeOfCall } from "../values/check-size.js";
 import { copyValue } from "../values/value-codec.js";
 import { wholeBytes } from "../wire/outgoing.js";
@@ -125,7 +127,9 @@ export class LocalCalls implements Calls, CallSender, Work {
   }
 
   delayOf({ name }: ActorId, waitedMs: number): string | undefined {
-    return this.#context.actors.find(name)?.whyDelayed(waitedMs);
+    const actor = this.#context.actors.find(name);
+    // A suspended node has stopped its instances, and keeps their calls until it resumes.
+    return actor === undefined && guardOf(this.#context).work !== "running" ? SUSPENDED : actor?.whyDelayed(waitedMs);
   }
 
   /** Refuses further calls. */

@@ -6,6 +6,7 @@ import { type AdmittedCell, heldBy } from "./admission.js";
 import type { Limit } from "./intake.js";
 import type { WaitingBytes } from "./waiting-bytes.js";
 
+export const SUSPENDED = "Its node may be cut off, and begins no calls.";
 const LESS_LOAD = "Call it less often, spread its work over more actors, or make it reentrant if it waits for I/O.";
 
 interface DiagnosedCell extends AdmittedCell {
@@ -19,7 +20,7 @@ interface DiagnosedCell extends AdmittedCell {
 
 export function explainDelay(cell: DiagnosedCell, isHookRunning: boolean, waitedMs: number): string | undefined {
   const holder = heldBy(cell);
-  if (holder === "guard") return "Its node may be cut off, and begins no calls.";
+  if (holder === "guard") return SUSPENDED;
   if (holder === "storage")
     return "Its node waits for its store to confirm that it is the owner. The store is slow, or the process has paused, as at a breakpoint.";
   if (!cell.isBusy()) return undefined;

@@ -51,7 +51,7 @@ describe("with a backend", () => {
     expect(findAll(pictureFrom(world, blocked))[0]).toMatchObject({
       what: "10.0.0.3:7337 has found no other members: none of the listed ones responds.",
       todo: expect.stringContaining("firewall"),
-      more: expect.stringMatching(/CONNECT_TIMED_OUT.*could not join the cluster/),
+      more: expect.stringMatching(/CONNECT_TIMED_OUT.*runs, but this node cannot join it/),
     });
   });
 
@@ -67,6 +67,16 @@ describe("with a backend", () => {
     });
   });
 
+  it("the only node says that it is suspended for the registry, and blames no partition", async () => {
+    await using world = new SimulatedCluster({ backend: true, seed: 1 });
+    const [only] = await form(world, 1);
+    world.leases.fail();
+    await world.clock.advance(10_000);
+    const findings = findAll(pictureFrom(world, only));
+    expect(findings[0]?.what).toMatch(/suspended on 10.0.0.1:7337.*to rule out a replacement/);
+    expect(JSON.stringify(findings)).not.toContain("partition");
+  });
+
   it("a registry that gives no leases comes before slow loads, for which no key is blamed", async () => {
     await using world = new SimulatedCluster({ backend: true, seed: 1 });
     const [first] = await form(world, 2);
@@ -79,7 +89,7 @@ describe("with a backend", () => {
     const findings = findAll(pictureFrom(world, first));
     world.store.recover();
     expect(findings.map(({ what }) => what)).toEqual([
-      "The registry simulated gives no leases to 10.0.0.1:7337.",
+      "The registry simulated gives no leases to 10.0.0.1:7337 and 10.0.0.2:7337.",
       "Calls to entities of the type memo time out, because loading takes too long.",
     ]);
     expect(JSON.stringify(findings)).not.toContain("--restart");
