@@ -65,6 +65,11 @@ export class RecordClient {
     return this.#problems.read ?? this.#problems.write;
   }
 
+  /** Whether the last read has not failed. A failed write is no sign of an outage, because no other write may follow it. */
+  get canRead(): boolean {
+    return this.#problems.read === undefined;
+  }
+
   /** The node has nothing to write. The next incident begins without the faults of this one. */
   rest(readsOn: boolean): void {
     this.#problems.write = undefined;

@@ -70,7 +70,7 @@ export class RecordWriter {
     // The holder of the lease may be among the accused. Most accusations end too soon for that to matter.
     const isLasting = [...missing].some(([, { since }]) => now - since > times.stoppedMs);
     if (record.accusation?.by === own.id && isLasting) this.holder.standIn(now);
-    if (claim.hasLapsed && claim.isValid(now) && client.problem === undefined) this.holder.askAfresh(now);
+    if (claim.hasLapsed && claim.isValid(now) && client.canRead) this.holder.askAfresh(now);
     const isSure = !standsAccused && (missing.size === 0 || confirmation.isValid(now));
     if (table.lastUpNumber > 0) this.holder.keep(leaderId === own.id, isSure, now);
     // A removed node releases the lease if it is the last that has taken it.
