@@ -82,18 +82,33 @@ describe.for([1, 3])("a cluster of %i on one machine", (size) => {
     expect(await msUntil(() => running().length === 1)).toBeLessThan(3_000);
   });
 
-  it("does not resume while its lease is free, because a new process would hardly wait", async () => {
-    const { nodes, running, start, world } = await formMachine(size);
-    let heal = isolate(world, nodes);
-    for (let round = 0; round < 5; round++) {
-      await world.clock.advance(20_000 + 130 * round);
-      heal();
-      await world.clock.advance(300);
-      heal = isolate(world, nodes);
-      if (running().length > 0) expect(world.leases.store.ownerOf("simulated/$first")).toBeDefined();
-    }
+  it.for([0, 1_200, 2_500, 3_700])(
+    "has stopped before its replacement starts, if the registry returns for a read but not for a renewal (%i ms)",
+    async (laterMs) => {
+      const { nodes, running, start, world } = await formMachine(size);
+      await world.clock.advance(laterMs);
+      for (let round = 0; round < 2; round++) {
+        const heal = isolate(world, nodes);
+        await world.clock.advance(5_500);
+        heal();
+        world.network.cut(nodes.map(hostOf), OTHERS);
+        await world.clock.advance(600);
+      }
+      isolate(world, nodes);
+      await world.clock.advance(1_000);
+      const replacement = await start(OTHERS[0]);
+      for (let step = 0; step < 300; step++, await world.clock.advance(50)) expect(running().length).toBeLessThan(2);
+      expect(running()).toEqual([replacement]);
+    },
+  );
+
+  it.for(SEEDS)("leaves a record that lets a process at a new address start at once (seed %i)", async (seed) => {
+    const { msUntil, nodes, recorded, running, start, world } = await formMachine(size, seed);
+    await world.clock.settle(Promise.all(nodes.map((node) => node.shutdown())));
+    world.network.powerOff("10.0.0.1");
+    expect(recorded()).toEqual([]);
     await start(OTHERS[0]);
-    for (let step = 0; step < 300; step++, await world.clock.advance(50)) expect(running().length).toBeLessThan(2);
+    expect(await msUntil(() => running().length === 1)).toBeLessThan(500);
   });
 });
 

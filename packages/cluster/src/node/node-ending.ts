@@ -105,6 +105,8 @@ export class NodeEnding {
     this.#stopped = true;
     actors.stop();
     const closed = this.#listener.close();
+    if (reason === "left" && backend?.record)
+      await this.#bounded("the cluster record", waitMs, () => shell.leaveRecord());
     shell.stop();
     protection.access?.stop();
     events.end();

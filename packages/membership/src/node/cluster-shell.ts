@@ -303,6 +303,11 @@ export class ClusterShell implements Joiner, MembershipView {
     this.associations.acceptor.accept(connection);
   }
 
+  /** @internal Takes this node out of the cluster record after it has left, if no other member will. */
+  async leaveRecord(): Promise<void> {
+    await this.#keeper?.leave();
+  }
+
   /** Ends all activity at once. Frames already handed over are still sent. */
   stop(): void {
     this.core.stop();

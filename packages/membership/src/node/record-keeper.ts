@@ -53,6 +53,7 @@ export class RecordKeeper implements Arbiter {
   readonly #requests = new Set<AbortController>();
   #checked = { version: -1, lease: "unused" };
   #isStopped = false;
+  #onLeft: (() => void) | undefined;
 
   constructor(context: RecordKeeperContext & RecordOptions) {
     const { associations, clock, key, places, self, withoutRegistry } = context;
@@ -129,8 +130,10 @@ export class RecordKeeper implements Arbiter {
     const { version } = core.missing;
     const lease = formation.standing.state;
     if (version === this.#checked.version && lease === this.#checked.lease && core.table.lastUpNumber > 0) return;
+    const hasLeaseChanged = lease !== this.#checked.lease;
     this.#checked = { version, lease };
     this.#step({ kind: "viewChanged" });
+    if (hasLeaseChanged) core.recordChanged();
   }
 
   /** Passes an input on, and lets the core decide again. @throws Error if a later release has sent a record */
@@ -139,8 +142,17 @@ export class RecordKeeper implements Arbiter {
     if (input.kind === "message" || "request" in input) this.#context.core.recordChanged();
   }
 
+  /** Must be called when this node has left. Resolves when it has nothing more to write, or is stopped. */
+  leave(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#onLeft = resolve;
+      this.#step({ kind: "left" });
+    });
+  }
+
   stop(): void {
     this.#isStopped = true;
+    this.#onLeft?.();
     this.#alarm.stop();
     for (const request of this.#requests) request.abort();
   }
@@ -149,6 +161,7 @@ export class RecordKeeper implements Arbiter {
     if (this.#isStopped) return;
     for (const output of this.#machine.step(input, now)) this.#perform(output);
     this.#alarm.ringBy(this.#machine.nextAt);
+    if (this.#machine.farewell === undefined) this.#onLeft?.();
   }
 
   #perform(output: RecordOutput): void {

@@ -27,14 +27,15 @@
  * The race between a cluster that suspends itself without the registry, and a new process that does not reach it:
  *
  * 1. The cluster misses no member, but it reads the record at rest. Each read that does not accuse a node renews the
- *    node's claim for `claimMs`, from when the read was sent.
+ *    node's claim for `CLAIM_MS`, from when the read was sent.
  * 2. The new process accuses all members. Every read that has renewed a claim was sent before that.
  * 3. A member that still reads the record ends the accusation, and the new process has to begin again.
  * 4. Otherwise the new process waits for the `withinMs` that the members have promised, from when it saw its accusation.
- * 5. If the lease of the formation is free, the cluster has released it, or has not renewed it for most of its time to
- *    live. That time counts as waited. So a node whose claim has lapsed needs the lease before it resumes.
+ * 5. The only node of a cluster also needs the lease of the formation for its claim. So if that lease is free, the claim has
+ *    ended, and the new process only waits for the time to stop. Of several nodes, only one holds the lease. The others do
+ *    not know when it ends, so a free lease shows nothing about them.
  */
-import { INTERRUPTION_MS, type RecordTimes } from "./record-times.js";
+import { CLAIM_MS, INTERRUPTION_MS, type RecordTimes } from "./record-times.js";
 
 /** What a node knows of one member that it misses, and of its own confirmations. All are times on its own clock. */
 export interface ViewOfAccused {
@@ -82,22 +83,23 @@ export function removableAt(times: RecordTimes, view: ViewOfAccuser): number {
 }
 
 /** Until when a node that suspends itself without the registry may run its instances. */
-export function claimedUntil({ claimMs }: RecordTimes, lastReadAt: number): number {
-  return lastReadAt + claimMs;
+export function claimedUntil(lastReadAt: number): number {
+  return lastReadAt + CLAIM_MS;
 }
 
 /** What a node promises in its entry: so long after its last read, it has stopped its instances. */
-export function stoppedWithinMs({ claimMs, stoppedMs }: RecordTimes): number {
-  return claimMs + stoppedMs;
+export function stoppedWithinMs({ stoppedMs }: RecordTimes): number {
+  return CLAIM_MS + stoppedMs;
 }
 
 /**
  * From when a new process may take the place of members that have not ended its accusation.
  *
  * @param withinMs what the members have promised
- * @param freeLeaseTtlMs the time to live of the lease of the formation, if that lease was free. Otherwise 0
+ * @param freeLeaseTtlMs the time to live of the lease of the formation, if step 5 applies
  */
-export function replaceableAt(accusedAt: number, withinMs: number, freeLeaseTtlMs: number): number {
-  // A holder renews its lease three times in the time to live.
-  return accusedAt + withinMs - (2 / 3) * freeLeaseTtlMs;
+export function replaceableAt(accusedAt: number, withinMs: number, freeLeaseTtlMs?: number): number {
+  // A holder gives its lease up a fifth of the time to live before the registry does.
+  const waitedMs = freeLeaseTtlMs === undefined ? 0 : CLAIM_MS + freeLeaseTtlMs / 5;
+  return accusedAt + withinMs - waitedMs;
 }

@@ -20,6 +20,8 @@ interface Promiser {
 export interface ClusterPromise {
   /** Whether each of them suspends itself without the registry. */
   readonly suspends: boolean;
+  /** Whether a free lease of the formation shows that each node that suspends itself has done so. */
+  readonly endsWithLease: boolean;
   readonly withinMs: number;
 }
 
@@ -34,8 +36,10 @@ export function promiseOf(record: { readonly members: readonly Promiser[] } | un
   const promises = members.flatMap(({ promise }) => readPromise(promise) ?? []);
   if (members.length === 0 || promises.length < members.length) return undefined;
   const isOneMachine = members.every(({ host }) => host === members[0]?.host);
+  const suspending = promises.filter(({ withoutRegistry }) => suspends(withoutRegistry, isOneMachine));
   return {
-    suspends: promises.every(({ withoutRegistry }) => suspends(withoutRegistry, isOneMachine)),
+    suspends: suspending.length === members.length,
+    endsWithLease: members.length === 1 || suspending.length === 0,
     withinMs: Math.max(...promises.map(({ withinMs }) => withinMs)),
   };
 }

@@ -67,6 +67,8 @@ export type RecordInput =
   /** Another process has the address of a member. */
   | { readonly kind: "replaced"; readonly node: UniqueNode }
   | { readonly kind: "memberDown"; readonly nodeId: string }
+  /** This node has left in order, and runs no instance any more. */
+  | { readonly kind: "left" }
   /** The leader cannot keep the lease of the formation, and asks this node to take it. */
   | { readonly kind: "standIn" };
 

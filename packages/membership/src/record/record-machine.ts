@@ -56,6 +56,7 @@ export class RecordMachine {
   /** The node follows the record until a read that was sent after this time has succeeded. */
   #doubtedAt = -Infinity;
   #leaseState = "unused";
+  #hasLeft = false;
 
   constructor(options: RecordMachineOptions) {
     const { key, own, times, view } = options;
@@ -65,7 +66,7 @@ export class RecordMachine {
     const client = new RecordClient({ emit, where, restoresRecord: () => side.isUp(own.id) });
     const accusations = new AccusationClock(times, client.health);
     const confirmation = new Confirmation({ side, times, emit });
-    const claim = new Claim(options);
+    const claim = new Claim({ own, side, view });
     this.#own = own;
     this.#claim = claim;
     this.#view = view;
@@ -93,6 +94,12 @@ export class RecordMachine {
     return this.#client.problem;
   }
 
+  /** What this node still has to write after it has left. It does not wait for a registry that fails. */
+  get farewell(): ClusterRecord | undefined {
+    const { problem, record } = this;
+    return this.#hasLeft && problem === undefined && record ? this.#writer.enrolment.farewell(record) : undefined;
+  }
+
   // `Arbiter` describes the following queries.
 
   get decides(): boolean {
@@ -114,7 +121,7 @@ export class RecordMachine {
 
   get findsRivals(): boolean {
     const role = this.#role;
-    if (role === "outsider") return promiseOf(this.record) !== undefined;
+    if (role === "outsider") return promiseOf(this.record) !== undefined || this.#writer.succession.hasSeenFarewell;
     // Nodes that do not keep the record may have formed a cluster since. They hold the lease under another name.
     return role === "heir" && this.#view.formation.refusedAs !== this.record?.owner;
   }
@@ -188,6 +195,10 @@ export class RecordMachine {
         break;
       case "memberDown":
         enrolment.forget(input.nodeId);
+        break;
+      case "left":
+        this.#hasLeft = true;
+        this.#review(now);
         break;
       case "standIn":
         holder.standIn(now);
@@ -322,6 +333,9 @@ export class RecordMachine {
     const { readAt, record } = this.#client;
     if (this.#side.isGone(selfId)) {
       this.#emit({ kind: "wantLease", isWanted: false });
+      const { farewell } = this;
+      if (farewell !== undefined) this.#client.write(farewell, now);
+      if (farewell !== undefined) this.#wakeBy(now + TICK_MS);
       return;
     }
     this.#downRemoved();

@@ -17,6 +17,12 @@ export const INTERRUPTION_MS = 5_000;
 /** The pause between two reads at rest, and between two questions to one node. Two of them fit into a response. */
 export const POLL_MS = RESPONSE_MS / 2;
 
+/**
+ * How long a node that suspends itself without the registry goes on after its last read: 7 s. That read can lie a poll
+ * before an interruption, and the next one a poll and a new connection after it.
+ */
+export const CLAIM_MS = INTERRUPTION_MS + 2 * POLL_MS + RESPONSE_MS;
+
 /** The comments give the times for a backend's defaults. `one-instance.ts` has the inequality that they have to satisfy. */
 export interface RecordTimes extends SideTimes {
   /** How long a node that misses a member goes on before its first confirmation: 1.5 s. */
@@ -25,8 +31,6 @@ export interface RecordTimes extends SideTimes {
   readonly confirmedMs: number;
   /** For how long after a member went missing a record without any accusation confirms a node: 3.6 s. */
   readonly undisputedMs: number;
-  /** How long a node that suspends itself without the registry goes on after its last read: 7 s. */
-  readonly claimMs: number;
   /** From the end of its confirmations until a node has stopped its instances, with a margin: 2.5 s. */
   readonly stoppedMs: number;
   /** How long a silent member is missing before it is removed: 8.8 s. */
@@ -48,8 +52,6 @@ export function recordTimes(options: SwimOptions, leastPatienceMs = 0): RecordTi
     graceMs: sides.holdMs - holdMs,
     confirmedMs: noticeMs,
     undisputedMs: noticeMs - slack * noticeMs,
-    // The last read can lie a poll before the interruption, and the next one a poll and a new connection after it.
-    claimMs: INTERRUPTION_MS + 2 * POLL_MS + RESPONSE_MS,
     stoppedMs: holdMs + stopMs + stopMs / 2,
     patienceMs: Math.max(toleratedStallMs + slack * toleratedStallMs, leastPatienceMs),
     rollCallMs: options.probeIntervalMs + 60,

@@ -66,11 +66,13 @@ export class RecordWriter {
     if (role === "guest") this.succession.predecessors.forget();
     const standsAccused = isAccused(record, own.id);
     const rank = side.rank(leaderId);
-    const next = role === "member" ? this.dispute.next(record, rank, now) : undefined;
+    // No listed node is up that could end an accusation, and an accused heir would never admit itself.
+    const asHeir = role === "heir" && record.accusation ? revised(record, { accusation: undefined }) : undefined;
+    const next = role === "member" ? this.dispute.next(record, rank, now) : asHeir;
     // The holder of the lease may be among the accused. Most accusations end too soon for that to matter.
     const isLasting = [...missing].some(([, { since }]) => now - since > times.stoppedMs);
     if (record.accusation?.by === own.id && isLasting) this.holder.standIn(now);
-    if (claim.hasLapsed && claim.isValid(now) && client.canRead) this.holder.askAfresh(now);
+    if (claim.lacksLease && claim.isValid(now) && client.canRead) this.holder.askAfresh(now);
     const isSure = !standsAccused && (missing.size === 0 || confirmation.isValid(now));
     if (table.lastUpNumber > 0) this.holder.keep(leaderId === own.id, isSure, now);
     // A removed node releases the lease if it is the last that has taken it.

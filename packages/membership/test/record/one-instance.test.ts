@@ -1,6 +1,7 @@
 import { SWIM_PRESETS } from "@rollcall/swim";
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import { HELD_PART } from "../../../core/src/lease/renewed-lease.js";
 import {
   claimedUntil,
   confirmedUntil,
@@ -65,14 +66,15 @@ it("a node that is cut off has stopped its instances before the other side may r
 
 it("a cluster that is cut off has stopped its instances before a new process may replace it, with any settings", () => {
   const ttls = fc.oneof(fc.constant(15_000), fc.integer({ min: 1_000, max: 600_000 }));
-  // The cluster is cut off at the time 0. The times of the new process do not matter, because the record has the promise.
-  const holds = fc.property(allTimes, ttls, share, fc.boolean(), (times, ttlMs, sinceRenewal, waitsForLease) => {
-    const stoppedAt = claimedUntil(times, 0) + times.holdMs + times.stopMs;
-    const leaseFreeAt = ttlMs - (sinceRenewal * ttlMs) / 3;
-    const replacedAt = waitsForLease
-      ? replaceableAt(leaseFreeAt, stoppedWithinMs(times), ttlMs)
-      : replaceableAt(0, stoppedWithinMs(times), 0);
-    expect(stoppedAt).toBeLessThan(replacedAt);
+  // The times of the new process do not matter, because the record has the promise.
+  const holds = fc.property(allTimes, ttls, share, (times, ttlMs, share) => {
+    const stopMs = times.holdMs + times.stopMs;
+    const withinMs = stoppedWithinMs(times);
+    // The last read is sent at the time 0, just before the accusation.
+    expect(claimedUntil(0) + stopMs).toBeLessThan(replaceableAt(0, withinMs));
+    // The only node has last renewed its lease at the time 0, and may have read the record at any time since.
+    const suspendedAt = Math.min(claimedUntil(share * ttlMs), HELD_PART * ttlMs);
+    expect(suspendedAt + stopMs).toBeLessThan(replaceableAt(ttlMs, withinMs, ttlMs));
   });
   fc.assert(holds, { seed: 1, numRuns: 5_000 });
 });

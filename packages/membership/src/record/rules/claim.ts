@@ -1,14 +1,15 @@
+import type { Member } from "../../members/member.js";
 import { counts } from "../../sides/missing-members.js";
 import { type ClusterRecord, isAccused, type OwnEntry } from "../cluster-record.js";
 import { claimedUntil } from "../one-instance.js";
+import type { OwnSide } from "../own-side.js";
 import { suspends } from "../promise.js";
 import type { RecordView } from "../record-io.js";
-import type { RecordTimes } from "../record-times.js";
 
 export interface ClaimContext {
   readonly own: OwnEntry;
+  readonly side: OwnSide;
   readonly view: RecordView;
-  readonly times: RecordTimes;
 }
 
 /**
@@ -18,8 +19,10 @@ export interface ClaimContext {
 export class Claim {
   /** From when the node is suspended, as of the last {@link review}. */
   until = Infinity;
-  /** Whether the node is suspended until it has read the record and holds the lease of the formation. */
+  /** Whether the node is suspended. */
   hasLapsed = false;
+  /** Whether it is the only node of its cluster, and is suspended until it holds the lease of the formation. */
+  lacksLease = false;
   readonly #context: ClaimContext;
   #renewedAt = -Infinity;
 
@@ -32,14 +35,18 @@ export class Claim {
    * that member: it may be the very process that has replaced this node.
    */
   binds(record: ClusterRecord | undefined): boolean {
-    const { own, view } = this.#context;
+    const { own, side, view } = this.#context;
     const isListedAlone = record?.members.every(({ host }) => host === own.host) !== false;
-    const isOneMachine = [...view.table.members()].every((member) => !counts(member) || member.node.host === own.host);
+    // Another process of this machine may have removed the last other machine from the record. A process that has
+    // restarted there still counts while it responds, although it cannot be admitted without the registry.
+    const isElsewhere = (member: Member) =>
+      member.node.host !== own.host && (counts(member) || side.has(member.node.id));
+    const isOneMachine = ![...view.table.members()].some(isElsewhere);
     return suspends(own.promise.withoutRegistry, isListedAlone || isOneMachine);
   }
 
   isValid(now: number): boolean {
-    return now < claimedUntil(this.#context.times, this.#renewedAt);
+    return now < claimedUntil(this.#renewedAt);
   }
 
   /** A new node has a claim before it is listed, because a successor can only accuse it after that. */
@@ -49,11 +56,13 @@ export class Claim {
 
   /** Computes {@link until}. @param applies whether this node is up, and the record decides */
   review(record: ClusterRecord | undefined, applies: boolean, now: number): void {
-    const { times, view } = this.#context;
+    const { own, view } = this.#context;
     const binds = applies && this.binds(record);
-    // A process that finds the lease free hardly waits. So the lease must not be free when this node resumes.
-    const lacksLease = this.hasLapsed && view.formation.standing.state !== "held";
-    this.hasLapsed = binds && (!this.isValid(now) || lacksLease);
-    this.until = !binds ? Infinity : this.hasLapsed ? now : claimedUntil(times, this.#renewedAt);
+    const isAlone = () =>
+      record?.members.length === 1 ||
+      [...view.table.members()].every((member) => !counts(member) || member.node.id === own.id);
+    this.lacksLease = binds && view.formation.standing.state !== "held" && isAlone();
+    this.hasLapsed = binds && (!this.isValid(now) || this.lacksLease);
+    this.until = !binds ? Infinity : this.hasLapsed ? now : claimedUntil(this.#renewedAt);
   }
 }

@@ -1,7 +1,15 @@
 import type { EntryMessage } from "../../downing/downing-codec.js";
 import type { Member } from "../../members/member.js";
 import type { UniqueNode } from "../../members/node.js";
-import { type ClusterRecord, type RecordedMember, rebuilt, revised, without } from "../cluster-record.js";
+import {
+  type ClusterRecord,
+  isBySuccessor,
+  isListed,
+  type RecordedMember,
+  rebuilt,
+  revised,
+  without,
+} from "../cluster-record.js";
 import type { OwnSide } from "../own-side.js";
 import type { Emit, RecordView } from "../record-io.js";
 import { POLL_MS } from "../record-times.js";
@@ -89,6 +97,18 @@ export class Enrolment {
     const { own } = this.#context;
     const members = [...record.members.map((member) => (member.id === own.id ? own : member)), ...added];
     return without(revised(record, { members }), gone);
+  }
+
+  /**
+   * What a node writes when it has left, and no member is up that would remove it. The next process then waits for no node.
+   * Undefined if there is nothing to write.
+   */
+  farewell(record: ClusterRecord): ClusterRecord | undefined {
+    const { side } = this.#context;
+    const isDisputed = record.accusation !== undefined && !isBySuccessor(record.accusation);
+    const remains = [...side.table.members()].some(({ status }) => status === "up");
+    if (!isListed(record, side.selfId) || isDisputed || remains) return undefined;
+    return without(revised(record, { accusation: undefined }), this.compare(record).gone);
   }
 
   /** A member of an older release lists this node without its promise. */

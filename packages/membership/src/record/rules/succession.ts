@@ -36,6 +36,8 @@ export interface SuccessionContext extends PredecessorsContext {
  */
 export class Succession {
   readonly predecessors: Predecessors;
+  /** Whether this node has seen that the last member has left. */
+  hasSeenFarewell = false;
   readonly #context: SuccessionContext;
   /** The last revision that this node has seen. */
   #revision: number | undefined;
@@ -58,8 +60,14 @@ export class Succession {
     const hasChanged = this.#revision !== undefined && this.#revision !== record?.revision;
     this.#revision = record?.revision;
     if (!hasChanged || record === undefined || isBySuccessor(record.accusation)) return;
-    this.#aliveAt = now;
-    if (this.#hasAccusedWithLease) this.#refutedAt = now;
+    this.hasSeenFarewell = record.arbiter === "record" && record.members.length === 0;
+    if (this.hasSeenFarewell) {
+      this.#refutedAt = undefined;
+      this.#context.emit({ kind: "retakeLease" });
+    } else {
+      this.#aliveAt = now;
+      if (this.#hasAccusedWithLease) this.#refutedAt = now;
+    }
     this.#hasAccusedWithLease = false;
   }
 
@@ -67,7 +75,7 @@ export class Succession {
   reset(): void {
     this.#revision = this.#outsideSince = this.#refutedAt = undefined;
     this.#aliveAt = -Infinity;
-    this.#hasAccusedWithLease = false;
+    this.#hasAccusedWithLease = this.hasSeenFarewell = false;
     this.#dueAt = Infinity;
   }
 
@@ -165,10 +173,10 @@ export class Succession {
     const { accusations, health, view } = this.#context;
     const open = all.filter((each) => !hasEnded(each));
     const accusedAt = Math.max(...open.map(({ member }) => accusations.readableAt(member.id)));
-    const isFree = isLeaseFree && (record.accusation?.objectors.length ?? 0) === 0;
+    const isFree = isLeaseFree && promise.endsWithLease && (record.accusation?.objectors.length ?? 0) === 0;
     const stoppedAt = isFree
       ? replaceableAt(accusedAt, promise.withinMs, view.formation.lease.ttlMs)
-      : replaceableAt(accusedAt, waitMs(promise), 0);
+      : replaceableAt(accusedAt, waitMs(promise));
     // A cluster can lack its lease for a moment. It then ends the accusation after its next read.
     return Math.max(stoppedAt, accusedAt + RESPONSE_MS, health.worksSince + RETURN_MS);
   }
