@@ -35,6 +35,8 @@ export interface OwnershipMachineContext {
   /** Whether an instance may start on this node, and on another one. Call `review` when that changes. Default: true. */
   readonly mayStart?: () => boolean;
   readonly mayGrant?: () => boolean;
+  /** Whether an instance may start without the grants of these members. Call `proceed` when that changes. Default: false. */
+  readonly mayStartWithout?: ((missing: readonly string[]) => boolean) | undefined;
   /** Whether a member may grant a claim and not say that it holds the state. If so, all are asked once more. */
   readonly mayHideState?: () => boolean;
   /** Call `proceed` of the machine when it changes. Default: instances have no fence. */

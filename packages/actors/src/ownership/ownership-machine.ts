@@ -13,7 +13,8 @@ const NO_MEMBERS: ReadonlySet<string> = new Set();
  * never run an instance at the same time, even if they disagree about the leader. A node confirms only to claimants
  * that know the same members. Otherwise, when two clusters merge, it could confirm to one claimant of each. If two
  * nodes claim at the same time, or two merged clusters each have an instance, the lower address wins. Asking all
- * members needs no agreement about the previous host.
+ * members needs no agreement about the previous host. For a stored type, the lock of the slot can stand in for the
+ * confirmations of silent members; see `LockInheritance`.
  *
  * **State.** One node holds the state of the last instance, and says so when it confirms a claim. The claimant
  * fetches the state before it starts. The state can move while the claimant collects confirmations: node B confirms
@@ -50,7 +51,7 @@ export class OwnershipMachine {
   /** Whether the active instance needs a new claim, and a new fence with it. See {@link confirm}. */
   #isClaimDue = false;
   #isFenceDue = false;
-  /** Members that have granted an earlier claim of the active instance. */
+  /** Members that have granted an earlier claim of the active instance, or whose grants it did not need. */
   #grantedBefore: ReadonlySet<string> | undefined;
 
   constructor(context: OwnershipMachineContext) {
@@ -212,7 +213,7 @@ export class OwnershipMachine {
       this.#hasAskedAgain = false;
       this.#claimAnew();
     }
-    if (this.phase === "claiming" && this.#isGranted()) this.#allGranted(now);
+    if (this.phase === "claiming" && this.#isPermitted()) this.#allGranted(now);
     if (this.phase === "active") this.#renew();
     // A member that joined after the start may run an instance too, if two clusters have merged.
     if (this.phase === "claiming" || this.phase === "active") this.#ask(now);
@@ -221,6 +222,10 @@ export class OwnershipMachine {
   #isGranted(): boolean {
     // Only other members have granted it.
     return this.#claim.granted.size === this.#others.size;
+  }
+
+  #isPermitted(): boolean {
+    return this.#isGranted() || this.#context.mayStartWithout?.(this.#missing()) === true;
   }
 
   #missing(): readonly string[] {
@@ -265,12 +270,12 @@ export class OwnershipMachine {
       if (floor === "pending") return;
       if (floor !== undefined && !this.#claim.hasFloor) {
         this.#claimAnew();
-        if (!this.#isGranted()) return;
+        if (!this.#isPermitted()) return;
       }
       this.fence = this.#nextFence();
       this.phase = "starting";
       this.#hasToEnd = false;
-      this.#grantedBefore = undefined;
+      this.#grantedBefore = this.#isGranted() ? undefined : new Set(this.#missing());
       start();
       return;
     }

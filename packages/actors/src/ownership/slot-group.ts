@@ -5,7 +5,7 @@ import type { ActorCell } from "../lifecycle/actor-cell.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { SlowHooks } from "../lifecycle/slow-hooks.js";
 import { ActorTroubles } from "../repairs/actor-troubles.js";
-import type { StoredInstance } from "../storage/index.js";
+import type { InheritedLock, StoredInstance } from "../storage/index.js";
 import { collectionOf, TypeStorage, warnOfStoredHosts } from "../storage/index.js";
 import type { OwnershipMessage } from "./claim.js";
 import type { Clearance } from "./clearance.js";
@@ -156,6 +156,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
     for (const slot of slots) {
       const chosen = this.#isUnclaimed ? undefined : this.type.choose(slot.number);
       const next = this.isLeaving && chosen === self.id ? undefined : chosen;
+      slot.inheritance?.chosen(chosen);
       slot.move.choose(next);
       this.delays?.decide(slot, next, clearance);
       slot.machine.review(slot.move.owner, this.#others, now, this.#view);
@@ -205,6 +206,11 @@ export class SlotGroup implements SlotHost, ResidentHost {
     if (this.type.storage?.store === undefined && (instance.onAlarm === undefined || this.isStopped)) return undefined;
     this.storage ??= new TypeStorage(this);
     return this.storage.load(cell, instance);
+  }
+
+  /** @internal */
+  async inheritLock(slot: number, isFrom: (nodeId: string) => boolean): Promise<InheritedLock | undefined> {
+    return await this.storage?.inheritLock(slot, isFrom);
   }
 
   later(delayMs: number, act: () => void): void {

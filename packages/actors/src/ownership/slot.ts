@@ -3,7 +3,9 @@ import { ActorError } from "../actor-error.js";
 import { titleOf } from "../actor-title.js";
 import type { ActorClass } from "../definition/actor-class.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
+import type { InheritedLock } from "../storage/index.js";
 import type { HandoverStates } from "./handover-states.js";
+import { LockInheritance } from "./lock-inheritance.js";
 import { OwnershipMachine } from "./ownership-machine.js";
 import { type Residence, Resident, type ResidentHost } from "./resident.js";
 import { type CalledSlot, SlotCalls } from "./slot-calls.js";
@@ -38,6 +40,8 @@ export interface SlotHost extends Required<Omit<GivenHost, "storage">> {
   readonly storage: GivenHost["storage"];
   /** @internal */
   countRunning(change: 1 | -1): void;
+  /** @internal */
+  inheritLock(slot: number, isFrom: (nodeId: string) => boolean): Promise<InheritedLock | undefined>;
 }
 
 /** A singleton, or one shard of entities, on a node that hosts it. Runs actors while its machine allows that. */
@@ -50,6 +54,8 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   readonly calls = new SlotCalls(this);
   readonly move: SlotMove = new SlotMove(this);
   readonly fence = new SlotFence(this);
+  /** @internal Undefined if the type has no store. */
+  readonly inheritance: LockInheritance | undefined;
   readonly #stateName: string;
   #repairs: SlotRepairs | undefined;
   /** Why actors could not start a short time ago. */
@@ -67,6 +73,8 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     this.number = number;
     this.states = new SlotStates(host);
     this.#stateName = protocol.stateName(type.name, number);
+    const inheritance = type.storage?.store && new LockInheritance(this);
+    this.inheritance = inheritance;
     // Many slots move at once, so each pauses only when its next owner is ready.
     const mayTakeOver = () => {
       const mayBegin = host.takeovers.mayBegin(this, this.calls.size > 0 || this.#hasStoppedWorkers, clock.now());
@@ -82,6 +90,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
       downs: fences?.downs,
       mayStart: host.mayStart,
       mayGrant: host.mayGrant,
+      mayStartWithout: inheritance && ((missing) => inheritance.replaces(missing)),
       ...(type.single === undefined
         ? { restartMs: 0, yieldMs: YIELD_MS, mayTakeOver }
         : { restartMs: singletons.restartDelayMs, mayHideState: type.single.mayHideState }),
@@ -92,6 +101,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
       send: (to, message) => {
         // A singleton that has stopped itself may have left a state that cannot be sent.
         if (message.kind === "grant" && this.states.size > 0) this.states.lose([...this.states.names]);
+        if (message.kind === "grant") inheritance?.granted(to);
         protocol.send(to, type.name, number, message);
       },
       start: () => this.#start(),
@@ -154,6 +164,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   /** Releases the confirmations and calls that the present phase of the machine allows. */
   settled(): void {
     this.#hasStoppedWorkers &&= this.machine.phase === "claiming";
+    if (this.machine.phase !== "claiming") this.inheritance?.end();
     this.fence.settled();
     this.calls.releaseAll();
   }
@@ -217,6 +228,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   /** The system stops. @returns the number of states that are still here */
   stop(): number {
     this.move.end();
+    this.inheritance?.end();
     this.fence.settled();
     for (const { task } of this.residents.values()) task?.abort();
     const held = [...this.residents.values()].filter(({ holdsState }) => holdsState).map(({ name }) => name);

@@ -21,6 +21,8 @@ export interface HostedType extends AlarmedType {
 
 export interface HostedSlot extends AlarmedSlot {
   readonly runs: boolean;
+  /** @internal */
+  readonly inheritance?: { readonly needsLock: boolean } | undefined;
   readonly residents: ReadonlyMap<string, HostedActor>;
 }
 

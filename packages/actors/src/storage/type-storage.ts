@@ -22,6 +22,8 @@ import { memoryRecords } from "./records/memory-records.js";
 import { StoreRecords } from "./records/store-records.js";
 import { fromStoredKey, rosterKey, toStoredKey } from "./records/stored-key.js";
 import type { RecordChange, TypeRecords } from "./records/type-records.js";
+import type { InheritedLock } from "./session/slot-locks.js";
+import type { StoreSession } from "./session/store-session.js";
 import { TypeLocks } from "./type-locks.js";
 import { TypeSections } from "./type-sections.js";
 
@@ -56,6 +58,7 @@ export class TypeStorage implements StoredType {
   readonly #group: HostedGroup;
   readonly #collection: string;
   readonly #records: TypeRecords;
+  readonly #session: StoreSession | undefined;
   readonly #locks: TypeLocks;
   readonly #loader: InstanceLoader;
 
@@ -81,6 +84,7 @@ export class TypeStorage implements StoredType {
     const nameOf = (key: string) => type.storage?.nameOf(fromStoredKey(key)) as string;
     this.#group = group;
     this.#collection = collection;
+    this.#session = session;
     this.#locks = new TypeLocks(this.name, group, (name) => this.alarms.isWaking(name));
     this.#records = session
       ? new StoreRecords(session, this.#locks, collection)
@@ -156,10 +160,15 @@ export class TypeStorage implements StoredType {
     return this.queue?.read({ collection: this.#collection, key: rosterKey(slot) });
   }
 
+  /** @internal See `SlotLocks.inherit`. */
+  async inheritLock(slot: number, isFrom: (nodeId: string) => boolean): Promise<InheritedLock | undefined> {
+    return await this.#session?.inherit(this.#locks, slot, isFrom);
+  }
+
   /** A slot may have started or stopped. */
   settled(slot: HostedSlot): void {
     this.alarms.settled(slot);
-    if (!slot.runs) this.#records.release(slot.number);
+    if (!slot.runs && slot.inheritance?.needsLock !== true) this.#records.release(slot.number);
   }
 
   /** Resolves when the next owners of the slots that have stopped need not wait for this node. */

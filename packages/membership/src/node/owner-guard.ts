@@ -38,6 +38,8 @@ export interface OwnerGuard {
   absent?(): readonly string[];
   /** Whether a call, an alarm or an instance may begin. Unlike `work`, this is right in the first moment after a pause. */
   mayBegin(): boolean;
+  /** Whether this node misses a member while the record decides. The lock in a store can then stand in for its grant. */
+  mayPassOver?(nodeId: string): boolean;
   /** Whether a member is joining, and does not answer this node. */
   isStraggler(nodeId: string): boolean;
   /** Calls `listener` when any of the above has changed, except for `isStraggler`. */
@@ -130,6 +132,12 @@ export class NodeGuard implements OwnerGuard {
   absent(): readonly string[] {
     const { arbiter, missing } = this.#context.core;
     return [...Array.from(missing, ([{ node }]) => node.id), ...(arbiter?.predecessors ?? [])];
+  }
+
+  mayPassOver(nodeId: string): boolean {
+    // Without the record, the grants of all are what gives a node that is down the time to stop. See `TakeoverWait`.
+    const { arbiter, missing } = this.#context.core;
+    return missing.get(nodeId) !== undefined && arbiter?.decides === true;
   }
 
   isStraggler(nodeId: string): boolean {

@@ -43,6 +43,8 @@ export class OtherTenures {
   readonly #context: OtherTenuresContext;
   readonly #sightings = new Map<string, Sighting>();
   readonly #watchedAt = new Map<string, number>();
+  /** The term that each record has had last. Unlike a sighting, it outlasts the record. */
+  readonly #lastTerms = new Map<string, number>();
 
   constructor(context: OtherTenuresContext) {
     this.#context = context;
@@ -64,6 +66,16 @@ export class OtherTenures {
   /** The next {@link watch} reads the record again. */
   unwatch(tenure: string): void {
     this.#watchedAt.delete(tenure);
+    this.#lastTerms.delete(tenure);
+  }
+
+  /**
+   * @internal
+   * Whether a node that has gone missing still had this term then. Only during a term does a node give back the locks
+   * of the slots that leave it. A lock of an earlier term can name a node that has long ceased to run the slot.
+   */
+  isLastTerm({ tenure, term }: Holder): boolean {
+    return this.#lastTerms.get(tenure) === term;
   }
 
   /**
@@ -172,6 +184,8 @@ export class OtherTenures {
     if (isRival && !isSame) this.#context.onRival(record.node);
     if (this.#sightings.size >= REMEMBERED) this.#sightings.delete(this.#sightings.keys().next().value as string);
     this.#sightings.set(tenure, sighting);
+    if (this.#lastTerms.size >= REMEMBERED) this.#lastTerms.clear();
+    this.#lastTerms.set(tenure, record.term);
     return sighting;
   }
 

@@ -31,6 +31,9 @@ export interface LockOwner {
 /** A node of another cluster holds the slot, and goes on renewing its tenure. */
 export class KeptElsewhere extends Error {}
 
+/** The lock does not name the node from which it was to be inherited. */
+export class NotInherited extends Error {}
+
 /** The kinds of requests for locks. `watch` only reads, and a spare lock was taken ahead and never used. */
 export type Lane = "acquire" | "acquire ahead" | "watch" | "release" | "release spare";
 
@@ -41,6 +44,8 @@ interface PendingAcquire extends PromiseWithResolvers<Term> {
   /** The node that had the slot at the last attempt. */
   holder?: string | undefined;
   watched?: Holder | undefined;
+  /** Set if the slot does not run yet, and may only take the lock from certain holders. */
+  isFrom?: ((holder: Holder) => boolean) | undefined;
 }
 
 /** The lock of one slot, as this node knows it. `SlotLocks` makes the requests, and reports their results here. */
@@ -110,8 +115,13 @@ export class SlotLock {
     return this.#clock.now() - this.#askedAt < UNUSED_MS;
   }
 
-  /** Counts a user, unless it throws. @param owner may be another object than before, if the type was hosted again */
-  enter(owner: LockOwner): Term | Promise<Term> {
+  /**
+   * Counts a user, unless it throws.
+   *
+   * @param owner may be another object than before, if the type was hosted again
+   * @param isFrom limits the holders from which the lock is taken, until a user without such a limit enters
+   */
+  enter(owner: LockOwner, isFrom?: (holder: Holder) => boolean): Term | Promise<Term> {
     const now = this.#clock.now();
     this.#owner = owner;
     if (this.#refusal !== undefined && now < this.#refusal.until) throw this.#refusal.error;
@@ -121,7 +131,18 @@ export class SlotLock {
     if (this.#term?.isOver === false) return this.#term;
     if (this.#pending === undefined) this.#onDue(this);
     this.#pending ??= { ...Promise.withResolvers<Term>(), since: now, attempts: 0 };
+    this.#pending.isFrom = isFrom;
     return this.#pending.promise;
+  }
+
+  /** @internal Fails an attempt to inherit the lock from another holder than this one. @returns whether it has failed */
+  refuses(holder: Holder | undefined): boolean {
+    const isFrom = this.#pending?.isFrom;
+    if (isFrom === undefined || (holder !== undefined && isFrom(holder))) return false;
+    // The claim may have created the record, which has to be removed then.
+    this.#mayBeStored ||= holder === undefined;
+    this.fail(new NotInherited());
+    return true;
   }
 
   /** Tries once to lock the slot before an actor needs it. @returns false if there is nothing to try */

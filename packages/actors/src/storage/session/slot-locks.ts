@@ -5,9 +5,9 @@ import type { ActorRuntimeContext } from "../../definition/actor-runtime-context
 import { BATCH_ENTRIES, isTimeout } from "../io/failed-requests.js";
 import { LocksAhead } from "./locks-ahead.js";
 import type { OtherTenures } from "./other-tenures.js";
-import { keyOf, type Lane, type LockOwner, SlotLock, UNUSED_MS } from "./slot-lock.js";
+import { keyOf, type Lane, type LockOwner, NotInherited, SlotLock, UNUSED_MS } from "./slot-lock.js";
 import { RENEW_MS, type Tenure } from "./tenure.js";
-import type { Change, Holder, Records, SlotRecord } from "./tenure-records.js";
+import { type Change, type Holder, nodeIdOf, type Records, type SlotRecord } from "./tenure-records.js";
 import type { Term } from "./term.js";
 
 /** The first and the longest pause before the record of a slot is read again, in milliseconds. */
@@ -22,6 +22,12 @@ export interface SlotLocksContext {
   readonly others: OtherTenures;
   /** Whether another cluster may want the slots that this node does not use. */
   readonly mayHaveRival: () => boolean;
+}
+
+/** A lock that this node has taken directly from a node that is down. The slot stays locked until `close`. */
+export interface InheritedLock {
+  readonly from: string;
+  close(): void;
 }
 
 /**
@@ -70,6 +76,37 @@ export class SlotLocks {
       return await entering;
     } catch (error) {
       this.leave(owner, slot);
+      throw error;
+    }
+  }
+
+  /**
+   * @internal
+   * Locks a slot that does not run yet, but only if its lock names one of certain nodes, in the last term of that node.
+   *
+   * @returns undefined if the lock is free, or has another holder
+   * @throws Error if a later attempt may succeed
+   */
+  async inherit(
+    owner: LockOwner,
+    slot: number,
+    isFrom: (nodeId: string) => boolean,
+  ): Promise<InheritedLock | undefined> {
+    const lock = this.#lockOf(owner, slot);
+    if (lock.phase !== "free") throw new Error("the lock is in use on this node");
+    const close = () => this.leave(owner, slot);
+    let from = "";
+    const entering = lock.enter(owner, (holder) => {
+      from = nodeIdOf(holder.tenure);
+      return isFrom(from) && this.#context.others.isLastTerm(holder);
+    });
+    this.users++;
+    try {
+      await entering;
+      return { from, close };
+    } catch (error) {
+      close();
+      if (error instanceof NotInherited) return undefined;
       throw error;
     }
   }
@@ -240,7 +277,7 @@ export class SlotLocks {
     const asked: { readonly key: string; readonly holder: SlotRecord }[] = [];
     for (const { holder, lock, version } of found) {
       // The slot may have moved on meanwhile.
-      if (lock.phase !== "acquiring") continue;
+      if (lock.phase !== "acquiring" || lock.refuses(holder)) continue;
       const { key } = lock;
       const standing = holder && unlessUnreadable(lock, () => standingOf(holder, lock.ownerName));
       if (holder === undefined || standing?.kind === "over") {

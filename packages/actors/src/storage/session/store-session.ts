@@ -8,7 +8,7 @@ import { StoreAgreement, type StoreAgreementContext } from "./identity/store-agr
 import { OtherTenures } from "./other-tenures.js";
 import type { Permit } from "./permit.js";
 import type { LockOwner } from "./slot-lock.js";
-import { SlotLocks } from "./slot-locks.js";
+import { type InheritedLock, SlotLocks } from "./slot-locks.js";
 import { RENEW_MS, Tenure } from "./tenure.js";
 import { Records } from "./tenure-records.js";
 import type { Term } from "./term.js";
@@ -167,6 +167,17 @@ export class StoreSession {
     const agreement = this.#agreements.get(owner);
     if (agreement?.isAgreed === false) await agreement.agree();
     return await this.holds.enter(owner, slot);
+  }
+
+  /** @internal Like {@link SlotLocks.inherit}, once the store is known to be that of the other hosts. */
+  async inherit(
+    owner: LockOwner,
+    slot: number,
+    isFrom: (nodeId: string) => boolean,
+  ): Promise<InheritedLock | undefined> {
+    const agreement = this.#agreements.get(owner);
+    if (agreement?.isAgreed === false) await agreement.agree();
+    return await this.holds.inherit(owner, slot, isFrom);
   }
 
   /**
