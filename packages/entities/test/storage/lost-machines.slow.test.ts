@@ -189,15 +189,14 @@ describe("a shard that was on its way from a silent member to a lost node waits 
     });
     await clock.advance(1_000);
 
-    world.network.cut([lost.cluster.self.host], [silent.cluster.self.host]);
-    const counters = scene.host(heir, placement, { idleMs });
-    await clock.advance(300);
-    unplug(world, lost);
-    await clock.advance(APART_MS);
     const heal = cutOff(world, [silent]);
+    const counters = scene.host(heir, placement, { idleMs });
+    await clock.advance(1_000);
+    world.kill(lost);
     await scene.untilDown(lost);
+    await clock.advance(2_000);
     const result = counters.get("a").add();
-    await clock.advance(1_500);
+    await clock.advance(2_000);
     expect(scene.startsOn(heir)).not.toContain("entity");
     heal();
     expect(await clock.settle(result)).toBe(2);
