@@ -5,6 +5,11 @@ import type { OwnershipMachine } from "./ownership-machine.js";
 
 /** The number of the latest claimants that a slot remembers although they are no members any more. */
 const REMEMBERED = 8;
+/**
+ * Nodes that start together claim slots that they never get. A slot forgets its earlier claimants when one owner has been
+ * undisputed for so long, in milliseconds. If that owner had lost the slot, it would have given the lock back by then.
+ */
+const STEADY_MS = 10_000;
 
 export interface InheritingSlot {
   readonly number: number;
@@ -43,6 +48,9 @@ export class LockInheritance {
   readonly #slot: InheritingSlot;
   /** The nodes that this node has chosen or granted the slot to, in order. Only the first and the last time count. */
   #claimants: string[] = [];
+  #chosen: string | undefined;
+  /** Since when that node has been chosen, has responded, and has been the only claimant. */
+  #steadySince = Infinity;
   #attempt: Attempt | undefined;
 
   constructor(slot: InheritingSlot) {
@@ -54,21 +62,21 @@ export class LockInheritance {
     return this.#attempt?.isPending === true || this.#attempt?.lock !== undefined;
   }
 
-  /** The placement names a node. */
-  chosen(nodeId: string | undefined): void {
-    const claimants = this.#claimants;
-    if (nodeId === undefined || claimants.at(-1) === nodeId) return;
-    const last = claimants.lastIndexOf(nodeId);
-    if (last > claimants.indexOf(nodeId)) claimants.splice(last, 1);
-    const recent = claimants.push(nodeId) - REMEMBERED;
-    const { standing } = this.#slot.host.services.node;
-    if (recent > 0) this.#claimants = claimants.filter((id, at) => at >= recent || standing(id) === "member");
+  /** Must be called with the choice of the placement, whenever that changes or a member goes missing. */
+  chosen(nodeId: string | undefined, now: number): void {
+    if (this.#chosen !== undefined && now >= this.#steadySince + STEADY_MS) this.#claimants = [this.#chosen];
+    if (nodeId === undefined || this.#slot.host.guard.mayPassOver?.(nodeId)) this.#steadySince = Infinity;
+    else if (nodeId !== this.#chosen || this.#steadySince === Infinity) this.#steadySince = now;
+    this.#chosen = nodeId;
+    if (nodeId !== undefined) this.#note(nodeId);
   }
 
   /** This node has granted a claim, so the claimant may run the slot from now on. */
   granted(nodeId: string): void {
+    const now = this.#slot.host.services.node.clock.now();
+    if (nodeId !== this.#chosen) this.#steadySince = Math.max(this.#steadySince, now);
     this.end();
-    this.chosen(nodeId);
+    this.#note(nodeId);
   }
 
   /** Whether the lock stands in for the grants of these members. If it may, this asks for it, and updates the slot later. */
@@ -87,6 +95,16 @@ export class LockInheritance {
   end(): void {
     this.#attempt?.lock?.close();
     this.#attempt = undefined;
+  }
+
+  #note(nodeId: string): void {
+    const claimants = this.#claimants;
+    if (claimants.at(-1) === nodeId) return;
+    const last = claimants.lastIndexOf(nodeId);
+    if (last > claimants.indexOf(nodeId)) claimants.splice(last, 1);
+    const recent = claimants.push(nodeId) - REMEMBERED;
+    const { standing } = this.#slot.host.services.node;
+    if (recent > 0) this.#claimants = claimants.filter((id, at) => at >= recent || standing(id) === "member");
   }
 
   /** The nodes that have gone down, and whose turn came after that of all these members. */

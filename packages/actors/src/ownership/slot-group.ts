@@ -156,7 +156,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
     for (const slot of slots) {
       const chosen = this.#isUnclaimed ? undefined : this.type.choose(slot.number);
       const next = this.isLeaving && chosen === self.id ? undefined : chosen;
-      slot.inheritance?.chosen(chosen);
+      slot.inheritance?.chosen(chosen, now);
       slot.move.choose(next);
       this.delays?.decide(slot, next, clearance);
       slot.machine.review(slot.move.owner, this.#others, now, this.#view);

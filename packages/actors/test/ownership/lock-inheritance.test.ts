@@ -8,6 +8,7 @@ const RETRY_MS = 500;
 function slotWith(holder: string | undefined, ...chosen: string[]) {
   const clock = new VirtualClock();
   const store = { holder, isAvailable: true, requests: 0, users: 0 };
+  const silent = new Set(["silent"]);
   const node = {
     clock,
     singletons: { claimRetryMs: RETRY_MS },
@@ -19,7 +20,7 @@ function slotWith(holder: string | undefined, ...chosen: string[]) {
     update() {},
     host: {
       services: { node } as unknown as InheritingSlot["host"]["services"],
-      guard: { mayPassOver: (id) => id === "silent" },
+      guard: { mayPassOver: (id) => silent.has(id) },
       mayStart: () => true,
       async inheritLock(_, isFrom) {
         store.requests++;
@@ -33,13 +34,13 @@ function slotWith(holder: string | undefined, ...chosen: string[]) {
       },
     },
   });
-  for (const id of [...chosen, "self"]) inheritance.chosen(id);
+  for (const id of [...chosen, "self"]) inheritance.chosen(id, clock.now());
   const replaces = async (missing = ["silent"]) => {
     inheritance.replaces(missing);
     await clock.advance(1);
     return inheritance.replaces(missing);
   };
-  return { clock, inheritance, replaces, store };
+  return { clock, inheritance, replaces, silent, store };
 }
 
 describe("the lock of a slot", () => {
@@ -70,6 +71,20 @@ describe("the lock of a slot", () => {
     const { inheritance, replaces } = slotWith("lost", "lost");
     inheritance.granted("silent");
     expect(await replaces()).toBe(false);
+  });
+
+  it.each([
+    ["has been undisputed for long", 60_000, false, true],
+    ["has been undisputed only for a moment", 1_000, false, false],
+    ["has been missing ever since", 60_000, true, false],
+  ])("outweighs an earlier claim or not, if its holder %s", async (_, ms, isMissing, does) => {
+    const { clock, inheritance, replaces, silent } = slotWith("lost");
+    if (isMissing) silent.add("lost");
+    inheritance.chosen("lost", clock.now());
+    inheritance.granted("silent");
+    await clock.advance(ms);
+    inheritance.chosen("self", clock.now());
+    expect(await replaces()).toBe(does);
   });
 
   it("is given up when this node grants the slot", async () => {
