@@ -129,7 +129,7 @@ export const MUTANTS: readonly Mutant[] = [
     invariant: "there is one singleton among members",
     fault: "the new host of a singleton does not wait for the claims of others",
     file: "packages/actors/src/ownership/ownership-machine.ts",
-    edits: [['this.phase === "claiming" && this.#isGranted()', 'this.phase === "claiming"']],
+    edits: [['this.phase === "claiming" && this.#isPermitted()', 'this.phase === "claiming"']],
   },
   {
     invariant: "there is a singleton where there is a leader",

@@ -131,6 +131,17 @@ const FAULTS: readonly Mutant[] = [
     file: "packages/actors/src/ownership/delayed-moves.ts",
     edits: [["return guard.keepsOneSide &&", "return false &&"]],
   },
+  {
+    invariant: SIDE_RULES.oneInstance,
+    fault: "a slot starts without the grant of a silent member, and without the lock",
+    file: "packages/actors/src/ownership/slot.ts",
+    edits: [
+      [
+        "inheritance && ((missing) => inheritance.replaces(missing))",
+        "(missing) => missing.every((nodeId) => host.guard.mayPassOver?.(nodeId))",
+      ],
+    ],
+  },
 ];
 
 /** The faults that the scenarios with a backend have to detect. */
