@@ -77,7 +77,8 @@ describe("the cluster record", () => {
   it.for([false, true])(
     "admits a restarted process in place of its predecessor, which cannot find the cluster in an outage (store: %s)",
     async (hasStore) => {
-      const { msUntil, nodes, running, start, world } = await form(2, true, hasStore);
+      // With a store, the new process cannot join. It would leave one of two nodes alone, which suspends that node.
+      const { msUntil, nodes, running, start, world } = await form(hasStore ? 3 : 2, true, hasStore);
       for (const part of [world.leases, world.registry]) part.fail();
       world.kill(nodes[0]);
       await world.clock.advance(1_000);

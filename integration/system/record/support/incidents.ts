@@ -1,6 +1,7 @@
 /** The incidents of "What a fault costs", with real processes. Each prints how long the keys did not respond. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, it, type TestContext } from "vitest";
+import { addressOf } from "../../../harness/network/site.ts";
 import { now } from "../../../harness/processes/protocol.ts";
 import type { Registry } from "../../../harness/registries/registry.ts";
 import { until } from "../../../harness/until.ts";
@@ -120,6 +121,43 @@ export const INCIDENTS = {
     const next = platform.start(2, { secret: NEW_SECRET });
     await next.firstEvent("up");
     return (await next.ask("served", "key")) - endedAt;
+  },
+
+  async "three of six machines are lost 4 s apart"(platform, { expect }) {
+    const [caller, ...others] = await platform.form(6);
+    const keys = Array.from({ length: 120 }, (_, at) => `key-${at}`);
+    const hosts = await Promise.all(keys.map((key) => caller.ask("add", key)));
+    const victims = others.slice(2);
+    const lostAt = await platform.lose(victims[0] as Task);
+    const served = Promise.all(
+      keys.filter((_, at) => hosts[at] === addressOf(4)).map((key) => caller.ask("served", key)),
+    );
+    for (const victim of victims.slice(1)) await sleep(4_000).then(() => platform.lose(victim));
+    const times = (await served).sort((one, other) => one - other);
+    expect(times).not.toEqual([]);
+    // The time of the first third. The next owner of the other keys may have been lost, too.
+    return (times[Math.floor(times.length / 3)] as number) - lostAt;
+  },
+
+  async "a batch blocks a node for 2 s at a time"(platform, { expect }) {
+    const [caller, busy] = (await platform.form(2)) as [Task, Task];
+    const keys = Array.from({ length: 20 }, (_, at) => `key-${at}`);
+    const hosts = await Promise.all(keys.map((key) => caller.ask("add", key)));
+    const its = keys.filter((_, at) => hosts[at] === addressOf(2));
+    await busy.ask("batch", 2_000, 30);
+    const beganAt = now();
+    let failedAt = beganAt;
+    const calls: Promise<unknown>[] = [];
+    for (let turn = 0; turn < 60; turn++, await sleep(500)) {
+      const madeAt = now();
+      calls.push(
+        caller.ask("add", its[turn % its.length] as string).catch(() => (failedAt = Math.max(failedAt, madeAt))),
+      );
+    }
+    await Promise.all(calls);
+    expect(its).not.toEqual([]);
+    // Until the last call that has failed was made.
+    return failedAt - beganAt;
   },
 } satisfies Record<string, Incident>;
 
