@@ -12,6 +12,7 @@ import { Instances } from "../../leases/support/instances.ts";
 import type { ServiceEvent, ServiceHandlers, ServiceSetup } from "../programs/service.ts";
 
 const PROGRAM = fileURLToPath(new URL("../programs/service.ts", import.meta.url));
+const SECRET = "Wc8nT1yKp4Zr7Lq0Bv5Xe2Mj";
 const MACHINES = 6;
 const REGISTRY = MACHINES + 1;
 
@@ -47,7 +48,9 @@ export class Platform {
   }
 
   start(machine: number, more: Pick<ServiceSetup, "blocksMs" | "secret"> = {}): Task {
-    const setup: ServiceSetup = { ...this.#setup, ...more, host: addressOf(machine) };
+    // Only a backend with a store generates a secret.
+    const secret = more.secret ?? (this.#setup.hasStore ? undefined : SECRET);
+    const setup: ServiceSetup = { ...this.#setup, ...more, host: addressOf(machine), secret };
     const task: Task = new NodeProcess(PROGRAM, { ...this.site.machine(machine).processOptions, setup, serves: true });
     this.#tasks.set(task, { machine });
     return task;
