@@ -180,7 +180,8 @@ export function playIncidents(name: string, registry: () => Registry, incidents:
       const play: Incident = INCIDENTS[incident];
       const ms = await play(platform, Object.assign(test, { hasStore }));
       test.expect(platform.overlaps()).toEqual([]);
-      console.log(`${name}: ${incident}: ${(ms / 1_000).toFixed(1)} s`);
+      // The console of a test that passes is not shown.
+      process.stdout.write(`${name}: ${incident}: ${(ms / 1_000).toFixed(1)} s\n`);
     },
   );
 }
