@@ -176,6 +176,23 @@ export class Swim {
     return [...members].filter(isMissing).map(({ id }) => id);
   }
 
+  /** @internal Number of members that are absent from a roll call. Unlike {@link missing}, this is no pass over all. */
+  get absent(): number {
+    return this.#context.members.absent.size;
+  }
+
+  /** @internal Rises when the member itself answers a recent ping that this node has sent because it doubts its side. */
+  provenUntil(id: string): number {
+    const member = this.#context.members.get(id);
+    return member === undefined ? Number.NEGATIVE_INFINITY : this.#rollCall.provenUntil(member);
+  }
+
+  /** @internal If a member is missing only now because it had answered before a pause: when it was last known present. */
+  excusedAt(id: string): number | undefined {
+    const member = this.#context.members.get(id);
+    return member && this.#rollCall.excusedAt(member);
+  }
+
   /** Reports a pause that this detector could not notice, because it did not exist yet. */
   paused(since: number, now: number): void {
     this.#begin(now);
@@ -246,8 +263,10 @@ export class Swim {
     if (member === undefined) return;
     this.#begin(now);
     if (evidence === "connection-lost") this.#connectionEvidence.connectionLost(member);
-    else if (evidence === "connected") this.#connectionEvidence.connected(member);
-    else if (evidence === "refused") this.#connectionEvidence.refused(member);
+    else if (evidence === "connected") {
+      this.#connectionEvidence.connected(member);
+      this.#rollCall.connected(member);
+    } else if (evidence === "refused") this.#connectionEvidence.refused(member);
     else this.#connectionEvidence.replaced(member);
     this.#end();
   }

@@ -48,9 +48,15 @@ export interface FailureDetectorContext {
   /**
    * Reports all members that are suspected, unreachable or absent from a roll call, soon after they have changed.
    *
-   * @param pausedAt if this process has just stood still: since when
+   * @param pausedAt if these members have not responded since this process stood still: since when
    */
   readonly onMissing?: (nodeIds: readonly string[], pausedAt: number | undefined) => void;
+  /**
+   * @internal
+   * Follows `onMissing`. These members have themselves answered a recent ping, which no member does for a node that it
+   * has downed.
+   */
+  readonly onVouched?: (nodeIds: readonly string[]) => void;
 }
 
 /** Runs the `Swim` state machine with a clock. The state machine is created when it is first needed. */
@@ -70,7 +76,9 @@ export class FailureDetector {
   /** Whether a ping was sent since the alarm was set. */
   #pinged = false;
   readonly #report: Alarm;
-  #reported = { changes: 0, at: -Infinity, pausedAt: undefined as number | undefined };
+  #reported = { changes: 0, absent: 0, at: -Infinity, pausedAt: undefined as number | undefined };
+  /** The members for the next `onVouched`. */
+  readonly #vouched = new Set<string>();
   #stopped = false;
 
   constructor(context: FailureDetectorContext) {
@@ -110,7 +118,11 @@ export class FailureDetector {
     const message = readSwimMessage(value);
     if (message === undefined) throw new Error("not a message of the failure detector");
     if (this.#stopped || (this.#made === undefined && !this.hasPaused && this.#answerEarly(from, message))) return;
-    this.#tell((swim, now) => swim.receive(from, message, now), true);
+    this.#tell((swim, now) => {
+      const before = swim.provenUntil(from);
+      swim.receive(from, message, now);
+      if (swim.provenUntil(from) > before) this.#vouched.add(from);
+    }, true);
   }
 
   evidence(nodeId: string, evidence: Evidence): void {
@@ -244,15 +256,25 @@ export class FailureDetector {
     // An alarm that rings soon is set again then.
     else if (nextAt < this.#alarm.at || this.#alarm.at > soon) this.#alarm.ringAt(nextAt);
     this.#pinged = false;
-    const { changes, pausedAt } = this.#swim();
-    if (pausedAt !== this.#reported.pausedAt) this.#reportMissing(soon - ANSWERED_MS);
-    else if (changes !== this.#reported.changes) this.#report.ringBy(this.#reported.at + REPORT_EVERY_MS);
+    const { absent, changes, pausedAt } = this.#swim();
+    // A busy process may block again before any timer runs, so the end of a roll call does not wait for one.
+    const isAnswered = absent === 0 && this.#reported.absent > 0;
+    if (pausedAt !== this.#reported.pausedAt || isAnswered) this.#reportMissing(soon - ANSWERED_MS);
+    else if (changes !== this.#reported.changes || this.#vouched.size > 0)
+      this.#report.ringBy(this.#reported.at + REPORT_EVERY_MS);
   }
 
   #reportMissing(now: number): void {
-    const { changes, pausedAt } = this.#swim();
+    const { absent, changes, pausedAt } = this.#swim();
+    const vouched = [...this.#vouched];
+    this.#vouched.clear();
     const hasPaused = pausedAt !== this.#reported.pausedAt;
-    this.#reported = { changes, at: now, pausedAt };
-    this.#context.onMissing?.(this.#swim().missing(), hasPaused ? pausedAt : undefined);
+    this.#reported = { changes, absent, at: now, pausedAt };
+    const missing = this.#swim().missing();
+    // An excuse postpones the report, but not the absence. The times for which the node may go on count from that.
+    const excusedAt = Math.min(...missing.map((id) => this.#swim().excusedAt(id) ?? Infinity));
+    const since = Math.min(excusedAt, (hasPaused ? pausedAt : undefined) ?? Infinity);
+    this.#context.onMissing?.(missing, since === Infinity ? undefined : since);
+    if (vouched.length > 0) this.#context.onVouched?.(vouched);
   }
 }

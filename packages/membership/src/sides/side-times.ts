@@ -1,4 +1,4 @@
-import type { SwimOptions } from "@rollcall/swim";
+import { type SwimOptions, swimNoticeMs } from "@rollcall/swim";
 
 /** The times by which the sides of a partition keep out of each other's way, in milliseconds. */
 export interface SideTimes {
@@ -15,9 +15,8 @@ export interface SideTimes {
 const LEAST_NOTICE_MS = 4_000;
 
 /** With the preset `lan`: 4 s to notice, 2.5 s to wait for the network, 1 s to stop, and a margin of 1 s. */
-export function sideTimes({ probeIntervalMs, probesAtOnce }: SwimOptions): SideTimes {
-  // One of two consecutive rounds has a pair across the partition. The roll call takes the rest.
-  const noticeMs = Math.max(LEAST_NOTICE_MS, (2 * probesAtOnce + 4) * probeIntervalMs);
+export function sideTimes(options: SwimOptions): SideTimes {
+  const noticeMs = Math.max(LEAST_NOTICE_MS, swimNoticeMs(options));
   return { noticeMs, holdMs: (5 / 8) * noticeMs, stopMs: noticeMs / 4, takeoverMs: (17 / 8) * noticeMs };
 }
 

@@ -1,4 +1,5 @@
 import { KIND, NO_UPDATES, STATUS } from "../messages/message.js";
+import type { SwimOptions } from "../options/options.js";
 import { type Context, listenTo, sendPing } from "../state/context.js";
 import type { Member } from "../state/member.js";
 import type { MemberStates } from "../state/member-states.js";
@@ -19,12 +20,26 @@ const ILL = 2;
 /** Number of probe intervals after a sample in which the doubts of other members start no further one. */
 const QUIET_INTERVALS = 4;
 
+/**
+ * A node misses a member this soon after it was cut off from its cluster, in milliseconds. One of two consecutive rounds
+ * has a pair across the partition. The roll call takes the rest.
+ */
+export function noticeMs({ probeIntervalMs, probesAtOnce }: SwimOptions): number {
+  return (2 * probesAtOnce + 4) * probeIntervalMs;
+}
+
 interface Question {
   readonly sequence: number;
   readonly askedAt: number;
+  /** Until when an ack shows that the member is present, by the clock: {@link noticeMs} after the first ping. */
+  readonly provesUntil: number;
+  /** The questions that this one has replaced after a pause, and whose acks may wait in the socket. */
+  earlier: readonly Question[];
   readonly isHeard: () => boolean;
   /** Whether other data is no answer: it may have waited during a stall, or the member may not hear this node. */
   needsAck?: boolean;
+  /** Whether the member was not absent for a time, because it had answered an earlier question. */
+  isExcused?: boolean;
   /** Whether helpers have been asked. */
   isRelayed?: boolean;
 }
@@ -37,14 +52,21 @@ interface Question {
  * silent. So one crashed member, or lost packets, do not make it ask all. A member that is silent when all are
  * asked is *absent*. If some members have answered, they help to probe the absent ones, which are then suspected.
  * If none has, this node is the one that is cut off. It tells no member, and waits for the longest suspicion.
+ *
+ * After a pause of this process, the node asks all, and a member is absent at once. But a busy process pauses again and
+ * again, and may read each ack only after its next pause. So an ack counts for {@link noticeMs} from when its ping was
+ * sent, across pauses. If the network failed right after that ping, the member is absent as soon as in any partition.
  */
 export class RollCall {
   readonly #context: Context;
   readonly #memberStates: MemberStates;
   readonly #open = new Map<Member, Question>();
+  readonly #provenUntil = new WeakMap<Member, number>();
   #step: Timer | undefined;
   #followUp: Timer | undefined;
   #watch: Timer | undefined;
+  /** Marks the members as absent that have answered an earlier question, and not the open one. */
+  #expiry: Timer | undefined;
   #heardAt = 0;
   #sampledAt = Number.NEGATIVE_INFINITY;
   #askedAnewAt = Number.NEGATIVE_INFINITY;
@@ -75,16 +97,44 @@ export class RollCall {
     if (time.now >= this.#askedAnewAt + QUIET_INTERVALS * options.probeIntervalMs) this.askAnew();
   }
 
-  /** The others may have given this node up. All are absent until they answer. */
+  /** The others may have given this node up. All are absent until they answer, unless they have answered just before. */
   askAnew(): void {
+    const { exchanges, time } = this.#context;
     cancel(this.#step);
-    this.#askedAnewAt = this.#context.time.now;
+    cancel(this.#expiry);
+    this.#askedAnewAt = time.now;
     const members = [...this.#context.members].filter(({ status }) => status !== STATUS.unreachable);
     for (const member of members) {
-      this.forget(member);
-      this.#ask(member, undefined).needsAck = true;
+      const open = this.#open.get(member);
+      const earlier = open === undefined ? [] : [...open.earlier, open];
+      const isOver = ({ provesUntil }: Question) => provesUntil <= time.clockNow;
+      for (const { sequence } of earlier.filter(isOver)) exchanges.close(sequence);
+      if (open !== undefined) open.earlier = [];
+      this.#open.delete(member);
+      const question = this.#ask(member, undefined);
+      question.needsAck = true;
+      question.isExcused = open?.isExcused === true;
+      question.earlier = earlier.filter((each) => !isOver(each));
     }
-    this.#markAbsent(members);
+    const isProven = (member: Member) =>
+      time.clockNow < this.provenUntil(member) && !this.#context.members.isAbsent(member);
+    for (const member of members.filter(isProven)) this.#excuse(member);
+    this.#markAbsent(members.filter((member) => !isProven(member)));
+  }
+
+  /** Until when the last ack that a member had to send itself shows that it is present, by the clock. */
+  provenUntil(member: Member): number {
+    return this.#provenUntil.get(member) ?? Number.NEGATIVE_INFINITY;
+  }
+
+  /** If an earlier ack has excused a member that still owes one: when that earlier ping was sent, by the clock. */
+  excusedAt(member: Member): number | undefined {
+    return this.#open.get(member)?.isExcused ? this.provenUntil(member) - noticeMs(this.#context.options) : undefined;
+  }
+
+  /** A member has a new connection. The ping or its ack may have been lost with the old one. */
+  connected(member: Member): void {
+    if (this.#open.get(member)?.needsAck) this.#ask(member, undefined);
   }
 
   /** Asks all members without a sample, and does not pass the doubt on to them. */
@@ -122,8 +172,29 @@ export class RollCall {
     const question = this.#open.get(member);
     if (question === undefined) return;
     this.#open.delete(member);
-    this.#context.exchanges.close(question.sequence);
+    for (const { sequence } of [question, ...question.earlier]) this.#context.exchanges.close(sequence);
     this.#context.members.setAbsent(member, false);
+    if (this.#open.size === 0) cancel(this.#expiry);
+  }
+
+  #acked(member: Member, question: Question, to: "us" | "helper"): void {
+    const isProof = to === "us" && question.needsAck && this.#context.time.clockNow < question.provesUntil;
+    if (isProof) this.#provenUntil.set(member, Math.max(this.provenUntil(member), question.provesUntil));
+    if (question === this.#open.get(member)) this.forget(member);
+    else if (isProof) this.#excuse(member);
+  }
+
+  /** Gives a member one probe interval for the open question, but no time beyond its proof. */
+  #excuse(member: Member): void {
+    const { members, options, time, timerQueue } = this.#context;
+    (this.#open.get(member) as Question).isExcused = true;
+    members.setAbsent(member, false);
+    const at = time.now + Math.min(options.probeIntervalMs, this.provenUntil(member) - time.onClock(time.now));
+    if (this.#expiry?.run !== undefined && this.#expiry.at <= at) return;
+    cancel(this.#expiry);
+    this.#expiry = timerQueue.add(at, () => {
+      this.#markAbsent([...this.#open].flatMap(([silent, { needsAck }]) => (needsAck ? silent : [])));
+    });
   }
 
   #sample(count: number, intervals: number): void {
@@ -166,10 +237,12 @@ export class RollCall {
   }
 
   #ask(member: Member, round: number | undefined): Question {
-    const { exchanges, time } = this.#context;
-    const question = this.#open.get(member) ?? {
-      sequence: exchanges.open({ member, acked: () => this.forget(member), nacked: () => {} }),
+    const { exchanges, options, time } = this.#context;
+    const question: Question = this.#open.get(member) ?? {
+      sequence: exchanges.open({ member, acked: (to) => this.#acked(member, question, to), nacked: () => {} }),
       askedAt: time.now,
+      provesUntil: time.clockNow + noticeMs(options),
+      earlier: [],
       isHeard: listenTo(this.#context, member),
     };
     this.#open.set(member, question);

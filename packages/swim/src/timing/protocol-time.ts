@@ -13,15 +13,21 @@ export interface ProtocolTimeOptions {
 export class ProtocolTime {
   readonly #options: ProtocolTimeOptions;
   #now: number;
+  #clockNow: number;
   #stalledMs = 0;
 
   constructor(now: number, options: ProtocolTimeOptions) {
-    this.#now = now;
+    this.#now = this.#clockNow = now;
     this.#options = options;
   }
 
   get now(): number {
     return this.#now;
+  }
+
+  /** The time of the clock, which goes on during a stall. */
+  get clockNow(): number {
+    return this.#clockNow;
   }
 
   /**
@@ -31,6 +37,7 @@ export class ProtocolTime {
    * @returns the duration of a stall in milliseconds, or 0
    */
   advance(clockNow: number, dueAt: number): number {
+    this.#clockNow = clockNow;
     const lateMs = clockNow - this.onClock(dueAt);
     const stalled = lateMs > this.#options.stallThresholdMs;
     if (stalled) this.#stalledMs += lateMs + this.#options.listenMs;
