@@ -194,6 +194,7 @@ export class ClusterShell implements Joiner, MembershipView {
       isFilling: () => table.isFilling,
       onReachability: (nodeId, reachability) => this.core.setReachability(nodeId, reachability),
       onMissing: (nodeIds, pausedAt) => this.core.setMissing(nodeIds, pausedAt),
+      onVouched: (nodeIds) => this.#keeper?.note({ kind: "acked", nodeIds }),
     });
     this.refusals = new Refusals({
       clock,

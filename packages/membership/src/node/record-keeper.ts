@@ -139,7 +139,7 @@ export class RecordKeeper implements Arbiter {
   /** Passes an input on, and lets the core decide again. @throws Error if a later release has sent a record */
   note(input: RecordInput): void {
     this.#step(input);
-    if (input.kind === "message" || "request" in input) this.#context.core.recordChanged();
+    if (input.kind === "message" || input.kind === "acked" || "request" in input) this.#context.core.recordChanged();
   }
 
   /** Must be called when this node has left. Resolves when it has nothing more to write, or is stopped. */

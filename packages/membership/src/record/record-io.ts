@@ -62,6 +62,8 @@ export type RecordInput =
   /** The node is about to decide whether it may run its instances, by `confirmedUntil`. */
   | { readonly kind: "confirm" }
   | { readonly kind: "message"; readonly from: UniqueNode; readonly message: RecordMessage }
+  /** These members were absent, and have themselves answered a recent ping. No member does that for a node that is down. */
+  | { readonly kind: "acked"; readonly nodeIds: readonly string[] }
   | { readonly kind: "dialled"; readonly nodeId: string; readonly presence: Presence }
   | { readonly kind: "connectionLost"; readonly nodeId: string }
   /** Another process has the address of a member. */

@@ -181,6 +181,10 @@ export class RecordMachine {
         this.#receive(input.from, input.message, now);
         this.#wakeBy(now);
         break;
+      case "acked":
+        // An ack says what a `vouch` says. A busy node would read a `vouch` too late.
+        for (const id of input.nodeIds) this.#confirmation.vouched(id, now, now);
+        break;
       case "dialled":
         if (succession.predecessors.dialled(input.nodeId, input.presence)) this.#wakeBy(now);
         break;
