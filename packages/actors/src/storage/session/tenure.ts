@@ -59,6 +59,8 @@ export class Tenure {
   #attempt: Promise<void> | undefined;
   #awaited: PromiseWithResolvers<Term> | undefined;
   #neededUntil = -Infinity;
+  /** Whether the present request has outlasted a pause. */
+  #hasPaused = false;
   #isStopped = false;
 
   constructor(context: TenureContext) {
@@ -67,8 +69,10 @@ export class Tenure {
     this.#next = new Alarm(clock, () => this.#proceed());
     const pauses = new PauseDetector(STALL_MS);
     this.#late = new Alarm(clock, (now, dueAt) => {
-      // The response may be waiting to be read.
-      if (pauses.check(now, dueAt) > 0) this.#late.ringAt(now + this.#trustMs);
+      // After one pause, the response may be waiting to be read. After two, this node is too busy for the store.
+      const isExcused = pauses.check(now, dueAt) > 0 && !this.#hasPaused;
+      this.#hasPaused = true;
+      if (isExcused) this.#late.ringAt(now + this.#trustMs);
       else this.#noteUnavailable();
     });
   }
@@ -233,6 +237,7 @@ export class Tenure {
   }
 
   async #watched<Result>(request: Promise<Result>): Promise<Result> {
+    this.#hasPaused = false;
     this.#late.ringAt(this.#context.node.clock.now() + this.#trustMs);
     try {
       return await request;

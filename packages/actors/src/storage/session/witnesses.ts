@@ -1,4 +1,5 @@
 import { Alarm } from "@rollcall/core";
+import { PauseDetector } from "@rollcall/core/internal";
 import type { ClusterChange } from "@rollcall/membership";
 import { isLiving } from "@rollcall/membership/internal";
 import type { ActorServices } from "../../lifecycle/actor-services.js";
@@ -10,7 +11,7 @@ import { RENEW_MS, TRUST_MS } from "./tenure.js";
 const TOPIC = "$tenure";
 /** The time between two questions to a member, in milliseconds. */
 const ASK_EVERY_MS = 250;
-/** A response says how things stand for this long, in milliseconds. */
+/** A response says how things stand for this long, in milliseconds in which this process runs. */
 const FRESH_MS = 2_000;
 /** How often this node reads the record of a member that cannot renew it, in milliseconds. */
 const WATCH_EVERY_MS = 4_000;
@@ -21,7 +22,12 @@ const LAST_WORD_MS = 5_000;
 type Reach = "works" | "unavailable" | "unknown";
 
 type Message =
-  | { readonly kind: "question"; readonly tenants: readonly string[] }
+  | {
+      readonly kind: "question";
+      readonly tenants: readonly string[];
+      /** Set if the node has just been blocked: for how long, in milliseconds. Its next question may be late, too. */
+      readonly blockedMs?: number;
+    }
   | {
       readonly kind: "response";
       readonly reach: readonly (readonly [string, Reach])[];
@@ -31,9 +37,9 @@ type Message =
 /** A member, as this node has asked it. */
 interface Witness {
   /** When the question was sent that has no response yet, and the tenants in it. */
-  open: { readonly at: number; readonly tenants: ReadonlySet<string> } | undefined;
+  open: { readonly at: number; readonly blockedSumMs: number; readonly tenants: ReadonlySet<string> } | undefined;
   reach: ReadonlyMap<string, Reach>;
-  /** When the question to which that is the response was sent. */
+  /** When the question to which that is the response was sent, less all blocks until then. */
   askedAt: number;
   /** By store, when the last question was sent to which it has said that it cannot take anything there. */
   readonly vouchedAt: Map<StoreSession, number>;
@@ -57,11 +63,14 @@ export class Witnesses {
   readonly #promisedAt = new Map<string, Map<string, number>>();
   /** When a member last went down that may have taken slots. Only a renewal shows that it has not. */
   #lostAt = -Infinity;
+  /** The sum of the blocks that have delayed ticks. A busy process has only one tick after each block. */
+  #blockedSumMs = 0;
 
   constructor(services: ActorServices, sessions: () => Iterable<StoreSession>) {
     this.#services = services;
     this.#sessions = sessions;
-    this.#alarm = new Alarm(services.node.clock, (now) => this.#tick(now));
+    const pauses = new PauseDetector(ASK_EVERY_MS);
+    this.#alarm = new Alarm(services.node.clock, (now, dueAt) => this.#tick(now, pauses.check(now, dueAt)));
     this.#send = services.connect(TOPIC, {
       receive: (from, message) => this.#receive(from, message as Message),
       // It has no store.
@@ -110,8 +119,9 @@ export class Witnesses {
     return mayHaveRival || vouchedAt < this.#now() - LAST_WORD_MS;
   }
 
-  #tick(now: number): void {
+  #tick(now: number, blockedMs: number): void {
     const { members, self } = this.#services.node;
+    this.#blockedSumMs += blockedMs;
     const troubled = [...this.#sessions()].filter(({ aside, tenants, tenure }) => {
       return aside.size > 0 || (tenure.isUnavailable && tenants.size > 0);
     });
@@ -121,11 +131,19 @@ export class Witnesses {
       const witness = node.id === self.id ? undefined : this.#witnessOf(node.id);
       // One question at a time, so that a response belongs to a known one.
       if (witness === undefined || witness.open !== undefined) continue;
-      if (this.#send(node.id, { kind: "question", tenants: [...tenants] })) witness.open = { at: now, tenants };
+      const open = { at: now, blockedSumMs: this.#blockedSumMs, tenants };
+      if (
+        this.#send(node.id, {
+          kind: "question",
+          tenants: [...tenants],
+          ...(blockedMs > 0 && { blockedMs: Math.ceil(blockedMs) }),
+        })
+      )
+        witness.open = open;
     }
     for (const session of troubled) {
       this.#extendTrust(session);
-      for (const owner of session.tenants) if (!session.isRefused(owner)) this.#review(session, owner, now);
+      for (const owner of session.tenants) if (!session.isRefused(owner)) this.#review(session, owner, now, blockedMs);
     }
     this.#alarm.ringAt(now + ASK_EVERY_MS);
   }
@@ -138,14 +156,14 @@ export class Witnesses {
   }
 
   #receive(from: string, message: Message): void {
-    if (message.kind === "question") this.#respond(from, new Set(message.tenants));
+    if (message.kind === "question") this.#respond(from, new Set(message.tenants), message.blockedMs);
     const witness = this.#witnesses.get(from);
     if (message.kind !== "response" || witness?.open === undefined) return;
-    const { at, tenants } = witness.open;
+    const { at, blockedSumMs, tenants } = witness.open;
     const reach = new Map(message.reach);
     witness.open = undefined;
     witness.reach = reach;
-    witness.askedAt = at;
+    witness.askedAt = at - blockedSumMs;
     const isPromised = ({ name }: LockOwner) => tenants.has(name) && cannotTake(reach, name);
     for (const session of this.#sessions()) {
       if (message.mayHaveRival || ![...session.tenants].every(isPromised)) continue;
@@ -155,7 +173,7 @@ export class Witnesses {
     }
   }
 
-  #respond(to: string, asked: ReadonlySet<string>): void {
+  #respond(to: string, asked: ReadonlySet<string>, blockedMs = 0): void {
     const { self, standing } = this.#services.node;
     if (standing(to) !== "member" || standing(self.id) !== "member") return;
     const reach: [string, Reach][] = [];
@@ -165,7 +183,8 @@ export class Witnesses {
       // Its tenure has then expired when it gives its keys up.
       if (works) session.watch(to, WATCH_EVERY_MS);
       for (const owner of [...tenants].filter((each) => asked.has(each.name) && !session.isRefused(each))) {
-        tenure.probe(2 * RENEW_MS);
+        // A busy node reads this response after its next block, and asks again after the block that follows.
+        tenure.probe(Math.min(2 * RENEW_MS + 3 * blockedMs, TRUST_MS.most));
         if (!tenure.isUnavailable) reach.push([owner.name, works && !aside.has(owner) ? "works" : "unknown"]);
         else if (!aside.has(owner)) reach.push([owner.name, "unavailable"]);
       }
@@ -193,7 +212,7 @@ export class Witnesses {
     term.trustUntil(vouchedAt + TRUST_MS.least);
   }
 
-  #review(session: StoreSession, owner: LockOwner, now: number): void {
+  #review(session: StoreSession, owner: LockOwner, now: number, blockedMs: number): void {
     const { aside, requests, tenure } = session;
     const { logger } = this.#services.node;
     const { name } = owner;
@@ -208,9 +227,13 @@ export class Witnesses {
       logger.info(details, "this node takes its share of the keys again");
       session.cordon(owner, false);
     } else if (tenure.isUnavailable) {
-      const isAlone = witnesses.some(({ askedAt, reach }) => reach.get(name) === "works" && now < askedAt + FRESH_MS);
-      if (!isAlone || !timer.add(ASK_EVERY_MS, now)) return;
-      const advice = "Check its network and its credentials";
+      const freshSince = now - this.#blockedSumMs - FRESH_MS;
+      const isAlone = witnesses.some(({ askedAt, reach }) => reach.get(name) === "works" && askedAt > freshSince);
+      // A node can be too busy to finish any request within its timeout. Its blocks are its own fault, and so they count
+      // before any member has responded.
+      const ownMs = blockedMs + (isAlone ? ASK_EVERY_MS : 0);
+      if (ownMs === 0 || !timer.add(ownMs, now) || !isAlone) return;
+      const advice = "Check its network and its credentials, and look for a blocked event loop";
       logger.warn(details, `this node cannot use the store and other nodes can, so it gives them its keys. ${advice}`);
       session.cordon(owner, true);
     }

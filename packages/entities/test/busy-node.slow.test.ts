@@ -1,0 +1,228 @@
+import { type ClusterSystem, keepMajority, leaseMajority } from "@rollcall/cluster";
+import { DistributedActor } from "@rollcall/cluster/actors";
+import { sleep } from "@rollcall/core";
+import type { Store } from "@rollcall/core/store";
+import { SimulatedCluster } from "@rollcall/testkit";
+import { describe, expect, it } from "vitest";
+import { entities, type Placement } from "../src/index.js";
+
+const STRATEGIES = { "a backend": undefined, keepMajority, leaseMajority };
+type Strategy = keyof typeof STRATEGIES;
+
+const ON_FIRST: Placement = { name: "first", choose: (_, nodes) => nodes[0] as (typeof nodes)[0] };
+/** A gap that is shorter than any round trip, as with `setImmediate` between two blocks. In milliseconds. */
+const ONE_TURN = 0.01;
+
+/** Nodes with stored entities and a singleton, which all run on the first node. The last node calls them. */
+class BusyWorld extends SimulatedCluster {
+  /** What the instances have done, in order. */
+  readonly events: { readonly what: "start" | "call" | "stop"; readonly host: string; readonly at: number }[] = [];
+  /** The number of round trips of a commit. */
+  roundTrips = 1;
+  readonly callers: Record<"write" | "read" | "singleton", () => Promise<unknown>>[] = [];
+  #isBusy = true;
+
+  constructor(strategy: Strategy) {
+    const downing = STRATEGIES[strategy];
+    super({
+      // Frames on two connections then arrive in the order in which they were sent, as on one machine.
+      latencyMs: [0.5, 0.5],
+      ...(downing ? { discovery: true, leases: true } : { backend: true }),
+      configure(settings) {
+        settings.leadership.minimumMembers = 1;
+        if (downing) settings.downing = downing();
+      },
+    });
+  }
+
+  async form(size: number): Promise<[ClusterSystem, ...ClusterSystem[]]> {
+    while (this.systems.length < size) await this.#add();
+    await this.clock.advance(6_000);
+    expect(await this.failures(500)).toEqual({});
+    this.events.length = 0;
+    return this.systems as [ClusterSystem];
+  }
+
+  /** Blocks the event loop of a node again and again. Its timers run first after each block, as in Node.js. */
+  block(system: ClusterSystem, blockMs: number, gapMs: number): void {
+    if (!this.#isBusy) return;
+    this.clockOf(system).freeze();
+    this.clock.schedule(blockMs, () => {
+      this.clockOf(system).thaw("timers");
+      this.clock.schedule(gapMs, () => this.block(system, blockMs, gapMs));
+    });
+  }
+
+  /** Makes each kind of call twice a second. @returns the number of failed calls of each kind */
+  async failures(forMs: number): Promise<Record<string, number>> {
+    const failed: Record<string, number> = {};
+    const count = (kind: string) => {
+      failed[kind] = (failed[kind] ?? 0) + 1;
+    };
+    const caller = this.clockOf(this.systems.at(-1) as ClusterSystem);
+    for (let ms = 0; ms < forMs; ms += 500) {
+      for (const [kind, call] of Object.entries(this.callers.at(-1) ?? {}))
+        caller.whenRunning(() => void call().catch(() => count(kind)));
+      await this.clock.advance(500);
+    }
+    await this.clock.advance(12_000);
+    return failed;
+  }
+
+  override async [Symbol.asyncDispose](): Promise<void> {
+    this.#isBusy = false;
+    for (const system of this.running) this.kill(system);
+  }
+
+  async #add(): Promise<void> {
+    const system = await this.start();
+    const { host } = system.cluster.self;
+    const note = (what: "start" | "call" | "stop") => void this.events.push({ what, host, at: this.clock.now() });
+    class Counter extends DistributedActor.with("add", "read") {
+      add() {
+        this.context.storage.set("count", this.read() + 1);
+      }
+      read() {
+        return this.context.storage.get<number>("count") ?? 0;
+      }
+    }
+    class Single extends DistributedActor.with("work") {
+      onActivate() {
+        note("start");
+      }
+      work() {
+        note("call");
+      }
+      override onStop() {
+        note("stop");
+      }
+    }
+    await this.clock.settle(system.cluster.joined());
+    const counters = entities(system).host("counter", {
+      actor: Counter,
+      store: this.#storeFor(system),
+      placement: ON_FIRST,
+    });
+    const single = system.singleton.host("single", Single);
+    this.callers.push({
+      write: () => counters.get("a").add(),
+      read: () => counters.get("b").read(),
+      singleton: () => single.work(),
+    });
+  }
+
+  #storeFor(system: ClusterSystem): Store {
+    const { claim, commit, due, keys, peek, read } = this.storeOf(system);
+    const slowly: Store["commit"] = async (writes, request) => {
+      for (let trip = 1; trip < this.roundTrips; trip++) await sleep(this.clockOf(system), 1);
+      return await commit(writes, request);
+    };
+    return { name: "test", claim, commit: slowly, due, keys, ...(peek && { peek }), ...(read && { read }) };
+  }
+}
+
+describe.each(Object.keys(STRATEGIES) as Strategy[])("with %s", (strategy) => {
+  it.each([
+    [2, 2_000, 30],
+    [3, 1_000, 5],
+    [3, 2_000, 5],
+    [3, 3_000, 200],
+    [5, 2_000, 30],
+    [3, 4_500, 30],
+  ])(
+    "one of %i nodes that blocks for %i ms with gaps of %i ms serves all calls, and stops no instance",
+    async (size, blockMs, gapMs) => {
+      await using world = new BusyWorld(strategy);
+      const [busy] = await world.form(size);
+      world.block(busy, blockMs, gapMs);
+      expect(await world.failures(30_000)).toEqual({});
+      expect(world.events.filter(({ what }) => what !== "call")).toEqual([]);
+    },
+  );
+
+  it("a node that has one turn of its event loop between blocks of 2 s keeps serving its singleton", async () => {
+    await using world = new BusyWorld(strategy);
+    const [busy] = await world.form(3);
+    world.block(busy, 2_000, ONE_TURN);
+    // It can learn only after its second block that the members have responded, and may stop its instances once.
+    await world.clock.advance(10_000);
+    world.events.length = 0;
+    expect((await world.failures(30_000)).singleton).toBeUndefined();
+    expect(world.events.filter(({ what }) => what !== "call")).toEqual([]);
+  });
+
+  it("three nodes that all block for 2 s at different times serve all calls, and stay members", async () => {
+    await using world = new BusyWorld(strategy);
+    for (const system of await world.form(3)) {
+      world.block(system, 2_000, 30);
+      await world.clock.advance(370);
+    }
+    await world.clock.advance(10_000);
+    expect([await world.failures(30_000), world.running.length]).toEqual([{}, 3]);
+  });
+
+  it.each([
+    [1_500, 30],
+    [2_000, ONE_TURN],
+    [3_000, 30],
+    [3_500, 200],
+    [20_000, 30],
+  ])(
+    "a node that blocks for %i ms with gaps of %d ms and is cut off begins no call once another node has its singleton",
+    async (blockMs, gapMs) => {
+      await using world = new BusyWorld(strategy);
+      const [busy, ...others] = await world.form(3);
+      const { host } = busy.cluster.self;
+      const callOwn = () => {
+        world.callers[0]?.singleton().catch(() => {});
+        world.clockOf(busy).schedule(100, callOwn);
+      };
+      callOwn();
+      world.block(busy, blockMs, gapMs);
+      await world.clock.advance(Math.min(6 * (blockMs + gapMs), 15_000) + 1);
+      world.network.partition(
+        [host],
+        others.map(({ cluster }) => cluster.self.host),
+      );
+      await world.clock.advance(60_000);
+      const taken = world.events.findIndex((event) => event.what === "start" && event.host !== host);
+      expect(taken).toBeGreaterThan(0);
+      expect(world.events.slice(taken).filter((event) => event.host === host && event.what !== "stop")).toEqual([]);
+    },
+  );
+});
+
+describe.each(["a backend", "leaseMajority"] as const)("with %s and two nodes", (strategy) => {
+  it.each([[[3_200]], [[1_600, 1_900]], [[3_900]]])(
+    "a node that loses all connections between two blocks, and then blocks for %j ms, stops before the other one starts",
+    async (blocks) => {
+      await using world = new BusyWorld(strategy);
+      const [busy, other] = (await world.form(2)) as [ClusterSystem, ClusterSystem];
+      const [host, otherHost] = [busy.cluster.self.host, other.cluster.self.host];
+      const pause = async (ms: number) => {
+        world.pause(busy, ms);
+        await world.clock.advance(ms + 30);
+      };
+      await pause(2_000);
+      world.network.partition([host], [otherHost]);
+      world.leases.cutOff([host]);
+      for (const ms of blocks) await pause(ms);
+      await world.clock.advance(60_000);
+      expect(world.events).toMatchObject([
+        { what: "stop", host },
+        { what: "start", host: otherHost },
+      ]);
+      // An instance may take a second to stop.
+      expect((world.events[1]?.at ?? 0) - (world.events[0]?.at ?? 0)).toBeGreaterThan(1_000);
+    },
+  );
+});
+
+it("a node that is too busy to finish a request to the store gives its stored keys to another node", async () => {
+  await using world = new BusyWorld("a backend");
+  const [busy] = await world.form(2);
+  world.roundTrips = 4;
+  world.block(busy, 2_000, ONE_TURN);
+  await world.failures(25_000);
+  expect([await world.failures(30_000), world.running.length]).toEqual([{}, 2]);
+});
