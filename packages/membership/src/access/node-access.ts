@@ -6,6 +6,7 @@ import {
   decodeHandshake,
   type HandshakeMessage,
   type Offer,
+  type Reject,
   withFallback,
 } from "../connections/handshake/handshake-message.js";
 import {
@@ -20,11 +21,10 @@ import type { Logger } from "../logging/logger.js";
 import { addressKey, type UniqueNode } from "../members/node.js";
 import { AccessClient } from "./access-client.js";
 import { type AccessRules, type Credential, Credentials, NOTHING, type Proof } from "./credentials.js";
+import { DialAttempts } from "./dial-attempts.js";
+import { isNewAt, refuseAsNew } from "./new-process.js";
 import { OlderNodes, READS_ACCESS } from "./older-nodes.js";
 import { LACKS_GENERATED_SECRET, PeerChecks } from "./peer-checks.js";
-
-/** The refusals that an outdated access record can cause. */
-const MAYBE_OUTDATED: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "UNVERIFIED", "WRONG_CLUSTER"]);
 
 /** How long a node forms no cluster after `UNVERIFIED`, in milliseconds. It outlasts the backoff of joins. */
 const PUT_OFF_MS = 5_000;
@@ -114,27 +114,17 @@ export class NodeAccess implements Authentication {
     if (this.obstacle !== undefined && !(await this.client?.refresh(this.#waitMs))) {
       throw new ClusterError("HANDSHAKE_FAILED", `No handshake is possible yet, because ${this.obstacle?.because}.`);
     }
-    const tried = new Set<Authentication>();
-    let hasFallback = false;
-    let mayBeOutdated = this.client !== undefined;
+    const attempts = new DialAttempts(this.client !== undefined);
     return {
       dial: (binding) => {
-        const all = this.#towards(to, targetId, binding);
-        const [credential = all[0] as Credential, next] = all.filter((each) => !tried.has(each.authentication));
-        tried.add(credential.authentication);
-        hasFallback = next !== undefined;
-        return this.#dialWith(credential, binding, hasFallback || mayBeOutdated);
+        const credential = attempts.begin(this.#towards(to, targetId, binding));
+        return this.#dialWith(credential, binding, attempts.hasFallback);
       },
-      triesAgain: async ({ code, reason }) => {
-        if (code === "WRONG_TARGET" && targetId !== undefined && reason === isNewAt(to))
-          this.#context.onReplaced(targetId, to);
-        if (code === "UNVERIFIED") this.#putOff = { address: addressKey(to), reason, at: this.#context.clock.now() };
-        if (code === "UNAUTHENTICATED" && hasFallback) return true;
-        if (!mayBeOutdated || !MAYBE_OUTDATED.has(code)) return false;
-        mayBeOutdated = false;
-        tried.clear();
-        await this.client?.refresh(this.#waitMs);
-        return true;
+      triesAgain: async (rejection) => {
+        this.#noteRefusal(to, targetId, rejection);
+        const retry = attempts.refused(rejection.code);
+        if (retry === "read-record") await this.client?.refresh(this.#waitMs);
+        return retry !== "none";
       },
     };
   }
@@ -158,7 +148,7 @@ export class NodeAccess implements Authentication {
       read: (frame) => session.read(frame),
       readFirst: async (frame) => {
         if (this.#isOnlyGenerated && this.obstacle !== undefined && !(await this.client?.refresh(this.#waitMs))) {
-          return unread("WRONG_TARGET", isNewAt(self));
+          return refuseAsNew(self);
         }
         let message = open(frame);
         const mayBeNewer = message.kind === "unread" && !this.#rules.isSecretRequired;
@@ -166,7 +156,7 @@ export class NodeAccess implements Authentication {
           message = open(frame);
         }
         if (message.kind === "offer" && this.obstacle !== undefined && (message.targetId ?? self.id) !== self.id) {
-          return unread("WRONG_TARGET", isNewAt(self));
+          return refuseAsNew(self);
         }
         if (message.kind === "offer") return await this.#check(message, credential.proof);
         // Without a proof, a peer must not be able to say that this node has been removed.
@@ -179,6 +169,13 @@ export class NodeAccess implements Authentication {
   get #isOnlyGenerated(): boolean {
     const { isGenerated, isTlsMutual, secrets } = this.#rules;
     return isGenerated && !isTlsMutual && secrets.length === 0;
+  }
+
+  #noteRefusal(to: Endpoint, targetId: string | undefined, rejection: Reject): void {
+    const { clock, onReplaced } = this.#context;
+    const { code, reason } = rejection;
+    if (targetId !== undefined && isNewAt(to, rejection)) onReplaced(targetId, to);
+    if (code === "UNVERIFIED") this.#putOff = { address: addressKey(to), reason, at: clock.now() };
   }
 
   async #check(message: Offer | Accept, proof: Proof): Promise<HandshakeMessage | Unread> {
@@ -225,11 +222,6 @@ export class NodeAccess implements Authentication {
       },
     };
   }
-}
-
-/** Part of the protocol: the peer compares the whole string. */
-function isNewAt(advertised: Endpoint): string {
-  return `the process at ${addressKey(advertised)} is new, and waits for its database`;
 }
 
 function isFromDatabase({ proof }: Credential): boolean {

@@ -89,6 +89,8 @@ export interface Reject {
   readonly reason: string;
   /** With `TOMBSTONED`: the refusing node and its cluster. */
   readonly by?: Accuser;
+  /** With `WRONG_TARGET`: the advertised address of a new process that waits for its database. Older nodes send none. */
+  readonly newAt?: string;
 }
 
 /** Any other message, encrypted and authenticated with the secret; see `secret-seal.ts`. */
@@ -145,8 +147,8 @@ function toFields(message: HandshakeMessage): object {
     case "confirm":
       return { use: message.use };
     case "reject": {
-      const { by, code, reason } = message;
-      return { code, reason, by: by && writeAccuser(by) };
+      const { by, code, newAt, reason } = message;
+      return { code, reason, by: by && writeAccuser(by), newAt };
     }
     case "sealed": {
       const [nonce, body, proof] = [message.nonce, message.body, message.proof].map(toBase64);
@@ -183,7 +185,8 @@ function fromFields(fields: Record<string, unknown>): HandshakeMessage | undefin
       const reason = String(fields.reason)
         .slice(0, 1_000)
         .replace(/\p{Cc}+/gu, " ");
-      return { kind: "reject", code: fields.code as RejectionCode, reason, ...(by && { by }) };
+      const newAt = typeof fields.newAt === "string" && { newAt: fields.newAt };
+      return { kind: "reject", code: fields.code as RejectionCode, reason, ...(by && { by }), ...newAt };
     }
     case "sealed": {
       const { scheme, nonce, body, proof } = fields;
