@@ -1,6 +1,6 @@
 import { canonicalHost, checkValues, describeValue, listNames } from "@rollcall/core";
 import { ClusterError, type Logger } from "@rollcall/membership";
-import { checkSecret, isSystemName } from "@rollcall/membership/internal";
+import { checkSecret, invalidSetting, isSystemName } from "@rollcall/membership/internal";
 import { resolveSwimOptions } from "@rollcall/swim";
 import { choiceFault, choiceOf } from "./host-choice.js";
 import { A_LEASE, hasMethods, RULES, type Rules } from "./setting-rules.js";
@@ -98,5 +98,5 @@ function checkLeases({ downing, formation, lease }: ClusterSettings): void {
 }
 
 function invalid(name: string, wanted: string, shown: string): ClusterError {
-  return new ClusterError("INVALID_SETTING", `${name} is ${shown || "invalid"}; it has to be ${wanted}.`);
+  return invalidSetting(name, `${name} is ${shown || "invalid"}; it has to be ${wanted}.`);
 }

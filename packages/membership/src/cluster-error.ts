@@ -54,6 +54,20 @@ export function isClusterError(value: unknown): value is ClusterError {
   return typeof value === "object" && value !== null && (value as Record<symbol, unknown>)[MARK] === true;
 }
 
+const SETTINGS = new WeakMap<object, string>();
+
+/** An `INVALID_SETTING` that remembers its setting. @param setting its path, such as `settings.node.host` */
+export function invalidSetting(setting: string, message: string, options?: { readonly cause?: unknown }): ClusterError {
+  const error = new ClusterError("INVALID_SETTING", message, options);
+  SETTINGS.set(error, setting);
+  return error;
+}
+
+/** The path of the setting, if {@link invalidSetting} has made the error. */
+export function settingOf(error: ClusterError): string | undefined {
+  return SETTINGS.get(error);
+}
+
 /** @throws ClusterError `INVALID_SETTING`, with the method and its argument, unless `holds` */
 export function requireArgument(method: string, name: string, value: unknown, holds: boolean, wanted: string): void {
   if (!holds)

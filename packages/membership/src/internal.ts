@@ -5,7 +5,7 @@
  */
 export type { AccessRules } from "./access/credentials.js";
 export type { NodeAccess } from "./access/node-access.js";
-export { requireArgument } from "./cluster-error.js";
+export { invalidSetting, requireArgument, settingOf } from "./cluster-error.js";
 export { encodeHandshake, isMetadata, MAX_METADATA_BYTES } from "./connections/handshake/handshake-message.js";
 export { reject } from "./connections/handshake/offer-checks.js";
 export { lacks, type ProtocolFeature, supports } from "./connections/handshake/protocol-features.js";

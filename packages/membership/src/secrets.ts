@@ -1,11 +1,12 @@
 import { fileError, secretText } from "@rollcall/core";
-import { ClusterError } from "./cluster-error.js";
+import { invalidSetting } from "./cluster-error.js";
 
 /** One secret, or several accepted ones, of which a node uses the first to prove itself. Each may be in a file. */
 export type Secret = OneSecret | readonly OneSecret[];
 
 type OneSecret = string | Uint8Array | SecretFile;
 
+const SETTING = "settings.secret";
 const MIN_SECRET_BYTES = 16;
 const MAX_SECRET_BYTES = 1_024;
 /** Sixteen random hexadecimal digits have fewer different ones only once in two million times. */
@@ -17,7 +18,7 @@ export function checkSecret(secret: unknown): void {
   if (secret === undefined) return;
   const secrets: readonly unknown[] = Array.isArray(secret) ? secret : [secret];
   if (secrets.length === 0 || secrets.length > MAX_SECRETS) {
-    fail("settings.secret", `lists ${secrets.length} secrets; 1 to ${MAX_SECRETS} can be accepted at once`);
+    fail(SETTING, `lists ${secrets.length} secrets; 1 to ${MAX_SECRETS} can be accepted at once`);
   }
   for (const [at, each] of secrets.entries()) {
     if (!isSecretFile(each)) checkBytes(nameOf(secret, at), each);
@@ -39,7 +40,7 @@ export async function readSecrets(secret: Secret): Promise<(string | Uint8Array)
 }
 
 function nameOf(secret: unknown, at: number): string {
-  return Array.isArray(secret) ? `settings.secret[${at}]` : "settings.secret";
+  return Array.isArray(secret) ? `${SETTING}[${at}]` : SETTING;
 }
 
 function checkBytes(name: string, secret: unknown): void {
@@ -48,7 +49,7 @@ function checkBytes(name: string, secret: unknown): void {
   const bytes = Buffer.from(secret as Uint8Array);
   if (looksLikePath(bytes.toString())) {
     const message = `${name} is the path of a file, not what is in it. Set it to { file: … } with that path.`;
-    throw new ClusterError("INVALID_SETTING", message);
+    throw invalidSetting(SETTING, message);
   }
   if (bytes.length < MIN_SECRET_BYTES) {
     fail(name, `has ${bytes.length} bytes; with fewer than ${MIN_SECRET_BYTES} it could be guessed`);
@@ -59,7 +60,7 @@ function checkBytes(name: string, secret: unknown): void {
 
 function fail(name: string, why: string): never {
   const how = "Make one with `openssl rand -base64 32`, and give it to every node";
-  throw new ClusterError("INVALID_SETTING", `${name} ${why}. ${how}.`);
+  throw invalidSetting(SETTING, `${name} ${why}. ${how}.`);
 }
 
 /** A file that contains only a secret. A line break at its end and a byte order mark are ignored. */
@@ -83,7 +84,7 @@ async function readSecretFile(setting: string, { file }: SecretFile): Promise<st
     return isUtf8(bytes) || UTF16.test(bytes.toString("hex", 0, 2)) ? secretText(bytes) : bytes;
   } catch (error) {
     const cause = fileError(error);
-    throw new ClusterError("INVALID_SETTING", `${setting}.file cannot be read: ${cause.message}.`, { cause });
+    throw invalidSetting(SETTING, `${setting}.file cannot be read: ${cause.message}.`, { cause });
   }
 }
 

@@ -1,5 +1,5 @@
 import { ClusterError } from "@rollcall/membership";
-import { checkSecret } from "@rollcall/membership/internal";
+import { checkSecret, settingOf } from "@rollcall/membership/internal";
 import type { UsedBackend } from "../backend/use-backend.js";
 
 /** `${NAME}`, `$(command)`, `$NAME`, `%NAME%`, `{{ name }}`, `<name>`, and references to secret stores. */
@@ -28,9 +28,12 @@ export function secretsIn(value: string): string[] {
 
 /** Adds the name of the variable to the error of a setting that comes from one. */
 export function namingVariables(error: unknown, { secretVariable, settings }: UsedBackend): unknown {
-  if (!(error instanceof ClusterError) || error.code !== "INVALID_SETTING") return error;
-  const setting = /^(?:What )?settings\.(secret|transition)\b/.exec(error.message)?.[1] ?? "";
-  const variable = setting === "secret" ? secretVariable : settings.includes(setting) && "ROLLCALL_TRANSITION";
+  if (!(error instanceof ClusterError)) return error;
+  const variables: Record<string, string | undefined> = {
+    "settings.secret": secretVariable,
+    "settings.transition": settings.includes("transition") ? "ROLLCALL_TRANSITION" : undefined,
+  };
+  const variable = variables[settingOf(error) ?? ""];
   return variable ? new ClusterError(error.code, `${variable} is unusable: ${error.message}`) : error;
 }
 
