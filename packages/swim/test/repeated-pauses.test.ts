@@ -13,7 +13,7 @@ function block(machine: Machine, ms: number): () => void {
   machine.swim.wake(machine.now);
   const pings = machine.take("ping");
   return () => {
-    for (const { message, to } of pings) machine.receive(to, ack(message[1]));
+    for (const { message, to } of pings) machine.receive(to, ack(message[1] as number));
   };
 }
 
@@ -59,7 +59,7 @@ describe("a node that pauses again and again", () => {
     const machine = start();
     block(machine, 3_000);
     machine.swim.evidence("a", "connected", machine.now);
-    for (const { message, to } of machine.take("ping")) machine.receive(to, ack(message[1]));
+    for (const { message, to } of machine.take("ping")) machine.receive(to, ack(message[1] as number));
     expect(machine.swim.missing()).toEqual(["b"]);
   });
 });
