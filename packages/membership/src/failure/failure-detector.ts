@@ -53,8 +53,8 @@ export interface FailureDetectorContext {
   readonly onMissing?: (nodeIds: readonly string[], pausedAt: number | undefined) => void;
   /**
    * @internal
-   * Follows `onMissing`. These members have themselves answered a recent ping, which no member does for a node that it
-   * has downed.
+   * Follows `onMissing`. These members were absent, and have themselves answered a recent ping. No member does that for
+   * a node that it has downed.
    */
   readonly onVouched?: (nodeIds: readonly string[]) => void;
 }
@@ -119,9 +119,9 @@ export class FailureDetector {
     if (message === undefined) throw new Error("not a message of the failure detector");
     if (this.#stopped || (this.#made === undefined && !this.hasPaused && this.#answerEarly(from, message))) return;
     this.#tell((swim, now) => {
-      const before = swim.provenUntil(from);
+      const [absent, provenUntil] = [swim.absent, swim.provenUntil(from)];
       swim.receive(from, message, now);
-      if (swim.provenUntil(from) > before) this.#vouched.add(from);
+      if (swim.absent < absent && swim.provenUntil(from) > provenUntil) this.#vouched.add(from);
     }, true);
   }
 
@@ -260,8 +260,7 @@ export class FailureDetector {
     // A busy process may block again before any timer runs, so the end of a roll call does not wait for one.
     const isAnswered = absent === 0 && this.#reported.absent > 0;
     if (pausedAt !== this.#reported.pausedAt || isAnswered) this.#reportMissing(soon - ANSWERED_MS);
-    else if (changes !== this.#reported.changes || this.#vouched.size > 0)
-      this.#report.ringBy(this.#reported.at + REPORT_EVERY_MS);
+    else if (changes !== this.#reported.changes) this.#report.ringBy(this.#reported.at + REPORT_EVERY_MS);
   }
 
   #reportMissing(now: number): void {
