@@ -1,0 +1,279 @@
+/** The bounds of the search. All times are milliseconds since the cluster has renewed its lease for the first time. */
+import { TIMES } from "./model-node.js";
+
+/** Commands of `World.run` with their times. Commands of the same time run in their order. */
+type Choice = readonly (readonly [at: number, command: string])[];
+
+/** All combinations of one choice from each dimension. */
+export interface Family {
+  readonly name: string;
+  /** What follows the command `cluster`. */
+  readonly cluster: string;
+  readonly dimensions: readonly (readonly Choice[])[];
+  /** When all links and the registry are repaired. */
+  readonly repairAt: number;
+}
+
+const NOTHING: Choice = [];
+const FOR_GOOD = Infinity;
+/** An outage that begins now leaves the lease the least time. */
+const BEFORE_RENEWAL = 4_800;
+
+export function* historiesOf({ cluster, dimensions, repairAt }: Family): Generator<string[]> {
+  for (const choices of product(dimensions)) {
+    const steps = choices.flat().filter(([at]) => at < repairAt);
+    const newcomers = steps.flatMap(([, command]) => /^start (.)/.exec(command)?.[1] ?? []);
+    const repair = [`registry up ${[...namesIn(cluster), ...newcomers].join(" ")}`, "heal"];
+    steps.sort(([one], [other]) => one - other).push(...repair.map((command) => [repairAt, command] as const));
+    const commands = steps.flatMap(([at, command], index) => {
+      const pauseMs = at - (steps[index - 1]?.[0] ?? 0);
+      return pauseMs > 0 ? [`wait ${pauseMs}`, command] : command;
+    });
+    yield [`cluster ${cluster}`, ...commands];
+  }
+}
+
+function product<T>(dimensions: readonly (readonly T[])[]): T[][] {
+  return dimensions.reduce<T[][]>((all, next) => all.flatMap((some) => next.map((each) => [...some, each])), [[]]);
+}
+
+function namesIn(cluster: string): string[] {
+  return cluster.split(" ").map((spec) => spec.charAt(0));
+}
+
+/** Without the empty one. */
+function subsets<T>(items: readonly T[]): T[][] {
+  return product(items.map((item) => [[], [item]]))
+    .map((chosen) => chosen.flat())
+    .slice(1);
+}
+
+const latencies = (...all: number[]): Choice[] => all.map((ms) => [[0, `latency ${ms}`]]);
+
+/** Each node notices a cut at once, or as late as it may. */
+function notices(names: readonly string[]): Choice[] {
+  return [NOTHING, ...subsets(names).map((late): Choice => [[0, `notice ${TIMES.noticeMs} ${late.join(" ")}`]])];
+}
+
+function linksOf(names: readonly string[]): string[] {
+  return names.flatMap((one, index) => names.slice(index + 1).map((other) => `${one} / ${other}`));
+}
+
+/** Each set of links between the nodes. */
+function cuts(names: readonly string[], at: number): Choice[] {
+  return subsets(linksOf(names)).map((links) => links.map((link) => [at, `cut ${link}`]));
+}
+
+/** Each way to cut one node off. */
+function isolations(names: readonly string[], times: readonly number[]): Choice[] {
+  const cut = (one: string) => `cut ${one} / ${names.filter((other) => other !== one).join(" ")}`;
+  return times.flatMap((at) => names.map((name): Choice => [[at, cut(name)]]));
+}
+
+/** Each way to repair one link, and to cut the other links of one of its ends. */
+function moves(names: readonly string[], at: number): Choice[] {
+  return names.flatMap((mover) => {
+    const others = names.filter((name) => name !== mover);
+    return others.map(
+      (target): Choice => [
+        [at, `cut ${mover} / ${others.filter((name) => name !== target).join(" ")}`],
+        [at, `heal ${mover} / ${target}`],
+      ],
+    );
+  });
+}
+
+type Span = readonly [from: number, until: number];
+
+function outages(groups: readonly (readonly string[])[], spans: readonly Span[], links = ["silent"]): Choice[] {
+  return groups.flatMap((group) =>
+    spans.flatMap(([from, until]) =>
+      links.map(
+        (link): Choice => [
+          [from, `registry ${link} ${group.join(" ")}`],
+          [until, `registry up ${group.join(" ")}`],
+        ],
+      ),
+    ),
+  );
+}
+
+function spans(froms: readonly number[], lengths: readonly number[]): Span[] {
+  return froms.flatMap((from) => lengths.map((ms): Span => [from, from + ms]));
+}
+
+function at(times: readonly number[], ...commands: string[]): Choice[] {
+  return times.flatMap((time) => commands.map((command): Choice => [[time, command]]));
+}
+
+/** Links are cut, and some nodes lose the registry. */
+function partition(cluster: string, outageSpans: readonly Span[], latencyMs = 10): Family {
+  const names = namesIn(cluster);
+  const dimensions = [
+    latencies(latencyMs),
+    notices(names),
+    cuts(names, 0),
+    [NOTHING, ...outages(subsets(names), outageSpans)],
+  ];
+  return {
+    name: `partition of ${cluster}${latencyMs > 10 ? " with a slow registry" : ""}`,
+    cluster,
+    dimensions,
+    repairAt: 22_000,
+  };
+}
+
+/** One node is cut off. Then the network heals, a second node is cut off, a node changes its side, or a node crashes. */
+function secondFault(cluster: string): Family {
+  const names = namesIn(cluster);
+  const second = [
+    ...at([3_000, 8_700, 9_000, 12_900], "heal"),
+    ...(names.length > 2 ? [...isolations(names, [1_000, 5_000]), ...moves(names, 5_000)] : []),
+    ...at([0, 5_000], ...names.map((name) => `crash ${name}`)),
+  ];
+  const dimensions = [
+    notices(names),
+    isolations(names, [0]),
+    second,
+    [NOTHING, ...outages(subsets(names), [[0, FOR_GOOD]])],
+  ];
+  return { name: `two faults of ${cluster}`, cluster, dimensions, repairAt: 22_000 };
+}
+
+/** A new process starts, and does not reach the cluster. Members lose the registry, and may crash. */
+function newcomer(cluster: string): Family {
+  const names = namesIn(cluster);
+  const dimensions = [
+    latencies(10, 400),
+    at([0], `cut ${names.join(" ")} / n`),
+    outages(subsets(names), spans([0, BEFORE_RENEWAL], [5_000, 9_000, 14_000, FOR_GOOD])),
+    [NOTHING, ...at([BEFORE_RENEWAL], ...names.map((name) => `crash ${name}`))],
+    at([0, BEFORE_RENEWAL, 14_900], "start n"),
+  ];
+  return { name: `newcomer beside ${cluster}`, cluster, dimensions, repairAt: 32_000 };
+}
+
+/** The registry returns for a moment between two outages, and a new process does not reach the cluster. */
+function twoOutages(kind: string, cluster: string, firstLengths: readonly number[]): Family {
+  const names = namesIn(cluster);
+  const returns = spans(
+    firstLengths.map((ms) => BEFORE_RENEWAL + ms),
+    [300, 1_000, 3_000],
+  ).flatMap(([from, until]) =>
+    subsets(names).map(
+      (group): Choice => [
+        [from, `registry up ${group.join(" ")}`],
+        [until, `registry silent ${group.join(" ")}`],
+      ],
+    ),
+  );
+  const dimensions = [
+    at([0], `cut ${names.join(" ")} / n`),
+    outages([names], [[BEFORE_RENEWAL, FOR_GOOD]], ["silent", "refused"]),
+    returns,
+    at([BEFORE_RENEWAL, 12_000, 15_000, 22_000], "start n"),
+  ];
+  return { name: `${kind} and a second outage of ${cluster}`, cluster, dimensions, repairAt: 40_000 };
+}
+
+/**
+ * The registry loses the lease, and a new process that does not reach the cluster takes it. Members lose the registry only
+ * after they have ended its accusation. An earlier outage gives two instances: a condition is that the registry keeps its data.
+ */
+function lostLease(cluster: string): Family {
+  const names = namesIn(cluster);
+  const dimensions = [
+    at([0], `cut ${names.join(" ")} / n`),
+    latencies(10, 400),
+    at([0], "drop-lease"),
+    at([0], "start n"),
+    [NOTHING, ...outages(subsets(names), spans([2_500, 4_000, 6_000], [5_000, FOR_GOOD]))],
+  ];
+  return { name: `lost lease of ${cluster}`, cluster, dimensions, repairAt: 32_000 };
+}
+
+/** Members read the accusation of a new process, and cannot end it. */
+function failingWrites(cluster: string): Family {
+  const names = namesIn(cluster);
+  const dimensions = [
+    at([0], `cut ${names.join(" ")} / n`),
+    outages(subsets(names), spans([0], [5_000, 9_000, FOR_GOOD]), ["read-only"]),
+    at([0, 2_000], "start n"),
+  ];
+  return { name: `failing writes of ${cluster}`, cluster, dimensions, repairAt: 24_000 };
+}
+
+/** A member crashes, and a new process starts on its machine. Any links are cut, and members lose the registry. */
+function restart(cluster: string): Family {
+  const names = namesIn(cluster);
+  const survivors = names.slice(1);
+  const dimensions = [
+    notices(survivors),
+    [NOTHING, ...subsets(survivors).flatMap((group) => at([0], `cut a n / ${group.join(" ")}`))],
+    [NOTHING, ...outages(subsets(survivors), spans([0], [5_000, FOR_GOOD]))],
+    at([0, 3_000], "crash a"),
+    at([3_000, 9_000], "start n=a", "start n@a"),
+  ];
+  return { name: `restart in ${cluster}`, cluster, dimensions, repairAt: 28_000 };
+}
+
+/** A new process reaches some members, while one member is cut off. */
+function joinDuringPartition(cluster: string): Family {
+  const names = namesIn(cluster);
+  const dimensions = [
+    notices(names),
+    isolations(names, [1_000]),
+    [NOTHING, ...subsets(names).flatMap((group) => at([1_000], `cut n / ${group.join(" ")}`))],
+    [NOTHING, ...outages(subsets(names), [[1_000, FOR_GOOD]])],
+    at([980, 3_000], "start n"),
+  ];
+  return { name: `join in a partition of ${cluster}`, cluster, dimensions, repairAt: 24_000 };
+}
+
+const MANY_SPANS = spans([0, 1_500, 4_000, 8_000], [3_000, 5_000, 9_000, FOR_GOOD]);
+const FEW_SPANS = spans([0, 4_000], [5_000, FOR_GOOD]);
+/** The lengths of an outage that a claim outlasts, and of one that it does not. */
+const INTERRUPTIONS = [3_000, 5_500];
+const LAPSES = [8_000, 10_500, 16_000];
+
+/** A few seconds. */
+export const QUICK_FAMILIES: readonly Family[] = [
+  partition("a b", MANY_SPANS),
+  ...["a", "a:older"].map(newcomer),
+  twoOutages("a lapse", "a", LAPSES),
+  ...["a", "a b", "a b@a"].map(lostLease),
+  ...["a", "a b@a"].map(failingWrites),
+  ...["a", "a b"].map(restart),
+];
+
+/** About a minute. */
+export const SLOW_FAMILIES: readonly Family[] = [
+  partition("a b", MANY_SPANS, 400),
+  partition("a b@a", MANY_SPANS),
+  partition("a b@a", MANY_SPANS, 400),
+  partition("a b c", FEW_SPANS),
+  ...["a b", "a b c"].map(secondFault),
+  ...["a b", "a b@a", "a:suspend b:suspend"].map(newcomer),
+  twoOutages("a lapse", "a b@a", LAPSES),
+  ...["a b@a", "a b c"].map(restart),
+  joinDuringPartition("a b"),
+];
+
+/** About two minutes. */
+export const NIGHTLY_FAMILIES: readonly Family[] = [
+  partition("a b c", FEW_SPANS, 400),
+  partition("a b@a c@a", FEW_SPANS),
+  partition("a b c:older", FEW_SPANS),
+  ...["a b c", "a b@a c@a"].map(newcomer),
+  joinDuringPartition("a b c"),
+];
+
+/**
+ * These violate the invariant. A read renews a claim while the renewal of the lease still hangs. The lease then expires
+ * before the claim does, and a new process that finds the lease free does not wait for the claim.
+ */
+export const VIOLATED_FAMILIES: readonly Family[] = ["a", "a b@a"].map((cluster) =>
+  twoOutages("an interruption", cluster, INTERRUPTIONS),
+);
+
+export const FAMILIES = [...QUICK_FAMILIES, ...SLOW_FAMILIES, ...NIGHTLY_FAMILIES, ...VIOLATED_FAMILIES];
