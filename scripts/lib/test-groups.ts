@@ -38,7 +38,7 @@ export const LONE_TESTS = ["**/*.alone.test.ts", "**/*.alone.nightly.test.ts"];
 /** The tests of `npm run test:simulations`. They only compute, most of them in virtual time. */
 export const SIMULATION_TESTS = [
   "packages/!(conformance)/test/**/*.{slow,nightly}.test.ts",
-  "integration/tools/simulate/mutants.slow.test.ts",
+  "integration/tools/simulate/{mutants,record-search}.slow.test.ts",
 ];
 
 /** Tests that need a server, a network namespace, or much time. `npm run test:servers` runs all but the simulations. */

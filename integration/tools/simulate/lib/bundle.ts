@@ -50,7 +50,7 @@ export function withShards(count: number): Patch {
  * @throws Error unless each text that a patch replaces exists exactly once
  */
 export async function withBundle<T>(
-  program: "worker" | "mutant-runner",
+  program: "worker" | "mutant-runner" | "record-search",
   patches: readonly Patch[],
   use: (path: string) => Promise<T>,
 ): Promise<T> {

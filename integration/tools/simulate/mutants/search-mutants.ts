@@ -1,0 +1,184 @@
+import type { Patch } from "../lib/bundle.ts";
+
+/** A fault in the rules of the cluster record that breaks an invariant of the search. */
+export interface SearchMutant extends Patch {
+  readonly fault: string;
+  /** The name of a family of histories in which the search finds the fault. */
+  readonly family: string;
+}
+
+const RECORD = "packages/membership/src/record";
+const INEQUALITY = `${RECORD}/one-instance.ts`;
+const CLAIM = `${RECORD}/rules/claim.ts`;
+const CONFIRMATION = `${RECORD}/rules/confirmation.ts`;
+const SUCCESSION = `${RECORD}/rules/succession.ts`;
+const MACHINE = `${RECORD}/record-machine.ts`;
+const NO_DOWNING = ['if (nodeIds.length > 0) this.#emit({ kind: "down", nodeIds });', ""] as const;
+
+export const SEARCH_MUTANTS: readonly SearchMutant[] = [
+  {
+    fault: "the record confirms an accused node",
+    family: "partition of a b",
+    file: CONFIRMATION,
+    edits: [[" || isAccused(record, side.selfId)", ""]],
+  },
+  {
+    fault: "the grace never ends",
+    family: "partition of a b",
+    file: INEQUALITY,
+    edits: [["(hasEnded ? 0 : graceMs)", "(hasEnded ? 0 : 1e9)"]],
+  },
+  {
+    fault: "a record without an accusation confirms a node for as long as any other",
+    family: "partition of a b",
+    file: INEQUALITY,
+    edits: [["Math.min(undisputedUntil, missingSince + undisputedMs)", "undisputedUntil"]],
+  },
+  {
+    fault: "the accuser does not wait for the grace",
+    family: "partition of a b c",
+    file: INEQUALITY,
+    edits: [["missingSince + noticeMs + graceMs", "-Infinity"]],
+  },
+  {
+    fault: "the accuser does not wait for confirmations from before its accusation",
+    family: "partition of a b c",
+    file: INEQUALITY,
+    edits: [["accusedAt + confirmedMs;", "accusedAt;"]],
+  },
+  {
+    fault: "the accuser does not wait for confirmations from before the calm",
+    family: "two faults of a b c",
+    file: INEQUALITY,
+    edits: [["calmSince + confirmedMs,", "-Infinity,"]],
+  },
+  {
+    fault: "the accuser does not wait for confirmations from the calm",
+    family: "partition of a b",
+    file: INEQUALITY,
+    edits: [["missingSince + noticeMs + undisputedMs", "-Infinity"]],
+  },
+  {
+    fault: "the accuser does not wait for the instances to stop",
+    family: "partition of a b c",
+    file: INEQUALITY,
+    edits: [["afterElection) + stoppedMs", "afterElection)"]],
+  },
+  {
+    fault: "a minority does not wait for a majority",
+    family: "partition of a b c",
+    file: INEQUALITY,
+    edits: [["suspendedAt + INTERRUPTION_MS", "suspendedAt"]],
+  },
+  {
+    fault: "a minority stops waiting as soon as it misses only half of the members",
+    family: "two faults of a b c",
+    file: INEQUALITY,
+    edits: [["missedMostAt + noticeMs", "missedMostAt"]],
+  },
+  {
+    fault: "a majority outlasts an election beside a member without a promise",
+    family: "partition of a b c:older",
+    file: CONFIRMATION,
+    edits: [["promising.has(id)", "true"]],
+  },
+  {
+    fault: "half of the members count as a majority",
+    family: "partition of a b",
+    file: CONFIRMATION,
+    edits: [["side.weight.size > mayAccuse.length", "side.weight.size >= mayAccuse.length"]],
+  },
+  {
+    fault: "a silent member counts as ended",
+    family: "partition of a b",
+    file: `${RECORD}/rules/accusation-clock.ts`,
+    edits: [["return hasEnded && !this.#objectors.has(id);", "return true;"]],
+  },
+  {
+    fault: "a claim never lapses",
+    family: "newcomer beside a",
+    file: INEQUALITY,
+    edits: [["lastReadAt + claimMs", "lastReadAt + 1e9"]],
+  },
+  {
+    fault: "a read that accuses a node renews its claim",
+    family: "failing writes of a",
+    file: CLAIM,
+    edits: [["if (!isAccused(record, this.#context.own.id)) ", ""]],
+  },
+  {
+    fault: "a lapsed claim resumes without the lease",
+    family: "a lapse and a second outage of a",
+    file: CLAIM,
+    edits: [[" || lacksLease)", ")"]],
+  },
+  {
+    fault: "a member on another machine frees a node from its claim before the record lists it",
+    family: "newcomer beside a",
+    file: CLAIM,
+    edits: [["isListedAlone || isOneMachine", "isOneMachine"]],
+  },
+  {
+    fault: "a successor does not wait",
+    family: "newcomer beside a",
+    file: INEQUALITY,
+    edits: [["accusedAt + withinMs - ", "accusedAt - "]],
+  },
+  {
+    fault: "a node promises to stop as soon as its claim lapses",
+    family: "newcomer beside a",
+    file: INEQUALITY,
+    edits: [["return claimMs + stoppedMs;", "return claimMs;"]],
+  },
+  {
+    fault: "a successor takes the lease for free without holding it",
+    family: "newcomer beside a",
+    file: SUCCESSION,
+    edits: [["const isFree = isLeaseFree && ", "const isFree = "]],
+  },
+  {
+    fault: "a successor trusts a lease that the cluster has refuted",
+    family: "lost lease of a",
+    file: SUCCESSION,
+    edits: [["leaseOwner !== undefined && this.#refutedAt === undefined", "leaseOwner !== undefined"]],
+  },
+  {
+    fault: "a successor with proof of one end replaces a silent majority",
+    family: "restart in a b c",
+    file: SUCCESSION,
+    edits: [["if (2 * open.filter(", "if (0 * open.filter("]],
+  },
+  {
+    fault: "a cluster does not end the accusation of a successor",
+    family: "newcomer beside a b",
+    file: `${RECORD}/rules/dispute.ts`,
+    edits: [["const { by } = accusation;", "const { by } = accusation; if (isBySuccessor(accusation)) return false;"]],
+  },
+  {
+    fault: "a successor takes a cluster of several machines for one machine",
+    family: "newcomer beside a b",
+    file: `${RECORD}/promise.ts`,
+    edits: [["members.every(({ host }) => host === members[0]?.host)", "true"]],
+  },
+  {
+    fault: "a node on one machine goes on without the registry",
+    family: "newcomer beside a b@a",
+    file: CLAIM,
+    edits: [["isListedAlone || isOneMachine", "false"]],
+  },
+  {
+    fault: "neither the record of another cluster nor its tombstones expel a node",
+    family: "newcomer beside a b",
+    file: MACHINE,
+    edits: [
+      ["if (isForeign || wasSuspended || record.tombstones.includes(selfId))", "return undefined; if (false)"],
+      NO_DOWNING,
+    ],
+  },
+  {
+    fault: "a tombstone downs no member",
+    family: "partition of a b",
+    file: MACHINE,
+    edits: [NO_DOWNING],
+  },
+];
