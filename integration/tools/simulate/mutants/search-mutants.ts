@@ -102,7 +102,7 @@ export const SEARCH_MUTANTS: readonly SearchMutant[] = [
   },
   {
     fault: "a read that accuses a node renews its claim",
-    family: "failing writes of a",
+    family: "an early newcomer and failing writes of a",
     file: CLAIM,
     edits: [["if (!isAccused(record, this.#context.own.id)) ", ""]],
   },

@@ -193,14 +193,14 @@ function lostLease(cluster: string): Family {
 }
 
 /** Members read the accusation of a new process, and cannot end it. */
-function failingWrites(cluster: string): Family {
+function failingWrites(kind: string, cluster: string, startTimes: readonly number[]): Family {
   const names = namesIn(cluster);
   const dimensions = [
     at([0], `cut ${names.join(" ")} / n`),
     outages(subsets(names), spans([0], [5_000, 9_000, FOR_GOOD]), ["read-only"]),
-    at([0, 2_000], "start n"),
+    at(startTimes, "start n"),
   ];
-  return { name: `failing writes of ${cluster}`, cluster, dimensions, repairAt: 24_000 };
+  return { name: `${kind} and failing writes of ${cluster}`, cluster, dimensions, repairAt: 24_000 };
 }
 
 /** A member crashes, and a new process starts on its machine. Any links are cut, and members lose the registry. */
@@ -242,7 +242,7 @@ export const QUICK_FAMILIES: readonly Family[] = [
   ...["a", "a:older"].map(newcomer),
   twoOutages("a lapse", "a", LAPSES),
   ...["a", "a b", "a b@a"].map(lostLease),
-  ...["a", "a b@a"].map(failingWrites),
+  ...["a", "a b@a"].map((cluster) => failingWrites("an early newcomer", cluster, [0, 2_000])),
   ...["a", "a b"].map(restart),
 ];
 
@@ -269,11 +269,12 @@ export const NIGHTLY_FAMILIES: readonly Family[] = [
 ];
 
 /**
- * These violate the invariant. A read renews a claim while the renewal of the lease still hangs. The lease then expires
+ * These violate the invariant. A read renews a claim while the renewal of the lease hangs or fails. The lease then expires
  * before the claim does, and a new process that finds the lease free does not wait for the claim.
  */
-export const VIOLATED_FAMILIES: readonly Family[] = ["a", "a b@a"].map((cluster) =>
+export const VIOLATED_FAMILIES: readonly Family[] = ["a", "a b@a"].flatMap((cluster) => [
   twoOutages("an interruption", cluster, INTERRUPTIONS),
-);
+  failingWrites("a late newcomer", cluster, [9_000, 14_900]),
+]);
 
 export const FAMILIES = [...QUICK_FAMILIES, ...SLOW_FAMILIES, ...NIGHTLY_FAMILIES, ...VIOLATED_FAMILIES];
