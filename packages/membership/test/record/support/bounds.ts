@@ -154,10 +154,10 @@ function newcomer(cluster: string): Family {
 }
 
 /** The registry returns for a moment between two outages, and a new process does not reach the cluster. */
-function twoOutages(kind: string, cluster: string, firstLengths: readonly number[]): Family {
+function twoOutages(cluster: string): Family {
   const names = namesIn(cluster);
   const returns = spans(
-    firstLengths.map((ms) => BEFORE_RENEWAL + ms),
+    [3_000, 5_500, 8_000, 10_500, 16_000].map((ms) => BEFORE_RENEWAL + ms),
     [300, 1_000, 3_000],
   ).flatMap(([from, until]) =>
     subsets(names).map(
@@ -173,7 +173,7 @@ function twoOutages(kind: string, cluster: string, firstLengths: readonly number
     returns,
     at([BEFORE_RENEWAL, 12_000, 15_000, 22_000], "start n"),
   ];
-  return { name: `${kind} and a second outage of ${cluster}`, cluster, dimensions, repairAt: 40_000 };
+  return { name: `two outages of ${cluster}`, cluster, dimensions, repairAt: 40_000 };
 }
 
 /**
@@ -193,14 +193,14 @@ function lostLease(cluster: string): Family {
 }
 
 /** Members read the accusation of a new process, and cannot end it. */
-function failingWrites(kind: string, cluster: string, startTimes: readonly number[]): Family {
+function failingWrites(cluster: string): Family {
   const names = namesIn(cluster);
   const dimensions = [
     at([0], `cut ${names.join(" ")} / n`),
     outages(subsets(names), spans([0], [5_000, 9_000, FOR_GOOD]), ["read-only"]),
-    at(startTimes, "start n"),
+    at([0, 2_000, 9_000, 14_900], "start n"),
   ];
-  return { name: `${kind} and failing writes of ${cluster}`, cluster, dimensions, repairAt: 24_000 };
+  return { name: `failing writes of ${cluster}`, cluster, dimensions, repairAt: 24_000 };
 }
 
 /** A member crashes, and a new process starts on its machine. Any links are cut, and members lose the registry. */
@@ -232,17 +232,14 @@ function joinDuringPartition(cluster: string): Family {
 
 const MANY_SPANS = spans([0, 1_500, 4_000, 8_000], [3_000, 5_000, 9_000, FOR_GOOD]);
 const FEW_SPANS = spans([0, 4_000], [5_000, FOR_GOOD]);
-/** The lengths of an outage that a claim outlasts, and of one that it does not. */
-const INTERRUPTIONS = [3_000, 5_500];
-const LAPSES = [8_000, 10_500, 16_000];
 
 /** A few seconds. */
 export const QUICK_FAMILIES: readonly Family[] = [
   partition("a b", MANY_SPANS),
   ...["a", "a:older"].map(newcomer),
-  twoOutages("a lapse", "a", LAPSES),
+  twoOutages("a"),
   ...["a", "a b", "a b@a"].map(lostLease),
-  ...["a", "a b@a"].map((cluster) => failingWrites("an early newcomer", cluster, [0, 2_000])),
+  ...["a", "a b@a"].map(failingWrites),
   ...["a", "a b"].map(restart),
 ];
 
@@ -254,7 +251,7 @@ export const SLOW_FAMILIES: readonly Family[] = [
   partition("a b c", FEW_SPANS),
   ...["a b", "a b c"].map(secondFault),
   ...["a b", "a b@a", "a:suspend b:suspend"].map(newcomer),
-  twoOutages("a lapse", "a b@a", LAPSES),
+  twoOutages("a b@a"),
   ...["a b@a", "a b c"].map(restart),
   joinDuringPartition("a b"),
 ];
@@ -268,13 +265,4 @@ export const NIGHTLY_FAMILIES: readonly Family[] = [
   joinDuringPartition("a b c"),
 ];
 
-/**
- * These violate the invariant. A read renews a claim while the renewal of the lease hangs or fails. The lease then expires
- * before the claim does, and a new process that finds the lease free does not wait for the claim.
- */
-export const VIOLATED_FAMILIES: readonly Family[] = ["a", "a b@a"].flatMap((cluster) => [
-  twoOutages("an interruption", cluster, INTERRUPTIONS),
-  failingWrites("a late newcomer", cluster, [9_000, 14_900]),
-]);
-
-export const FAMILIES = [...QUICK_FAMILIES, ...SLOW_FAMILIES, ...NIGHTLY_FAMILIES, ...VIOLATED_FAMILIES];
+export const FAMILIES = [...QUICK_FAMILIES, ...SLOW_FAMILIES, ...NIGHTLY_FAMILIES];

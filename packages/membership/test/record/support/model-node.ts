@@ -205,10 +205,15 @@ export class ModelNode {
       this.#lead();
     } while (this.#hasMemberNews);
     const lease = this.lease.standing.state;
-    if (lease !== this.#checked.lease) this.tell({ kind: "became", state: `lease: ${lease}` });
-    if (missing.version !== this.#checked.version || lease !== this.#checked.lease) {
+    const hasLeaseChanged = lease !== this.#checked.lease;
+    if (hasLeaseChanged || missing.version !== this.#checked.version) {
       this.#checked = { version: missing.version, lease };
       this.step({ kind: "viewChanged" });
+    }
+    if (hasLeaseChanged) {
+      this.tell({ kind: "became", state: `lease: ${lease}` });
+      this.#confirmed.version = -1;
+      this.settle();
     }
     if (this.#standInAt === Infinity && this.#needsStandIn) this.#standInAt = this.#now;
   }
