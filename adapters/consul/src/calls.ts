@@ -1,5 +1,13 @@
 import { EventEmitter } from "node:events";
-import { type Clock, DiscoveryError, decodeText, fileError, isDiscoveryError, systemClock } from "@rollcall/core";
+import {
+  type Clock,
+  DiscoveryError,
+  decodeText,
+  fileError,
+  isDiscoveryError,
+  scheduleTimeout,
+  systemClock,
+} from "@rollcall/core";
 import type { OpenClient } from "./client.js";
 import { type Asked, notConsul, toConsulError } from "./consul-error.js";
 import { type CheckedOptions, isToken, tokenText } from "./options.js";
@@ -158,7 +166,7 @@ export class ConsulCalls {
     // The client cancels the request on this emitter's `cancel`, and returns the headers because of `includeResponse`.
     const context = Object.assign(new EventEmitter(), { includeResponse: true });
     const over = new AbortController();
-    const timer = this.#clock.schedule(limitMs, () => over.abort(this.#late(call)));
+    const timer = scheduleTimeout(this.#clock, limitMs, () => over.abort(this.#late(call)));
     const stop = () => over.abort(signal.aborted ? signal.reason : this.#disposed());
     for (const each of [signal, closed]) each.addEventListener("abort", stop);
     const ended = new Promise<never>((_, reject) => {

@@ -92,6 +92,7 @@ export {
   /** @deprecated Internal. */ disown,
 } from "./runtime/detached.js";
 export { type Random, shuffled, systemRandom } from "./runtime/random.js";
+export { scheduleTimeout } from "./runtime/timeout.js";
 export { describeThrown, describeValue } from "./text/describe.js";
 export { nearestNames } from "./text/nearest-names.js";
 export { decodeText, fileError, hasUnencodedPassword, looksSecret, secretText, secretTexts } from "./text/secrets.js";

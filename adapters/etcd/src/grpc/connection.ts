@@ -1,7 +1,7 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { isIP, type Socket, connect as tcp } from "node:net";
 import { type SecureContextOptions, connect as secure } from "node:tls";
-import type { Clock, Timer } from "@rollcall/core";
+import { type Clock, scheduleTimeout, type Timer } from "@rollcall/core";
 import { afterReading } from "./after-reading.js";
 import { Deframer, frame } from "./framing.js";
 import { GrpcError, STATUS, silent, statusError } from "./grpc-error.js";
@@ -100,7 +100,7 @@ export class GrpcConnection {
         },
       });
       const { clock, timeoutMs } = this.#options;
-      const limit = clock.schedule(timeoutMs, () => {
+      const limit = scheduleTimeout(clock, timeoutMs, () => {
         afterReading(() => {
           reject(silent(timeoutMs));
           call.close();

@@ -1,6 +1,6 @@
 import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
-import { type Clock, DiscoveryError, type Timer } from "@rollcall/core";
+import { type Clock, DiscoveryError, scheduleTimeout, type Timer } from "@rollcall/core";
 import { type Asked, connectionTrouble } from "./api-error.js";
 
 /** Idle time after which the system sends TCP keep-alive probes, in milliseconds. */
@@ -201,7 +201,7 @@ class Watchdog {
 
   expect(limitMs: number): void {
     this.stop();
-    this.#timer = this.#clock.schedule(limitMs, () => this.#onTimeout(limitMs));
+    this.#timer = scheduleTimeout(this.#clock, limitMs, () => this.#onTimeout(limitMs));
   }
 
   stop(): void {

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Clock } from "@rollcall/core";
+import { type Clock, scheduleTimeout } from "@rollcall/core";
 import type { Client } from "pg";
 import type { Request } from "./requests.js";
 
@@ -81,7 +81,7 @@ export async function withSession<T>(
     new Promise<Result[]>((resolve, reject) => {
       if (isGivenUp) throw use.signal.reason;
       running = session.query(request, use);
-      const timer = clock.schedule(timeoutMs, () => giveUp(new Error("Statement timeout")));
+      const timer = scheduleTimeout(clock, timeoutMs, () => giveUp(new Error("Statement timeout")));
       const end = () => {
         running = interrupt = undefined;
         timer.cancel();
@@ -160,7 +160,7 @@ export function limited<T>(
       limit.abort(reason);
     };
     const onAbort = () => giveUp(parent.reason);
-    const timer = clock.schedule(timeoutMs, () => giveUp(new Error(message)));
+    const timer = scheduleTimeout(clock, timeoutMs, () => giveUp(new Error(message)));
     const finish = () => {
       timer.cancel();
       parent.removeEventListener("abort", onAbort);

@@ -62,7 +62,7 @@ const system = await ClusterSystem.start(setup.system, (settings) => {
 });
 void system.terminated.then(() => process.exit());
 const stored = setup.hasStore ? { store: true as const } : {};
-system.singleton.host("owner", Owner, stored);
+system.singleton.host("owner", { actor: Owner, ...stored });
 const counters = entities(system).host("counter", { actor: Counter, ...stored });
 
 const handlers = {

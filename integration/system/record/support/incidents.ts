@@ -159,6 +159,14 @@ export const INCIDENTS = {
     // Until the last call that has failed was made.
     return failedAt - beganAt;
   },
+
+  async "a batch leaves the only node one turn between its blocks"(platform, { expect }) {
+    const [only] = await platform.form(1);
+    await only.ask("batch", 2_000, 0);
+    await sleep(25_000);
+    expect(only.events("stopped")).toEqual([]);
+    return 0;
+  },
 } satisfies Record<string, Incident>;
 
 export type IncidentName = keyof typeof INCIDENTS;

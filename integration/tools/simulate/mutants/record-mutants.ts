@@ -3,7 +3,7 @@ import { OUTAGE_RULES } from "../outages/rules.ts";
 import { SIDE_RULES } from "../sides/rules.ts";
 
 const RECORD = "packages/membership/src/record";
-const MACHINE = `${RECORD}/record-machine.ts`;
+const MACHINE = `${RECORD}/machine/record-machine.ts`;
 
 const FAULTS: readonly Mutant[] = [
   {

@@ -12,7 +12,7 @@ const INEQUALITY = `${RECORD}/one-instance.ts`;
 const CLAIM = `${RECORD}/rules/claim.ts`;
 const CONFIRMATION = `${RECORD}/rules/confirmation.ts`;
 const SUCCESSION = `${RECORD}/rules/succession.ts`;
-const MACHINE = `${RECORD}/record-machine.ts`;
+const MACHINE = `${RECORD}/machine/record-machine.ts`;
 const NO_DOWNING = ['if (nodeIds.length > 0) this.#emit({ kind: "down", nodeIds });', ""] as const;
 
 export const SEARCH_MUTANTS: readonly SearchMutant[] = [

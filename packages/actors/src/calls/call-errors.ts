@@ -187,3 +187,6 @@ function undecodable(why: string, { method, to }: CallDetails): ActorError {
   const message = `The response to ${method} cannot be decoded: ${why}.`;
   return new ActorError("UNDECODABLE", message, { actor: to.toString(), method });
 }
+
+/** Why an actor of a suspended node does not respond. */
+export const SUSPENDED = "Its node may be cut off, and begins no calls.";

@@ -10,8 +10,6 @@ import { type CallContext, CallerContext, checkContext } from "../interception/c
 import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
 import { enterScope, type Once, type OutputScope } from "../interception/output-scope.js";
-import { SUSPENDED } from "../lifecycle/cell-diagnosis.js";
-import { guardOf } from "../ownership/guard.js";
 import { CALL_BYTES, checkSize, sizeOfCall } from "../values/check-size.js";
 import { copyValue } from "../values/value-codec.js";
 import { wholeBytes } from "../wire/outgoing.js";
@@ -19,6 +17,7 @@ import {
   type CallDetails,
   fromFailure,
   refused,
+  SUSPENDED,
   shutDown,
   toCausedFailure,
   toUnsentFailure,
@@ -129,7 +128,8 @@ export class LocalCalls implements Calls, CallSender, Work {
   delayOf({ name }: ActorId, waitedMs: number): string | undefined {
     const actor = this.#context.actors.find(name);
     // A suspended node has stopped its instances, and keeps their calls until it resumes.
-    return actor === undefined && guardOf(this.#context).work !== "running" ? SUSPENDED : actor?.whyDelayed(waitedMs);
+    const { work = "running" } = this.#context.guard?.() ?? {};
+    return actor === undefined && work !== "running" ? SUSPENDED : actor?.whyDelayed(waitedMs);
   }
 
   /** Refuses further calls. */

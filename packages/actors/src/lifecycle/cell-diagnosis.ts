@@ -1,3 +1,4 @@
+import { SUSPENDED } from "../calls/call-errors.js";
 /** What callers are told when an actor delays or refuses their calls. */
 
 import { Refusal } from "../actor-error.js";
@@ -6,7 +7,6 @@ import { type AdmittedCell, heldBy } from "./admission.js";
 import type { Limit } from "./intake.js";
 import type { WaitingBytes } from "./waiting-bytes.js";
 
-export const SUSPENDED = "Its node may be cut off, and begins no calls.";
 const LESS_LOAD = "Call it less often, spread its work over more actors, or make it reentrant if it waits for I/O.";
 
 interface DiagnosedCell extends AdmittedCell {

@@ -1,6 +1,7 @@
 import { timedOut, toDiscoveryError } from "../contract/discovery-error.js";
-import { after, type Clock } from "./clock.js";
+import type { Clock } from "./clock.js";
 import { onAbort } from "./detached.js";
+import { scheduleTimeout } from "./timeout.js";
 
 /**
  * An abort signal that aborts with any of its parents, or on `close`. `close` also removes the listeners from the
@@ -52,7 +53,7 @@ export function within<T>(
   what: string,
 ): Promise<T> {
   const limit = openScope();
-  const cancel = after(clock, limitMs, () => limit.close(timedOut(adapter, what, limitMs)));
+  const { cancel } = scheduleTimeout(clock, limitMs, () => limit.close(timedOut(adapter, what, limitMs)));
   return abortable(promise, limit.signal)
     .finally(cancel)
     .catch((error) => {

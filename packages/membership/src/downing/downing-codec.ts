@@ -1,6 +1,7 @@
 import { type Accuser, readAccuser, writeAccuser } from "../connections/handshake/handshake-message.js";
 import type { NodeReader } from "../gossip/gossip-codec.js";
-import { type NodePromise, readPromise } from "../record/promise.js";
+import { readPromise } from "../record/promise.js";
+import type { RecordMessage } from "../record/record-messages.js";
 import type { ToldAbsence } from "../sides/missing-members.js";
 import { readJson } from "../transport/frame-decoder.js";
 import type { Downing } from "./downing-watch.js";
@@ -23,30 +24,6 @@ export interface DownRequest {
 
 /** A message between two members, by their ids. Another member may pass it on. */
 export type LinkMessage = (LinkReport | DownRequest) & { readonly from: string; readonly to: string };
-
-/** What the cluster record is to say of the sender. `places` is null if the sender does not keep the record. */
-export interface EntryMessage {
-  readonly kind: "entry";
-  readonly places: readonly string[] | null;
-  readonly promise?: NodePromise | undefined;
-}
-
-/** About the cluster record. */
-export type RecordMessage =
-  /** Asks for an `entry`. */
-  | { readonly kind: "enrol" }
-  | EntryMessage
-  /** The sender has written or read this record. */
-  | { readonly kind: "record"; readonly text: string }
-  /** The sender cannot reach the registry, and asks the receiver to write this revision for it. */
-  | { readonly kind: "write"; readonly text: string }
-  /** Asks for a `record` with a later revision. */
-  | { readonly kind: "behind"; readonly revision: number }
-  /** The record accuses the receiver. */
-  | { readonly kind: "accused" }
-  /** Asks whether the sender is still a member, and says so. `since` is a time on the clock of the node that asks. */
-  | { readonly kind: "doubt"; readonly since: number }
-  | { readonly kind: "vouch"; readonly since: number };
 
 /** The sender does not reach the registry, or does, or has appointed another member to decide. */
 export type StandInMessage =

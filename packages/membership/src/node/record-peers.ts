@@ -2,9 +2,10 @@ import { type Clock, detached } from "@rollcall/core";
 import type { Associations } from "../connections/associations.js";
 import { lacks, supports } from "../connections/handshake/protocol-features.js";
 import { isHangUp, isRefusal, isReplacement } from "../connections/reconnector.js";
-import { encodeDowning, type RecordMessage } from "../downing/downing-codec.js";
+import { encodeDowning } from "../downing/downing-codec.js";
 import type { UniqueNode } from "../members/node.js";
 import type { Presence } from "../record/record-io.js";
+import type { RecordMessage } from "../record/record-messages.js";
 
 /** What the keeper of the record needs of the connections. */
 export class RecordPeers {

@@ -1,10 +1,11 @@
 /** All that goes into the `RecordMachine`, and all that comes out of it. */
-import type { RecordMessage } from "../downing/downing-codec.js";
+
 import type { LeaseStanding } from "../lease/kept-lease.js";
 import type { MembershipTable } from "../members/membership-table.js";
 import type { UniqueNode } from "../members/node.js";
 import type { MissingMembers } from "../sides/missing-members.js";
 import type { ClusterRecord } from "./cluster-record.js";
+import type { RecordMessage } from "./record-messages.js";
 
 /** What the machine may look at. It changes none of this. */
 export interface RecordView {

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { type ClusterRecord, formatRecord, parseRecord } from "../../src/record/cluster-record.js";
-import { RecordClient } from "../../src/record/record-client.js";
+import { RecordClient } from "../../src/record/machine/record-client.js";
 import type { RecordOutput } from "../../src/record/record-io.js";
 
 const RECORD: ClusterRecord = {

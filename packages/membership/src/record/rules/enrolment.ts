@@ -1,4 +1,3 @@
-import type { EntryMessage } from "../../downing/downing-codec.js";
 import type { Member } from "../../members/member.js";
 import type { UniqueNode } from "../../members/node.js";
 import {
@@ -12,6 +11,7 @@ import {
 } from "../cluster-record.js";
 import type { OwnSide } from "../own-side.js";
 import type { Emit, RecordView } from "../record-io.js";
+import type { EntryMessage } from "../record-messages.js";
 import { POLL_MS } from "../record-times.js";
 
 export interface EnrolmentContext {

@@ -1,5 +1,4 @@
 import { SWIM_PRESETS } from "@rollcall/swim";
-import type { RecordMessage } from "../../../src/downing/downing-codec.js";
 import { FormationGuard, type FormationObstacle } from "../../../src/leadership/formation.js";
 import { findCandidates, leaderActions } from "../../../src/leadership/leadership.js";
 import type { DecidingLease } from "../../../src/lease/kept-lease.js";
@@ -8,10 +7,11 @@ import type { MemberChange } from "../../../src/members/member.js";
 import { MembershipTable } from "../../../src/members/membership-table.js";
 import { UniqueNode } from "../../../src/members/node.js";
 import { type ClusterRecord, formatRecord, type OwnEntry, parseRecord } from "../../../src/record/cluster-record.js";
+import { RecordMachine } from "../../../src/record/machine/record-machine.js";
 import { stoppedWithinMs } from "../../../src/record/one-instance.js";
 import type { WithoutRegistry } from "../../../src/record/promise.js";
 import type { RecordInput, RecordOutput, RecordView } from "../../../src/record/record-io.js";
-import { RecordMachine } from "../../../src/record/record-machine.js";
+import type { RecordMessage } from "../../../src/record/record-messages.js";
 import { recordTimes } from "../../../src/record/record-times.js";
 import { counts, MissingMembers } from "../../../src/sides/missing-members.js";
 import type { Agenda } from "./agenda.js";

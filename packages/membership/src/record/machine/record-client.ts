@@ -1,7 +1,7 @@
-import { type ClusterRecord, rebuilt } from "./cluster-record.js";
-import type { Emit, RecordOutput, RegistryResponse } from "./record-io.js";
-import { RESPONSE_MS, RETRY_MS } from "./record-times.js";
-import { RegistryHealth, type RequestKind } from "./registry-health.js";
+import { type ClusterRecord, rebuilt } from "../cluster-record.js";
+import type { Emit, RecordOutput, RegistryResponse } from "../record-io.js";
+import { RESPONSE_MS, RETRY_MS } from "../record-times.js";
+import { RegistryHealth, type RequestKind } from "../registry-health.js";
 
 /** A read without a response does not hold up the next one for longer than this. */
 const OVERTAKE_MS = RESPONSE_MS - RETRY_MS;

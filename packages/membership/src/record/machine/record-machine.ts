@@ -1,6 +1,5 @@
-import type { RecordMessage } from "../downing/downing-codec.js";
-import type { UniqueNode } from "../members/node.js";
-import { counts } from "../sides/missing-members.js";
+import type { UniqueNode } from "../../members/node.js";
+import { counts } from "../../sides/missing-members.js";
 import {
   type ClusterRecord,
   formatRecord,
@@ -9,17 +8,18 @@ import {
   isListed,
   type OwnEntry,
   parseRecord,
-} from "./cluster-record.js";
-import { OwnSide, type Role } from "./own-side.js";
-import { promiseOf } from "./promise.js";
+} from "../cluster-record.js";
+import { OwnSide, type Role } from "../own-side.js";
+import { promiseOf } from "../promise.js";
+import type { Emit, RecordInput, RecordOutput, RecordView, RegistryResponse } from "../record-io.js";
+import type { RecordMessage } from "../record-messages.js";
+import { INTERRUPTION_MS, POLL_MS, RESPONSE_MS, RETRY_MS, type RecordTimes, TICK_MS } from "../record-times.js";
+import { AccusationClock } from "../rules/accusation-clock.js";
+import { Claim } from "../rules/claim.js";
+import { Confirmation } from "../rules/confirmation.js";
+import { describeDispute } from "../rules/dispute.js";
 import { RecordClient } from "./record-client.js";
-import type { Emit, RecordInput, RecordOutput, RecordView, RegistryResponse } from "./record-io.js";
-import { INTERRUPTION_MS, POLL_MS, RESPONSE_MS, RETRY_MS, type RecordTimes, TICK_MS } from "./record-times.js";
 import { RecordWriter } from "./record-writer.js";
-import { AccusationClock } from "./rules/accusation-clock.js";
-import { Claim } from "./rules/claim.js";
-import { Confirmation } from "./rules/confirmation.js";
-import { describeDispute } from "./rules/dispute.js";
 
 export interface RecordMachineOptions {
   /** The entry of this node. */

@@ -1,6 +1,6 @@
-import { addressKey } from "../members/node.js";
-import { type ClusterRecord, isAccused } from "./cluster-record.js";
-import type { Emit } from "./record-io.js";
+import { addressKey } from "../../members/node.js";
+import { type ClusterRecord, isAccused } from "../cluster-record.js";
+import type { Emit } from "../record-io.js";
 
 /** Logs each accusation, objection and removal that this node has written into the record. */
 export function logWrite(emit: Emit, before: ClusterRecord | undefined, next: ClusterRecord): void {

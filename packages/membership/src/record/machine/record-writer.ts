@@ -1,4 +1,4 @@
-import type { UniqueNode } from "../members/node.js";
+import type { UniqueNode } from "../../members/node.js";
 import {
   type ClusterRecord,
   formatRecord,
@@ -7,19 +7,19 @@ import {
   isListed,
   type RecordedMember,
   revised,
-} from "./cluster-record.js";
-import type { OwnSide, Role } from "./own-side.js";
+} from "../cluster-record.js";
+import type { OwnSide, Role } from "../own-side.js";
+import type { Emit, RecordView } from "../record-io.js";
+import { POLL_MS, RETRY_MS, type RecordTimes } from "../record-times.js";
+import type { AccusationClock } from "../rules/accusation-clock.js";
+import type { Claim } from "../rules/claim.js";
+import type { Confirmation } from "../rules/confirmation.js";
+import { Dispute } from "../rules/dispute.js";
+import { Enrolment } from "../rules/enrolment.js";
+import { FormationHolder } from "../rules/formation-holder.js";
+import { Succession } from "../rules/succession.js";
 import type { RecordClient, Write } from "./record-client.js";
-import type { Emit, RecordView } from "./record-io.js";
 import { logWrite } from "./record-log.js";
-import { POLL_MS, RETRY_MS, type RecordTimes } from "./record-times.js";
-import type { AccusationClock } from "./rules/accusation-clock.js";
-import type { Claim } from "./rules/claim.js";
-import type { Confirmation } from "./rules/confirmation.js";
-import { Dispute } from "./rules/dispute.js";
-import { Enrolment } from "./rules/enrolment.js";
-import { FormationHolder } from "./rules/formation-holder.js";
-import { Succession } from "./rules/succession.js";
 
 /** How many members keep the list in the record up to date. Each leaves that to the one before for a poll. */
 const LIST_WRITERS = 3;

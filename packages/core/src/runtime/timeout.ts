@@ -1,0 +1,30 @@
+import type { Clock, Timer } from "./clock.js";
+
+/** A timeout passes in so many steps, so a request gets at least so many turns of the event loop. */
+const STEPS = 8;
+/** A step that is no later than this does not move the end, in milliseconds. */
+const ROUNDING_MS = 1;
+
+/**
+ * Like `clock.schedule`, for the timeout of a request. The time for which the event loop is blocked does not count, because
+ * the response may be waiting to be read. So the requests of a busy process are slow, but they do not fail. Do not use it
+ * for a deadline that has to hold by the clock, such as the end of a lease.
+ */
+export function scheduleTimeout(clock: Clock, timeoutMs: number, onTimeout: () => void): Timer {
+  if (timeoutMs === Infinity) return { cancel() {} };
+  const stepMs = Math.max(0, timeoutMs) / STEPS;
+  let endsAt = clock.now() + Math.max(0, timeoutMs);
+  let stepsLeft = STEPS - 1;
+  let timer = clock.schedule(stepMs, step);
+
+  function step(): void {
+    const now = clock.now();
+    if (stepsLeft === 0) {
+      onTimeout();
+      return;
+    }
+    endsAt = Math.max(endsAt, now + stepsLeft * stepMs - ROUNDING_MS);
+    timer = clock.schedule(--stepsLeft === 0 ? Math.max(0, endsAt - now) : stepMs, step);
+  }
+  return { cancel: () => timer.cancel() };
+}
