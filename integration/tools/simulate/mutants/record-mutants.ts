@@ -128,6 +128,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: OUTAGE_RULES.healthyKeys,
     fault: "a leaving node stops its keys before they can move",
+    focus: "^[4-6] nodes; (machines|nodes are cut off).*; a node leaves",
     file: "packages/actors/src/ownership/delayed-moves.ts",
     edits: [["return guard.keepsOneSide &&", "return false &&"]],
   },
