@@ -267,8 +267,8 @@ describe("sessions", () => {
     await subscription.next();
     const outcome = subscription.next().catch((error: unknown) => error);
     for (let bookmarks = 0; bookmarks < 5; bookmarks++) {
-      // Each bookmark restarts the limit.
-      await until(() => clock.nextInMs === 1_000);
+      // Each bookmark restarts the limit, of which 100 ms were left.
+      await until(() => (clock.nextInMs ?? 0) > 100);
       await clock.advance(900);
     }
     put(1);

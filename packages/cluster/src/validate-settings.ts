@@ -31,6 +31,13 @@ export function validateSettings(system: string, settings: ClusterSettings): voi
   checkLeases(settings);
 }
 
+/** Only the cluster record can keep that promise. */
+export function requireRecordToSuspend({ client, withoutRegistry }: ClusterSettings, keepsRecord: boolean): void {
+  if (withoutRegistry !== "suspend" || keepsRecord || client) return;
+  const wanted = "left out, unless the node has a backend and no `downing` or lease of its own";
+  throw invalid("settings.withoutRegistry", wanted, '"suspend"');
+}
+
 /** A strategy that keeps one side is of no use if the restarted nodes of the other side can form a cluster. */
 export function warnOfUnguardedFormation({ downing, formation, leadership }: ClusterSettings, logger: Logger): void {
   // Two is the default for a leader, which any pair reaches.

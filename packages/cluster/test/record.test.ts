@@ -77,18 +77,20 @@ describe("the cluster record", () => {
   it.for([false, true])(
     "admits a restarted process in place of its predecessor, which cannot find the cluster in an outage (store: %s)",
     async (hasStore) => {
-      // With a store, the new process cannot join. It would leave one of two nodes alone, which suspends that node.
-      const { msUntil, nodes, running, start, world } = await form(hasStore ? 3 : 2, true, hasStore);
+      const { msUntil, nodes, running, start, world } = await form(2, true, hasStore);
       for (const part of [world.leases, world.registry]) part.fail();
       world.kill(nodes[0]);
       await world.clock.advance(1_000);
       const restarted = await start(hostOf(nodes[0]));
-      expect(await msUntil(() => running().length === 1)).toBeLessThan(5_000);
+      // With a store, the new process cannot join yet. The other node is alone then, and needs the registry.
+      const isReplaced = () => nodes[1].cluster.membership.get(nodes[0].cluster.self.id)?.status !== "up";
+      expect(await msUntil(() => (hasStore ? isReplaced() : running().length === 1))).toBeLessThan(5_000);
+      await world.clock.advance(hasStore ? 2_000 : 0);
       expect(restarted.cluster.situation.message).toContain(
         hasStore ? "waits for the access record" : "cannot use the cluster record",
       );
       world.leases.recover();
-      expect(await msUntil(() => isUp(restarted))).toBeLessThan(1_500);
+      expect(await msUntil(() => isUp(restarted) && running().length === 1)).toBeLessThan(1_500);
     },
   );
 

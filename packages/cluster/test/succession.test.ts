@@ -140,6 +140,11 @@ describe("settings.withoutRegistry", () => {
     },
   );
 
+  it("refuses to promise a suspension that needs the cluster record", async () => {
+    const { start } = await form(0, false);
+    await expect(start(undefined, setting("suspend"))).rejects.toThrow(/^settings.withoutRegistry .*has a backend/);
+  });
+
   it("refuses another value", async () => {
     const { start } = await form(0);
     await expect(start(undefined, setting("stop" as never))).rejects.toThrow(

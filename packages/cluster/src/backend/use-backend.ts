@@ -135,6 +135,7 @@ export async function useBackend(
         failureDetector: leaseDetector?.suspicionMinMs < PATIENT.suspicionMinMs,
       }),
       ...(canGenerateSecret ? againstSecret : []),
+      ...turnedOffBy("suspension on one machine", { withoutRegistry: withoutRegistry === "continue" }),
     ],
     store: open.store,
     sharedStore: filled.includes("discovery") ? open.sharedStore : undefined,

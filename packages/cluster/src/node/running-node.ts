@@ -22,6 +22,7 @@ import type { UsedBackend } from "../backend/use-backend.js";
 import { noLease } from "../lease/lease.js";
 import type { NodeLeases } from "../lease/node-leases.js";
 import type { ClusterSettings } from "../settings.js";
+import { requireRecordToSuspend } from "../validate-settings.js";
 import { ClusterEvents } from "./cluster-events.js";
 import { type Composition, compose } from "./composition.js";
 import { listenEarly } from "./early-listener.js";
@@ -85,6 +86,7 @@ export class RunningNode {
 
   /** Resolves when the node listens. */
   static async start(name: string, settings: ClusterSettings, backend?: UsedBackend): Promise<RunningNode> {
+    requireRecordToSuspend(settings, backend?.record !== undefined);
     const parts = { ...(await compose(settings, backend)), backend };
     const rules = await readAccessRules(settings, backend);
     const { listener, acceptWith } = await listenEarly(parts.transport, settings, backend?.mayChangePort === true);

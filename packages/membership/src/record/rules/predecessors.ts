@@ -76,10 +76,11 @@ export class Predecessors {
     const { emit, own } = this.#context;
     this.#turns ??= { count: 0, at: now };
     const { at, count } = this.#turns;
-    const member = members[count % members.length];
+    const others = members.filter((member) => addressKey(member) !== addressKey(own));
+    const member = others[count % others.length];
     if (member === undefined || now < at + RESPONSE_MS * Math.log2(2 + count)) return;
     this.#turns = { count: count + 1, at: now };
-    if (addressKey(member) !== addressKey(own)) emit({ kind: "dial", to: member });
+    emit({ kind: "dial", to: member });
   }
 
   /** @returns whether {@link dialAll} has waited for the result */

@@ -79,9 +79,12 @@ export class Succession {
     this.#dueAt = Infinity;
   }
 
-  /** Whether this node has to leave the lease of the formation to a cluster that has turned out to run. */
+  /**
+   * Whether this node has to leave the lease of the formation to a cluster that has turned out to run. That takes the lease's
+   * time to live, because a cluster that is only forming first leaves a free lease to others, too.
+   */
   yieldsLease(now: number): boolean {
-    return this.#refutedAt !== undefined && now < this.#refutedAt + RETURN_MS;
+    return this.#refutedAt !== undefined && now < this.#refutedAt + this.#context.view.formation.lease.ttlMs;
   }
 
   /** What this node waits for, as a sentence. Undefined unless the listed nodes have made a promise. */

@@ -190,6 +190,13 @@ export class ModelNode {
     this.table.move(this.self.id, "down", this.#now);
   }
 
+  leave(): void {
+    this.#work("stopped", "leaves");
+    this.goDown();
+    this.settle();
+    this.step({ kind: "left" });
+  }
+
   /** Must be called after each input. */
   settle(): void {
     if (this.hasEnded) return;

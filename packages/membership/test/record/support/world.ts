@@ -37,6 +37,7 @@ export class World {
    * | `cluster a b c` | forms a cluster with a machine for each node. `a b@a` puts b on the machine of a |
    * | `start n` | starts a process. `n@a` starts it on the machine of a, and `n=a` at the address of a |
    * | `crash a b` | kills processes |
+   * | `leave a` | the node stops its instances, goes down and writes its farewell. Its process does not end by itself |
    * | `cut a b / c` | cuts each link between the two groups, also for nodes that start later |
    * | `heal` | repairs all links. `heal a / b` repairs one link |
    * | `registry silent a b` | the requests of these nodes time out. Also `refused`, `read-only` and `up` |
@@ -55,6 +56,7 @@ export class World {
     if (verb === "cluster") this.#form(words);
     else if (verb === "start") this.#start(first);
     else if (verb === "crash") for (const name of words) this.#node(name).end();
+    else if (verb === "leave") for (const name of words) this.#node(name).leave();
     else if (verb === "cut") this.#cut(words.slice(0, words.indexOf("/")), words.slice(words.indexOf("/") + 1));
     else if (verb === "heal") network.heal(words.length > 0 ? [first, words.at(-1) ?? ""] : undefined);
     else if (verb === "registry") this.#link(first as RegistryLink, rest);
