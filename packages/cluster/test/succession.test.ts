@@ -231,6 +231,12 @@ describe.for([1, 3])("a process that a filter keeps from a cluster of %i", (size
   });
 });
 
+it("the last of 20 machines replaces the others within 15 s", async () => {
+  const { msUntil, nodes, running, world } = await form(20);
+  lose(world, nodes.slice(0, -1));
+  expect(await msUntil(() => running().length === 1)).toBeLessThan(15_000);
+});
+
 describe("when a zone takes a node and the leader of the registry", () => {
   it.for(SEEDS)("the singleton of the majority goes on through an election of 5 s (seed %i)", async (seed) => {
     const { nodes, warnings, world } = await form(3, true, true, seed);

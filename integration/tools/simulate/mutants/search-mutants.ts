@@ -68,7 +68,7 @@ export const SEARCH_MUTANTS: readonly SearchMutant[] = [
     fault: "a minority does not wait for a majority",
     family: "partition of a b c",
     file: INEQUALITY,
-    edits: [["suspendedAt + INTERRUPTION_MS", "suspendedAt"]],
+    edits: [["suspendedAt + electionMs", "suspendedAt"]],
   },
   {
     fault: "a minority stops waiting as soon as it misses only half of the members",

@@ -145,7 +145,7 @@ describe("formatExplanation", () => {
 
   it("shows what a node waits for before it forms a cluster", () => {
     expect(fact(formatExplanation(awaitingFormation), "status")).toEqual([
-      "joining (AWAITING_FORMATION: this node has found no cluster, and waits before it forms one: 2 of 3 members needed to form a cluster are reachable)",
+      "joining (AWAITING_FORMATION: this node has not joined a cluster, and waits before it forms one: 2 of 3 members needed to form a cluster are reachable)",
     ]);
   });
 

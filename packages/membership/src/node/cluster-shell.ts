@@ -493,6 +493,9 @@ export class ClusterShell implements Joiner, MembershipView {
     const isRepeated = this.#reminders.isRepeated(`replaced ${peer.id}`);
     if (!isRepeated || !this.#reminders.isDue(`silent ${peer.id}`)) return;
     const what = "connections to a member stop carrying data, and new ones work for a while";
-    this.peerLog.warn({ peer: peer.toString() }, `${what}. ${PACKET_SIZE_HINT}`);
+    this.peerLog.warn(
+      { peer: peer.toString() },
+      `${what}. Look for a blocked event loop on either node. ${PACKET_SIZE_HINT}`,
+    );
   }
 }

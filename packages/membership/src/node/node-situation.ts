@@ -7,7 +7,7 @@ export const NODE_SITUATIONS = Object.freeze({
   NOBODY_FOUND: "no other member is known yet; `explain().join` shows what was tried",
   TOO_FEW_MEMBERS: "fewer members are reachable than settings.leadership.minimumMembers",
   AWAITING_CONVERGENCE: "the leader waits until all members hold the same membership",
-  AWAITING_FORMATION: "this node has found no cluster, and waits before it forms one",
+  AWAITING_FORMATION: "this node has not joined a cluster, and waits before it forms one",
   AWAITING_LEADER: "another node leads and has not made this one up yet",
   NO_SERVER: "this client cannot use a cluster",
   LEAVING: "the node is leaving",

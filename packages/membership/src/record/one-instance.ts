@@ -18,7 +18,7 @@
  * 4. An outage of the registry delays the accusation, and step 3 would add its wait to the outage. So a record without any
  *    accusation confirms a node only for `undisputedMs` after the node has missed a member. If the record has had no
  *    accusation for a time, the accuser knows that only such confirmations can be left, and that they have ended.
- * 5. The fault may have taken the leader of the registry, too. A majority goes on for `INTERRUPTION_MS` longer, to outlast
+ * 5. The fault may have taken the leader of the registry, too. A majority goes on for `electionMs` longer, to outlast
  *    the election. A node that misses most members waits that much longer. If enough of them return, the rest notice within
  *    `noticeMs` that they are no majority, and the longer wait ends then.
  *
@@ -35,7 +35,7 @@
  *    ended, and the new process only waits for the time to stop. Of several nodes, only one holds the lease. The others do
  *    not know when it ends, so a free lease shows nothing about them.
  */
-import { CLAIM_MS, INTERRUPTION_MS, type RecordTimes } from "./record-times.js";
+import { CLAIM_MS, type RecordTimes } from "./record-times.js";
 
 /** What a node knows of one member that it misses, and of its own confirmations. All are times on its own clock. */
 export interface ViewOfAccused {
@@ -62,23 +62,23 @@ export interface ViewOfAccuser {
 }
 
 /** Until when a node that misses a member may run its instances. */
-export function confirmedUntil({ graceMs, undisputedMs }: RecordTimes, view: ViewOfAccused): number {
+export function confirmedUntil({ electionMs, graceMs, undisputedMs }: RecordTimes, view: ViewOfAccused): number {
   const { disputedUntil, hasEnded, isMajority, missingSince, undisputedUntil } = view;
   // A proxy in front of this node may be what refuses. The others then take this node for ended, and do not wait for it.
   const graceUntil = missingSince + (hasEnded ? 0 : graceMs);
   const until = Math.max(graceUntil, Math.min(undisputedUntil, missingSince + undisputedMs), disputedUntil);
-  return until + (isMajority ? INTERRUPTION_MS : 0);
+  return until + (isMajority ? electionMs : 0);
 }
 
 /** From when a silent member has certainly stopped its instances. */
 export function removableAt(times: RecordTimes, view: ViewOfAccuser): number {
   const { accusedAt, calmSince, missedMostAt, missingSince } = view;
-  const { confirmedMs, graceMs, noticeMs, stoppedMs, undisputedMs } = times;
+  const { confirmedMs, electionMs, graceMs, noticeMs, stoppedMs, undisputedMs } = times;
   const afterGrace = missingSince + noticeMs + graceMs;
   const afterAccusation = accusedAt + confirmedMs;
   const afterCalm = Math.max(calmSince + confirmedMs, missingSince + noticeMs + undisputedMs);
   const suspendedAt = Math.max(afterGrace, Math.min(afterAccusation, afterCalm));
-  const afterElection = Math.min(suspendedAt + INTERRUPTION_MS, missedMostAt + noticeMs);
+  const afterElection = Math.min(suspendedAt + electionMs, missedMostAt + noticeMs);
   return Math.max(suspendedAt, afterElection) + stoppedMs;
 }
 

@@ -27,6 +27,8 @@ export const CLAIM_MS = INTERRUPTION_MS + 2 * POLL_MS + RESPONSE_MS;
 export interface RecordTimes extends SideTimes {
   /** How long a node that misses a member goes on before its first confirmation: 1.5 s. */
   readonly graceMs: number;
+  /** How much longer a majority goes on, so that its grace outlasts an interruption of the registry: 3.5 s. */
+  readonly electionMs: number;
   /** How long a confirmation lasts, from when its request was sent: 4 s. */
   readonly confirmedMs: number;
   /** For how long after a member went missing a record without any accusation confirms a node: 3.6 s. */
@@ -43,13 +45,15 @@ export function recordTimes(options: SwimOptions, leastPatienceMs = 0): RecordTi
   const sides = sideTimes(options);
   const { noticeMs, stopMs } = sides;
   const holdMs = stopMs;
+  const graceMs = sides.holdMs - holdMs;
   const toleratedStallMs = 2 * noticeMs;
   // A tenth of a time is left for what follows it: a connection after a stall, a request after a confirmation.
   const slack = 1 / 10;
   return {
     ...sides,
     holdMs,
-    graceMs: sides.holdMs - holdMs,
+    graceMs,
+    electionMs: Math.max(0, INTERRUPTION_MS - graceMs),
     confirmedMs: noticeMs,
     undisputedMs: noticeMs - slack * noticeMs,
     stoppedMs: holdMs + stopMs + stopMs / 2,
