@@ -177,7 +177,7 @@ export class NodeGuard implements OwnerGuard {
     if (work === before.work && isDown === before.isDown && !this.#isOwed) return;
     this.#told = { work, isDown };
     const missing = core.missing.size;
-    const details = missing > 0 || work === "running" ? { missing } : { because: UNCONFIRMED };
+    const details = missing > 0 || work === "running" ? { missing } : { because: core.arbiter?.lapse ?? UNCONFIRMED };
     if (work !== before.work && !isDown && this.#listeners.length > 0) {
       if (work === "running") logger.info(details, "this node resumes its singletons, entities and jobs");
       else if (work === "holding") logger.info(details, "this node may be cut off, and begins no work of what it owns");

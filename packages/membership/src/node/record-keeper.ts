@@ -95,6 +95,10 @@ export class RecordKeeper implements Arbiter {
     return this.#machine.unmet;
   }
 
+  get lapse(): string | undefined {
+    return this.#machine.lapse;
+  }
+
   get because(): string {
     return this.#machine.because;
   }

@@ -31,6 +31,8 @@ export interface Arbiter {
   readonly predecessors: readonly string[];
   /** What this node does about the missing members, as a sentence. */
   readonly because: string;
+  /** Why this node is suspended, if it suspends itself without the registry. As a sentence. */
+  readonly lapse: string | undefined;
   /** Decides from when this node is suspended, unless the record confirms it again. */
   confirm(now: number): number;
   /** Whether this node has just read the record, and has found nothing against itself. */

@@ -142,12 +142,14 @@ export class RecordMachine {
     return this.#writer.enrolment.unmet;
   }
 
+  get lapse(): string | undefined {
+    if (!this.#claim.hasLapsed) return undefined;
+    const problem = this.problem ?? this.#view.formation.standing.problem?.replace(/\.$/, "") ?? "no response yet";
+    return `The registry has not confirmed that no other process has taken the place of this node: ${problem}.`;
+  }
+
   get because(): string {
-    if (this.#claim.hasLapsed) {
-      const problem = this.problem ?? this.#view.formation.standing.problem ?? "no response yet";
-      return `The registry has not confirmed that no other process has taken the place of this node: ${problem}.`;
-    }
-    return describeDispute(this.#side, this.record, this.problem);
+    return this.lapse ?? describeDispute(this.#side, this.record, this.problem);
   }
 
   admits(nodeId: string): boolean {
