@@ -54,8 +54,8 @@ export interface FormationContext {
    * may have been on the other side, and then `formationLease` is free for a moment although a cluster exists.
    */
   readonly survivorsLease?: DecidingLease | undefined;
-  /** @internal See `Arbiter.findsRivals`. */
-  readonly findsRivals?: () => boolean;
+  /** @internal See `Arbiter.isInherited`. */
+  readonly isInherited?: () => boolean;
   /** @internal Whether the cluster record shows that another cluster may be about to ask for the lease. */
   readonly isDisputed?: () => boolean;
   /** @internal Why this node must not even ask for the lease. */
@@ -106,7 +106,7 @@ export class FormationGuard {
     const isHeld = lease.standing.state === "held";
     const { problem, state } = ((isHeld && this.#context.survivorsLease) || lease).standing;
     const offerMs = isHeld && now >= this.#lateAt ? OFFER * lease.lease.ttlMs : this.#offersUntil - now;
-    if (offerMs > 0 && !this.#context.findsRivals?.()) {
+    if (offerMs > 0 && !this.#context.isInherited?.()) {
       const because =
         "the lease to form a cluster is free, and this node leaves it to an existing cluster for a moment";
       return { code: "LEASE", because, reconsiderInMs: offerMs };
@@ -138,7 +138,7 @@ export class FormationGuard {
     if (states.includes("failed") || obstacle?.isLasting || (this.#offersUntil === -Infinity && mayExist()))
       this.#lateAt = now;
     else if (states.includes("refused")) this.#lateAt = Math.min(this.#lateAt, now + RIVAL_MS);
-    if (!exists && this.#context.findsRivals?.()) [this.#lateAt, this.#offersUntil] = [Infinity, -Infinity];
+    if (!exists && this.#context.isInherited?.()) [this.#lateAt, this.#offersUntil] = [Infinity, -Infinity];
     if (state === "held" && (exists || now >= this.#lateAt)) {
       this.#lateAt = Infinity;
       if (!exists) this.#offersUntil = now + OFFER * lease.lease.ttlMs;

@@ -115,11 +115,11 @@ export class ClusterCore {
     this.#election = new Election(() => table.members(), context.leadership);
     this.convergence = new Convergence(self.id, table);
     const { convergence } = this;
-    const findsRivals = () => this.arbiter?.findsRivals === true;
+    const isInherited = () => this.arbiter?.isInherited === true;
     const isDisputed = () => this.arbiter?.isDisputed === true;
     const formationObstacle = () => this.obstacle;
     this.#formation = new FormationGuard(
-      { ...context, formationObstacle, findsRivals, isDisputed },
+      { ...context, formationObstacle, isInherited, isDisputed },
       table,
       convergence,
     );
@@ -156,8 +156,8 @@ export class ClusterCore {
   /** @internal */
   get obstacle(): FormationObstacle | undefined {
     if (this.table.lastUpNumber > 0) return undefined;
-    if (!this.arbiter?.yieldsLease) return this.#context.formationObstacle?.();
-    return { because: "another cluster runs, and this node leaves the lease of the formation to it", isLasting: true };
+    const because = this.arbiter?.obstacle;
+    return because === undefined ? this.#context.formationObstacle?.() : { because, isLasting: true };
   }
 
   get self(): Member | undefined {

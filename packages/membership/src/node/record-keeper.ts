@@ -71,7 +71,7 @@ export class RecordKeeper implements Arbiter {
     return this.#machine.decides;
   }
 
-  get findsRivals(): boolean {
+  get isInherited(): boolean {
     return this.#machine.findsRivals;
   }
 
@@ -79,8 +79,9 @@ export class RecordKeeper implements Arbiter {
     return this.#machine.record?.accusation !== undefined;
   }
 
-  get yieldsLease(): boolean {
-    return this.#machine.yieldsLease(this.#context.clock.now());
+  get obstacle(): string | undefined {
+    const yields = this.#machine.yieldsLease(this.#context.clock.now());
+    return yields ? "another cluster runs, and this node leaves the lease of the formation to it" : undefined;
   }
 
   get awaited(): string | undefined {
@@ -103,7 +104,7 @@ export class RecordKeeper implements Arbiter {
     return this.#machine.because;
   }
 
-  confirm(now: number): number {
+  doubtsAt(now: number): number {
     this.#step({ kind: "confirm" }, now);
     return this.#machine.confirmedUntil;
   }
@@ -120,6 +121,12 @@ export class RecordKeeper implements Arbiter {
     const { problem } = this.#machine;
     return { arbiter: this.decides ? "record" : "leases", ...(problem !== undefined && { problem }) };
   }
+
+  isLockedOut(): boolean {
+    return false;
+  }
+
+  listed(): void {}
 
   /** A member that runs can object. But one that has fallen silent before may be behind a partition. */
   trustsHangUp(nodeId: string): boolean {

@@ -9,7 +9,7 @@ export interface RecordExplanation {
   readonly problem?: string;
 }
 
-/** What the decisions of a node ask of the cluster record. */
+/** What the decisions of a node ask of the cluster record. A release has declared it, so its names stay. */
 export interface Arbiter {
   /** Whether the record downs members in place of the strategy. */
   readonly decides: boolean;
@@ -20,24 +20,28 @@ export interface Arbiter {
    * Whether the record shows any cluster that runs, before this node can form another one. Otherwise only the lease of the
    * formation shows that, and a node that has waited for the lease first leaves it to such a cluster.
    */
-  readonly findsRivals: boolean;
+  readonly isInherited: boolean;
   /** Whether the record has an accusation. The accuser may have left, and released the lease of a cluster that runs. */
   readonly isDisputed: boolean;
-  /** Whether this node has to leave the lease of the formation to a cluster that runs. */
-  readonly yieldsLease: boolean;
+  /** Why this node must not ask for the lease of the formation. */
+  readonly obstacle: string | undefined;
   /** What this node waits for before it takes the place of the recorded cluster, as a sentence. */
-  readonly awaited: string | undefined;
+  readonly awaited?: string | undefined;
   /** The nodes of a crashed cluster, whose place this node may be taking. */
   readonly predecessors: readonly string[];
   /** What this node does about the missing members, as a sentence. */
   readonly because: string;
   /** Why this node is suspended, if it suspends itself without the registry. As a sentence. */
-  readonly lapse: string | undefined;
+  readonly lapse?: string | undefined;
   /** Decides from when this node is suspended, unless the record confirms it again. */
-  confirm(now: number): number;
+  doubtsAt(now: number): number;
   /** Whether this node has just read the record, and has found nothing against itself. */
   isConfirmed(now: number): boolean;
   /** Whether the leader may make a member up. */
   admits(nodeId: string): boolean;
   explain(): RecordExplanation;
+  /** @deprecated Not called, and always false: no node is locked out. */
+  isLockedOut(nodeId: string): boolean;
+  /** @deprecated Not called, and has no effect. */
+  listed(nodeIds: readonly string[]): void;
 }

@@ -61,7 +61,7 @@ export class Suspension {
     const isWarned = now < this.#warnedUntil;
     const arbiter = this.#context.arbiter?.();
     // Also while leases decide: only a read shows that the record has not taken over from them.
-    const unconfirmedAt = arbiter?.confirm(now) ?? Infinity;
+    const unconfirmedAt = arbiter?.doubtsAt(now) ?? Infinity;
     const doubtsAt = Math.min(unconfirmedAt, isWarned ? now : arbiter?.decides ? Infinity : this.#doubtsAt(now));
     if (now < doubtsAt) {
       this.work = "running";

@@ -100,7 +100,7 @@ export class RecordMachine {
     return this.#hasLeft && problem === undefined && record ? this.#writer.enrolment.farewell(record) : undefined;
   }
 
-  // `Arbiter` describes the following queries.
+  // `Arbiter` describes the following queries. There, `findsRivals` is `isInherited`.
 
   get decides(): boolean {
     if (this.#isOurs || this.#listsKnownMember) return true;

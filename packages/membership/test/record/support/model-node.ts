@@ -118,7 +118,7 @@ export class ModelNode {
         formation: { minimumMembers: 1, stableMs: 0 },
         listed: { hasUntried: () => !this.hasTriedListed, tryAll: () => {}, hasRefusing: () => this.wasRefused },
         formationLease: this.lease as Pick<ModelLease, "standing" | "want"> as DecidingLease,
-        findsRivals: () => this.machine.findsRivals,
+        isInherited: () => this.machine.findsRivals,
         isDisputed: () => this.machine.record?.accusation !== undefined,
         formationObstacle: () => this.#obstacle(),
         send: () => {},
