@@ -58,7 +58,10 @@ export function expectations(plan: OutagePlan): Expectations {
 
 function backAfter(fault: Fault, { faults, restartMs, size }: OutagePlan, wins: boolean): number {
   const { afterMs, kind, lastsMs } = fault;
-  const isMostSilent = faults.some((each) => /machines|cut off/.test(each.kind) && 2 * each.nodes.length > size);
+  // Nodes that end meanwhile can leave the silent ones as the majority.
+  const nodesOf = (kinds: RegExp) => faults.flatMap((each) => (kinds.test(each.kind) ? each.nodes : []));
+  const silent = new Set(nodesOf(/machines|cut off|isolated/));
+  const isMostSilent = silent.size > size - new Set([...silent, ...nodesOf(ENDS)]).size;
   const silentMs = isMostSilent ? BOUND_MS.mostSilent : BOUND_MS.silent;
   const isDuring = (other: Fault) =>
     other.afterMs < afterMs + BOUND_MS.killed && afterMs < endOf(other) + BOUND_MS.recovered;
