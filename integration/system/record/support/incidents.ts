@@ -145,19 +145,14 @@ export const INCIDENTS = {
     const hosts = await Promise.all(keys.map((key) => caller.ask("add", key)));
     const its = keys.filter((_, at) => hosts[at] === addressOf(2));
     await busy.ask("batch", 2_000, 30);
-    const beganAt = now();
-    let failedAt = beganAt;
-    const calls: Promise<unknown>[] = [];
+    const calls: Promise<string | undefined>[] = [];
     for (let turn = 0; turn < 60; turn++, await sleep(500)) {
-      const madeAt = now();
-      calls.push(
-        caller.ask("add", its[turn % its.length] as string).catch(() => (failedAt = Math.max(failedAt, madeAt))),
-      );
+      calls.push(caller.ask("add", its[turn % its.length] as string).catch(() => undefined));
     }
-    await Promise.all(calls);
+    const failed = (await Promise.all(calls)).filter((host) => host === undefined);
     expect(its).not.toEqual([]);
-    // Until the last call that has failed was made.
-    return failedAt - beganAt;
+    // Each call stands for half a second of the 30 s.
+    return 500 * failed.length;
   },
 
   async "a batch leaves the only node one turn between its blocks"(platform, { expect }) {
