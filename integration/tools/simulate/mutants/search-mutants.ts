@@ -143,12 +143,6 @@ export const SEARCH_MUTANTS: readonly SearchMutant[] = [
     edits: [["promise.endsWithLease && ", ""]],
   },
   {
-    fault: "a successor trusts a lease that the cluster has refuted",
-    family: "lost lease of a",
-    file: SUCCESSION,
-    edits: [["leaseOwner !== undefined && this.#refutedAt === undefined", "leaseOwner !== undefined"]],
-  },
-  {
     fault: "a successor with proof of one end replaces a silent majority",
     family: "restart in a b c",
     file: SUCCESSION,

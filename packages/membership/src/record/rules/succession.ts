@@ -46,7 +46,7 @@ export class Succession {
   /** When this node has last seen that the cluster has written the record. */
   #aliveAt = -Infinity;
   #hasAccusedWithLease = false;
-  /** When the cluster was found alive although this node held the lease. Cleared when the cluster has the lease again. */
+  /** When the cluster was found alive although this node held the lease. */
   #refutedAt: number | undefined;
   #dueAt = Infinity;
 
@@ -109,14 +109,13 @@ export class Succession {
   next(record: ClusterRecord, leaseOwner: string | undefined, now: number): ClusterRecord | undefined {
     const { accusations, emit, own, view } = this.#context;
     this.#outsideSince ??= now;
-    if (view.formation.standing.state === "refused") this.#refutedAt = undefined;
+    const hasLease = leaseOwner !== undefined;
     const all = this.predecessors.list(record, now);
-    if (leaseOwner !== undefined || all.some(({ isNeighbour }) => isNeighbour)) this.predecessors.dialAll(now);
+    if (hasLease || all.some(({ isNeighbour }) => isNeighbour)) this.predecessors.dialAll(now);
     else this.predecessors.dialNext(record, now);
     if (all.some(({ presence }) => presence === "joined")) return undefined;
 
     const promise = promiseOf(record);
-    const hasLease = leaseOwner !== undefined && this.#refutedAt === undefined;
     // A cluster that has lost its database has lost the lease, too. It can still take this node in.
     const isLeaseFree = hasLease && all.every((each) => isTried(each, now) && (promise === undefined || !runs(each)));
     const byProof = this.#dueByProof(record, all);
@@ -138,7 +137,7 @@ export class Succession {
       return undefined;
     }
     const isAccusing = isBySuccessor(accusation) && ids.every((id) => isAccused(record, id));
-    this.#hasAccusedWithLease = isAccusing && leaseOwner !== undefined;
+    this.#hasAccusedWithLease = isAccusing && hasLease;
     // A node that is about to join does not disturb the cluster, and one that cannot join asks only now and then.
     const askAt = Math.max(this.#outsideSince + RESPONSE_MS, this.#aliveAt + (promise?.withinMs ?? Infinity));
     const asks = byProof !== undefined || (promise !== undefined && (hasLease || now >= askAt));

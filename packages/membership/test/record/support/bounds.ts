@@ -209,7 +209,10 @@ function restart(cluster: string): Family {
   const survivors = names.slice(1);
   const dimensions = [
     notices(survivors),
-    [NOTHING, ...subsets(survivors).flatMap((group) => at([0], `cut a n / ${group.join(" ")}`))],
+    [
+      NOTHING,
+      ...subsets(survivors).flatMap((group) => at([0], `cut a n / ${group.join(" ")}`, `cut n / ${group.join(" ")}`)),
+    ],
     [NOTHING, ...outages(subsets(survivors), spans([0], [5_000, FOR_GOOD]))],
     at([0, 3_000], "crash a"),
     at([3_000, 9_000], "start n=a", "start n@a"),
