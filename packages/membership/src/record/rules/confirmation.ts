@@ -107,8 +107,8 @@ export class Confirmation {
         isMajority: outlastsElection && !isAfterPause,
         ...confirmations,
       });
-      if (until <= now && !this.#witnesses.has(id))
-        this.#witnesses.set(id, hasEnded ? Infinity : since + times.patienceMs - times.noticeMs);
+      // A member that has ended removes no node, but a new process on its machine can.
+      if (until <= now && !this.#witnesses.has(id)) this.#witnesses.set(id, since + times.patienceMs - times.noticeMs);
       earliest = Math.min(earliest, until);
     }
     // Forget a witness only if it went down before it could have removed this node.
