@@ -112,7 +112,7 @@ describe.for([1, 3])("a cluster of %i on one machine", (size) => {
   });
 });
 
-it("the only node begins no call after a long pause before it has read the record", async () => {
+it("the only node stops its instance when it wakes from a pause in which it was replaced", async () => {
   const { nodes, start, world, running, msUntil } = await form(1);
   isolate(world, nodes);
   world.pause(nodes[0], 30_000);
