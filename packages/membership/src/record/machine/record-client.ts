@@ -71,9 +71,8 @@ export class RecordClient {
   }
 
   /** The node has nothing to write. The next incident begins without the faults of this one. */
-  rest(readsOn: boolean): void {
+  rest(): void {
     this.#problems.write = undefined;
-    if (!readsOn) this.#problems.read = undefined;
     this.health.rest();
   }
 

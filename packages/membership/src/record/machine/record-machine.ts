@@ -55,7 +55,6 @@ export class RecordMachine {
   #listedIn: string | undefined;
   /** The node follows the record until a read that was sent after this time has succeeded. */
   #doubtedAt = -Infinity;
-  #leaseState = "unused";
   #hasLeft = false;
 
   constructor(options: RecordMachineOptions) {
@@ -173,7 +172,8 @@ export class RecordMachine {
         this.#review(now);
         break;
       case "viewChanged":
-        this.#viewChanged(now);
+        // A review passes over all members, so a large cluster gathers its changes.
+        this.#wakeBy(now + this.#view.table.size / 10);
         break;
       case "confirm":
         this.#confirmation.review(this.record, this.decides, now);
@@ -225,24 +225,12 @@ export class RecordMachine {
     this.#wakeBy(now);
   }
 
-  #viewChanged(now: number): void {
-    const { formation, table } = this.#view;
-    const { state } = formation.standing;
-    // The registry may have been restored, or another cluster may have formed.
-    const isTrouble = this.#leaseState === "held" || state === "failed" || state === "refused";
-    if (state !== this.#leaseState && isTrouble) this.#followFor(0, now);
-    this.#leaseState = state;
-    // A review passes over all members, so a large cluster gathers its changes.
-    this.#wakeBy(now + table.size / 10);
-  }
-
   #receive(from: UniqueNode, message: RecordMessage, now: number): void {
     const { dispute, enrolment } = this.#writer;
     const reply = (message: RecordMessage) => this.#emit({ kind: "send", to: from, message });
     switch (message.kind) {
       case "enrol":
         enrolment.askedBy(from);
-        if (!this.decides) this.#followFor(RESPONSE_MS + POLL_MS, now);
         break;
       case "entry":
         enrolment.introduced(from.id, message);
@@ -370,7 +358,7 @@ export class RecordMachine {
       // Up to a hundred members make a hundred reads a second together.
       const usualMs = Math.min(RESPONSE_MS, Math.max(RETRY_MS, (RESPONSE_MS * table.size) / 100));
       client.follow(isAlert ? TICK_MS : usualMs, now);
-    } else if (role !== undefined) {
+    } else {
       // The leader reads for the cluster. All other members together read as often, unless each needs its own claim.
       const everyMs = leaderId === selfId || this.#claim.binds(client.record) ? POLL_MS : POLL_MS * table.size;
       const restMs = this.problem === undefined ? everyMs : Math.min(everyMs, INTERRUPTION_MS);
@@ -380,6 +368,6 @@ export class RecordMachine {
     // The accuser removes members at the times that it has computed, so it looks more often.
     const isSpeaker = accusation?.by === selfId && this.problem === undefined;
     if (follows || isBusy || now <= this.#doubtedAt) this.#wakeBy(now + (isSpeaker ? TICK_MS / 4 : TICK_MS));
-    else client.rest(role !== undefined);
+    else client.rest();
   }
 }

@@ -57,7 +57,7 @@ export class RecordWriter {
 
   /** @param role undefined while leases decide. @returns whether something is left to do */
   act(role: Role | undefined, record: ClusterRecord | undefined, now: number): boolean {
-    const { claim, client, confirmation, own, side, times, view } = this.#context;
+    const { claim, client, confirmation, own, side, view } = this.#context;
     const { leaderId, missing, table } = view;
     if (role === undefined) return this.#rebuild(record, now);
     if (role === "outsider" || record === undefined) return this.#found(record, now);
@@ -69,9 +69,6 @@ export class RecordWriter {
     // No listed node is up that could end an accusation, and an accused heir would never admit itself.
     const asHeir = role === "heir" && record.accusation ? revised(record, { accusation: undefined }) : undefined;
     const next = role === "member" ? this.dispute.next(record, rank, now) : asHeir;
-    // The holder of the lease may be among the accused. Most accusations end too soon for that to matter.
-    const isLasting = [...missing].some(([, { since }]) => now - since > times.stoppedMs);
-    if (record.accusation?.by === own.id && isLasting) this.holder.standIn(now);
     if (claim.lacksLease && claim.isValid(now) && client.canRead) this.holder.askAfresh(now);
     const isSure = !standsAccused && (missing.size === 0 || confirmation.isValid(now));
     if (table.lastUpNumber > 0) this.holder.keep(leaderId === own.id, isSure, now);

@@ -135,15 +135,11 @@ export class Dispute {
     const { accusations, emit, side, times } = this.#context;
     const { missing, table } = side;
     const isByMinority = side.lead < 0;
-    const firstAt = Math.min(...this.#missedAt.values());
     const mayDial = now >= this.#dialledAt + RETRY_MS;
     return ids.filter((id) => {
-      const missedAt = this.#missedAt.get(id) ?? now;
-      // Members that go missing at almost the same time have had the same fault, and are removed together.
-      const missingSince = Math.max(firstAt, missedAt - RESPONSE_MS);
       const suspect: Suspect = {
         id,
-        missingSince,
+        missingSince: this.#missedAt.get(id) ?? now,
         isByMinority,
         missedMostAt: this.#missedMostAt,
         hasEnded: missing.hasEnded(id),
