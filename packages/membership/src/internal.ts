@@ -20,6 +20,7 @@ export { isSystemName, isUniqueNode } from "./members/node.js";
 export type { RecordPart } from "./node/cluster-shell.js";
 export { nodeSituation } from "./node/node-situation.js";
 export type { OwnerGuard, OwnerGuardExplanation } from "./node/owner-guard.js";
+export type { RecordOptions } from "./node/record-keeper.js";
 export { checkSecret, looksLikePath, readSecrets } from "./secrets.js";
 export type { SettingDifference } from "./settings/shared-settings.js";
 export { isLoopback, refuseExposure, requiredProtection } from "./transport/addresses.js";

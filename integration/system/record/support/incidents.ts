@@ -49,6 +49,17 @@ export const INCIDENTS = {
     return ms;
   },
 
+  async "the only machine, with two containers, loses its network and is replaced"(platform, { expect }) {
+    platform.hasContainers = true;
+    const old = await platform.form(2);
+    await platform.isolate([1, 2]);
+    const next = platform.start(3);
+    const ms = await msUntilServed(next);
+    await next.firstEvent("started");
+    await Promise.all(old.map((task) => expect(task.ask("read", "key")).rejects.toThrow()));
+    return ms;
+  },
+
   async "the only process is killed, and returns at a new address"(platform, { expect }) {
     await platform.lose(...(await platform.form(1)));
     const next = platform.start(2);

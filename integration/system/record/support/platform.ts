@@ -28,6 +28,8 @@ export interface RunningBackend {
 /** Six machines and a backend's server, each in a network namespace, and the processes of one service on them. */
 export class Platform {
   readonly site: Site;
+  /** Whether each new process gets a host name of its own. The machines are then containers of one kernel. */
+  hasContainers = false;
   readonly #setup: Omit<ServiceSetup, "host">;
   readonly #tasks = new Map<Task, { readonly machine: number; killedAt?: number }>();
 
@@ -51,7 +53,10 @@ export class Platform {
     // Only a backend with a store generates a secret.
     const secret = more.secret ?? (this.#setup.hasStore ? undefined : SECRET);
     const setup: ServiceSetup = { ...this.#setup, ...more, host: addressOf(machine), secret };
-    const task: Task = new NodeProcess(PROGRAM, { ...this.site.machine(machine).processOptions, setup, serves: true });
+    const { prefix: inNetwork, processOptions } = this.site.machine(machine);
+    const withName = ["unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', `container-${machine}`];
+    const prefix = [...inNetwork, ...(this.hasContainers ? withName : [])];
+    const task: Task = new NodeProcess(PROGRAM, { ...processOptions, prefix, setup, serves: true });
     this.#tasks.set(task, { machine });
     return task;
   }

@@ -158,7 +158,7 @@ export const SEARCH_MUTANTS: readonly SearchMutant[] = [
     fault: "a successor takes a cluster of several machines for one machine",
     family: "newcomer beside a b",
     file: `${RECORD}/promise.ts`,
-    edits: [["members.every(({ host }) => host === members[0]?.host)", "true"]],
+    edits: [["members.every((other) => shareMachine(one, other))", "true"]],
   },
   {
     fault: "a node on one machine goes on without the registry",

@@ -3,6 +3,9 @@ import { readFileSync, readlinkSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { type Clock, type Endpoint, systemClock } from "@rollcall/core";
 import type { Logger } from "@rollcall/membership";
+import type { RecordOptions } from "@rollcall/membership/internal";
+
+type Whereabouts = Pick<RecordOptions, "container" | "places">;
 
 /**
  * Names where this process listens. If another process has had one of these places, and its port is free or taken by a
@@ -12,28 +15,33 @@ export function placesOf(
   advertised: Endpoint,
   bound: Endpoint,
   { clock, logger }: { clock: Clock; logger: Logger },
-): string[] {
+): Whereabouts {
   // A proxy can refuse connections for a process that runs. Behind one, only the very same port is proof.
   const listener = [advertised.host, bound.host, bound.port === advertised.port ? "" : bound.port];
   try {
     // A simulation has a host for each node, and must not depend on the machine.
-    const networks = clock === systemClock ? networksOf(advertised.host) : ["simulated"];
-    return networks.map((name) =>
-      createHash("sha256")
-        .update([name, ...listener].join(" "))
-        .digest("base64url")
-        .slice(0, 12),
-    );
+    const isReal = clock === systemClock;
+    const boot =
+      isReal && process.platform === "linux" ? readFileSync("/proc/sys/kernel/random/boot_id", "utf8") : undefined;
+    const networks = isReal ? networksOf(advertised.host, boot) : ["simulated"];
+    return {
+      places: networks.map((name) => hash([name, ...listener].join(" "), 12)),
+      container: boot === undefined ? undefined : `${hash(boot, 8)} ${hash(hostname(), 6)}`,
+    };
   } catch (err) {
-    logger.info({ err }, "cannot identify this machine, so a restart of all nodes waits for the old lease");
-    return [];
+    logger.info({ err }, "cannot identify this machine, so a restart of all nodes waits for the previous cluster");
+    return { places: [] };
   }
 }
 
-function networksOf(host: string): string[] {
+function hash(text: string, length: number): string {
+  return createHash("sha256").update(text).digest("base64url").slice(0, length);
+}
+
+/** @param boot the id of the running kernel, which only Linux has */
+function networksOf(host: string, boot: string | undefined): string[] {
   const external = Object.values(networkInterfaces()).flatMap((all = []) => all.filter(({ internal }) => !internal));
-  if (process.platform !== "linux") return [[hostname(), ...new Set(external.map(({ mac }) => mac).sort())].join(" ")];
-  const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8");
+  if (boot === undefined) return [[hostname(), ...new Set(external.map(({ mac }) => mac).sort())].join(" ")];
   // A container that Docker restarts gets a new namespace, and keeps its host name.
   const container = external.some(({ address }) => address === host) ? [`${boot} ${hostname()}`] : [];
   return [`${boot} ${readlinkSync("/proc/self/ns/net")}`, ...container];

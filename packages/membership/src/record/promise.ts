@@ -9,7 +9,12 @@ export interface NodePromise {
   readonly withoutRegistry: WithoutRegistry;
   /** If the node suspends itself: it has stopped its instances so long after its last read. In milliseconds. */
   readonly withinMs: number;
+  /** On Linux: the hashes of the running kernel and of the host name, with a space between them. */
+  readonly container?: string | undefined;
 }
+
+/** An entry of the record is small, whatever a member sends. */
+const CONTAINER = /^\S{1,16} \S{1,16}$/;
 
 interface Promiser {
   readonly host: string;
@@ -25,7 +30,17 @@ export interface ClusterPromise {
   readonly withinMs: number;
 }
 
-/** Nodes that advertise the same host count as one machine: one fault cuts them all off, and none misses a member. */
+/**
+ * Whether two nodes advertise the same host, or are two containers of one kernel. Processes with one host name that were
+ * given different addresses count as different machines: each address can fail alone.
+ */
+export function shareMachine(one: Promiser, other: Promiser): boolean {
+  if (one.host === other.host) return true;
+  const [first, second] = [readPromise(one.promise)?.container, readPromise(other.promise)?.container];
+  return first !== second && first?.split(" ")[0] === second?.split(" ")[0];
+}
+
+/** One fault cuts off all nodes of one machine, and none of them misses a member. */
 export function suspends(withoutRegistry: WithoutRegistry, isOneMachine: boolean): boolean {
   return withoutRegistry === "suspend" || (withoutRegistry === "auto" && isOneMachine);
 }
@@ -35,7 +50,7 @@ export function promiseOf(record: { readonly members: readonly Promiser[] } | un
   const members = record?.members ?? [];
   const promises = members.flatMap(({ promise }) => readPromise(promise) ?? []);
   if (members.length === 0 || promises.length < members.length) return undefined;
-  const isOneMachine = members.every(({ host }) => host === members[0]?.host);
+  const isOneMachine = members.every((one) => members.every((other) => shareMachine(one, other)));
   const suspending = promises.filter(({ withoutRegistry }) => suspends(withoutRegistry, isOneMachine));
   return {
     suspends: suspending.length === members.length,
@@ -46,7 +61,9 @@ export function promiseOf(record: { readonly members: readonly Promiser[] } | un
 
 /** Undefined for a promise that this release does not understand. */
 export function readPromise(value: unknown): NodePromise | undefined {
-  const { withinMs, withoutRegistry } = Object(value) as NodePromise;
+  const { container, withinMs, withoutRegistry } = Object(value) as NodePromise;
   const isKnown = ["auto", "suspend", "continue"].includes(withoutRegistry) && Number.isFinite(withinMs);
-  return isKnown ? { withoutRegistry, withinMs } : undefined;
+  if (!isKnown) return undefined;
+  const hasContainer = typeof container === "string" && CONTAINER.test(container);
+  return { withoutRegistry, withinMs, ...(hasContainer && { container }) };
 }

@@ -3,7 +3,7 @@ import { counts } from "../../sides/missing-members.js";
 import { type ClusterRecord, isAccused, type OwnEntry } from "../cluster-record.js";
 import { claimedUntil } from "../one-instance.js";
 import type { OwnSide } from "../own-side.js";
-import { suspends } from "../promise.js";
+import { shareMachine, suspends } from "../promise.js";
 import type { RecordView } from "../record-io.js";
 
 export interface ClaimContext {
@@ -36,11 +36,12 @@ export class Claim {
    */
   binds(record: ClusterRecord | undefined): boolean {
     const { own, side, view } = this.#context;
-    const isListedAlone = record?.members.every(({ host }) => host === own.host) !== false;
+    const isListedAlone = record?.members.every((entry) => shareMachine(own, entry)) !== false;
+    const entryOf = ({ node }: Member) => record?.members.find(({ id }) => id === node.id) ?? node;
     // Another process of this machine may have removed the last other machine from the record. A process that has
     // restarted there still counts while it responds, although it cannot be admitted without the registry.
     const isElsewhere = (member: Member) =>
-      member.node.host !== own.host && (counts(member) || side.has(member.node.id));
+      !shareMachine(own, entryOf(member)) && (counts(member) || side.has(member.node.id));
     const isOneMachine = ![...view.table.members()].some(isElsewhere);
     return suspends(own.promise.withoutRegistry, isListedAlone || isOneMachine);
   }
