@@ -126,6 +126,8 @@ export interface SingleActor {
   readonly name: string;
   /** The actor begins or ceases to accept calls. */
   readonly onServing: (isServing: boolean) => void;
+  /** The actor could not start, and its store is not to blame. */
+  readonly onFailedStart?: () => void;
   /** See `OwnershipMachineContext.mayHideState`. */
   readonly mayHideState: () => boolean;
 }

@@ -1,5 +1,5 @@
 import { queueMicrotask } from "@rollcall/core/internal";
-import { ActorError } from "../actor-error.js";
+import { ActorError, isStoreRefusal } from "../actor-error.js";
 import { titleOf } from "../actor-title.js";
 import type { ActorClass } from "../definition/actor-class.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
@@ -179,6 +179,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
 
   failed(name: string, error: unknown): void {
     this.host.troubles.failed(name, "start", error);
+    if (this.machine.phase === "starting" && !isStoreRefusal(error)) this.host.type.single?.onFailedStart?.();
     if (this.host.type.single !== undefined || this.fence.mayBeToBlame(this.residents.get(name))) return;
     this.#failures = (this.#failures ?? new Map<string, unknown>()).set(name, error);
     this.host.later(RESTART_AFTER_MS, () => this.#failures?.delete(name));
@@ -259,7 +260,10 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
       const { services, type } = this.host;
       if (this.states.isReadable(name))
         services.node.logger.error({ ...type.about(name), err }, "cannot start a singleton");
-      queueMicrotask(() => this.#restartLater());
+      queueMicrotask(() => {
+        type.single?.onFailedStart?.();
+        this.#restartLater();
+      });
     }
   }
 

@@ -1,6 +1,6 @@
 import { describeThrown } from "@rollcall/core";
 import { disown } from "@rollcall/core/internal";
-import { compareNodes, type UniqueNode } from "@rollcall/membership";
+import { compareNodes, type Member, type UniqueNode } from "@rollcall/membership";
 import type { ActorClass } from "../definition/actor-class.js";
 import { methodTable } from "../definition/distributed-methods.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
@@ -11,7 +11,8 @@ import type { Slot } from "../ownership/slot.js";
 import type { SlotGroup } from "../ownership/slot-group.js";
 import { storageOptionsOf, storeOf } from "../ownership/slot-type.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
-import { newestOf, onLeader, onOldest, type SingletonAllocation } from "./allocation.js";
+import { type AllocationSituation, newestOf, onLeader, onOldest, type SingletonAllocation } from "./allocation.js";
+import { describeFailedStart, FailedStarts, failedStartsOf } from "./failed-starts.js";
 import type { SingletonHostExplanation, SingletonOptions } from "./singleton-api.js";
 import { hostsKey, instanceKey, instanceName, versionedKey } from "./singleton-message.js";
 
@@ -37,6 +38,11 @@ export class SingletonHost {
   /** Ends the registration of the instance. */
   #unregister: (() => void) | undefined;
   readonly #candidacy: Candidacy;
+  readonly #failedStarts: FailedStarts;
+  /** Why this node is no candidate: it has ceased to host, cannot use its store, or lets another host try to start. */
+  #isWithdrawn = false;
+  #isCordoned = false;
+  #isYielding = false;
   /** Why the allocation failed. */
   #problem: string | undefined;
 
@@ -52,6 +58,7 @@ export class SingletonHost {
     this.#given = allocation;
     this.#allocation = allocation ?? onLeader();
     this.#context = context;
+    this.#failedStarts = new FailedStarts(context.runtime, name);
     this.group = context.ownership.host({
       name,
       slots: 1,
@@ -76,6 +83,7 @@ export class SingletonHost {
         name: instanceName(name),
         mayHideState: () => "onPassivate" in actor.prototype && context.hasOldMembers(),
         onServing: (isServing) => this.#register(isServing, shape.key),
+        onFailedStart: () => this.#failedToStart(),
       },
     });
     this.#candidacy = new Candidacy(() => this.#announce(shape.key));
@@ -83,11 +91,16 @@ export class SingletonHost {
 
   /** This node is no candidate any more. */
   withdraw(): void {
+    this.#isWithdrawn = true;
     this.#candidacy.withdraw();
+    this.#failedStarts.clear();
   }
 
   standAside(isAside: boolean): void {
-    this.#candidacy.standAside(isAside);
+    this.#isCordoned = isAside;
+    this.#candidacy.standAside(isAside || this.#isYielding);
+    // No host may wait behind a node that cannot take its turn.
+    if (isAside) this.#failedStarts.clear();
   }
 
   get slot(): Slot {
@@ -97,6 +110,11 @@ export class SingletonHost {
   /** Must be called when the members or the hosts may have changed. */
   review(): void {
     if (this.group.isStopped) return;
+    if (this.#isYielding !== this.#shouldYield()) {
+      this.#isYielding = !this.#isYielding;
+      // Hosts of older releases know nothing of failed starts, but agree on the candidates.
+      this.#candidacy.standAside(this.#isCordoned || this.#isYielding);
+    }
     this.chosen = this.#choose();
     this.group.review();
   }
@@ -113,7 +131,8 @@ export class SingletonHost {
         this.slot.problem ??
         (phase === "idle" ? undefined : whyGuarded(this.group.guard)) ??
         this.group.storage?.problem ??
-        this.#problem,
+        this.#problem ??
+        (waitingFor.length > 0 ? undefined : describeFailedStart(this.#context.runtime, this.#name)),
     };
   }
 
@@ -137,20 +156,56 @@ export class SingletonHost {
     };
   }
 
-  /** Asks the allocation. If it fails, the previous choice stays while that node is a candidate. */
-  #choose(): UniqueNode | undefined {
-    const { leader, logger, members, self } = this.#context.runtime.node;
-    const hosts = new Set(this.#context.receptionist.origins(hostsKey(this.#name)));
-    const candidates = [...members()]
-      .filter(({ node, status }) => status === "up" && hosts.has(node.id))
-      .filter(({ node, reachability }) => node.id === self.id || reachability === "reachable")
+  #failedToStart(): void {
+    if (this.#isWithdrawn || this.#isCordoned || this.group.isStopped) return;
+    this.#failedStarts.failed(this.group.troubles.lastErrorOf(instanceName(this.#name))?.message ?? "");
+  }
+
+  /** Whether a start has failed on this node, and the allocation accepts a host that is ahead in the queue. */
+  #shouldYield(): boolean {
+    const { receptionist, runtime } = this.#context;
+    const failed = failedStartsOf(runtime, this.#name);
+    const own = failed.get(runtime.node.self.id);
+    if (own === undefined) return false;
+    // The last candidate stays one until the next host has returned.
+    const hosts = [...receptionist.origins(hostsKey(this.#name)), ...(this.#isYielding ? failed.keys() : [])];
+    // Unreachable hosts count: no instance could start here before they are down.
+    const ahead = this.#upAmong(hosts.filter((id) => (failed.get(id)?.position ?? 0) < own.position));
+    if (ahead.length === 0) return false;
+    try {
+      const chosen = this.#allocation.choose(this.#situationOf(ahead));
+      disown(chosen);
+      return ahead.some(({ node }) => node.id === chosen?.id);
+    } catch (err) {
+      runtime.node.logger.debug({ singleton: this.#name, err }, "the allocation of a singleton accepts no other host");
+      return false;
+    }
+  }
+
+  /** Sorted by address. */
+  #upAmong(nodeIds: readonly string[]): Member[] {
+    const ids = new Set(nodeIds);
+    return [...this.#context.runtime.node.members()]
+      .filter(({ node, status }) => status === "up" && ids.has(node.id))
       .sort((a, b) => compareNodes(a.node, b.node));
+  }
+
+  #situationOf(candidates: readonly Member[]): AllocationSituation {
     const versioned = this.#context.runtime.advertised(versionedKey(this.#name));
     const newest = candidates.every(({ node }) => versioned.has(node.id)) ? newestOf(candidates) : undefined;
+    return { candidates, leader: this.#context.runtime.node.leader(), newest };
+  }
+
+  /** Asks the allocation. If it fails, the previous choice stays while that node is a candidate. */
+  #choose(): UniqueNode | undefined {
+    const { logger, self } = this.#context.runtime.node;
+    const hosts = this.#upAmong(this.#context.receptionist.origins(hostsKey(this.#name)));
+    const candidates = hosts.filter(({ node, reachability }) => node.id === self.id || reachability === "reachable");
+    const situation = this.#situationOf(candidates);
     // The leader would take the instance away from the new node at the end of a rolling update.
-    this.#allocation = this.#given ?? (newest === undefined ? onLeader() : onOldest());
+    this.#allocation = this.#given ?? (situation.newest === undefined ? onLeader() : onOldest());
     try {
-      const chosen: unknown = this.#allocation.choose({ candidates, leader: leader(), newest });
+      const chosen: unknown = this.#allocation.choose(situation);
       if (chosen === undefined || typeof (chosen as UniqueNode | null)?.id === "string") {
         this.#problem = undefined;
         return chosen as UniqueNode | undefined;
@@ -175,6 +230,7 @@ export class SingletonHost {
     unregister?.();
     if (isServing)
       this.#unregister = receptionist.registerName(instanceKey(this.#name).id, instanceName(this.#name), shape);
+    if (isServing) this.#failedStarts.clear();
     const about = { singleton: this.#name, node: self.toString() };
     if (isServing) logger.info(about, "hosts the singleton");
     else logger.info(about, "no longer hosts the singleton");

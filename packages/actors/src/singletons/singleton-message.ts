@@ -13,6 +13,11 @@ export function versionedKey(name: string): string {
   return `$singleton/${name}/newest`;
 }
 
+/** The key under which hosts advertise that their last start has failed. */
+export function failedKey(name: string): string {
+  return `$singleton/${name}/failed`;
+}
+
 /** The reception key under which the instance of a singleton is registered. */
 export function instanceKey(name: string): ReceptionKey {
   return { id: `$singleton/${name}/instance` };

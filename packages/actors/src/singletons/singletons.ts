@@ -14,9 +14,10 @@ import { Ownership } from "../ownership/ownership.js";
 import { LIMIT_RULES, STORAGE_RULES, storageOptionsOf } from "../ownership/slot-type.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
 import { JobLock, type JobLockContext, NodeStorage } from "../storage/index.js";
+import { describeFailedStart } from "./failed-starts.js";
 import type { SingletonExplanation, SingletonOptions } from "./singleton-api.js";
 import { SingletonHost } from "./singleton-host.js";
-import { fromWire, hostsKey, instanceKey, instanceName, toWire, versionedKey } from "./singleton-message.js";
+import { failedKey, fromWire, hostsKey, instanceKey, instanceName, toWire, versionedKey } from "./singleton-message.js";
 
 /** Topics of the messages of singletons, and of those that hand over their states. */
 export const SINGLETON_TOPIC = "$singleton";
@@ -255,6 +256,7 @@ export class NodeSingletons {
     this.#receptionist.observe(key.id, () => calls.flush());
     this.#receptionist.observe(hostsKey(name), () => fresh.host?.review());
     this.#receptionist.observe(versionedKey(name), () => fresh.host?.review());
+    this.#receptionist.observe(failedKey(name), () => fresh.host?.review());
     this.#known.set(name, fresh);
     return fresh;
   }
@@ -263,11 +265,12 @@ export class NodeSingletons {
   #whyNone(name: string): string {
     const { code, message } = this.#runtime.node.situation();
     const host = this.#known.get(name)?.host?.explain();
+    const failure = describeFailedStart(this.#runtime, name);
     if (code !== "UP") return `this node is not up: ${message}`;
-    if (this.#receptionist.origins(hostsKey(name)).length === 0) return "no node hosts it";
+    if (this.#receptionist.origins(hostsKey(name)).length === 0) return failure ?? "no node hosts it";
     if (host?.problem !== undefined) return host.problem;
     if (host !== undefined && host.waitingFor.length > 0) return `${host.waitingFor.join(", ")} did not respond`;
-    return "see explain().actors.singletons on the nodes that host it";
+    return failure ?? "see explain().actors.singletons on the nodes that host it";
   }
 
   #receive(from: string, wire: unknown): void {
