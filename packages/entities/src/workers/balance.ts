@@ -4,11 +4,21 @@ export interface Assignment {
   readonly weight: number;
 }
 
+/** The workers of a shard have kept failing on a host. */
+export interface ShardFailure {
+  /** Orders the hosts on which the shard has failed, from 1. The latest has the highest. */
+  readonly position: number;
+  /** The number of failures in a row, while the host asks for a move. Afterwards 0. */
+  readonly failures: number;
+}
+
 export interface Seat {
   readonly seat: number;
   readonly capacity: number;
   /** How many workers of other types it has beyond its share. Decides where this type alone does not. */
   readonly others: number;
+  /** By shard. */
+  readonly failed?: ReadonlyMap<number, ShardFailure> | undefined;
 }
 
 export interface BalanceOptions {
@@ -49,7 +59,12 @@ export function balance(
   );
   const bySeat = new Map(loads.map((load) => [load.seat, load]));
   const weightOf = (shard: number) => weights[shard] as number;
-  const lowest = () => loads.reduce((one, other) => (isBelow(other, one) ? other : one));
+  const lowest = (among = loads) => among.reduce((one, other) => (isBelow(other, one) ? other : one));
+  /** Among the hosts on which the shard has not failed, or else has failed longest ago. */
+  const lowestFor = (shard: number) => {
+    const first = Math.min(...loads.map((load) => positionOf(shard, load)));
+    return lowest(loads.filter((load) => positionOf(shard, load) === first));
+  };
   const highest = () => loads.reduce((one, other) => (isBelow(one, other) ? other : one));
   const put = (shard: number, load: Load) => {
     load.shards.add(shard);
@@ -69,17 +84,31 @@ export function balance(
   }
   const tolerance = (TOLERANCE * total) / seats.length;
   for (const shard of homeless.sort((one, other) => weightOf(other) - weightOf(one))) {
-    const least = lowest();
+    const least = lowestFor(shard);
     const home = (before[shard] === undefined && bySeat.get(homeOf(shard) ?? Number.NaN)) || least;
     put(shard, !isBelow(least, home) || home.excess - least.excess + 1 <= tolerance / 4 ? home : least);
   }
 
+  // A worker that has left a host widens the gap by two. Closing that gap would move healthy workers to the host.
+  const margins = new Map<Load, number>();
+  for (const load of loads) {
+    for (const [shard, { failures, position }] of load.failed ?? []) {
+      margins.set(load, (margins.get(load) ?? 0) + 2 * weightOf(shard));
+      if (failures === 0 || !load.shards.has(shard)) continue;
+      const isLatest = loads.every((other) => other === load || positionOf(shard, other) < position);
+      if (isLatest) move(shard, load, lowestFor(shard));
+    }
+  }
+  const padded = (load: Load) => ({ excess: load.excess + (margins.get(load) ?? 0), others: load.others });
+  const receiver = () => loads.reduce((one, other) => (isBelow(padded(other), padded(one)) ? other : one));
+  const movable = (from: Load, to: Load) => [...from.shards].filter((shard) => !to.failed?.has(shard));
+
   // Once it has begun, it goes on beyond the tolerance. Otherwise each further change would move a worker.
   for (let allowed = Math.max(1, tolerance); ; allowed = 1) {
-    const [from, to] = [highest(), lowest()];
-    const gap = from.excess - to.excess - EPSILON;
+    const [from, to] = [highest(), receiver()];
+    const gap = from.excess - padded(to).excess - EPSILON;
     const miss = (shard: number) => Math.abs(weightOf(shard) - gap / 2);
-    const helpful = gap > allowed ? [...from.shards].filter((shard) => weightOf(shard) < gap) : [];
+    const helpful = gap > allowed ? movable(from, to).filter((shard) => weightOf(shard) < gap) : [];
     if (helpful.length === 0) break;
     move(
       helpful.reduce((one, other) => (miss(other) < miss(one) ? other : one)),
@@ -90,10 +119,10 @@ export function balance(
 
   // A few workers cannot be divided evenly, and the rest of each type would otherwise stay on the first host.
   while (isAcrossTypes && tolerance <= 1) {
-    const [from, to] = [highest(), lowest()];
-    const gap = from.excess - to.excess;
+    const [from, to] = [highest(), receiver()];
+    const gap = from.excess - padded(to).excess;
     const helps = (weight: number) => weight <= gap + EPSILON && weight < gap + from.others - to.others - EPSILON;
-    const shard = [...from.shards].find((each) => helps(weightOf(each)));
+    const shard = movable(from, to).find((each) => helps(weightOf(each)));
     if (shard === undefined) break;
     move(shard, from, to);
   }
@@ -103,7 +132,11 @@ export function balance(
   return after;
 }
 
-function isBelow(one: Load, other: Load): boolean {
+function positionOf(shard: number, { failed }: Seat): number {
+  return failed?.get(shard)?.position ?? 0;
+}
+
+function isBelow(one: Pick<Load, "excess" | "others">, other: typeof one): boolean {
   const isEqual = Math.abs(one.excess - other.excess) < EPSILON;
   return isEqual ? one.others < other.others - EPSILON : one.excess < other.excess;
 }

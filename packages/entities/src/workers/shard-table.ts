@@ -36,6 +36,15 @@ export class ShardTable {
     }
   }
 
+  /** Calls `found` for each entry of each node. */
+  readAll(found: (nodeId: string, shard: number, entry: Assignment) => void): void {
+    for (const part of PARTS) {
+      for (const [nodeId, text] of this.#services.advertised(`${this.#key}/${part}`)) {
+        readPart(text, part, (shard, entry) => entry && found(nodeId, shard, entry));
+      }
+    }
+  }
+
   /** Calls `found` for each shard of the parts that `select` returns. @param select gets the parts by node id */
   read(
     select: (texts: ReadonlyMap<string, string>, part: number) => Iterable<string>,
@@ -43,11 +52,15 @@ export class ShardTable {
   ): void {
     for (const part of PARTS) {
       for (const text of select(this.#services.advertised(`${this.#key}/${part}`), part)) {
-        const bytes = Buffer.from(text, "base64url");
-        for (let at = 0; at < PER_PART; at++) found(part * PER_PART + at, decode(bytes, at * ENTRY_BYTES));
+        readPart(text, part, found);
       }
     }
   }
+}
+
+function readPart(text: string, part: number, found: (shard: number, entry: Assignment | undefined) => void): void {
+  const bytes = Buffer.from(text, "base64url");
+  for (let at = 0; at < PER_PART; at++) found(part * PER_PART + at, decode(bytes, at * ENTRY_BYTES));
 }
 
 /** The seat in 32 bits, and the weight plus 1 in 16. Zero stands for no entry. */

@@ -27,6 +27,12 @@ const STORE_BACKOFF_MS = 2_000;
 const MOVE_MS = 5_000;
 /** Time for the announcement of a start to leave the process, which the start may end. In milliseconds. */
 const ANNOUNCE_MS = 10;
+/** Number of failures on one host after which another host is tried. */
+const FAILURES_PER_HOST = 3;
+/** A run of this length shows that its host works, in milliseconds. Linux gives up a TCP connect after about 130 s. */
+const PROVEN_MS = 180_000;
+/** How long a worker waits for the planner to move it, in milliseconds. A planner of an older release does not. */
+const PLANNER_MS = 1_000;
 const RETURNED = "run() returned before its signal aborted, and did not return FINISHED";
 
 interface Runnable {
@@ -47,6 +53,8 @@ export interface Supervision {
   /** A worker has begun to run (1), or has ceased to (-1). */
   counted(change: 1 | -1): void;
   failed(worker: SupervisedWorker, error: unknown, againInMs: number): void;
+  /** Asks for another host, unless that would stop a healthy worker of the slot. @returns whether a move may follow */
+  passOn(slot: Slot, failures: number): boolean;
 }
 
 /** One key that should run on this node. Starts its instance again until {@link end}. */
@@ -56,7 +64,9 @@ export class SupervisedWorker {
   /** When it last began to run, or ceased to. */
   since: number;
   /** Number of failures in a row. */
-  failures = 0;
+  failures: number;
+  /** Number of failures for which this host may be to blame. */
+  #failuresHere = 0;
   readonly #supervision: Supervision;
   readonly #slot: Slot;
   /** Changes with the state, which cancels a pause. */
@@ -67,11 +77,18 @@ export class SupervisedWorker {
   /** Whether the last run has returned `FINISHED`. */
   #hasFinished = false;
 
-  constructor(supervision: Supervision, slot: Slot, name: string) {
+  /** @param failures on earlier hosts, whose backoff continues */
+  constructor(supervision: Supervision, slot: Slot, name: string, failures: number) {
+    this.failures = failures;
     this.#supervision = supervision;
     this.#slot = slot;
     this.name = name;
     this.since = this.#now;
+  }
+
+  get keepsFailing(): boolean {
+    const hasRecovered = this.state === "running" && this.#now - this.since >= this.#supervision.maxBackoffMs;
+    return this.#failuresHere >= FAILURES_PER_HOST && !hasRecovered;
   }
 
   /** Must be called when workers may start in its slot. */
@@ -82,7 +99,7 @@ export class SupervisedWorker {
   /** An operator has stopped it, so its backoff ends. */
   repaired(): void {
     this.#supervision.crashes.forget(this.name);
-    this.failures = this.#excused = 0;
+    this.failures = this.#failuresHere = this.#excused = 0;
     if (this.state === "backoff") this.#enqueue();
   }
 
@@ -161,10 +178,17 @@ export class SupervisedWorker {
     this.#supervision.queue.add(this);
   }
 
-  #pause(state: MissingWorker["waitsFor"], delayMs: number): void {
+  #pause(state: MissingWorker["waitsFor"], delayMs: number, next = () => this.#enqueue()): void {
     this.#become(state);
     const step = this.#step;
-    this.#slot.host.later(delayMs, () => step === this.#step && this.#enqueue());
+    this.#slot.host.later(delayMs, () => step === this.#step && next());
+  }
+
+  /** A move follows the backoff, so that the next host can start the worker at once. */
+  #retry(): void {
+    const mayMove = this.keepsFailing && this.#supervision.passOn(this.#slot, this.failures - this.#excused);
+    if (mayMove) this.#pause("backoff", PLANNER_MS);
+    else this.#enqueue();
   }
 
   /** Starts the instance like a call, so that all rules of ownership and storage hold. */
@@ -224,6 +248,7 @@ export class SupervisedWorker {
     }
     if (this.state !== "running") return;
     if (this.#now - this.since >= this.#supervision.maxBackoffMs) this.failures = this.#excused = 0;
+    if (this.#now - this.since >= PROVEN_MS) this.#failuresHere = 0;
     if (lost !== undefined) this.#failed("run", lost);
     else if (cell.hasStoppedItself) this.#failed("run", new Error("it has stopped itself; remove() ends it for good"));
     else if (wasAborted) {
@@ -245,7 +270,8 @@ export class SupervisedWorker {
     const delayMs = Math.round(Math.min(backoffMs, maxBackoffMs, isOutage ? STORE_BACKOFF_MS : Infinity));
     if (isOutage) this.#excused = this.failures;
     if (during === "run") group.troubles.failed(this.name, during, error);
-    this.#pause("backoff", delayMs);
+    this.#failuresHere = isStore ? 0 : this.#failuresHere + 1;
+    this.#pause("backoff", delayMs, () => this.#retry());
     this.#supervision.failed(this, error, delayMs);
   }
 }

@@ -124,6 +124,11 @@ export class Supervisor implements Supervision, WorkerCensus {
     logger.error({ ...type.about(name), failures, againInMs, err }, "a worker failed, and is started again later");
   }
 
+  passOn({ number }: Slot, failures: number): boolean {
+    const workers = [...(this.#shards.get(number)?.workers.values() ?? [])];
+    return workers.every((worker) => worker.keepsFailing) && this.#plan.passOn(number, failures);
+  }
+
   explain(): WorkersExplanation {
     const { services, troubles, type } = this.group;
     const now = services.node.clock.now();
@@ -188,7 +193,8 @@ export class Supervisor implements Supervision, WorkerCensus {
       worker.end();
     }
     for (const name of wanted ?? []) {
-      if (!workers.has(name)) workers.set(name, new SupervisedWorker(this, slot, name));
+      if (!workers.has(name))
+        workers.set(name, new SupervisedWorker(this, slot, name, this.#plan.failuresOf(slot.number)));
       if (shard.mayStart) workers.get(name)?.resume();
     }
   }

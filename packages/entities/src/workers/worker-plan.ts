@@ -6,6 +6,7 @@ import { SHARDS } from "../shards/entity-name.js";
 import type { HostDirectory } from "../shards/host-directory.js";
 import { type EntityNode, type Placement, rendezvous } from "../shards/placement.js";
 import { type Assignment, balance } from "./balance.js";
+import { FailedShards } from "./failed-shards.js";
 import { ShardTable } from "./shard-table.js";
 
 /** Places the shards that have no workers. No placement of a program can have this name. */
@@ -36,6 +37,7 @@ export class WorkerPlan {
   readonly #hosts: HostDirectory;
   readonly #plans: ShardTable;
   readonly #reports: ShardTable;
+  readonly #failed: FailedShards;
   readonly #alarm: Alarm;
   readonly #entries = Array.from({ length: SHARDS }, (): Assignment | undefined => undefined);
   /** The advertised parts from which the entries are. */
@@ -55,6 +57,7 @@ export class WorkerPlan {
     this.#alarm = new Alarm(services.node.clock, (now) => this.#update(now));
     this.#plans = new ShardTable(services, `${hostsKey(type)}/plan`, this.review);
     this.#reports = new ShardTable(services, `${hostsKey(type)}/sizes`, this.review);
+    this.#failed = new FailedShards(services, type, this.review);
     hosts.plan = this;
     services.onStop(() => {
       this.#isStopped = true;
@@ -82,6 +85,18 @@ export class WorkerPlan {
     return this.#bySeat.get(this.#entries[shard]?.seat ?? Number.NaN)?.node;
   }
 
+  /** Asks the planner to move a shard whose workers keep failing on this node. @returns whether a move may follow */
+  passOn(shard: number, failures: number): boolean {
+    if (this.#bySeat.size < 2 || !this.#failed.add(shard, failures)) return false;
+    this.review();
+    return true;
+  }
+
+  /** See {@link FailedShards.failuresOf}. */
+  failuresOf(shard: number): number {
+    return this.#failed.failuresOf(shard);
+  }
+
   /** Must be called when the hosts or the census may have changed. */
   readonly review = (): void => {
     if (!this.#isStopped) this.#alarm.ringBy(Math.max(this.#services.node.clock.now(), this.#reviewedAt + REVIEW_MS));
@@ -106,12 +121,14 @@ export class WorkerPlan {
     this.#hosts.refresh();
     const isPlanner = this.#planner === this.#services.node.self.id && this.census !== undefined;
     this.#report();
+    this.#alarm.ringBy(this.#failed.update(now));
     let hasChanged = this.#read();
     const isAcrossTypes = this.#hasSettled(now);
     if (isPlanner) {
       const excesses = this.#all().flatMap((plan) => (plan === this ? [] : plan.#excesses()));
       const seats = [...this.#bySeat].map(([seat, { capacity, node }]) => {
-        return { seat, capacity, others: excesses.reduce((sum, byNode) => sum + (byNode.get(node.id) ?? 0), 0) };
+        const others = excesses.reduce((sum, byNode) => sum + (byNode.get(node.id) ?? 0), 0);
+        return { seat, capacity, others, failed: this.#failed.on(node.id) };
       });
       const homeOf = (shard: number) => WORKER_PLACEMENT.choose(shard, this.#hosts.nodes).seat;
       this.#plans.publish(balance(this.#entries, this.#weights(), { seats, homeOf, isAcrossTypes }), true);
@@ -163,12 +180,9 @@ export class WorkerPlan {
     const count = this.census?.count;
     if (count !== undefined) return this.#entries.map((_, shard) => Math.max(0, Math.ceil((count - shard) / SHARDS)));
     const weights = this.#entries.map((_, shard) => this.weightOf(shard));
-    this.#reports.read(
-      (texts) => texts.values(),
-      (shard, report) => {
-        if (report !== undefined) weights[shard] = report.weight;
-      },
-    );
+    this.#reports.readAll((_, shard, { weight }) => {
+      weights[shard] = weight;
+    });
     return weights;
   }
 
