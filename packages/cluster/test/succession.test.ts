@@ -1,4 +1,5 @@
 import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
+import { DistributedActor } from "@rollcall/cluster/actors";
 import type { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
 import { form, hostOf, isUp, KEY } from "./support/recorded-cluster.js";
@@ -120,6 +121,28 @@ it("the only node stops its instance when it wakes from a pause in which it was 
   await msUntil(() => running().includes(replacement));
   await world.clock.advance(22_000);
   expect(running().map(hostOf)).toEqual([OTHERS[0]]);
+});
+
+it("the only node begins no call in the first moment after a pause in which it was replaced", async () => {
+  const { nodes, start, world, running, msUntil } = await form(1);
+  let calls = 0;
+  class Counter extends DistributedActor.with("add") {
+    add() {
+      calls++;
+    }
+  }
+  const counter = nodes[0].singleton.host("counter", Counter);
+  await world.clock.settle(counter.add());
+  await world.clock.advance(1_000);
+  const clock = world.clockOf(nodes[0]);
+  isolate(world, nodes);
+  clock.freeze();
+  const replacement = await start(OTHERS[0]);
+  await msUntil(() => running().includes(replacement));
+  // Like a request that has waited in a socket, the call comes before all timers of the node.
+  const outcome = new Promise((resolve) => clock.whenRunning(() => void counter.add().then(resolve, resolve)));
+  clock.thaw("network");
+  expect([await world.clock.settle(outcome), calls]).toEqual([expect.any(Error), 1]);
 });
 
 describe("settings.withoutRegistry", () => {
