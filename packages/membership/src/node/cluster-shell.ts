@@ -20,6 +20,7 @@ import {
   isProbeFrame,
 } from "../failure/detector-codec.js";
 import { FailureDetector } from "../failure/failure-detector.js";
+import { LoopWatch } from "../failure/loop-watch.js";
 import { decodeGossip, encodeGossip } from "../gossip/gossip-codec.js";
 import type { FormationObstacle } from "../leadership/formation.js";
 import { type BoundedLogger, boundedLogger, Reminders } from "../logging/logger.js";
@@ -122,6 +123,7 @@ export class ClusterShell implements Joiner, MembershipView {
   /** The number of invalid frames from members. */
   undecodable = 0;
   readonly #context: ClusterShellContext;
+  readonly #loop: LoopWatch;
   readonly #reminders: Reminders;
   readonly #messenger: DowningMessenger;
   readonly #keeper: RecordKeeper | undefined;
@@ -136,7 +138,9 @@ export class ClusterShell implements Joiner, MembershipView {
     this.waits = new Waits(clock);
     const common = { ...settings, failureDetector: context.record?.leaseDetector ?? settings.failureDetector };
     this.sharedSettings = new SharedSettings({ ...sharedValues(common), ...context.sharedValues }, this.peerLog);
-    const shared = new SharedTimer(clock);
+    this.#loop = new LoopWatch(clock, logger);
+    const watched = this.#loop.watchedClock();
+    const shared = new SharedTimer(watched);
     this.core = new ClusterCore({
       ...common,
       ...context,
@@ -275,6 +279,8 @@ export class ClusterShell implements Joiner, MembershipView {
     const { downingLease, formationLease, onExpelled } = context;
     this.#keeper = context.record?.keeper({
       ...parts,
+      // The only node has no other timers.
+      clock: watched,
       self,
       onExpelled,
       wasRefused: () => this.refusals.hasDenial,
@@ -293,7 +299,7 @@ export class ClusterShell implements Joiner, MembershipView {
       onExpelled,
     });
     const isSilent = (nodeId: string) => this.#messenger.links.watch?.isSilent(nodeId) === true;
-    this.guard = new NodeGuard({ ...parts, leaving, isSilent, strategy: settings.downing });
+    this.guard = new NodeGuard({ ...parts, leaving, isSilent, loop: this.#loop, strategy: settings.downing });
   }
 
   start(): void {
@@ -316,6 +322,7 @@ export class ClusterShell implements Joiner, MembershipView {
     this.#keeper?.stop();
     this.#messenger.stop();
     this.guard.stop();
+    this.#loop.stop();
     this.#stopping.abort();
     this.clients.stop();
     this.servers?.stop();

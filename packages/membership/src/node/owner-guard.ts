@@ -2,6 +2,7 @@ import type { Clock } from "@rollcall/core";
 import type { Associations } from "../connections/associations.js";
 import { isHangUp, isRefusal, isReplacement } from "../connections/reconnector.js";
 import type { FailureDetector } from "../failure/failure-detector.js";
+import type { LoopWatch } from "../failure/loop-watch.js";
 import type { Logger } from "../logging/logger.js";
 import { type ClusterChange, isLiving, type MembershipChange } from "../members/member.js";
 import type { UniqueNode } from "../members/node.js";
@@ -34,6 +35,8 @@ export interface OwnerGuard {
   readonly mayHaveRival?: boolean;
   /** Number of living members that this node misses: suspected, unreachable, or absent from a roll call. */
   readonly missing?: number;
+  /** @internal Whether the event loop is blocked again and again. `onChange` does not report that. */
+  readonly loop?: Pick<LoopWatch, "onBlock" | "state"> | undefined;
   /** The ids of missing members and of recorded predecessors. `onChange` reports when there are more. */
   absent?(): readonly string[];
   /** Whether a call, an alarm or an instance may begin. Unlike `work`, this is right in the first moment after a pause. */
@@ -60,6 +63,8 @@ export interface NodeGuardContext {
   readonly core: ClusterCore;
   readonly associations: Associations;
   readonly detector: FailureDetector;
+  /** @internal */
+  readonly loop?: LoopWatch;
   readonly leaving: Leaving;
   readonly strategy: DowningStrategy;
   readonly clock: Clock;
@@ -100,6 +105,11 @@ export class NodeGuard implements OwnerGuard {
 
   get work(): OwnedWork {
     return this.isDown ? "stopping" : this.#context.core.suspension.work;
+  }
+
+  /** @internal */
+  get loop(): LoopWatch | undefined {
+    return this.#context.loop;
   }
 
   get stopMs(): number {

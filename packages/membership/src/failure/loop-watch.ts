@@ -1,0 +1,92 @@
+import { Alarm, type Clock, wallTime } from "@rollcall/core";
+import { PauseDetector } from "@rollcall/core/internal";
+import type { Logger } from "../logging/logger.js";
+
+/** A timer that is this late shows a block, in milliseconds. */
+const BLOCK_MS = 500;
+/** A shorter gap between two blocks may be too short for a few round trips, in milliseconds. */
+const GAP_MS = 100;
+/** The node is starved when two or more blocks without such a gap have lasted this long, in milliseconds. */
+const STARVED_MS = 3_000;
+/** So many blocks within this time cause a warning. */
+const WARNING = { blocks: 3, withinMs: 60_000, everyMs: 600_000 };
+
+/** `blocked`: a block has just ended. `starved`: blocks have followed each other for seconds, with hardly a gap. */
+export type LoopState = "free" | "blocked" | "starved";
+
+/** Tells from the late timers of a node that its event loop is blocked again and again. It has no timer at rest. */
+export class LoopWatch {
+  readonly #listeners: ((blockedMs: number) => void)[] = [];
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #pauses = new PauseDetector(BLOCK_MS);
+  readonly #gap: Alarm;
+  #state: LoopState = "free";
+  #since = 0;
+  /** When the last few blocks have ended. */
+  #ends: number[] = [];
+  #warnedAt = -Infinity;
+
+  constructor(clock: Clock, logger: Logger) {
+    this.#clock = clock;
+    this.#logger = logger;
+    this.#gap = new Alarm(clock, (_, dueAt) => {
+      if (!this.#check(dueAt)) this.#state = "free";
+    });
+  }
+
+  /** A clock whose timers reveal blocks. */
+  watchedClock(): Clock {
+    const clock = this.#clock;
+    return {
+      now: () => clock.now(),
+      wallTime: () => wallTime(clock),
+      schedule: (delayMs, act) => {
+        const dueAt = clock.now() + delayMs;
+        return clock.schedule(delayMs, () => {
+          this.#check(dueAt);
+          act();
+        });
+      },
+    };
+  }
+
+  state(): LoopState {
+    this.#check(this.#gap.at);
+    return this.#state;
+  }
+
+  /** Calls `listener` after each block. */
+  onBlock(listener: (blockedMs: number) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  stop(): void {
+    this.#gap.stop();
+  }
+
+  /** @returns whether a block has ended that was not known yet */
+  #check(dueAt: number): boolean {
+    const now = this.#clock.now();
+    const blockedMs = this.#pauses.check(now, dueAt);
+    if (blockedMs === 0) return false;
+    const isFirst = this.#state === "free";
+    if (isFirst) this.#since = now - blockedMs;
+    this.#state = isFirst || now < this.#since + STARVED_MS ? "blocked" : "starved";
+    this.#gap.ringAt(now + GAP_MS);
+    this.#warnIfRepeated(now, blockedMs);
+    for (const listener of this.#listeners) listener(blockedMs);
+    return true;
+  }
+
+  #warnIfRepeated(now: number, blockedMs: number): void {
+    this.#ends = [...this.#ends.filter((at) => now - at < WARNING.withinMs), now].slice(-WARNING.blocks);
+    if (this.#ends.length < WARNING.blocks || now < this.#warnedAt + WARNING.everyMs) return;
+    this.#warnedAt = now;
+    const advice = "Move synchronous work to a worker thread or split it into short steps, and check the CPU limit";
+    this.#logger.warn(
+      { blockedMs: Math.round(blockedMs) },
+      `the event loop of this node is blocked again and again, so calls are slow or time out. ${advice}`,
+    );
+  }
+}
