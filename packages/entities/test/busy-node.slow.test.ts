@@ -53,8 +53,12 @@ class BusyWorld extends SimulatedCluster {
     });
   }
 
+  endBlocks(): void {
+    this.#isBusy = false;
+  }
+
   /** Makes each kind of call twice a second. @returns the number of failed calls of each kind */
-  async failures(forMs: number): Promise<Record<string, number>> {
+  async failures(forMs: number, waitMs = 12_000): Promise<Record<string, number>> {
     const failed: Record<string, number> = {};
     const count = (kind: string) => {
       failed[kind] = (failed[kind] ?? 0) + 1;
@@ -65,12 +69,12 @@ class BusyWorld extends SimulatedCluster {
         caller.whenRunning(() => void call().catch(() => count(kind)));
       await this.clock.advance(500);
     }
-    await this.clock.advance(12_000);
+    await this.clock.advance(waitMs);
     return failed;
   }
 
   override async [Symbol.asyncDispose](): Promise<void> {
-    this.#isBusy = false;
+    this.endBlocks();
     for (const system of this.running) this.kill(system);
   }
 
@@ -218,11 +222,63 @@ describe.each(["a backend", "leaseMajority"] as const)("with %s and two nodes", 
   );
 });
 
-it("a node that is too busy to finish a request to the store gives its stored keys to another node", async () => {
-  await using world = new BusyWorld("a backend");
-  const [busy] = await world.form(2);
-  world.roundTrips = 4;
-  world.block(busy, 2_000, ONE_TURN);
-  await world.failures(25_000);
-  expect([await world.failures(30_000), world.running.length]).toEqual([{}, 2]);
+describe("a node that is too busy to finish a request to the store", () => {
+  const hasGivenKeysAway = ({ cluster }: ClusterSystem) =>
+    cluster.explain().actors?.storage?.stores[0]?.leftToOthers?.length === 1;
+
+  async function starve(size: number, gapMs = ONE_TURN) {
+    const world = new BusyWorld("a backend");
+    const [busy] = await world.form(size);
+    world.roundTrips = 4;
+    world.block(busy, 2_000, gapMs);
+    return world;
+  }
+
+  it.each([
+    [2, ONE_TURN],
+    [2, 2],
+    [3, ONE_TURN],
+  ])("gives its stored keys away within 12 s (%i nodes, gaps of %d ms)", async (size, gapMs) => {
+    await using world = await starve(size, gapMs);
+    await world.failures(7_000, 0);
+    // A call times out after 5 s.
+    expect([await world.failures(60_000), world.running.length]).toEqual([{}, size]);
+  });
+
+  it("takes its keys back after the batch, and no call fails for that", async () => {
+    await using world = await starve(2);
+    await world.failures(1_000);
+    expect(world.systems.map(hasGivenKeysAway)).toEqual([true, false]);
+    world.endBlocks();
+    expect([await world.failures(20_000), world.systems.map(hasGivenKeysAway)]).toEqual([{}, [false, false]]);
+  });
+
+  it("takes its keys back when the only other host has ended", async () => {
+    await using world = await starve(2, 2);
+    await world.failures(1_000);
+    expect(world.systems.map(hasGivenKeysAway)).toEqual([true, false]);
+    await world.clock.settle((world.systems[1] as ClusterSystem).shutdown());
+    await world.clock.advance(20_000);
+    expect(world.running.map(hasGivenKeysAway)).toEqual([false]);
+  });
+
+  it.each([1, 2, 3])("keeps its keys if all of %i nodes are that busy", async (size) => {
+    await using world = await starve(size, 2);
+    for (const system of world.systems.slice(1)) {
+      await world.clock.advance(370);
+      world.block(system, 2_000, 2);
+    }
+    for (let round = 0; round < 20; round++) {
+      await world.failures(2_000, 0);
+      expect(world.systems.filter(hasGivenKeysAway)).toHaveLength(0);
+    }
+  });
+
+  it("does not pass on keys at once if its batch may have come with them", async () => {
+    await using world = await starve(3);
+    await world.failures(1_000);
+    world.block(world.systems[1] as ClusterSystem, 2_000, ONE_TURN);
+    await world.clock.advance(10_000);
+    expect(world.systems.map(hasGivenKeysAway)).toEqual([true, false, false]);
+  });
 });

@@ -107,6 +107,11 @@ export class SlotGroup implements SlotHost, ResidentHost {
     return this.hookTimeoutMs > OWNERSHIP_LIMITS.hookTimeoutMs;
   }
 
+  /** @internal */
+  get isCordoned(): boolean {
+    return this.storage?.isCordoned === true;
+  }
+
   slotOf(name: string): Slot {
     return this.slots[this.type.slotOf(name)] as Slot;
   }

@@ -24,6 +24,8 @@ const RESTART_AFTER_MS = 1_000;
 interface GivenHost extends ResidentHost {
   readonly states: HandoverStates;
   readonly actor: ActorClass;
+  /** @internal Whether this node has left its stored keys to other hosts. */
+  readonly isCordoned?: boolean;
   readonly takeovers: Takeovers<Slot>;
   /** Members that may have run actors before this node knew them, because two clusters have merged. */
   readonly newcomers: ReadonlySet<string>;
@@ -115,7 +117,8 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   }
 
   get acceptsCalls(): boolean {
-    if (this.host.guard.isDown) return false;
+    // A call that waits at the next owner makes that node claim the slot at once.
+    if (this.host.guard.isDown || this.host.isCordoned) return false;
     return this.runs ? !this.machine.hasToEnd : this.move.owner === this.host.services.node.self.id;
   }
 

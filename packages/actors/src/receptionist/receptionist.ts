@@ -1,4 +1,5 @@
 import { Alarm, detached } from "@rollcall/core";
+import { queueMicrotask } from "@rollcall/core/internal";
 import type { Member } from "@rollcall/membership";
 import { isLiving, Waits } from "@rollcall/membership/internal";
 import { ActorError } from "../actor-error.js";
@@ -53,7 +54,7 @@ export class NodeReceptionist implements Receptionist {
       },
       clock.now(),
     );
-    this.#alarm = new Alarm(clock, () => this.#update((now) => this.#replication.wake(now)));
+    this.#alarm = new Alarm(clock, this.#wake);
     this.#update((now) => {
       for (const nodeId of this.#others()) if (isConnected(nodeId)) this.#replication.connected(nodeId, now);
     });
@@ -89,7 +90,10 @@ export class NodeReceptionist implements Receptionist {
     requireServer(this.#runtime, `advertise ${key}`);
     const number = this.#update((now) => this.#replication.register(key, name, shape, now));
     return () => {
-      if (!this.#stopped) this.#update((now) => this.#replication.unregister(number, now));
+      if (this.#stopped) return;
+      this.#update((now) => this.#replication.unregister(number, now));
+      // The alarm would ring only after the next block.
+      if (this.#runtime.node.guard?.().loop?.state() === "starved") queueMicrotask(this.#wake);
     };
   }
 
@@ -190,6 +194,10 @@ export class NodeReceptionist implements Receptionist {
     this.#alarm.ringBy(this.#replication.nextAt);
     return result;
   }
+
+  readonly #wake = (): void => {
+    if (!this.#stopped) this.#update((now) => this.#replication.wake(now));
+  };
 
   #receive(from: string, wire: unknown): void {
     if (this.#stopped) return;

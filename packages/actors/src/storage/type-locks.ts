@@ -53,6 +53,12 @@ export class TypeLocks implements LockOwner {
     this.#halting.ringAt(services.node.clock.now() + HALT_AFTER_MS);
   }
 
+  /** @internal */
+  haltLoads(): void {
+    const actors = this.#group.slots.flatMap(({ number }) => this.#actorsOf(number));
+    for (const actor of actors) if (actor.stored === undefined) actor.halt();
+  }
+
   stop(): void {
     this.#halting.stop();
   }

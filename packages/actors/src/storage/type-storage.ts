@@ -165,6 +165,11 @@ export class TypeStorage implements StoredType {
     return await this.#session?.inherit(this.#locks, slot, isFrom);
   }
 
+  /** @internal Whether this node has left its keys to other hosts. */
+  get isCordoned(): boolean {
+    return this.#session?.aside.has(this.#locks) === true;
+  }
+
   /** A slot may have started or stopped. */
   settled(slot: HostedSlot): void {
     this.alarms.settled(slot);

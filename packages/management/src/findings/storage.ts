@@ -156,7 +156,7 @@ function tenureFindings({ reports }: ClusterReport): Finding[] {
       follows: ["the store"],
       severity: "warning",
       what: `Other nodes have the stored actors of ${enumerate(aside)}, which cannot use the store.`,
-      todo: "Check the network and the credentials there. The keys return by themselves when the store works.",
+      todo: "Check the network and the credentials there, and look for a blocked event loop. The keys return by themselves when the store works.",
     });
   }
   if (contested.length > 0) {

@@ -1,7 +1,7 @@
 import type { StoredRecord } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
 import { RENEW_MS, TRUST_MS } from "./tenure.js";
-import { type Holder, nodeIdOf, type Records, type TenureRecord } from "./tenure-records.js";
+import { type EndedTerm, type Holder, nodeIdOf, type Records, type TenureRecord } from "./tenure-records.js";
 
 /** Waits are this much longer than the trust, because the clocks of two nodes may each be off by 1 %, or a little more. */
 const DRIFT = 1.04;
@@ -38,13 +38,17 @@ export interface OtherTenuresContext {
   readonly onRival: (node: string) => void;
 }
 
-/** The tenures of other nodes in one store. This node revokes one only after it has seen it unchanged for its whole time. */
+/**
+ * The tenures of other nodes in one store. This node revokes one only after it has seen it unchanged for its whole time,
+ * or after its node has reported the end of the term.
+ */
 export class OtherTenures {
   readonly #context: OtherTenuresContext;
   readonly #sightings = new Map<string, Sighting>();
   readonly #watchedAt = new Map<string, number>();
   /** The term that each record has had last. Unlike a sighting, it outlasts the record. */
   readonly #lastTerms = new Map<string, number>();
+  readonly #ended = new Map<string, EndedTerm>();
 
   constructor(context: OtherTenuresContext) {
     this.#context = context;
@@ -61,6 +65,12 @@ export class OtherTenures {
       for (const tenure of due) this.unwatch(tenure);
       throw error;
     }
+  }
+
+  /** @internal A member trusts this term no longer. */
+  noteEnded(ended: EndedTerm): void {
+    if (this.#ended.size >= REMEMBERED) this.#ended.clear();
+    this.#ended.set(ended.tenure, ended);
   }
 
   /** The next {@link watch} reads the record again. */
@@ -127,7 +137,9 @@ export class OtherTenures {
         errors.set(key, error);
       }
     }
-    const expired = [...seen].filter(([, sighting]) => expiryOf(sighting) <= this.#now());
+    const expired = [...seen].filter(
+      ([key, sighting]) => expiryOf(sighting) <= this.#now() || this.#hasEnded(key, sighting),
+    );
     for (const key of await this.#revoke(expired)) seen.delete(key);
     return ({ tenure, term }, owner) => {
       if (errors.has(tenure)) throw errors.get(tenure);
@@ -152,6 +164,11 @@ export class OtherTenures {
 
   #now(): number {
     return this.#context.node.clock.now();
+  }
+
+  #hasEnded(tenure: string, { record }: Sighting): boolean {
+    const ended = this.#ended.get(tenure);
+    return ended?.term === record.term && record.beat <= ended.beat;
   }
 
   /** A read without `peek` fences the next renewal, so the node must get the time for two requests in between. */

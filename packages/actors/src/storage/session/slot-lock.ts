@@ -26,6 +26,8 @@ export interface LockOwner {
   vacate(slot: number, isUrgent: boolean): void;
   /** This node ceases or begins again to host it, because only other hosts reach the store. */
   standAside(isAside: boolean): void;
+  /** @internal Gives up the actors that wait for their records. Jobs lack it, and stay on a starved node. */
+  haltLoads?(): void;
 }
 
 /** A node of another cluster holds the slot, and goes on renewing its tenure. */

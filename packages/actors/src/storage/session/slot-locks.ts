@@ -122,6 +122,11 @@ export class SlotLocks {
     if (this.#locks.size > 0) this.#locks.get(keyOf(owner, slot))?.release();
   }
 
+  /** @internal Fails the actors that wait for locks of an owner. */
+  failWaiting(owner: LockOwner, error: Error): void {
+    for (const lock of this.#locks.values()) if (lock.ownerName === owner.name) lock.fail(error);
+  }
+
   /** Another cluster has asked for these slots. */
   vacate(keys: readonly string[]): void {
     for (const key of keys) this.#locks.get(key)?.vacate();

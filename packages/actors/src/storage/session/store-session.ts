@@ -10,7 +10,7 @@ import type { Permit } from "./permit.js";
 import type { LockOwner } from "./slot-lock.js";
 import { type InheritedLock, SlotLocks } from "./slot-locks.js";
 import { RENEW_MS, Tenure } from "./tenure.js";
-import { Records } from "./tenure-records.js";
+import { type EndedTerm, Records } from "./tenure-records.js";
 import type { Term } from "./term.js";
 
 /** A cluster that was seen in the store counts as running for this long, in milliseconds. */
@@ -21,6 +21,8 @@ const WARN_EVERY_MS = 60_000;
 const RETURN_MS = 1_000;
 /** The time between two polls for alarms, in milliseconds. The first one is a little less than a type's own interval. */
 const POLL_MS = { inUse: 4_900, idle: 3_600_000 };
+
+const CORDONED = "this node has given its keys to other nodes";
 
 /** The part of {@link Witnesses} that a session uses. */
 export interface SessionWitnesses {
@@ -194,6 +196,7 @@ export class StoreSession {
     const { self, standing } = this.#node;
     if (standing(self.id) !== "member") throw new Error(`${self} is down, and another node owns it`);
     for (;;) {
+      if (this.aside.has(owner)) throw new Error(CORDONED);
       const permit = await this.enter(owner, slot);
       try {
         // A load without a valid permit would fence the true owner, and so would a hook that writes.
@@ -235,6 +238,28 @@ export class StoreSession {
     if (isCordoned) this.aside.add(owner);
     else this.aside.delete(owner);
     owner.standAside(isCordoned);
+  }
+
+  /**
+   * @internal
+   * Cordons lock owners, and frees all slots without a request to the store. The actors of other owners restart.
+   *
+   * @returns what the members have to be told
+   */
+  resign(owners: readonly LockOwner[]): EndedTerm | undefined {
+    const ended = this.tenure.resign();
+    for (const owner of owners) {
+      this.cordon(owner, true);
+      owner.haltLoads?.();
+      this.holds.failWaiting(owner, new Error(CORDONED));
+    }
+    this.holds.ended();
+    return ended;
+  }
+
+  /** @internal A member has resigned. */
+  noteEnded(ended: EndedTerm): void {
+    this.#others.noteEnded(ended);
   }
 
   /** @internal Whether the store does not respond, and no other host is known to reach it. */

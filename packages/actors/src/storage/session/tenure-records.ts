@@ -25,6 +25,11 @@ export interface TenureRecord {
   readonly asked?: readonly string[];
 }
 
+/** A term that its node has ended without a request to the store. No renewal of the term has a higher beat. */
+export interface EndedTerm extends Holder {
+  readonly beat: number;
+}
+
 /** The record of a slot in which a node may run actors. */
 export interface SlotRecord extends Holder {
   /** The holder has asked another cluster for it. Only a larger one can ask for it back. */

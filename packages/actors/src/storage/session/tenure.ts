@@ -4,7 +4,7 @@ import type { StoredRecord } from "@rollcall/core/store";
 import { isLiving } from "@rollcall/membership/internal";
 import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
 import { patienceOf } from "../io/outage.js";
-import type { Records, TenureRecord } from "./tenure-records.js";
+import type { EndedTerm, Records, TenureRecord } from "./tenure-records.js";
 import { Term } from "./term.js";
 
 /** The time between two renewals, and the least and the most for which one is trusted. In milliseconds. */
@@ -81,6 +81,11 @@ export class Tenure {
     return this.#context.key;
   }
 
+  /** @internal Whether the present renewal is late, or the last one has taken longer than the time between two. */
+  get isSlow(): boolean {
+    return this.#hasPaused || this.#trustMs > 4 * RENEW_MS;
+  }
+
   /** Number of members that this node reaches, with itself. */
   get side(): number {
     const { guard, members } = this.#context.node;
@@ -117,6 +122,12 @@ export class Tenure {
     this.#isVoid = true;
     this.term?.end();
     if (this.#attempt === undefined) this.#next.ringBy(this.#attemptAt + RETRY_MS);
+  }
+
+  /** @internal Ends the term at once, so that other nodes may revoke it before it expires. */
+  resign(): EndedTerm | undefined {
+    this.restart();
+    return this.term && { tenure: this.key, term: this.term.number, beat: this.#beat };
   }
 
   stop(): void {

@@ -1,5 +1,5 @@
 import { Alarm } from "@rollcall/core";
-import { PauseDetector } from "@rollcall/core/internal";
+import { PauseDetector, queueMicrotask } from "@rollcall/core/internal";
 import type { ClusterChange } from "@rollcall/membership";
 import { isLiving } from "@rollcall/membership/internal";
 import type { ActorServices } from "../../lifecycle/actor-services.js";
@@ -7,6 +7,7 @@ import { CordonTimer } from "./cordon-timer.js";
 import type { LockOwner } from "./slot-lock.js";
 import { RIVAL_MS, type StoreSession } from "./store-session.js";
 import { RENEW_MS, TRUST_MS } from "./tenure.js";
+import { type EndedTerm, nodeIdOf } from "./tenure-records.js";
 
 const TOPIC = "$tenure";
 /** The time between two questions to a member, in milliseconds. */
@@ -17,6 +18,8 @@ const FRESH_MS = 2_000;
 const WATCH_EVERY_MS = 4_000;
 /** A member whose process has ended is down within this time of its last response, in milliseconds. */
 const LAST_WORD_MS = 5_000;
+/** If a node starves this soon after a member has resigned, the batch may have come with the keys. In milliseconds. */
+const FOLLOWS_MS = 20_000;
 
 /** Whether a member reaches the store of a lock owner. It does not list those that it does not host. */
 type Reach = "works" | "unavailable" | "unknown";
@@ -32,13 +35,19 @@ type Message =
       readonly kind: "response";
       readonly reach: readonly (readonly [string, Reach])[];
       readonly mayHaveRival: boolean;
-    };
+      /** The lock owners whose keys the member has left to other hosts. */
+      readonly aside?: readonly string[];
+    }
+  | ({ readonly kind: "resigned" } & EndedTerm);
 
 /** A member, as this node has asked it. */
 interface Witness {
   /** When the question was sent that has no response yet, and the tenants in it. */
   open: { readonly at: number; readonly blockedSumMs: number; readonly tenants: ReadonlySet<string> } | undefined;
   reach: ReadonlyMap<string, Reach>;
+  aside?: readonly string[] | undefined;
+  /** Whether a block of this node came between the last question and its response. */
+  wasLate?: boolean;
   /** When the question to which that is the response was sent, less all blocks until then. */
   askedAt: number;
   /** By store, when the last question was sent to which it has said that it cannot take anything there. */
@@ -46,11 +55,13 @@ interface Witness {
 }
 
 /**
- * What the members tell a node whose store is unavailable.
+ * What the members tell a node whose store is unavailable, or whose event loop is blocked.
  *
  * - If none of them reaches the store either, none can take a slot. Each response then extends the trust of the node, as
  *   a renewal does: the member promises to wait for that long before it takes a slot of the node.
  * - If other hosts reach it for a while, the node leaves its keys to them.
+ * - A starved node does that as soon as a round trip outlasts a block. Each step that waits for a timer or the store
+ *   would cost it another block, so it resigns with one message.
  */
 export class Witnesses {
   readonly #services: ActorServices;
@@ -65,6 +76,9 @@ export class Witnesses {
   #lostAt = -Infinity;
   /** The sum of the blocks that have delayed ticks. A busy process has only one tick after each block. */
   #blockedSumMs = 0;
+  #starvedAt = -Infinity;
+  /** Until then, this node does not resign. A batch in a stored actor would otherwise move on for ever. */
+  #keepsUntil = -Infinity;
 
   constructor(services: ActorServices, sessions: () => Iterable<StoreSession>) {
     this.#services = services;
@@ -77,6 +91,9 @@ export class Witnesses {
       absent: (from) => this.#receive(from, { kind: "response", reach: [], mayHaveRival: false }),
     });
     services.onChange((change) => this.#changed(change));
+    const afterBlock = (blockedMs: number) =>
+      this.#tick(this.#now(), pauses.check(this.#now(), this.#now() - blockedMs));
+    services.node.guard?.().loop?.onBlock((blockedMs) => queueMicrotask(() => afterBlock(blockedMs)));
     services.onStop(() => this.#alarm.stop());
   }
 
@@ -90,6 +107,10 @@ export class Witnesses {
 
   #now(): number {
     return this.#services.node.clock.now();
+  }
+
+  #loop() {
+    return this.#services.node.guard?.().loop?.state() ?? "free";
   }
 
   /** Whether a node that is no member may be running, and would not ask before it takes a slot. */
@@ -122,8 +143,11 @@ export class Witnesses {
   #tick(now: number, blockedMs: number): void {
     const { members, self } = this.#services.node;
     this.#blockedSumMs += blockedMs;
+    const loop = this.#loop();
+    if (loop === "starved") this.#starvedAt = now;
+    if (loop === "starved" && now < this.#keepsUntil) this.#keepsUntil = now + FOLLOWS_MS;
     const troubled = [...this.#sessions()].filter(({ aside, tenants, tenure }) => {
-      return aside.size > 0 || (tenure.isUnavailable && tenants.size > 0);
+      return aside.size > 0 || ((tenure.isUnavailable || loop !== "free") && tenants.size > 0);
     });
     if (troubled.length === 0) return;
     const tenants = new Set(troubled.flatMap((session) => [...session.tenants].map(({ name }) => name)));
@@ -131,21 +155,21 @@ export class Witnesses {
       const witness = node.id === self.id ? undefined : this.#witnessOf(node.id);
       // One question at a time, so that a response belongs to a known one.
       if (witness === undefined || witness.open !== undefined) continue;
-      const open = { at: now, blockedSumMs: this.#blockedSumMs, tenants };
-      if (
-        this.#send(node.id, {
-          kind: "question",
-          tenants: [...tenants],
-          ...(blockedMs > 0 && { blockedMs: Math.ceil(blockedMs) }),
-        })
-      )
-        witness.open = open;
+      this.#ask(node.id, tenants, blockedMs);
     }
     for (const session of troubled) {
       this.#extendTrust(session);
       for (const owner of session.tenants) if (!session.isRefused(owner)) this.#review(session, owner, now, blockedMs);
     }
+    this.#resignIfStarved();
     this.#alarm.ringAt(now + ASK_EVERY_MS);
+  }
+
+  #ask(nodeId: string, tenants: ReadonlySet<string>, blockedMs: number): void {
+    const open = { at: this.#now(), blockedSumMs: this.#blockedSumMs, tenants };
+    const blocked = blockedMs > 0 && { blockedMs: Math.ceil(blockedMs) };
+    if (this.#send(nodeId, { kind: "question", tenants: [...tenants], ...blocked }))
+      this.#witnessOf(nodeId).open = open;
   }
 
   #witnessOf(nodeId: string): Witness {
@@ -157,12 +181,18 @@ export class Witnesses {
 
   #receive(from: string, message: Message): void {
     if (message.kind === "question") this.#respond(from, new Set(message.tenants), message.blockedMs);
+    if (message.kind === "resigned" && nodeIdOf(message.tenure) === from) {
+      for (const session of this.#sessions()) session.noteEnded(message);
+      if (this.#loop() === "free") this.#keepsUntil = this.#now() + FOLLOWS_MS;
+    }
     const witness = this.#witnesses.get(from);
     if (message.kind !== "response" || witness?.open === undefined) return;
     const { at, blockedSumMs, tenants } = witness.open;
     const reach = new Map(message.reach);
     witness.open = undefined;
     witness.reach = reach;
+    witness.aside = message.aside;
+    witness.wasLate = blockedSumMs < this.#blockedSumMs;
     witness.askedAt = at - blockedSumMs;
     const isPromised = ({ name }: LockOwner) => tenants.has(name) && cannotTake(reach, name);
     for (const session of this.#sessions()) {
@@ -171,6 +201,9 @@ export class Witnesses {
       // The next tick is early enough for a term that is trusted, and this takes time in a large cluster.
       if (session.tenure.term?.isTrusted() === false) this.#extendTrust(session);
     }
+    this.#resignIfStarved();
+    // The tick after the block has found this question open, and the next tick may follow another block.
+    if (witness.wasLate && this.#loop() !== "free") this.#ask(from, tenants, this.#blockedSumMs - blockedSumMs);
   }
 
   #respond(to: string, asked: ReadonlySet<string>, blockedMs = 0): void {
@@ -185,7 +218,8 @@ export class Witnesses {
       for (const owner of [...tenants].filter((each) => asked.has(each.name) && !session.isRefused(each))) {
         // A busy node reads this response after its next block, and asks again after the block that follows.
         tenure.probe(Math.min(2 * RENEW_MS + 3 * blockedMs, TRUST_MS.most));
-        if (!tenure.isUnavailable) reach.push([owner.name, works && !aside.has(owner) ? "works" : "unknown"]);
+        const canTake = works && !aside.has(owner) && this.#loop() === "free";
+        if (!tenure.isUnavailable) reach.push([owner.name, canTake ? "works" : "unknown"]);
         else if (!aside.has(owner)) reach.push([owner.name, "unavailable"]);
       }
     }
@@ -193,7 +227,8 @@ export class Witnesses {
     const said = new Map(reach);
     for (const name of asked) if (cannotTake(said, name)) promised.set(name, this.#now());
     this.#promisedAt.set(to, promised);
-    this.#send(to, { kind: "response", reach, mayHaveRival: this.#mayHaveRival() });
+    const aside = [...this.#sessions()].flatMap((session) => Array.from(session.aside, ({ name }) => name));
+    this.#send(to, { kind: "response", reach, mayHaveRival: this.#mayHaveRival(), ...(aside.length > 0 && { aside }) });
   }
 
   #extendTrust(session: StoreSession): void {
@@ -212,6 +247,33 @@ export class Witnesses {
     term.trustUntil(vouchedAt + TRUST_MS.least);
   }
 
+  /** The members that have lately said that they could serve the keys. */
+  #takersOf({ name }: LockOwner): Witness[] {
+    const freshSince = this.#now() - this.#blockedSumMs - FRESH_MS;
+    return [...this.#witnesses.values()].filter(
+      ({ askedAt, reach }) => reach.get(name) === "works" && askedAt > freshSince,
+    );
+  }
+
+  #resignIfStarved(): void {
+    if (this.#loop() !== "starved" || this.#now() < this.#keepsUntil) return;
+    for (const session of this.#sessions()) {
+      const { aside, requests, tenants, tenure } = session;
+      const owners = [...tenants].filter((owner) => {
+        if (owner.haltLoads === undefined || aside.has(owner) || session.isRefused(owner)) return false;
+        const takers = this.#takersOf(owner);
+        return takers.length > 0 && (tenure.isSlow || takers.every(({ wasLate }) => wasLate));
+      });
+      if (owners.length === 0) continue;
+      const details = { store: requests.name, types: owners.map(({ name }) => name) };
+      const what = "the event loop of this node is blocked nearly all the time, so other nodes get its stored keys";
+      this.#services.node.logger.warn(details, what);
+      for (const owner of owners) this.#cordonTimers.get(owner)?.add(0, this.#now());
+      const ended = session.resign(owners);
+      if (ended) for (const nodeId of this.#witnesses.keys()) this.#send(nodeId, { kind: "resigned", ...ended });
+    }
+  }
+
   #review(session: StoreSession, owner: LockOwner, now: number, blockedMs: number): void {
     const { aside, requests, tenure } = session;
     const { logger } = this.#services.node;
@@ -221,14 +283,15 @@ export class Witnesses {
     const timer = this.#cordonTimers.get(owner) ?? new CordonTimer();
     this.#cordonTimers.set(owner, timer);
     if (aside.has(owner)) {
-      const hasOtherHost = witnesses.some(({ reach }) => reach.has(name));
-      if (hasOtherHost && now < tenure.worksSince + timer.backAfterMs) return;
+      const hosts = witnesses.filter((each) => each.reach.has(name) && !each.aside?.includes(name));
+      // A starved host is better than one without the store.
+      const starvedAt = hosts.every(({ reach }) => cannotTake(reach, name)) ? -Infinity : this.#starvedAt;
+      if (hosts.length > 0 && now < Math.max(tenure.worksSince, starvedAt) + timer.backAfterMs) return;
       timer.returned(now);
       logger.info(details, "this node takes its share of the keys again");
       session.cordon(owner, false);
     } else if (tenure.isUnavailable) {
-      const freshSince = now - this.#blockedSumMs - FRESH_MS;
-      const isAlone = witnesses.some(({ askedAt, reach }) => reach.get(name) === "works" && askedAt > freshSince);
+      const isAlone = this.#takersOf(owner).length > 0;
       // A node can be too busy to finish any request within its timeout. Its blocks are its own fault, and so they count
       // before any member has responded.
       const ownMs = blockedMs + (isAlone ? ASK_EVERY_MS : 0);
