@@ -17,8 +17,8 @@ export interface ServiceSetup {
   readonly blocksMs?: number | undefined;
 }
 
-/** `begun`: the program has loaded its modules. `started` and `stopped` concern the singleton. */
-export type ServiceEvent = { readonly kind: "begun" | "up" | "started" | "stopped"; readonly at: number };
+/** `begun`: the program has loaded its modules. `ready`: it responds to requests. `started` and `stopped` concern the singleton. */
+export type ServiceEvent = { readonly kind: "begun" | "ready" | "up" | "started" | "stopped"; readonly at: number };
 export type ServiceHandlers = typeof handlers;
 
 const setup = readSetup<ServiceSetup>();
@@ -76,13 +76,15 @@ const handlers = {
   situation: () => system.cluster.situation.message,
   size: () => system.cluster.membership.withStatus("up").length,
   leave: () => void system.shutdown(),
-  /** Blocks again and again, with a short gap in between. */
+  /** Blocks again and again, with a short gap in between. A gap of 0 is one turn of the event loop. */
   batch(blockMs: number, gapMs: number) {
-    const next = () => setTimeout(() => block(blockMs) && next(), gapMs);
+    const step = () => block(blockMs) && next();
+    const next = (): unknown => (gapMs === 0 ? setImmediate(step) : setTimeout(step, gapMs));
     next();
   },
 };
 serve(handlers);
+say("ready");
 system.cluster.joined().then(
   () => say("up"),
   () => {},

@@ -20,11 +20,9 @@ async function msUntilServed(...tasks: readonly Task[]): Promise<number> {
 }
 
 async function untilSituation(task: Task, wanted: RegExp): Promise<void> {
-  await task.firstEvent("begun");
-  // A request that arrives before the program serves gets no response.
-  const ask = () => Promise.race([task.ask("situation").catch(() => ""), sleep(500, "")]);
+  await task.firstEvent("ready");
   await until(
-    async () => wanted.test(await ask()),
+    async () => wanted.test(await task.ask("situation")),
     () => `the situation matches ${wanted}. ${task}`,
   );
 }
@@ -34,6 +32,27 @@ async function drain(task: Task): Promise<number> {
   await task.ask("leave");
   await task.exited;
   return now();
+}
+
+/** One of two nodes blocks for 2 s at a time. The other node writes to its keys twice a second. */
+function batchWithGaps(gapMs: number): Incident {
+  return async (platform, { expect, hasStore }) => {
+    const [caller, busy] = (await platform.form(2)) as [Task, Task];
+    const keys = Array.from({ length: 20 }, (_, at) => `key-${at}`);
+    const hosts = await Promise.all(keys.map((key) => caller.ask("add", key)));
+    const its = keys.filter((_, at) => hosts[at] === addressOf(2));
+    await busy.ask("batch", 2_000, gapMs);
+    const calls: Promise<string | undefined>[] = [];
+    for (let turn = 0; turn < 60; turn++, await sleep(500)) {
+      calls.push(caller.ask("add", its[turn % its.length] as string).catch(() => undefined));
+    }
+    const failed = (await Promise.all(calls)).filter((host) => host === undefined);
+    expect(its).not.toEqual([]);
+    expect(busy.stderr).toContain("blocked again and again");
+    if (hasStore) expect(500 * failed.length).toBeLessThanOrEqual(12_000);
+    // Each call stands for half a second of the 30 s.
+    return 500 * failed.length;
+  };
 }
 
 export const INCIDENTS = {
@@ -139,21 +158,9 @@ export const INCIDENTS = {
     return (times[Math.floor(times.length / 3)] as number) - lostAt;
   },
 
-  async "a batch blocks a node for 2 s at a time"(platform, { expect }) {
-    const [caller, busy] = (await platform.form(2)) as [Task, Task];
-    const keys = Array.from({ length: 20 }, (_, at) => `key-${at}`);
-    const hosts = await Promise.all(keys.map((key) => caller.ask("add", key)));
-    const its = keys.filter((_, at) => hosts[at] === addressOf(2));
-    await busy.ask("batch", 2_000, 30);
-    const calls: Promise<string | undefined>[] = [];
-    for (let turn = 0; turn < 60; turn++, await sleep(500)) {
-      calls.push(caller.ask("add", its[turn % its.length] as string).catch(() => undefined));
-    }
-    const failed = (await Promise.all(calls)).filter((host) => host === undefined);
-    expect(its).not.toEqual([]);
-    // Each call stands for half a second of the 30 s.
-    return 500 * failed.length;
-  },
+  "a batch blocks a node for 2 s at a time": batchWithGaps(30),
+  "a batch leaves a node 5 ms between its blocks": batchWithGaps(5),
+  "a batch leaves a node one turn between its blocks": batchWithGaps(0),
 
   async "a batch leaves the only node one turn between its blocks"(platform, { expect }) {
     const [only] = await platform.form(1);
