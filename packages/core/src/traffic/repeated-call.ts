@@ -1,4 +1,5 @@
 import type { ServiceInstance } from "../contract/service-discovery.js";
+import { failedToConnect } from "./connect-failure.js";
 import type { Upstream } from "./upstream.js";
 import type { Upstreams } from "./upstreams.js";
 
@@ -18,10 +19,6 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Codes of undici for a connection that was not made, and the system calls of such errors in Node.js. */
-const UNCONNECTED = new Set<unknown>(["UND_ERR_CONNECT_TIMEOUT", "ECONNREFUSED", "connect", "getaddrinfo"]);
-const MAX_DEPTH = 5;
-
 /** @param upstreams must have an instance */
 export async function repeatedCall<Result>(
   upstreams: Upstreams,
@@ -39,7 +36,8 @@ export async function repeatedCall<Result>(
     } catch (error) {
       // A caller that has lost interest says nothing about the instance. `AbortSignal.timeout` does.
       end(signal?.aborted && Object(signal.reason).name !== "TimeoutError" ? undefined : "failed");
-      if (signal?.aborted || (!wasNotSent(error) && --left === 0)) throw error;
+      const wasNotSent = !signal?.aborted && (await failedToConnect(error, upstream.instance));
+      if (signal?.aborted || (!wasNotSent && --left === 0)) throw error;
       tried.add(upstream);
       const other = upstreams.pick((each) => !tried.has(each));
       if (other === undefined) throw error;
@@ -50,12 +48,4 @@ export async function repeatedCall<Result>(
 
 export function targetOf({ address, instance }: Upstream): Target {
   return { ...instance, address };
-}
-
-/** Clients wrap the error of the socket, and Node.js has one for each address of a name. */
-function wasNotSent(error: unknown, depth = 0): boolean {
-  if (Object(error) !== error || depth > MAX_DEPTH) return false;
-  const { cause, code, errors, syscall } = error as Record<string, unknown>;
-  if (Array.isArray(errors) && errors.length > 0) return errors.every((each) => wasNotSent(each, depth + 1));
-  return UNCONNECTED.has(code) || UNCONNECTED.has(syscall) || wasNotSent(cause, depth + 1);
 }

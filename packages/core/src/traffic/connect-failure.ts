@@ -1,0 +1,58 @@
+import { canonicalHost, type Endpoint, isIPv6 } from "../contract/endpoint.js";
+
+/** Codes of undici for a connection that was not made, and the system calls of such errors in Node.js. */
+const UNCONNECTED = new Set<unknown>(["UND_ERR_CONNECT_TIMEOUT", "ECONNREFUSED", "connect", "getaddrinfo"]);
+/** Where Node.js and undici name the destination in a message. Some clients keep only the message and the code. */
+const DESTINATION = /(?:(?:connect|getaddrinfo) E\w+|attempted address(?:es)?:) ([^\s,)]+(?:, [^\s,)]+:\d+)*)/;
+const MAX_DEPTH = 5;
+
+/** An attempt to connect has failed. A name that did not resolve has no port. */
+interface Attempt {
+  readonly host: string;
+  readonly port: number | undefined;
+}
+
+/**
+ * Whether an error shows that no connection to this instance was made. A failure to connect to another destination shows
+ * nothing: the instance may have handled the request, and redirected the client.
+ */
+export async function failedToConnect(error: unknown, instance: Endpoint): Promise<boolean> {
+  const attempts = attemptsOf(error, instance, 0);
+  if (attempts.length === 0 || attempts.some(({ port = instance.port }) => port !== instance.port)) return false;
+  const hosts = attempts.map(({ host }) => canonicalHost(host));
+  if (hosts.includes(canonicalHost(instance.host))) return true;
+  if (isAddress(instance.host) || !hosts.every(isAddress)) return false;
+  // The error of a socket has the address to which the name of the instance has resolved. If the name does not resolve
+  // now, the caller gets that first error.
+  const { lookup } = process.getBuiltinModule("node:dns/promises");
+  const resolved = await lookup(instance.host, { all: true }).catch(() => []);
+  return resolved.some(({ address }) => hosts.includes(canonicalHost(address)));
+}
+
+/** Empty for any other error. Clients wrap the error of the socket, and Node.js has one for each address of a name. */
+function attemptsOf(error: unknown, instance: Endpoint, depth: number): Attempt[] {
+  if (Object(error) !== error || depth > MAX_DEPTH) return [];
+  const { address, cause, code, errors, hostname, message, port, syscall } = error as Record<string, unknown>;
+  if (Array.isArray(errors) && errors.length > 0) {
+    const all = errors.map((each) => attemptsOf(each, instance, depth + 1));
+    return all.some(({ length }) => length === 0) ? [] : all.flat();
+  }
+  const ofCause = attemptsOf(cause, instance, depth + 1);
+  if (ofCause.length > 0 || !(UNCONNECTED.has(code) || UNCONNECTED.has(syscall))) return ofCause;
+  const host = address ?? hostname;
+  if (typeof host === "string") return [{ host, port: port === undefined ? undefined : Number(port) }];
+  const named = DESTINATION.exec(String(message))?.[1];
+  if (named !== undefined) return named.split(", ").map(readAttempt);
+  // Node.js always names the destination, so the program itself says that the instance has refused the connection.
+  return code === "ECONNREFUSED" ? [instance] : [];
+}
+
+/** The messages have no brackets around an IPv6 address. */
+function readAttempt(text: string): Attempt {
+  const [, host = text, port] = /^\[?(.*?)\]?:(\d+)$/.exec(text) ?? [];
+  return { host, port: port === undefined ? undefined : Number(port) };
+}
+
+function isAddress(host: string): boolean {
+  return /^[\d.]+$/.test(host) || isIPv6(host);
+}
