@@ -126,3 +126,10 @@ describe("a table", () => {
     async (text) => expect((await read("nodes", text)).listing).toHaveLength(4),
   );
 });
+
+it.each([
+  ["a.yml", "- host: a\n- host: b\n  port: 2\n- host: '::1'\n  port:\n"],
+  ["a.json", '[{ "host": "a" }, { "host": "b", "port": 2 }, { "host": "::1", "port": null }]'],
+])("an entry of %s with a host and no port gets the default port", async (name, text) => {
+  expect(await read(name, text)).toMatchObject({ listed: "a:7337 b:2 [::1]:7337", problems: [] });
+});

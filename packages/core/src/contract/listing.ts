@@ -136,7 +136,7 @@ export function toInstance(entry: InstanceLike | Error, defaultPort?: number): S
   let text = entry;
   // JSON in brackets is never a valid endpoint, and the error message shows the value.
   if (typeof text !== "string")
-    text = typeof host === "string" ? formatEndpoint({ host, port }) : JSON.stringify([text]);
+    text = typeof host === "string" ? formatEndpoint({ host, port: port ?? defaultPort }) : JSON.stringify([text]);
   const instance: ServiceInstance = Object.freeze({
     ...parseEndpoint(text, defaultPort),
     // Registries write an empty string for a missing id. Two instances without an id are not the same.

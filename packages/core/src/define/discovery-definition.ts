@@ -89,7 +89,7 @@ export interface DiscoveryDefinition extends Pick<ServiceDiscovery, "addressHint
    * only an empty listing. Leave it out if records expire or can be lost. Default: false.
    */
   readonly removesOnPurpose?: boolean;
-  /** Port for listed strings without one. Without a default port, such a string is malformed. */
+  /** Port for listed entries without one. Without a default port, such an entry is malformed. */
   readonly defaultPort?: number;
   /** Default: the monotonic clock of the process. */
   readonly clock?: Clock;
