@@ -1,16 +1,13 @@
 import type { AdapterDescription, AdapterUrl } from "@rollcall/core";
-import { serversOf, urlsOf, withServers } from "@rollcall/core/adapter";
+import { serversOf, urlsOf, withParts, withServers } from "@rollcall/core/adapter";
 import { etcdBackend } from "./backend.js";
 import { etcdDiscovery } from "./discovery.js";
 import { ETCD_DEFAULTS } from "./options.js";
 
 function optionsOf(url: AdapterUrl): AdapterUrl["options"] {
   const { path, user, options } = url;
-  return {
-    ...(path && { service: path }),
-    ...(user && { auth: { username: user.name, password: user.password } }),
-    ...withServers(urlsOf(url, 2379), options),
-  };
+  const auth = user && { username: user.name, password: user.password };
+  return withParts({ service: path, auth }, withServers(urlsOf(url, 2379), options));
 }
 
 /** Reads `etcd:` URLs, for `discoveryFromUrl`, `backendFromUrl` and the command line. */
@@ -18,6 +15,7 @@ export const etcdAdapter: AdapterDescription = {
   schemes: ["etcd"],
   examples: ["etcd://10.0.0.7:2379,10.0.0.8:2379/orders"],
   whenEmpty: "etcd responded, and has no key for this service below the prefix.",
+  optionTypes: { url: "list", urls: "list", useNamespace: "boolean", tls: "group", lease: "group", client: "object" },
   acceptsUser: true,
   discovery(url) {
     // The URL of a backend names its discovery, too.

@@ -7,6 +7,7 @@ export function describeAdapter(create: (options: ExecDiscoveryOptions) => Servi
     schemes: ["exec"],
     examples: ["'exec:discover -q addrs provider=gce tag_value=orders?defaultPort=7337'"],
     whenEmpty: "The program exited with code 0, and printed no address.",
+    optionTypes: { defaultPort: "number", maxBytes: "number", command: "object", parse: "object" },
     syntax: "words",
     discovery({ path, options }) {
       const words = path.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];

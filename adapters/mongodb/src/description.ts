@@ -12,6 +12,7 @@ export const mongodbAdapter: AdapterDescription = {
   schemes: ["mongodb", "mongodb+srv"],
   examples: ["mongodb://app@10.0.0.7:27017/shop/orders"],
   whenEmpty: "MongoDB responded, and has no document for this service that has not expired.",
+  optionTypes: { tls: "group", readPreferenceTags: "repeatable" },
   acceptsUser: true,
   optionNames: OPTIONS,
   discovery(given) {

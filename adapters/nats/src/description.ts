@@ -1,13 +1,15 @@
 import type { AdapterDescription, AdapterUrl } from "@rollcall/core";
-import { endpointsOf, serversOf, withServers } from "@rollcall/core/adapter";
+import { endpointsOf, serversOf, withParts, withServers } from "@rollcall/core/adapter";
 import { createDiscovery } from "./discovery.js";
 import { NATS_DEFAULTS } from "./setup/options.js";
 
 function optionsOf(url: AdapterUrl): AdapterUrl["options"] & { service: string } {
   const { scheme, path, user } = url;
-  const auth = user && (user.password === undefined ? { token: user.name } : { user: user.name, pass: user.password });
-  const options: AdapterUrl["options"] = { ...(auth && { auth }), ...url.options };
-  if (scheme === "nats") return { service: path, ...withServers(endpointsOf(url, 4222), options) };
+  const isToken = (user?.password ?? Object(url.options.auth).pass) === undefined;
+  const auth = user && (isToken ? { token: user.name } : { user: user.name, pass: user.password });
+  const options = withParts({ auth }, url.options);
+  if (scheme === "nats")
+    return { service: "", ...withParts({ service: path }, withServers(endpointsOf(url, 4222), options)) };
   // The parts of the path before the service belong to the URL of the WebSocket.
   const parts = path.split("/").filter((part) => part !== "");
   const service = String(options.service ?? parts.pop() ?? "");
@@ -20,6 +22,13 @@ export const natsAdapter: AdapterDescription = {
   schemes: ["nats", "ws", "wss"],
   examples: ["nats://127.0.0.1:4222/orders"],
   whenEmpty: "The server accepted the connection, and no node responded within a second.",
+  optionTypes: {
+    url: "list",
+    servers: "list",
+    maxInstances: "number",
+    tls: "group",
+    client: "object",
+  },
   acceptsUser: true,
   discovery: (url) => createDiscovery(optionsOf(url)),
   source(url) {

@@ -157,14 +157,14 @@ function isUser(value: unknown): value is RedisUser {
 function readUrl(text: unknown): ServerOptions["url"] | undefined {
   const { protocol = "", host = "", pathname = "", username = "", password = "" } = URL.parse(String(text)) ?? {};
   const [, database] = /^\/?(\d*)$/.exec(pathname) ?? [];
-  if (!/^rediss?:$/.test(protocol) || database === undefined) return undefined;
+  if (!/^(redis|valkey)s?:$/.test(protocol) || database === undefined) return undefined;
   if (hasUnencodedPassword(String(text))) return undefined;
   try {
     const user = {
       ...(username && { username: decodeURIComponent(username) }),
       password: decodeURIComponent(password),
     };
-    const common = { database: Number(database), isSecure: protocol === "rediss:" };
+    const common = { database: Number(database), isSecure: ["rediss:", "valkeys:"].includes(protocol) };
     return { ...parseEndpoint(host, 6379), ...common, ...((username || password) && { user }) };
   } catch {
     return undefined;

@@ -1,11 +1,11 @@
 import type { AdapterDescription, AdapterUrl } from "@rollcall/core";
-import { invalidUrl } from "@rollcall/core/adapter";
+import { invalidUrl, withParts } from "@rollcall/core/adapter";
 import { sqliteBackend } from "./backend.js";
 import { sqliteStore } from "./store.js";
 import { requireStoreFile } from "./store-file.js";
 
 function optionsOf({ path, options: { service: _, ...options } }: AdapterUrl) {
-  return { ...options, path };
+  return { path, ...withParts({ path }, options) };
 }
 
 /** Reads `sqlite:` URLs, for `discoveryFromUrl`, `backendFromUrl` and the command line. */
@@ -13,6 +13,7 @@ export const sqliteAdapter: AdapterDescription = {
   schemes: ["sqlite"],
   examples: ["sqlite:data/shop.db?service=orders"],
   whenEmpty: "The file has no row for this service that has not expired.",
+  optionTypes: {},
   syntax: "file",
   discovery(url) {
     const { service } = url.options;

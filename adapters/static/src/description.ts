@@ -12,6 +12,7 @@ export function describeAdapter(create: Factory): AdapterDescription {
     schemes: ["static"],
     examples: ["static:10.0.0.7:7000,10.0.0.8:7000", "static:?file=nodes.txt"],
     whenEmpty: "The list can be read, and has no entries.",
+    optionTypes: { defaultPort: "number" },
     syntax: "name",
     discovery({ path, options }) {
       // The factory says what is missing or too much.

@@ -51,3 +51,4 @@ export {
   type TestedStore,
 } from "./store/context/harness.js";
 export { type SkippedStoreCase, STORE_CONFORMANCE_GROUPS, storeConformance } from "./store/suite.js";
+export { urlConformance } from "./url/suite.js";

@@ -96,5 +96,5 @@ export { scheduleTimeout } from "./runtime/timeout.js";
 export { describeThrown, describeValue } from "./text/describe.js";
 export { nearestNames } from "./text/nearest-names.js";
 export { decodeText, fileError, hasUnencodedPassword, looksSecret, secretText, secretTexts } from "./text/secrets.js";
-export type { AdapterDescription, AdapterUrl, UrlContext } from "./url/adapter-description.js";
+export type { AdapterDescription, AdapterUrl, UrlContext, UrlOptionType } from "./url/adapter-description.js";
 export { backendFromUrl, discoveryFromUrl } from "./url/from-url.js";

@@ -1,12 +1,13 @@
 import { type AdapterDescription, type AdapterUrl, looksSecret } from "@rollcall/core";
+import { withParts } from "@rollcall/core/adapter";
 import { createDiscovery } from "../discovery/discovery.js";
 import { kubernetesBackend } from "./backend.js";
 
 function optionsOf({ servers, path, options }: AdapterUrl): AdapterUrl["options"] {
   const [, namespace, name] = /^(?:(.*)\/)?(.*)$/s.exec([...servers, path].join("/")) ?? [];
   // With a selector there is no service, and what is left is the namespace.
-  if ("labelSelector" in options) return { namespace: name || namespace || undefined, ...options };
-  return { ...(name && { service: name }), ...(namespace && { namespace }), ...options };
+  if ("labelSelector" in options && !(name && namespace)) return withParts({ namespace: name || namespace }, options);
+  return withParts({ service: name, namespace }, options);
 }
 
 /** A path, unless it may be a secret. */
@@ -19,6 +20,7 @@ export const kubernetesAdapter: AdapterDescription = {
   schemes: ["k8s", "kubernetes"],
   examples: ["k8s:shop/orders"],
   whenEmpty: "The API server responded, and the service has no pods, or does not exist in this namespace.",
+  optionTypes: { port: "number", includeNotReady: "boolean", lease: "group" },
   discovery(url) {
     // The URL of a backend names its discovery, too.
     const { lease: _, ...options } = optionsOf(url);

@@ -1,5 +1,5 @@
 import type { AdapterDescription, AdapterUrl } from "@rollcall/core";
-import { applicationUrl, invalidUrl, partsOf, serviceMissing } from "@rollcall/core/adapter";
+import { applicationUrl, invalidUrl, partsOf, serviceMissing, withParts } from "@rollcall/core/adapter";
 import { postgresDiscovery } from "../discovery.js";
 import { POSTGRES_DEFAULTS } from "../options.js";
 import { storeOn } from "../store/store.js";
@@ -7,8 +7,20 @@ import { postgresBackend } from "./backend.js";
 
 const SHARED = ["password", "schema", "createTable"];
 
-function read(url: AdapterUrl, single: "database" | "service") {
-  const isNamed = url.servers.length > 0 || url.options.host !== undefined || process.env.PGHOST;
+/** Says `tls=false` as the driver does, and refuses a second user. */
+function forDriver(url: AdapterUrl): AdapterUrl {
+  const { options, query, user } = url;
+  const isPlain = "tls" in options && options.tls === undefined;
+  withParts({ user: user?.name }, options);
+  if (isPlain && ((options.sslmode ?? "disable") !== "disable" || (options.ssl ?? "false") !== "false")) {
+    throw invalidUrl("postgres: tls=false contradicts the parameter sslmode or ssl; remove one");
+  }
+  return isPlain && !options.sslmode ? { ...url, query: `${query}&sslmode=disable` } : url;
+}
+
+function read(given: AdapterUrl, single: "database" | "service") {
+  const url = forDriver(given);
+  const isNamed = url.servers.length > 0 || (url.options.host ?? url.options.url) !== undefined || process.env.PGHOST;
   return applicationUrl(isNamed ? url : { ...url, servers: ["127.0.0.1:5432"] }, [...SHARED, "table"], single);
 }
 
@@ -17,6 +29,7 @@ export const postgresAdapter: AdapterDescription = {
   schemes: ["postgres", "postgresql"],
   examples: ["postgres://10.0.0.7:5432/shop/orders"],
   whenEmpty: "PostgreSQL responded, and has no row for this service that has not expired.",
+  optionTypes: { createTable: "boolean", tls: "group", client: "object", pool: "object" },
   acceptsUser: true,
   discovery(given, { canCreate }) {
     const { url, service, database, hasParameters, options } = read(given, "service");
@@ -31,7 +44,7 @@ export const postgresAdapter: AdapterDescription = {
   },
   store(given, { acceptsReplica, canCreate, timeoutMs }) {
     if (/\/./.test(given.path)) throw invalidUrl("the path of the URL has to be the name of the database alone");
-    const { url, options } = applicationUrl(given, [...SHARED, "tablePrefix"]);
+    const { url, options } = applicationUrl(forDriver(given), [...SHARED, "tablePrefix"]);
     return storeOn({ url, timeoutMs, ...options, createTable: canCreate }, undefined, acceptsReplica);
   },
   source(given) {

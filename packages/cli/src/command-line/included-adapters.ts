@@ -62,7 +62,7 @@ export const INCLUDED_ADAPTERS = [
   },
   {
     name: "the adapter redis",
-    schemes: ["redis", "rediss"],
+    schemes: ["redis", "rediss", "valkey", "valkeys"],
     load: (): Promise<object> => import("@rollcall/redis"),
   },
   {

@@ -138,7 +138,7 @@ describe("the URL of an application", () => {
     ["redis://h/2?service=orders", "h:6379 2 {rollcall:orders} orders"],
     ["rediss://me:hunter2@h:6380/2/orders?family=0&prefix=shop", "h:6380 2 {shop:orders} orders"],
     ["redis://me@h/orders", "h:6379 0 {rollcall:orders} orders"],
-    ["redis://h/other?service=orders", "h:6379 0 {rollcall:orders} orders"],
+    ["redis://h/orders?service=orders", "h:6379 0 {rollcall:orders} orders"],
     ["redis:orders?url=redis://:hunter2@h/3", "h 3 {rollcall:orders} orders"],
     ["postgresql://me:hun@ter#2@h/shop?sslmode=require&service=orders&table=t", "h shop t orders"],
     ["postgres://h:6543/shop/orders?pgbouncer=true&options=-c%20a%3Db&password=hunter2", "h:6543 shop rollcall orders"],
@@ -153,7 +153,7 @@ describe("the URL of an application", () => {
     ["consul://h/orders?lease.ttlMs=20000", "http://h:8500 orders"],
     ["ws://h:8080/orders", "ws://h:8080 rollcall orders"],
     ["etcd:orders?url=https://a:2379,https://b:2379", "https://a:2379,https://b:2379 rollcall orders"],
-    ["etcd://c/orders?urls=https://a:2379,https://b:2379", "https://a:2379,https://b:2379 rollcall orders"],
+    ["etcd:orders?urls=https://a:2379,https://b:2379", "https://a:2379,https://b:2379 rollcall orders"],
     ["etcd:orders?urls=https://a:2379,https://b:2379", "https://a:2379,https://b:2379 rollcall orders"],
     ["consul:orders?url=https://h&token=hunter2&datacenter=dc2", "https://h dc2 orders"],
   ])("%s leads to %s", async (where, source) => {

@@ -12,8 +12,8 @@ export interface AdapterUrl {
   /** Decoded. Usually the name of the service. */
   readonly path: string;
   /**
-   * The parameters, not yet validated. `a.b=c` is nested, and `@FILE` is replaced by the content of the file. `true` and
-   * `false` are booleans. Ports and names that end in `Ms` have numbers.
+   * The parameters, not yet validated. `a.b=c` is nested, and `@FILE` is replaced by the content of the file. Values have the
+   * types that `optionTypes` of the description declares.
    */
   readonly options: Readonly<Record<string, unknown>>;
   /** The query as written, if there is one. */
@@ -26,6 +26,18 @@ export interface UrlContext {
   /** True for the store of an export, which only reads. The store may then read from a replica. Default false. */
   readonly acceptsReplica?: boolean;
 }
+
+/**
+ * How the value of a parameter is read.
+ *
+ * - `number`, `boolean`
+ * - `list`: strings, separated by commas. The parameter can be repeated.
+ * - `repeatable`: a string, or a list of strings if the parameter is repeated.
+ * - `group`: options such as `tls.ca`, where `true` and `false` are booleans. `tls=true` gives an empty group, and
+ *   `tls=false` gives undefined.
+ * - `object`: only a program can give the option, so a URL that has it is refused.
+ */
+export type UrlOptionType = "number" | "boolean" | "list" | "repeatable" | "group" | "object";
 
 /** Says how a URL becomes the options of an adapter, for {@link discoveryFromUrl} and the command line. */
 export interface AdapterDescription {
@@ -49,6 +61,11 @@ export interface AdapterDescription {
   readonly acceptsUser?: boolean;
   /** The names of the parameters that become options. Other parameters are only in `query`. Default: all. */
   readonly optionNames?: RegExp;
+  /**
+   * The type of each option that is not a string. Names that end in `Ms` are numbers without a declaration. Without this
+   * member, the types are guessed from common names, and `true` and `false` are always booleans.
+   */
+  readonly optionTypes?: Readonly<Record<string, UrlOptionType>>;
   /** Creates the discovery, without a request. It has to throw for an unknown option. */
   discovery(url: AdapterUrl, context: UrlContext): ServiceDiscovery;
   backend?(url: AdapterUrl): Backend;

@@ -1,7 +1,8 @@
 import type { DiscoveryError } from "../contract/discovery-error.js";
 import { nearestNames } from "../text/nearest-names.js";
 import type { AdapterUrl } from "./adapter-description.js";
-import { decode, invalidUrl } from "./parse-url.js";
+import { withParts } from "./servers.js";
+import { decode, invalidUrl } from "./url-text.js";
 
 /** Options that all adapters with a database have. */
 const COMMON = ["service", "url", "tls", "ttlMs", "timeoutMs"];
@@ -38,11 +39,16 @@ export function applicationUrl(
   const parameters = query.split("&").filter((pair) => pair !== "" && !isOption(decode(pair.replace(/=.*/s, ""))));
   const parts = url.path.split("/").filter((part) => part !== "");
   if (parts.length > 2) throw invalidUrl(`${scheme}: the path has too many parts; write /DATABASE/SERVICE`);
-  const service = String(given.service ?? (single === "service" ? parts.pop() : parts[1]) ?? "");
+  const isService = parts.length === 2 || (single === "service" && given.service === undefined);
+  const named = withParts({ service: isService ? parts.pop() : undefined, password: user?.password }, given);
+  const service = String(named.service ?? "");
   const [database = ""] = parts;
   const login = [user?.name, user?.password].flatMap((part) => (part === undefined ? [] : encodeURIComponent(part)));
   const authority = `${user ? `${login.join(":")}@` : ""}${servers.join(",")}`;
   const hasParameters = parameters.length > 0;
+  if (given.url !== undefined && (authority !== "" || database !== "" || hasParameters)) {
+    throw invalidUrl(`${scheme}: with the option url, write the server, the database and their parameters only there`);
+  }
   return {
     service,
     database,

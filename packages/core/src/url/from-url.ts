@@ -5,7 +5,8 @@ import { ignore } from "../runtime/async-iteration.js";
 import { nearestNames } from "../text/nearest-names.js";
 import { looksSecret } from "../text/secrets.js";
 import { type AdapterDescription, type AdapterUrl, isAdapterDescription } from "./adapter-description.js";
-import { invalidUrl, parseUrl, schemeOf } from "./parse-url.js";
+import { parseUrl, schemeOf } from "./parse-url.js";
+import { invalidUrl } from "./url-text.js";
 
 /**
  * Creates the discovery for a URL such as `consul://10.0.0.7/orders`, with the adapter that has its scheme. A URL can

@@ -1,6 +1,7 @@
 import { formatEndpoint, parseEndpoint } from "../contract/endpoint.js";
 import { shownUrl } from "../text/secrets.js";
 import type { AdapterUrl } from "./adapter-description.js";
+import { invalidUrl } from "./url-text.js";
 
 /** The servers as `host:port`. @throws DiscoveryError `INVALID_ENDPOINT` */
 export function endpointsOf({ servers }: AdapterUrl, defaultPort: number): string[] {
@@ -13,12 +14,30 @@ export function urlsOf(url: AdapterUrl, defaultPort: number): string[] {
   return endpointsOf(url, defaultPort).map((endpoint) => `${scheme}://${endpoint}`);
 }
 
-/** For adapters whose `url` is a list. The option, under any of its names, wins over the servers before the path. */
+/**
+ * Adds the options that come from other parts of a URL, such as the service in its path, to its parameters. Parts that are
+ * undefined or empty strings are left out.
+ *
+ * @throws DiscoveryError `INVALID_OPTION` if a parameter contradicts a part
+ */
+export function withParts(parts: AdapterUrl["options"], options: AdapterUrl["options"]): AdapterUrl["options"] {
+  const isGroup = (value: unknown): value is AdapterUrl["options"] =>
+    typeof value === "object" && !Array.isArray(value);
+  const all = { ...options };
+  for (const [name, part] of Object.entries(parts)) {
+    const option = options[name];
+    if (part === undefined || part === "") continue;
+    if (isGroup(part) && isGroup(option)) all[name] = withParts(part, option);
+    else if (option === undefined || String(option) === String(part)) all[name] = part;
+    else throw invalidUrl(`the option ${name} contradicts what the URL says before its parameters; remove one`);
+  }
+  return all;
+}
+
+/** For adapters whose `url` is a list. @throws DiscoveryError `INVALID_OPTION` if a parameter names other servers */
 export function withServers(servers: readonly string[], options: AdapterUrl["options"]): AdapterUrl["options"] {
-  if (typeof options.url === "string") return { ...options, url: options.url.split(",") };
-  return servers.length === 0 || (options.urls ?? options.servers) !== undefined
-    ? options
-    : { url: servers, ...options };
+  const given = typeof options.url === "string" ? { ...options, url: options.url.split(",") } : options;
+  return servers.length === 0 ? given : withParts({ url: servers }, given);
 }
 
 /** One URL or several, without users and queries. */

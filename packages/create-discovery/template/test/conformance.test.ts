@@ -1,9 +1,9 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { type ConformanceHarness, discoveryConformance, faultProxy } from "@rollcall/conformance";
+import { type ConformanceHarness, discoveryConformance, faultProxy, urlConformance } from "@rollcall/conformance";
 import { formatEndpoint, type ServiceInstance } from "@rollcall/core";
 import { afterAll, describe, it } from "vitest";
-import { myRegistryDiscovery } from "../src/index.js";
+import { myRegistryAdapter, myRegistryDiscovery } from "../src/index.js";
 
 const registry = fork(new URL("registry.js", import.meta.url), { execArgv: [] });
 const [port] = (await once(registry, "message")) as [number];
@@ -48,3 +48,4 @@ const harness: ConformanceHarness = {
 };
 
 discoveryConformance({ describe, it, afterAll }, harness);
+urlConformance({ describe, it, afterAll }, myRegistryAdapter);
