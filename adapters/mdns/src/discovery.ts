@@ -21,6 +21,8 @@ export function createDiscovery(
   const name = `mdns(${service})`;
   const network = overrides.network ?? socketNetwork({ ...checked, name, clock, interfaces: checked.interfaces });
   return defineDiscovery({
+    // There is no server, and records expire.
+    checkMs: Infinity,
     name,
     clock,
     ...(random === undefined ? {} : { random }),

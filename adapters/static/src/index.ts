@@ -63,6 +63,7 @@ function fromList(written: readonly InstanceLike[], options: StaticListOptions):
     return instances;
   };
   return defineDiscovery({
+    checkMs: Infinity,
     name,
     lookup: async ({ report }) => read(report),
     subscribe: ({ signal, report }) => once(read(report), signal),
@@ -86,6 +87,7 @@ function fromEnv({ env, ...options }: StaticEnvOptions): DefinedDiscovery {
     }
   };
   return defineDiscovery({
+    checkMs: Infinity,
     name,
     lookup: async ({ report }) => read(report),
     subscribe: ({ signal, report }) => once(read(report), signal),
@@ -99,6 +101,7 @@ function fromFile(given: StaticFileOptions): DefinedDiscovery {
   if (given.file.includes("*")) {
     const pattern = new FilePattern(options);
     return defineDiscovery({
+      checkMs: Infinity,
       name,
       timeoutMs,
       removesOnPurpose: true,
@@ -114,6 +117,7 @@ function fromFile(given: StaticFileOptions): DefinedDiscovery {
   }
   const source = { ...options, looksCutOff: (text: string) => looksCutOff(text, options) };
   return defineDiscovery({
+    checkMs: Infinity,
     name,
     timeoutMs,
     removesOnPurpose: true,

@@ -123,6 +123,7 @@ export class SimulatedRegistry {
       if (this.#isDown) throw unavailable();
     };
     return defineDiscovery({
+      checkMs: Infinity,
       name: NAME,
       clock,
       random,

@@ -40,6 +40,8 @@ export function combine<D extends ServiceDiscovery>(
   definition: Omit<DiscoveryDefinition, "timeoutMs" | "dispose">,
 ): Combined<D> {
   const combined = defineDiscovery({
+    // The source checks its own watch.
+    checkMs: Infinity,
     ...definition,
     timeoutMs: Infinity,
     dispose: () => disposeAll(sources),

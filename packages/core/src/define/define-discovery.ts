@@ -10,6 +10,7 @@ import { detached } from "../runtime/detached.js";
 import { systemRandom } from "../runtime/random.js";
 import { openSessions } from "../runtime/sessions.js";
 import { announceWith } from "./announcing.js";
+import { CheckedWatch } from "./checked-watch.js";
 import { checkDefinition, type DiscoveryDefinition, type Listed, type SessionRequest } from "./discovery-definition.js";
 import { followChanges } from "./follow-changes.js";
 import { InstanceCache } from "./instance-cache.js";
@@ -41,7 +42,7 @@ export function defineDiscovery(
 ): DefinedDiscovery & Announcer;
 export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscovery;
 export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscovery & Partial<Announcer> {
-  const { pollMs, minPollMs, maxPollMs, timeoutMs } = checkDefinition(definition);
+  const { checkMs, pollMs, minPollMs, maxPollMs, timeoutMs } = checkDefinition(definition);
   const { name, clock = systemClock, random = systemRandom } = definition;
   const sessions = openSessions(name, clock);
   const announce =
@@ -90,10 +91,14 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
       const run = async (signal: AbortSignal, emit: (listing: Listing) => void) => {
         const normalize = normalizer(definition, report);
         try {
-          if (definition.subscribe) {
+          const watch = (signal: AbortSignal, onListing: typeof emit) => {
             const request = { signal, report, ...(followsRemovals && { followsRemovals }) };
-            await forEach(subscribeTo(request), signal, (raw) => emit(normalize(raw)));
-          }
+            return forEach(subscribeTo(request), signal, (raw) => onListing(normalize(raw)));
+          };
+          if (definition.subscribe && definition.lookup && checkMs < Infinity) {
+            const lookup = async (request: SessionRequest) => (await ask(request, normalize)).listing;
+            await new CheckedWatch({ name, checkMs, clock, random, signal, report, watch, lookup, emit }).run();
+          } else if (definition.subscribe) await watch(signal, emit);
           const untilChange = definition.changes && followChanges(definition, { signal, report }, clock, random);
           let last: Listing | undefined;
           while (!definition.subscribe && !signal.aborted) {

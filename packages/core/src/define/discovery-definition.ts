@@ -78,6 +78,12 @@ export interface DiscoveryDefinition extends Pick<ServiceDiscovery, "addressHint
    * `changes` has missed.
    */
   readonly pollMs?: number;
+  /**
+   * With both `subscribe` and `lookup`: milliseconds without a change after which a subscription is checked against a
+   * lookup. If the lookup differs, its listing counts, and `subscribe` is called again. If two lookups in a row fail, the
+   * subscription fails. Set `Infinity` if `subscribe` itself notices a server that is cut off. Default: 20,000.
+   */
+  readonly checkMs?: number;
   /** Minimum poll interval for a time-to-live, in milliseconds. Default: 1000. */
   readonly minPollMs?: number;
   /** Maximum poll interval for a time-to-live, in milliseconds. Default: 300,000. */
@@ -108,14 +114,18 @@ export const DISCOVERY_DEFAULTS: Readonly<Record<"pollMs" | "minPollMs" | "maxPo
 
 /** Default of `pollMs` with `changes`. */
 const SELDOM_POLL_MS = 30_000;
+/** Default of `checkMs`. A check, a failed lookup and a new session fit into 45 s. */
+const CHECK_MS = 20_000;
 
 /** Returns the intervals with their defaults. @throws DiscoveryError `INVALID_OPTION`, which names the field */
-export function checkDefinition(definition: DiscoveryDefinition): Record<keyof typeof DISCOVERY_DEFAULTS, number> {
+export function checkDefinition(
+  definition: DiscoveryDefinition,
+): Record<keyof typeof DISCOVERY_DEFAULTS | "checkMs", number> {
   const { name, lookup, subscribe, changes, registration, defaultPort } = definition;
   const need = requireOption.bind(null, name || "defineDiscovery");
   need("name", typeof name === "string" && name !== "", "a string");
   need("lookup or subscribe", typeof (lookup ?? subscribe) === "function", "a function");
-  const timings = { ...DISCOVERY_DEFAULTS, ...(changes && { pollMs: SELDOM_POLL_MS }) };
+  const timings = { ...DISCOVERY_DEFAULTS, checkMs: CHECK_MS, ...(changes && { pollMs: SELDOM_POLL_MS }) };
   for (const field of Object.keys(timings) as (keyof typeof timings)[]) {
     const value = definition[field] ?? timings[field];
     need(field, typeof value === "number" && value > 0, "more than 0 ms");

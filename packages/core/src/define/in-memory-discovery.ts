@@ -65,6 +65,7 @@ export function inMemoryDiscovery(
   };
   set(initial);
   const discovery = defineDiscovery({
+    checkMs: Infinity,
     name,
     lookup: async () => listing(),
     subscribe({ signal }) {

@@ -19,6 +19,8 @@ export async function openDiscovery(plan: DiscoveryPlan): Promise<DefinedDiscove
 function sharedFile(file: string): DefinedDiscovery & Announcer {
   const watched = staticDiscovery({ file, format: "lines", settleMs: SETTLE_MS });
   return defineDiscovery({
+    // The source checks its own watch.
+    checkMs: Infinity,
     name: watched.name,
     subscribe: (request) => watched.subscribe(request),
     async announce(self) {

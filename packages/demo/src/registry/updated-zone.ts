@@ -18,6 +18,8 @@ export function updatedZone(url: string, service: string): DefinedDiscovery & An
   const name = `_rollcall._tcp.${service}.${zone.name}`;
   const discovery = dnsDiscovery({ name, url: `${host}:${zone.port}`, type: "A", ...POLLING });
   return defineDiscovery({
+    // The source checks its own watch.
+    checkMs: Infinity,
     name: discovery.name,
     lookup: (request) => discovery.lookup(request),
     subscribe: (request) => discovery.subscribe(request),

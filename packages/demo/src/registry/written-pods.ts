@@ -17,6 +17,8 @@ export function writtenPods(url: string, service: string): DefinedDiscovery & An
   const kubeconfig = fileURLToPath(url);
   const discovery = kubernetesDiscovery({ kubeconfig, labelSelector: { app: service } });
   return defineDiscovery({
+    // The source checks its own watch.
+    checkMs: Infinity,
     name: discovery.name,
     lookup: (request) => discovery.lookup(request),
     subscribe: (request) => discovery.subscribe(request),
