@@ -8,9 +8,9 @@ import {
   scheduleTimeout,
   systemClock,
 } from "@rollcall/core";
-import type { OpenClient } from "./client.js";
-import { type Asked, notConsul, toConsulError } from "./consul-error.js";
-import { type CheckedOptions, isToken, tokenText } from "./options.js";
+import type { Connection, OpenClient } from "./client.js";
+import { type Asked, lacksLeader, noLeader, notConsul, toConsulError } from "./consul-error.js";
+import { type CheckedOptions, type ConsulClient, isToken, tokenText } from "./options.js";
 
 /** Answer to a health query. */
 export interface HealthAnswer {
@@ -21,6 +21,8 @@ export interface HealthAnswer {
   readonly isFiltered: boolean;
   /** The default policy of the ACL system, `allow` or `deny`; undefined if the answer does not have it. */
   readonly defaultPolicy: string | undefined;
+  /** The server has responded to a stale query, although it knows no leader. */
+  readonly isLeaderless: boolean;
 }
 
 /** What differs between calls. */
@@ -51,10 +53,13 @@ export interface Endpoint extends Pick<Call, "needs" | "what"> {
 export interface Answer {
   readonly headers: Readonly<Record<string, string | undefined>>;
   readonly body: unknown;
+  readonly server: string;
 }
 
+type Send = (common: Common, client: ConsulClient) => Promise<unknown>;
+
 /**
- * Calls to one agent, with token, time-out and abort. Every method rejects with the signal's reason once that aborts,
+ * Calls to Consul, with token, time-out and abort. Every method rejects with the signal's reason once that aborts,
  * with `TIMED_OUT` if there is no answer in time, with `DISPOSED` once the client is closed, or with an error of `toConsulError`.
  */
 export class ConsulCalls {
@@ -64,6 +69,8 @@ export class ConsulCalls {
   readonly #open: OpenClient;
   readonly #options: CheckedOptions;
   readonly #clock: Clock;
+  /** The agents that have accepted a registration. There are several after a failover. */
+  readonly #agents = new Set<Connection>();
 
   constructor(name: string, open: OpenClient, options: CheckedOptions) {
     this.#name = name;
@@ -82,45 +89,51 @@ export class ConsulCalls {
       limitMs: waitMs + waitMs / 16 + timeoutMs,
       signal,
     };
-    const { headers, body } = await this.#call(call, (common) =>
+    const { headers, body, server } = await this.#call(call, (common, client) =>
       // The client drops the parameter `peer`.
       "peer" in query
-        ? this.#request("/health/service/{service}", { params: { service }, query }, common)
-        : this.#open.client.health.service({ ...common, ...query, service }),
+        ? request(client, "/health/service/{service}", { params: { service }, query }, common)
+        : client.health.service({ ...common, ...query, service }),
     );
-    if (!Array.isArray(body)) throw notConsul(body, this.#asked(call));
+    if (!Array.isArray(body)) throw notConsul(body, this.#asked(call, server));
     return {
       entries: body,
       index: headers["x-consul-index"],
       isFiltered: headers["x-consul-results-filtered-by-acls"] === "true",
       defaultPolicy: headers["x-consul-default-acl-policy"],
+      isLeaderless: waitMs === 0 && isLeaderless(headers),
     };
   }
 
   /** Calls an endpoint for which the client has no method, or none that accepts a token. */
-  async ask(path: string, { what, needs, ...request }: Endpoint, signal: AbortSignal): Promise<Answer> {
+  async ask(path: string, { what, needs, ...endpoint }: Endpoint, signal: AbortSignal): Promise<Answer> {
     const call = { what, needs, limitMs: this.#options.timeoutMs, signal };
-    return this.#call(call, (common) => this.#request(path, request, common));
+    return this.#call(call, (common, client) => request(client, path, endpoint, common));
   }
 
   /** Registers a service, or replaces the one with its id. */
   async register(registration: object, signal: AbortSignal): Promise<void> {
     const call = { ...this.#writing("the registration"), signal };
-    await this.#call(call, (common) => this.#open.client.agent.service.register({ ...common, ...registration }));
+    const { server } = await this.#call(call, (common, client) =>
+      client.agent.service.register({ ...common, ...registration }),
+    );
+    for (const each of this.#open.connections) if (each.server === server) this.#agents.add(each);
   }
 
-  /** Removes a service. An unknown one counts as removed. */
+  /** Removes a service from each agent that has it. An unknown one counts as removed, and so does that of a lost agent. */
   async deregister(id: string, signal: AbortSignal): Promise<void> {
     const call = { ...this.#writing("the deregistration"), signal };
-    await this.#call(call, (common) => this.#open.client.agent.service.deregister({ ...common, id })).catch(
-      unlessUnknown,
-    );
+    const send: Send = (common, client) => client.agent.service.deregister({ ...common, id });
+    const agents = this.#agents.size > 0 ? [...this.#agents] : this.#open.connections;
+    const removals = agents.map((agent) => this.#attempt(agent, call, send).catch(unlessUnknown));
+    const results = await Promise.allSettled(removals);
+    if (results.every(({ status }) => status === "rejected")) await removals.at(-1);
   }
 
   /** Renews a TTL check. Resolves with false if the agent does not know the check. */
   async pass(id: string, signal: AbortSignal): Promise<boolean> {
     const call = { ...this.#writing("the heartbeat"), signal };
-    const passed = await this.#call(call, (common) => this.#open.client.agent.check.pass({ ...common, id })).catch(
+    const passed = await this.#call(call, (common, client) => client.agent.check.pass({ ...common, id })).catch(
       unlessUnknown,
     );
     return passed !== undefined;
@@ -130,19 +143,11 @@ export class ConsulCalls {
   async knows(id: string, signal: AbortSignal): Promise<boolean> {
     const call = { ...this.#writing("the agent's list of services"), signal };
     const filter = `ID == ${JSON.stringify(id)}`;
-    const { body } = await this.#call(call, (common) => this.#open.client.agent.service.list({ ...common, filter }));
-    if (typeof body !== "object" || body === null) throw notConsul(body, this.#asked(call));
+    const { body, server } = await this.#call(call, (common, client) =>
+      client.agent.service.list({ ...common, filter }),
+    );
+    if (typeof body !== "object" || body === null) throw notConsul(body, this.#asked(call, server));
     return Object.keys(body).length > 0;
-  }
-
-  async #request(path: string, { params = {}, query = {}, put }: Partial<Endpoint>, common: Common): Promise<unknown> {
-    const { client } = this.#open;
-    const { ctx, timeout, token = client._defaults?.token, partition } = common;
-    const headers = token === undefined ? {} : { "x-consul-token": token };
-    const request = { ctx, timeout, path, params, headers, query: { ...query, ...(partition && { partition }) } };
-    const sent = put === undefined ? client._get?.(request) : client._put?.({ ...request, body: put });
-    const answer = (await sent) as Answer | undefined;
-    return [answer, answer?.body];
   }
 
   #writing(what: string) {
@@ -153,12 +158,65 @@ export class ConsulCalls {
     };
   }
 
-  #asked({ what, needs }: Call): Asked {
+  #asked({ what, needs }: Call, server: string): Asked {
     const { names } = this.#options;
-    return { adapter: this.#name, server: this.#open.server, what, needs, names, withToken: Boolean(this.token) };
+    return { adapter: this.#name, server, what, needs, names, withToken: Boolean(this.token) };
   }
 
-  async #call(call: Call, send: (common: Common) => Promise<unknown>): Promise<Answer> {
+  /** Tries one server after the other. Each request may be repeated, as Consul's own agents do that, too. */
+  async #call(call: Call, send: Send): Promise<Answer> {
+    const { servers, timeoutMs } = this.#options;
+    const errors: DiscoveryError[] = [];
+    let stale: Answer | undefined;
+    for (const position of servers.order()) {
+      const connection = this.#open.connections[position] as Connection;
+      const mayBlock = call.limitMs > timeoutMs;
+      try {
+        // The caller may give up before the timeout, and its next request must not go to the same server.
+        const answer = await (mayBlock
+          ? this.#attempt(connection, call, send)
+          : this.#diagnosed(connection, call, send, () => servers.avoid(position)));
+        if (mayBlock || !isLeaderless(answer.headers)) return answer;
+        stale ??= answer;
+      } catch (error) {
+        if (call.signal.aborted || !isOutage(error)) throw error;
+        errors.push(error);
+      }
+      servers.avoid(position);
+    }
+    if (stale !== undefined) return stale;
+    throw errors.find(lacksLeader) ?? errors[0];
+  }
+
+  /**
+   * Servers without a leader hold a request for 7 s (`rpc_hold_timeout`), which looks like an agent that hangs. So when half
+   * of the time is over, this asks for the leader. Any server responds to that at once.
+   */
+  async #diagnosed(connection: Connection, call: Call, send: Send, onSlow: () => void): Promise<Answer> {
+    let probe: AbortController | undefined;
+    let leader: unknown;
+    const timer = scheduleTimeout(this.#clock, call.limitMs / 2, () => {
+      onSlow();
+      probe = new AbortController();
+      const ask: Send = (common, client) => request(client, "/status/leader", {}, common);
+      // If the probe fails, the request itself says why.
+      void Promise.allSettled([this.#attempt(connection, { ...call, signal: probe.signal }, ask)]).then(([result]) => {
+        leader = result.status === "fulfilled" ? result.value.body : undefined;
+      });
+    });
+    try {
+      return await this.#attempt(connection, call, send);
+    } catch (error) {
+      throw leader === "" && !call.signal.aborted && isOutage(error)
+        ? noLeader(this.#asked(call, connection.server))
+        : error;
+    } finally {
+      timer.cancel();
+      probe?.abort();
+    }
+  }
+
+  async #attempt({ client, closeIdle, server }: Connection, call: Call, send: Send): Promise<Answer> {
     const { limitMs, signal } = call;
     const { closed } = this.#open;
     signal.throwIfAborted();
@@ -166,7 +224,7 @@ export class ConsulCalls {
     // The client cancels the request on this emitter's `cancel`, and returns the headers because of `includeResponse`.
     const context = Object.assign(new EventEmitter(), { includeResponse: true });
     const over = new AbortController();
-    const timer = scheduleTimeout(this.#clock, limitMs, () => over.abort(this.#late(call)));
+    const timer = scheduleTimeout(this.#clock, limitMs, () => over.abort(this.#late(call, server)));
     const stop = () => over.abort(signal.aborted ? signal.reason : this.#disposed());
     for (const each of [signal, closed]) each.addEventListener("abort", stop);
     const ended = new Promise<never>((_, reject) => {
@@ -186,17 +244,17 @@ export class ConsulCalls {
         ...(token && { token }),
         ...(partition && { partition }),
       };
-      const [response, body] = ((await send(common)) ?? []) as [Partial<Answer>?, unknown?];
+      const [response, body] = ((await send(common, client)) ?? []) as [Partial<Answer>?, unknown?];
       const headers = response?.headers ?? {};
-      return { headers, body: headers["content-type"] === undefined ? untyped(body) : body };
+      return { headers, server, body: headers["content-type"] === undefined ? untyped(body) : body };
     };
     try {
       return await Promise.race([run(), ended]);
     } catch (error) {
       // Idle connections may lead to the same silent server, while a new one can reach another server.
-      if (over.signal.reason?.code === "TIMED_OUT") this.#open.closeIdle();
+      if (over.signal.reason?.code === "TIMED_OUT") closeIdle();
       if (over.signal.aborted) throw over.signal.reason;
-      throw isDiscoveryError(error) ? error : toConsulError(error, this.#asked(call));
+      throw isDiscoveryError(error) ? error : toConsulError(error, this.#asked(call, server));
     } finally {
       timer.cancel();
       for (const each of [signal, closed]) each.removeEventListener("abort", stop);
@@ -208,9 +266,9 @@ export class ConsulCalls {
     return new DiscoveryError("DISPOSED", `${adapter}: it has been disposed. Create a new one.`, { adapter });
   }
 
-  #late({ what, limitMs }: Call): DiscoveryError {
+  #late({ what, limitMs }: Call, server: string): DiscoveryError {
     const message =
-      `${this.#name}: ${this.#open.server} did not respond to ${what} within ${limitMs} ms. ` +
+      `${this.#name}: ${server} did not respond to ${what} within ${limitMs} ms. ` +
       "Check whether the agent is overloaded or unreachable.";
     return new DiscoveryError("TIMED_OUT", message, { adapter: this.#name });
   }
@@ -229,6 +287,29 @@ export class ConsulCalls {
     this.token = tokenText(read);
     return isToken(this.token) ? this.token : fail("did not return a token");
   }
+}
+
+async function request(
+  client: ConsulClient,
+  path: string,
+  { params = {}, query = {}, put }: Partial<Endpoint>,
+  common: Common,
+): Promise<unknown> {
+  const { ctx, timeout, token = client._defaults?.token, partition } = common;
+  const headers = token === undefined ? {} : { "x-consul-token": token };
+  const options = { ctx, timeout, path, params, headers, query: { ...query, ...(partition && { partition }) } };
+  const sent = put === undefined ? client._get?.(options) : client._put?.({ ...options, body: put });
+  const answer = (await sent) as Answer | undefined;
+  return [answer, answer?.body];
+}
+
+/** Whether another server may do better. */
+function isOutage(error: unknown): error is DiscoveryError {
+  return isDiscoveryError(error) && ["TIMED_OUT", "UNAVAILABLE"].includes(error.code) && !UNKNOWN.test(error.message);
+}
+
+function isLeaderless(headers: Answer["headers"]): boolean {
+  return headers["x-consul-knownleader"] === "false" && headers["x-consul-effective-consistency"] === "stale";
 }
 
 /** The client parses JSON only if the answer has a content type, which some proxies remove. */

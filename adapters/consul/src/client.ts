@@ -5,15 +5,21 @@ import Consul from "consul";
 import type { CheckedOptions, ConsulClient } from "./options.js";
 import { TlsAgent } from "./tls-agent.js";
 
-/** A client with the function that closes its sockets. */
-export interface OpenClient {
+/** The client for one agent or server. */
+export interface Connection {
   readonly client: ConsulClient;
   /** Address of the agent for messages, without user name and password. */
   readonly server: string;
-  /** Aborts with `close`. */
-  readonly closed: AbortSignal;
   /** Closes the sockets that wait for the next request. */
   closeIdle(): void;
+  close(): void;
+}
+
+/** A connection for each URL, with the function that closes their sockets. */
+export interface OpenClient {
+  readonly connections: readonly Connection[];
+  /** Aborts with `close`. */
+  readonly closed: AbortSignal;
   close(): void;
 }
 
@@ -23,13 +29,22 @@ const TCP_KEEPALIVE_MS = 10_000;
 const ERROR_BODY_MS = 1_000;
 
 /** Opens a client of its own for one session, so that its end can close every socket; or returns the given client. */
-export function openClient({ client, url: given, tls, namespace, auth }: CheckedOptions): OpenClient {
+export function openClient(options: CheckedOptions): OpenClient {
   const life = new AbortController();
-  const closed = life.signal;
-  setMaxListeners(0, closed);
+  setMaxListeners(0, life.signal);
+  const connections = options.servers.urls.map((url) => connect(url, options));
+  const close = () => {
+    life.abort();
+    for (const connection of connections) connection.close();
+  };
+  return { connections, closed: life.signal, close };
+}
+
+/** Opens no socket before the first request. */
+function connect(given: string, { client, tls, namespace, auth }: CheckedOptions): Connection {
   if (client !== undefined) {
     correctRequests(client);
-    return { client, server: "the agent of the given client", closed, closeIdle() {}, close: () => life.abort() };
+    return { client, server: "the agent of the given client", closeIdle() {}, close() {} };
   }
   const [, socketPath] = /^\s*unix:\/\/(.*\S)/is.exec(given) ?? [];
   const url = new URL(socketPath === undefined ? given : `${tls === undefined ? "http" : "https"}://localhost`);
@@ -52,14 +67,10 @@ export function openClient({ client, url: given, tls, namespace, auth }: Checked
   return {
     client: own,
     server,
-    closed,
     closeIdle() {
       for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
     },
-    close() {
-      life.abort();
-      agent.destroy();
-    },
+    close: () => agent.destroy(),
   };
 }
 

@@ -114,7 +114,8 @@ export function settingNames(given: object, environment: Environment): SettingNa
 
 /** Whether this is the URL of a server, or that of a socket. */
 export function isAddress(url: unknown): boolean {
-  return /^\s*unix:\/\/\S/i.test(String(url)) || /^https?:$/.test(URL.parse(String(url))?.protocol ?? "");
+  const { host = "", protocol = "" } = URL.parse(String(url)) ?? {};
+  return /^\s*unix:\/\/\S/i.test(String(url)) || (/^https?:$/.test(protocol) && !host.includes(","));
 }
 
 /** Adds the scheme. TLS that was asked for is never left out. */

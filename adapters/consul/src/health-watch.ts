@@ -1,6 +1,7 @@
 import { type Clock, DiscoveryError, type InstanceLike, type SessionRequest, sleep } from "@rollcall/core";
 import type { ConsulCalls, HealthAnswer } from "./calls.js";
-import { readEntries } from "./health-entry.js";
+import { lacksLeader } from "./consul-error.js";
+import { healthOf, readEntries } from "./health-entry.js";
 import type { ReadPermission } from "./read-permission.js";
 import { SessionListing } from "./session-listing.js";
 
@@ -59,8 +60,9 @@ export async function* watchHealth(watch: HealthWatch, request: SessionRequest):
     const blocking = index === undefined ? {} : { index: String(index), wait: `${waitMs}ms` };
     const answer = await calls.health({ ...query, ...blocking }, signal, index === undefined ? 0 : waitMs);
     const next = nextIndex(index, answer.index);
-    if (next.verdict !== "same") {
-      await checkPermission(watch, answer, said !== "[]", signal, report);
+    // A lower index can come from the stale view of an agent. The next query asks the servers.
+    if (next.verdict === "new" || next.verdict === "none") {
+      await checkAnswer(watch, answer, said !== "[]", signal, report);
       const isContinuous = index !== undefined && next.verdict === "new" && !answer.isFiltered;
       yield { entries: answer.entries, isContinuous };
     }
@@ -77,20 +79,39 @@ export async function* watchHealth(watch: HealthWatch, request: SessionRequest):
   }
 }
 
-/** The listing after each change. */
-export async function* watchListing(watch: HealthWatch, request: SessionRequest): AsyncGenerator<InstanceLike[]> {
+/**
+ * The listing after each change. A discovery that starts while the servers have no leader gets what any server knows, as a
+ * client of Consul's DNS does, and then the error. A later session does not, because that server may be behind its listing.
+ */
+export async function* watchListing(
+  watch: HealthWatch,
+  request: SessionRequest,
+  history = { hasListed: false },
+): AsyncGenerator<InstanceLike[]> {
   // Filtered here, because an instance that Consul leaves out would look lost.
   const { passing = false, ...query } = watch.query as { passing?: boolean };
   const listing = new SessionListing(passing, watch.clock);
-  for await (const { entries, isContinuous } of watchHealth({ ...watch, query }, request)) {
-    yield listing.read(entries, isContinuous);
+  try {
+    for await (const { entries, isContinuous } of watchHealth({ ...watch, query }, request)) {
+      history.hasListed = true;
+      yield listing.read(entries, isContinuous);
+    }
+  } catch (error) {
+    if (history.hasListed || !lacksLeader(error) || "consistent" in query) throw error;
+    const [stale] = await Promise.allSettled([watch.calls.health({ ...query, stale: true }, request.signal)]);
+    const entries = stale.status === "fulfilled" ? stale.value.entries : [];
+    if (entries.some((entry) => healthOf(entry) === "passing")) {
+      history.hasListed = true;
+      yield listing.read(entries, false);
+    }
+    throw error;
   }
 }
 
 /** The current listing. */
 export async function askListing(watch: HealthWatch, { signal, report }: SessionRequest): Promise<InstanceLike[]> {
   const answer = await watch.calls.health(watch.query, signal);
-  await checkPermission(watch, answer, true, signal, once(watch.name, report));
+  await checkAnswer(watch, answer, true, signal, once(watch.name, report));
   return readEntries(answer.entries);
 }
 
@@ -99,12 +120,13 @@ const NO_INDEX =
   "the header through, or set the option url to the agent itself.";
 const FILTERED =
   "the token may not read all instances: it lacks the ACL permission node:read on the nodes, or service:read on them.";
-type Report = (code: "FORBIDDEN" | "INVALID_RESPONSE", what: string) => void;
+const LEADERLESS = "the server that has responded has no leader, so the listing may be stale.";
+type Report = (code: "FORBIDDEN" | "INVALID_RESPONSE" | "UNAVAILABLE", what: string) => void;
 
 /** @param isNew whether the previous answer had entries, or there was none */
-async function checkPermission(
+async function checkAnswer(
   { name, permission }: HealthWatch,
-  { entries, isFiltered, defaultPolicy }: HealthAnswer,
+  { entries, isFiltered, isLeaderless, defaultPolicy }: HealthAnswer,
   isNew: boolean,
   signal: AbortSignal,
   report: Report,
@@ -113,6 +135,7 @@ async function checkPermission(
   if (isEmpty && isFiltered) throw new DiscoveryError("FORBIDDEN", `${name}: ${FILTERED}`, { adapter: name });
   if (isEmpty && defaultPolicy !== undefined) await permission?.confirm(isNew, defaultPolicy, signal);
   if (isFiltered) report("FORBIDDEN", FILTERED);
+  if (isLeaderless) report("UNAVAILABLE", LEADERLESS);
 }
 
 /** Reports each fault once per session. */

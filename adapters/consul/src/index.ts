@@ -16,3 +16,4 @@ export {
   type ConsulLeaseOptions,
   type ConsulTlsOptions,
 } from "./options.js";
+export type { WithServers } from "./servers.js";

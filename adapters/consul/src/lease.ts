@@ -5,6 +5,7 @@ import { ConsulCalls } from "./calls.js";
 import { openClient } from "./client.js";
 import { LeaseSessions } from "./lease-sessions.js";
 import { type ConsulLeaseOptions, checkLeaseOptions } from "./options.js";
+import type { WithServers } from "./servers.js";
 import { type Operation, transactionsIn } from "./transactions.js";
 import { valuesOn } from "./values.js";
 
@@ -16,7 +17,7 @@ const STEP_MS = 5_000;
  *
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
-export function consulLease(options: ConsulLeaseOptions): DefinedLease {
+export function consulLease(options: WithServers<ConsulLeaseOptions>): DefinedLease {
   const checked = checkLeaseOptions(options);
   const { service, prefix, ttlMs, timeoutMs, tokens, clock = systemClock, random } = checked;
   const name = `consul(${service})`;

@@ -21,6 +21,7 @@ import {
 } from "@rollcall/core/adapter";
 import { warnOfIgnoredScope } from "./client-scope.js";
 import { type Environment, isAddress, readEnvironment, type SettingNames, settingNames } from "./environment.js";
+import { Servers, urlsIn, type WithServers } from "./servers.js";
 
 /** What is used of a client of the package `consul`. */
 export interface ConsulClient {
@@ -56,7 +57,8 @@ export interface ConsulDiscoveryOptions extends AdapterOptions {
   /**
    * HTTP interface of the agent, with a path if a proxy needs one, or `unix://` with the path of a socket. An
    * announcement needs the agent of this machine, because that agent checks the instance; with `register: "catalog"`,
-   * and for a lookup, any agent or server will do. Without this option, `CONSUL_HTTP_ADDR` and the other variables of
+   * and for a lookup, any agent or server will do. Give several servers as a list, or with commas between their URLs:
+   * a request that fails goes to the next one. Without this option, `CONSUL_HTTP_ADDR` and the other variables of
    * Consul's own tools apply. Default `http://127.0.0.1:8500`.
    */
   readonly url?: string;
@@ -115,9 +117,8 @@ export interface ConsulDiscoveryOptions extends AdapterOptions {
    */
   readonly passingOnly?: boolean;
   /**
-   * Time for which a query waits for a change; the next query follows at once. A longer time means fewer requests. An
-   * agent that has stopped answering is detected after this time, a sixteenth of it that Consul may add, and
-   * `timeoutMs`. Many proxies cut connections that are silent for a minute. 1,000 to 600,000. Default 50,000.
+   * Time for which a query waits for a change; the next query follows at once. A longer time means fewer requests.
+   * Many proxies cut connections that are silent for a minute. 1,000 to 600,000. Default 50,000.
    */
   readonly waitMs?: number;
   /** Timeout for other requests, and for a query beyond its waiting time. Default 3,000. */
@@ -185,7 +186,7 @@ export interface ConsulLeaseOptions
 
 /** What discoveries and leases need to connect. */
 type ConnectionOptions = Pick<
-  ConsulDiscoveryOptions,
+  WithServers<ConsulDiscoveryOptions>,
   "url" | "client" | "tls" | "token" | "namespace" | "partition" | "timeoutMs"
 >;
 
@@ -215,10 +216,11 @@ export const CONSUL_LEASE_DEFAULTS = Object.freeze({
 type Defaulted = keyof typeof CONSUL_DEFAULTS;
 /** Options with the defaults filled in. */
 export type CheckedOptions = Omit<ConsulDiscoveryOptions, Defaulted> &
-  Required<Pick<ConsulDiscoveryOptions, Defaulted>> & {
+  Required<Pick<WithServers<ConsulDiscoveryOptions>, Defaulted>> & {
     /** User name and password of the environment. */
     readonly auth?: string | undefined;
     readonly names: SettingNames;
+    readonly servers: Servers;
   };
 
 const OWNER = "consulDiscovery";
@@ -232,8 +234,9 @@ const text: OptionRule = { what: "a string that is not empty", holds: isVisibleT
 const RULES: OptionRules<ConsulDiscoveryOptions> = {
   service: { what: "the name of a service in Consul", holds: isVisibleText, isRequired: true },
   url: {
-    what: 'the URL of an agent, such as "http://127.0.0.1:8500" or "unix:///run/consul.sock"',
-    holds: (value) => isAddress(value) && !hasUnencodedPassword(String(value)),
+    what: 'the URL of an agent, such as "http://127.0.0.1:8500" or "unix:///run/consul.sock", or a list of such URLs',
+    holds: (value) =>
+      urlsIn(value).length > 0 && urlsIn(value).every((url) => isAddress(url) && !hasUnencodedPassword(url)),
     isSecret: true,
   },
   token: {
@@ -273,7 +276,7 @@ const RULES: OptionRules<ConsulDiscoveryOptions> = {
  *
  * @throws DiscoveryError `INVALID_OPTION`, naming the option or variable, and never what a secret one was
  */
-export function checkOptions(options: ConsulDiscoveryOptions): CheckedOptions {
+export function checkOptions(options: WithServers<ConsulDiscoveryOptions>): CheckedOptions {
   const checked = checkConnection(OWNER, options, RULES, {
     ...CONSUL_DEFAULTS,
     ...(options?.register === "catalog" && { ttlMs: CATALOG_TTL_MS }),
@@ -292,7 +295,7 @@ export function checkOptions(options: ConsulDiscoveryOptions): CheckedOptions {
 
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option or variable, and never what a secret one was */
 export function checkLeaseOptions(
-  options: ConsulLeaseOptions,
+  options: WithServers<ConsulLeaseOptions>,
 ): CheckedOptions & Required<Pick<ConsulLeaseOptions, "prefix" | "tokens">> {
   const owner = "consulLease";
   const { service, url, token, tls, client, namespace, partition, timeoutMs, clock, random } = RULES;
@@ -332,10 +335,11 @@ function checkConnection<Options extends ConnectionOptions, Defaults extends Par
   const isGiven = options?.url !== undefined || options?.client !== undefined;
   const environment: Environment = isGiven ? {} : readEnvironment(owner, process.env);
   const checked = readOptions(owner, options, rules, { ...defaults, ...environment });
-  const { url, tls, token } = checked as ConnectionOptions & { readonly url: string };
+  const { url, tls, token } = checked as ConnectionOptions;
+  const servers = new Servers(urlsIn(url));
   refuseWithClient(owner, options, ["url", "tls", "namespace"]);
   const source = environment.url === undefined ? "url" : "CONSUL_HTTP_ADDR";
-  const isSecure = /^\s*(https|unix):/i.test(url);
+  const isSecure = servers.urls.every((each) => /^\s*(https|unix):/i.test(each));
   requireOption(owner, source, tls === undefined || isSecure, "an https: URL when tls is given");
   if (typeof tls === "object") {
     checkTlsNames(`${owner}: tls`, tls);
@@ -344,7 +348,7 @@ function checkConnection<Options extends ConnectionOptions, Defaults extends Par
   }
   const { auth } = environment;
   const names = settingNames(options, environment);
-  return { ...checked, ...(token !== undefined && { token: tokenText(token) }), auth, names };
+  return { ...checked, ...(token !== undefined && { token: tokenText(token) }), auth, names, servers };
 }
 
 /** A token as it was meant; no token has blanks. Other things come back as they are. */

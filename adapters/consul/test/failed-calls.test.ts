@@ -13,7 +13,11 @@ function respondingWith(body: unknown, closed = signal) {
   const options = checkOptions({ service: "orders", client, clock: new VirtualClock() });
   return {
     client,
-    calls: new ConsulCalls("consul(orders)", { client, closed, server: "the agent" } as never, options),
+    calls: new ConsulCalls(
+      "consul(orders)",
+      { closed, connections: [{ client, server: "the agent" }] } as never,
+      options,
+    ),
   };
 }
 

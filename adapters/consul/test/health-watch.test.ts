@@ -4,11 +4,14 @@ import { expect, it } from "vitest";
 import { consulDiscovery } from "../src/index.js";
 import { answer, entry, never, refusal, type Script, ScriptedClient } from "./support/scripted-client.js";
 
+/** How often core checks a quiet watch against a lookup. */
+const CHECKS_A_MINUTE = 3;
+
 /** A subscription in virtual time. */
 function open(script: Script, more: Partial<Parameters<typeof consulDiscovery>[0]> = {}) {
   const clock = new VirtualClock();
   const client = new ScriptedClient(script);
-  const discovery = consulDiscovery({ service: "orders", client, clock, ...more });
+  const discovery = consulDiscovery({ service: "orders", client, clock, random: () => 0, ...more });
   const listings: Listing[] = [];
   const reports: DiscoveryError[] = [];
   const abort = new AbortController();
@@ -61,11 +64,11 @@ it("an answer with the same index is not a change, whatever it contains", async 
   expect(ports()).toEqual([[1]]);
 });
 
-it("an answer whose index goes backwards is listed, and the next query starts over", async () => {
+it("an answer whose index goes backwards may be stale, so the next query starts over", async () => {
   const answers = [answer([entry(1)], 50), answer([entry(2)], 3), answer([entry(3)], 4)];
   const { clock, ports, asked } = open((_, number) => answers[number - 1] ?? never());
   await clock.advance(1);
-  expect(ports()).toEqual([[1], [2], [3]]);
+  expect(ports()).toEqual([[1], [3]]);
   expect(asked()).toEqual([undefined, "50", undefined, "4"]);
 });
 
@@ -95,11 +98,11 @@ it("a session without indexes polls every second and reports that once", async (
 it("an agent that does not block is queried once a second", async () => {
   const { clock, client } = open(() => answer([entry(1)], 5));
   await clock.advance(60_000);
-  expect(client.calls.length).toBeLessThanOrEqual(62);
+  expect(client.calls.length).toBeLessThanOrEqual(62 + CHECKS_A_MINUTE);
 });
 
 it.each([
-  ["the same instances", 1000, 60 * 20 + 52, () => 1],
+  ["the same instances", 1000, 60 * 20 + 52 + CHECKS_A_MINUTE, () => 1],
   ["other instances", 10_000, 60 * 200 + 101, (number: number) => number],
 ])("an agent that does not block, with ever new indexes and %s, is queried at a limited rate", async (...given) => {
   const [, least, most, port] = given;
@@ -109,17 +112,19 @@ it.each([
   expect(client.calls.length).toBeLessThanOrEqual(most);
 });
 
-it("an idle session sends less than two queries a minute", async () => {
+it("an idle session sends less than two queries a minute, besides its checks", async () => {
   const { clock, client } = open(async ({ options }) => {
     if (options.index !== undefined) await new Promise<void>((resolve) => void clock.schedule(50_000, resolve));
     return answer([entry(1)], 5);
   });
   await clock.advance(3_600_000);
-  expect(client.calls.length).toBeLessThanOrEqual(2 + 60 * 1.2);
+  expect(client.calls.length).toBeLessThanOrEqual(2 + 60 * (1.2 + CHECKS_A_MINUTE));
 });
 
 it("a query has its wait, a sixteenth more and the time-out before the session fails", async () => {
-  const { clock, failure, listings, client } = open((_, number) => (number === 1 ? answer([], 5) : never()));
+  const { clock, failure, listings, client } = open(({ options }) =>
+    options.index === undefined ? answer([], 5) : never(),
+  );
   await clock.advance(50_000 + 50_000 / 16 + 3000 - 1);
   expect(client.cancelled).toHaveLength(0);
   await clock.advance(2);
@@ -267,3 +272,19 @@ it("a token function that never settles times out", async () => {
   await clock.advance(3001);
   expect(failure()).toMatchObject({ code: "TIMED_OUT" });
 });
+
+// Servers without a leader hold a query for `rpc_hold_timeout`, and `/v1/status/leader` is an empty string.
+it.for([
+  ["default", [[1]]],
+  ["consistent", []],
+] as const)(
+  "without a leader, a first session with %s consistency lists %j, and names the cause",
+  async ([consistency, listed]) => {
+    const { client, clock, failure, ports } = open(({ options }) => (options.stale ? answer([entry(1)], 5) : never()), {
+      consistency,
+    });
+    client._get = async () => ({ headers: {}, body: "" });
+    await clock.advance(3_001);
+    expect([ports(), failure().message]).toEqual([listed, expect.stringContaining("has no leader")]);
+  },
+);

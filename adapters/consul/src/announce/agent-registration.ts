@@ -8,6 +8,7 @@ import {
 } from "@rollcall/core";
 import { ConsulCalls } from "../calls.js";
 import type { OpenClient } from "../client.js";
+import { healthOf } from "../health-entry.js";
 import { watchHealth } from "../health-watch.js";
 import type { CheckedOptions } from "../options.js";
 import { ReadPermission } from "../read-permission.js";
@@ -78,7 +79,12 @@ export function agentRegistration(
     try {
       const request = { signal: AbortSignal.any([signal, limit.signal]), report: () => {} };
       for await (const { entries } of watchHealth({ name, calls, permission, query, waitMs, clock }, request)) {
-        if (entries.length > 0 === isWanted) return Object(entries[0]).Node;
+        // After a failover, the record of the lost agent stays until Consul removes that agent.
+        const counted =
+          isWanted || options.servers.urls.length === 1
+            ? entries
+            : entries.filter((entry) => healthOf(entry) === "passing");
+        if (counted.length > 0 === isWanted) return Object(entries[0]).Node;
       }
       throw request.signal.reason;
     } catch (error) {

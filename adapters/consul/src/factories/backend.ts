@@ -1,6 +1,7 @@
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { consulLease } from "../lease.js";
 import type { ConsulDiscoveryOptions, ConsulLeaseOptions } from "../options.js";
+import type { WithServers } from "../servers.js";
 import { consulDiscovery } from "./discovery.js";
 
 /** Options of `consulBackend`: those of `consulDiscovery`, and these. */
@@ -17,7 +18,11 @@ const SHARED = ["url", "token", "tls", "client", "namespace", "partition", "cloc
  * Discovery and leases, for `settings.backend`. It has no store. The start of the system throws `INVALID_OPTION` for an
  * invalid option.
  */
-export function consulBackend({ lease: own, service: given, ...options }: ConsulBackendOptions = {}): Backend {
+export function consulBackend({
+  lease: own,
+  service: given,
+  ...options
+}: WithServers<ConsulBackendOptions> = {}): Backend {
   const shared = Object.fromEntries(SHARED.map((name) => [name, options[name]]));
   return defineBackend({
     name: "consul",

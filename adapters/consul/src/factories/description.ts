@@ -1,12 +1,11 @@
 import type { AdapterDescription, AdapterUrl } from "@rollcall/core";
-import { serversOf, urlsOf, withParts } from "@rollcall/core/adapter";
+import { serversOf, urlsOf, withParts, withServers } from "@rollcall/core/adapter";
 import { CONSUL_DEFAULTS } from "../options.js";
 import { consulBackend } from "./backend.js";
 import { consulDiscovery } from "./discovery.js";
 
 function optionsOf(url: AdapterUrl): AdapterUrl["options"] {
-  const [server] = urlsOf(url, 8500);
-  return withParts({ service: url.path, url: server }, url.options);
+  return withParts({ service: url.path }, withServers(urlsOf(url, 8500), url.options));
 }
 
 /** Reads `consul:` URLs, for `discoveryFromUrl`, `backendFromUrl` and the command line. */
@@ -14,7 +13,14 @@ export const consulAdapter: AdapterDescription = {
   schemes: ["consul"],
   examples: ["consul://127.0.0.1:8500/orders"],
   whenEmpty: "Consul responded, and has no instance of this service that passes its checks.",
-  optionTypes: { tag: "repeatable", passingOnly: "boolean", tls: "group", lease: "group", client: "object" },
+  optionTypes: {
+    url: "list",
+    tag: "repeatable",
+    passingOnly: "boolean",
+    tls: "group",
+    lease: "group",
+    client: "object",
+  },
   discovery(url) {
     // The URL of a backend names its discovery, too.
     const { lease: _, ...options } = optionsOf(url);

@@ -13,6 +13,7 @@ import { type OpenClient, openClient } from "../client.js";
 import { askListing, type HealthWatch, watchListing } from "../health-watch.js";
 import { type ConsulDiscoveryOptions, checkOptions } from "../options.js";
 import { ReadPermission } from "../read-permission.js";
+import type { WithServers } from "../servers.js";
 
 const LOCAL_AGENT = /^\s*(unix:|(https?:\/\/)?(localhost|127\.|\[::1\]))/i;
 
@@ -26,7 +27,7 @@ const LOCAL_AGENT = /^\s*(unix:|(https?:\/\/)?(localhost|127\.|\[::1\]))/i;
  *
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
-export function consulDiscovery(options: ConsulDiscoveryOptions): DefinedDiscovery & Announcer {
+export function consulDiscovery(options: WithServers<ConsulDiscoveryOptions>): DefinedDiscovery & Announcer {
   const checked = checkOptions(options);
   const {
     service,
@@ -40,6 +41,8 @@ export function consulDiscovery(options: ConsulDiscoveryOptions): DefinedDiscove
   } = checked;
   const name = `consul(${service})`;
   const query = queryFor(checked);
+  const { urls } = checked.servers;
+  const history = { hasListed: false };
 
   /** Opens a connection for one session. It closes when the session's signal aborts, which every session's does. */
   const session = ({ signal }: SessionRequest): HealthWatch => {
@@ -62,9 +65,9 @@ export function consulDiscovery(options: ConsulDiscoveryOptions): DefinedDiscove
     name,
     clock,
     random,
-    timeoutMs,
+    timeoutMs: urls.length * timeoutMs,
     async addressHints({ signal }) {
-      if (!checked.client && !LOCAL_AGENT.test(checked.url)) return { registryHosts: [checked.url] };
+      if (!checked.client && !urls.some((url) => LOCAL_AGENT.test(url))) return { registryHosts: urls };
       // The route to a local agent says nothing, but that to its servers does. The request needs no permission.
       const open = openClient(checked);
       try {
@@ -79,7 +82,7 @@ export function consulDiscovery(options: ConsulDiscoveryOptions): DefinedDiscove
       }
     },
     lookup: (request) => askListing(session(request), request),
-    subscribe: (request) => watchListing(session(request), request),
+    subscribe: (request) => watchListing(session(request), request, history),
     registration: (self) =>
       (register === "agent" ? agentRegistration : catalogRegistration)(self, name, checked, connect),
     async dispose() {
