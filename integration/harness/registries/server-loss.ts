@@ -101,7 +101,7 @@ async function keepPromise<Server>({ registry, server, watcher, add }: Scene<Ser
   await observed;
   expect(watcher.dropped(HEALTHY), String(watcher)).toEqual([]);
   if (lease) {
-    expect(held?.signal.aborted, String(held?.signal.reason)).toBe(false);
+    expect(held?.lost.aborted, String(held?.lost.reason)).toBe(false);
     const version = await lease.values?.replace("record", "written", { version: undefined });
     expect(await lease.values?.read("record")).toEqual({ value: "written", version });
   }

@@ -33,6 +33,8 @@ export interface EtcdOptions {
   readonly tls?: EtcdFiles;
   /** Further flags. */
   readonly flags?: readonly string[];
+  /** Opens a proxy through which the other members reach a port, and resolves with its port. */
+  readonly front?: (port: number) => Promise<number>;
   /** Another machine for the server: the command that runs a program there, and its address for clients. */
   readonly machine?: { readonly prefix: readonly [string, ...string[]]; readonly address: string };
 }
@@ -42,8 +44,11 @@ export class EtcdServer implements AsyncDisposable {
   readonly process: ServerProcess;
   /** The port for clients. */
   readonly port: number;
+  /** The port to which the other members connect. */
+  readonly peerPort: number;
 
-  private constructor(process: ServerProcess, port: number) {
+  private constructor(process: ServerProcess, port: number, peerPort: number) {
+    this.peerPort = peerPort;
     this.process = process;
     this.port = port;
   }
@@ -58,12 +63,14 @@ export class EtcdServer implements AsyncDisposable {
   static async startCluster(program: Program, size: number, options: EtcdOptions = {}): Promise<EtcdServer[]> {
     const members = await Promise.all(
       Array.from({ length: size }, async (_, index) => {
-        return { name: `member-${index + 1}`, client: await freePort(), peer: await freePort() };
+        const listen = await freePort();
+        const peer = (await options.front?.(listen)) ?? listen;
+        return { name: `member-${index + 1}`, client: await freePort(), listen, peer };
       }),
     );
     const cluster = members.map(({ name, peer }) => `${name}=http://127.0.0.1:${peer}`).join(",");
     return Promise.all(
-      members.map(async ({ name, client, peer }) => {
+      members.map(async ({ name, client, listen, peer }) => {
         const { tls, flags = [], machine } = options;
         const url = `${tls ? "https" : "http"}://${machine?.address ?? "127.0.0.1"}:${client}`;
         const peerUrl = `http://127.0.0.1:${peer}`;
@@ -74,6 +81,7 @@ export class EtcdServer implements AsyncDisposable {
             ...(machine ? ([...machine.prefix, program.path] as const) : ([program.path] as const)),
             ...["--name", name, "--logger", "zap", "--listen-metrics-urls", metrics],
             ...etcdArguments(folder, url, peerUrl, cluster),
+            ...["--listen-peer-urls", `http://127.0.0.1:${listen}`],
             ...secure,
             ...flags,
           ],
@@ -86,7 +94,7 @@ export class EtcdServer implements AsyncDisposable {
               return undefined;
             }, signal),
         }));
-        return new EtcdServer(process, client);
+        return new EtcdServer(process, client, peer);
       }),
     );
   }

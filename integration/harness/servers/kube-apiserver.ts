@@ -50,6 +50,8 @@ export function findKubectl(options?: FindProgramOptions): Promise<Program> {
 export interface KubeApiServerOptions {
   /** The etcd server for its data. Several API servers may share it. */
   readonly etcd: EtcdServer;
+  /** The port of a proxy in front of etcd. */
+  readonly etcdPort?: number;
   /** The server's certificate. */
   readonly certificate: CertificateFiles;
   /** The file with the authority of accepted client certificates. */
@@ -115,7 +117,7 @@ export class KubeApiServer implements AsyncDisposable {
       return {
         command: [
           program.path,
-          ...apiServerArguments(folder, port, etcd.port),
+          ...apiServerArguments(folder, port, options.etcdPort ?? etcd.port),
           ...["--authorization-mode=RBAC", "--service-cluster-ip-range=10.96.0.0/16,fd00:96::/108"],
           ...[`--tls-cert-file=${certificate.certificateFile}`, `--tls-private-key-file=${certificate.keyFile}`],
           ...[`--audit-policy-file=${policyFile}`, `--audit-log-path=${auditLog}`],
