@@ -99,6 +99,8 @@ async function keepPromise<Server>({ registry, server, watcher, add }: Scene<Ser
   await Promise.all([add(ADDED), watcher.lists([...HEALTHY, ADDED], PROMISED_MS)]);
   const result = `change after ${elapsed()}`;
   await observed;
+  // The first change may have passed through the lost server, before the others replaced it.
+  await Promise.all([add(ADDED + 1), watcher.lists([...HEALTHY, ADDED, ADDED + 1], PROMISED_MS)]);
   expect(watcher.dropped(HEALTHY), String(watcher)).toEqual([]);
   if (lease) {
     expect(held?.lost.aborted, String(held?.lost.reason)).toBe(false);
