@@ -144,8 +144,10 @@ class Session {
    * would not help: etcd's gRPC proxy ignores them (`recvLoop` in `server/proxy/grpcproxy/watch.go`).
    */
   #compareLater(): void {
-    const { folder, progressMs, timeoutMs } = this.#options;
-    this.#pause = this.#clock.schedule(progressMs, async () => {
+    const { folder, keepAliveMs, progressMs, timeoutMs } = this.#options;
+    // Without pings, only this request notices a member that hangs.
+    const intervalMs = this.#etcd.hasPings ? progressMs : Math.min(keepAliveMs, progressMs);
+    this.#pause = this.#clock.schedule(intervalMs, async () => {
       const answers = this.#answers;
       try {
         const summary = await this.#etcd.summary(folder);

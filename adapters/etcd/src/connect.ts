@@ -3,8 +3,9 @@ import { Resolver } from "node:dns/promises";
 import { DiscoveryError, shuffled, systemClock, systemRandom } from "@rollcall/core";
 import type { EtcdApi } from "./api/etcd-api.js";
 import { EtcdConnection } from "./api/etcd-connection.js";
+import { membersOf } from "./api/etcd3-members.js";
 import { Etcd3Requests } from "./api/etcd3-requests.js";
-import { type Attempt, failureOf, GIVEN_CLIENT } from "./api/failures.js";
+import { type Attempt, failureOf } from "./api/failures.js";
 import { type CheckedOptions, currentAccess } from "./options.js";
 
 /** Assumed if only the client or DNS knows the servers. Clusters are not larger. */
@@ -24,6 +25,8 @@ export interface ConnectRequest<T> {
   readonly options: CheckedOptions;
   readonly permission: Attempt["permission"];
   readonly signal?: AbortSignal;
+  /** The member that has failed most recently. It is tried last. */
+  readonly suspect?: string | undefined;
   /** The first request. If a member cannot answer it, the next one is tried. */
   readonly ask: (etcd: EtcdApi) => Promise<T>;
 }
@@ -40,8 +43,9 @@ export async function connectToEtcd<T>(request: ConnectRequest<T>): Promise<Conn
   const { user, tls } = await currentAccess(name, options);
   const problems: DiscoveryError[] = [];
   const urls = srv === undefined ? options.urls : await serversInDns(name, { ...options, srv }, signal);
-  // The client chooses its server itself.
-  for (const url of client ? [GIVEN_CLIENT] : shuffled(urls, random)) {
+  const members = client && membersOf(client);
+  const rank = (url: string) => Number(url === request.suspect);
+  for (const url of shuffled(members?.keys() ?? urls, random).sort((a, b) => rank(a) - rank(b))) {
     signal?.throwIfAborted();
     const attempt = { name, url, folder, username: user?.username, permission: request.permission };
     const failure = (error: unknown) => failureOf(error, attempt);
@@ -50,7 +54,8 @@ export async function connectToEtcd<T>(request: ConnectRequest<T>): Promise<Conn
     const close = () => etcd?.close();
     signal?.addEventListener("abort", close, { once: true });
     try {
-      if (client) etcd = new Etcd3Requests(client, timing(options));
+      const member = members?.get(url);
+      if (member) etcd = new Etcd3Requests(url, member, timing(options));
       else {
         // Node.js throws here if a certificate or key is unreadable.
         const connection = new EtcdConnection(url, user, { ...timing(options), tls }, currentUser);
@@ -74,8 +79,9 @@ export async function connectToEtcd<T>(request: ConnectRequest<T>): Promise<Conn
 }
 
 /** How long {@link connectToEtcd} may take if each server uses up its time-outs, in milliseconds. */
-export function longestRequestMs({ urls, srv, auth, timeoutMs }: CheckedOptions): number {
-  const servers = srv === undefined ? urls.length || 1 : MOST_SERVERS;
+export function longestRequestMs({ urls, srv, client, auth, timeoutMs }: CheckedOptions): number {
+  const named = client ? membersOf(client).size : urls.length;
+  const servers = srv === undefined ? named : MOST_SERVERS;
   // The half lets the error of the last server come first.
   return timeoutMs * ((srv === undefined ? 0 : 2) + servers * (auth === undefined ? 1 : 2) + 0.5);
 }

@@ -15,7 +15,7 @@ const RENEWALS_PER_TTL = 3;
 /** Exclusive upper limit; the largest range of `randomInt`, so that collisions are very unlikely. */
 export const LEASE_LIMIT = 2 ** 47;
 /** Most requests that a step sends to one server. */
-const REQUESTS = 5;
+const REQUESTS = 6;
 
 /**
  * The registration of one instance: a key on a lease.
@@ -39,15 +39,24 @@ export function etcdRegistration(
   const firstLease = randomInt(1, LEASE_LIMIT);
   let nextLease = firstLease;
   let hasWritten = false;
+  let suspect: string | undefined;
   let ttlMs = options.ttlMs;
   let connected: Connected<number | undefined> | undefined;
 
   const connect = <T>(signal: AbortSignal, ask: ConnectRequest<T>["ask"]) =>
-    connectToEtcd({ name, options, permission: "readwrite", signal: AbortSignal.any([signal, disposed]), ask });
+    connectToEtcd({
+      name,
+      options,
+      permission: "readwrite",
+      signal: AbortSignal.any([signal, disposed]),
+      suspect,
+      ask,
+    });
 
   const disconnect = () => {
     const etcd = connected?.etcd;
     connected = undefined;
+    suspect = etcd?.url ?? suspect;
     etcd?.close();
   };
 
@@ -65,7 +74,10 @@ export function etcdRegistration(
     if (await isReplaced(etcd)) return undefined;
     if (lease !== 0) {
       try {
-        return await etcd.put(key, recordOf(instance), lease);
+        const revision = await etcd.put(key, recordOf(instance), lease);
+        // A put does not renew the lease, which has missed a renewal if a member was lost.
+        await etcd.renew(lease);
+        return revision;
       } catch (error) {
         if (!isNotFound(error)) throw error;
       }

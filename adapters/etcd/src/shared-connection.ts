@@ -15,6 +15,7 @@ export class SharedConnection {
   /** One for each request, which may have to open a connection. */
   readonly #opening = new Set<AbortController>();
   #isClosed = false;
+  #suspect: string | undefined;
   #connected: Open | undefined;
 
   constructor(name: string, options: CheckedOptions) {
@@ -57,6 +58,7 @@ export class SharedConnection {
         } catch (error) {
           const problem = current.failure(error);
           if (!problem.retryable) throw problem;
+          this.#suspect = current.etcd.url;
           this.#close(current);
         }
       }
@@ -66,6 +68,7 @@ export class SharedConnection {
         options: this.#options,
         permission: "readwrite",
         signal: AbortSignal.any([signal, opening.signal]),
+        suspect: this.#suspect,
         ask: request,
       });
       // Another request may have been faster.

@@ -89,7 +89,7 @@ describe("an announcement", () => {
     expect(etcd.of(PATHS.authenticate)).toHaveLength(2);
   });
 
-  it("an announcement keeps its lease after a lost connection and writes the key again", async () => {
+  it("an announcement renews its lease after a lost connection and writes the key again", async () => {
     const { etcd, clock, problems } = await announced();
     etcd.cut();
     await expect.poll(() => problems).toHaveLength(1);
@@ -97,6 +97,7 @@ describe("an announcement", () => {
     await expect.poll(() => etcd.of(PATHS.put)).toHaveLength(2);
     expect(etcd.of(PATHS.grant)).toHaveLength(1);
     expect(new Set(leases(etcd, PATHS.put, 3)).size).toBe(1);
+    await expect.poll(() => etcd.of(PATHS.keepAlive)).toHaveLength(1);
   });
 
   it("an announcement takes a new lease if the server has lost the old one", async () => {

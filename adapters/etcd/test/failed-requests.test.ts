@@ -58,7 +58,10 @@ describe("a shared connection", () => {
 
 describe("on the client of the application", () => {
   const requestsOn = (leaseClient: object, clock = new VirtualClock()) =>
-    new Etcd3Requests({ leaseClient } as never, { clock, timeoutMs: 1_000 });
+    new Etcd3Requests("etcd", { client: { leaseClient }, withLeader: { leaseClient } } as never, {
+      clock,
+      timeoutMs: 1_000,
+    });
   const silent = { leaseRevoke: () => new Promise(() => {}) };
 
   it("a request without a response times out", async () => {

@@ -34,7 +34,7 @@ describe("errors", () => {
     [node("ERR_HTTP2_ERROR", "Protocol error"), "UNAVAILABLE", /http or https.*peers \(2380\)/],
     [new RangeError("the message ends within a number"), "INVALID_RESPONSE", /not that of an etcd server/],
     [call(STATUS.DEADLINE_EXCEEDED, "no response within 2000 ms"), "TIMED_OUT", /within 2000 ms/],
-    [call(STATUS.UNAVAILABLE, "etcdserver: no leader"), "UNAVAILABLE", /no leader\.$/],
+    [call(STATUS.UNAVAILABLE, "etcdserver: no leader"), "UNAVAILABLE", /no leader\. .*quorum/],
     [call(STATUS.UNAUTHENTICATED, "etcdserver: invalid auth token"), "UNAUTHENTICATED", /password of orders/],
     [call(STATUS.INVALID_ARGUMENT, "etcdserver: user name is empty"), "UNAUTHENTICATED", /option auth/],
     [

@@ -22,8 +22,10 @@ for (const { name, program } of await etcdVersions()) {
       onEnd(() => server[Symbol.asyncDispose]());
       const admin = new EtcdClient(server.port);
       onEnd(() => admin.close());
+      // With several hosts, the adapter relies on `lib/connection-pool.js` of etcd3. The conformance suite has one host.
+      const hosts = [`127.0.0.1:${server.port}`, `localhost:${server.port}`];
       const open = (auth?: typeof ORDERS) => {
-        const client = new Etcd3({ hosts: `127.0.0.1:${server.port}`, ...(auth && { auth }) });
+        const client = new Etcd3({ hosts, ...(auth && { auth }) });
         onEnd(() => client.close());
         const times = { ttlMs: 3_000, progressMs: 1_000, requestTimeoutMs: IN_TIME_MS };
         const discovery = etcdDiscovery({ service: "orders", client, ...times });
@@ -109,7 +111,11 @@ for (const { name, program } of await etcdVersions()) {
       );
       const { header } = await client.getAll().prefix("rollcall/").exec();
       await client.kv.compact({ revision: header.revision, physical: true });
-      const requests = new Etcd3Requests(client, { timeoutMs: IN_TIME_MS, clock: systemClock });
+      const requests = new Etcd3Requests(
+        "etcd",
+        { client, withLeader: client },
+        { timeoutMs: IN_TIME_MS, clock: systemClock },
+      );
       const ended = new Promise((end) => requests.watch("rollcall/", undefined, 1, { answer() {}, end }));
       expect(await ended).toMatchObject({ message: expect.stringContaining("were compacted") });
       await until(

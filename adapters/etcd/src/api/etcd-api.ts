@@ -78,3 +78,23 @@ export function cancellation({ compactRevision, cancelReason }: WatchAnswer): Gr
 export function endedStream(): GrpcError {
   return new GrpcError(STATUS.UNAVAILABLE, "the server ended the stream");
 }
+
+/** Whether the member has refused a request, or ended a stream, because it has no leader. */
+export function isLeaderless(error: unknown): boolean {
+  return error instanceof GrpcError && error.message.includes("etcdserver: no leader");
+}
+
+/**
+ * Sends a read that waits for an election, and names the missing leader if that takes too long. A member without a
+ * leader says so only to a request that demands one. Other requests time out.
+ */
+export async function readThroughElection<T>(read: (demandsLeader: boolean) => Promise<T>): Promise<T> {
+  try {
+    return await read(true);
+  } catch (refusal) {
+    if (!isLeaderless(refusal)) throw refusal;
+    return read(false).catch((error) => {
+      throw error instanceof GrpcError && error.status === STATUS.DEADLINE_EXCEEDED ? refusal : error;
+    });
+  }
+}

@@ -1,7 +1,15 @@
 import { type Call, type ConnectionOptions, GrpcConnection, type Metadata } from "../grpc/connection.js";
 import { GrpcError } from "../grpc/grpc-error.js";
 import type { EtcdUser } from "./etcd-api.js";
-import { cancellation, type EtcdApi, endedStream, isNotFound, type Watch, type WatchHandlers } from "./etcd-api.js";
+import {
+  cancellation,
+  type EtcdApi,
+  endedStream,
+  isNotFound,
+  readThroughElection,
+  type Watch,
+  type WatchHandlers,
+} from "./etcd-api.js";
 import {
   type Claim,
   type ClaimAnswer,
@@ -88,7 +96,9 @@ export class EtcdConnection implements EtcdApi {
   }
 
   async range(folder: string): Promise<RangeAnswer> {
-    return decodeRange(await this.#unary("/etcdserverpb.KV/Range", encodeRange(folder)));
+    const read = (demandsLeader: boolean) =>
+      this.#unary("/etcdserverpb.KV/Range", encodeRange(folder), false, demandsLeader);
+    return decodeRange(await readThroughElection(read));
   }
 
   async summary(folder: string): Promise<Summary> {
@@ -159,8 +169,9 @@ export class EtcdConnection implements EtcdApi {
     };
   }
 
-  async #unary(path: string, request: Uint8Array, isStream = false): Promise<Buffer> {
-    const ask = () => this.#grpc.unary(path, { ...this.#metadata, ...(isStream && WITH_LEADER) }, request, isStream);
+  async #unary(path: string, request: Uint8Array, isStream = false, demandsLeader = isStream): Promise<Buffer> {
+    const ask = () =>
+      this.#grpc.unary(path, { ...this.#metadata, ...(demandsLeader && WITH_LEADER) }, request, isStream);
     try {
       return await ask();
     } catch (error) {

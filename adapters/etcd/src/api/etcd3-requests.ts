@@ -2,8 +2,16 @@ import type { Clock } from "@rollcall/core";
 import { afterReading } from "../grpc/after-reading.js";
 import { GrpcError, STATUS, silent } from "../grpc/grpc-error.js";
 import type { Etcd3CallOptions, Etcd3Client, Etcd3KeyValue, Etcd3LeaseClient, Etcd3Transaction } from "./client.js";
-import { cancellation, type EtcdApi, endedStream, isNotFound, type Watch, type WatchHandlers } from "./etcd-api.js";
-import { GIVEN_CLIENT } from "./failures.js";
+import {
+  cancellation,
+  type EtcdApi,
+  endedStream,
+  isNotFound,
+  readThroughElection,
+  type Watch,
+  type WatchHandlers,
+} from "./etcd-api.js";
+import type { Etcd3Member } from "./etcd3-members.js";
 import {
   BY_MOD_REVISION,
   type Claim,
@@ -19,15 +27,22 @@ import {
 
 /** The requests of one session on a client of the application, which stays open. */
 export class Etcd3Requests implements EtcdApi {
-  readonly url = GIVEN_CLIENT;
+  readonly url: string;
   readonly hasPings = false;
   readonly #client: Etcd3Client;
+  readonly #withLeader: Etcd3Client;
   readonly #timing: { readonly timeoutMs: number; readonly clock: Clock };
   /** Ends what has not ended. */
   readonly #open = new Set<() => void>();
 
-  constructor(client: Etcd3Client, timing: { readonly timeoutMs: number; readonly clock: Clock }) {
+  constructor(
+    url: string,
+    { client, withLeader }: Etcd3Member,
+    timing: { readonly timeoutMs: number; readonly clock: Clock },
+  ) {
+    this.url = url;
     this.#client = client;
+    this.#withLeader = withLeader;
     this.#timing = timing;
   }
 
@@ -47,7 +62,9 @@ export class Etcd3Requests implements EtcdApi {
 
   async range(folder: string): Promise<RangeAnswer> {
     const request = { key: Buffer.from(folder), range_end: prefixEnd(folder) };
-    const { header, kvs } = await this.#call((options) => this.#client.kv.range(request, options));
+    const { header, kvs } = await readThroughElection((demandsLeader) =>
+      this.#call((options) => (demandsLeader ? this.#withLeader : this.#client).kv.range(request, options)),
+    );
     return { revision: Number(header.revision), pairs: kvs.map(pairOf) };
   }
 
@@ -105,7 +122,7 @@ export class Etcd3Requests implements EtcdApi {
 
   renew(lease: number): Promise<number> {
     return this.#call(async (options) => {
-      const stream = await this.#client.leaseClient.leaseKeepAlive(options);
+      const stream = await this.#withLeader.leaseClient.leaseKeepAlive(options);
       try {
         return await new Promise((resolve, reject) => {
           stream.on("data", ({ TTL }) => resolve(Number(TTL)));
@@ -142,7 +159,7 @@ export class Etcd3Requests implements EtcdApi {
       handlers.end(grpcErrorOf(error));
     };
     const begin = async () => {
-      stream = await this.#client.watchClient.watch();
+      stream = await this.#withLeader.watchClient.watch();
       stream.on("error", fail).on("end", () => fail(endedStream()));
       if (!this.#open.has(close)) return close();
       stream.on("data", (response) => {

@@ -1,5 +1,6 @@
 import { DiscoveryError, type DiscoveryErrorCode, isDiscoveryError } from "@rollcall/core";
 import { GrpcError, STATUS } from "../grpc/grpc-error.js";
+import { isLeaderless } from "./etcd-api.js";
 
 /** The request that failed. */
 export interface Attempt {
@@ -22,7 +23,7 @@ export function failureOf(error: unknown, attempt: Attempt): DiscoveryError {
   if (isDiscoveryError(error)) return error;
   const [code, what] = error instanceof GrpcError ? ofCall(error, attempt) : ofConnection(error as Error, attempt);
   const { name: adapter, url } = attempt;
-  const isClosed = url === GIVEN_CLIENT && /client was already closed/.test((error as Error).message);
+  const isClosed = url.startsWith(GIVEN_CLIENT) && /client was already closed/.test((error as Error).message);
   return new DiscoveryError(code, `${adapter}: ${what}`, {
     adapter,
     cause: error,
@@ -30,19 +31,21 @@ export function failureOf(error: unknown, attempt: Attempt): DiscoveryError {
   });
 }
 
-function ofCall({ status, message }: GrpcError, { url, folder, username, permission }: Attempt): Described {
+function ofCall(error: GrpcError, { url, folder, username, permission }: Attempt): Described {
+  const { status, message } = error;
   const said = `${url} says: ${message}`;
+  if (isLeaderless(error)) return ["UNAVAILABLE", `${said}. Check that this member reaches a quorum of the members.`];
   if (status === STATUS.PERMISSION_DENIED || message.includes("permission denied")) {
     const grant = `etcdctl role grant-permission ROLE ${permission} --prefix ${folder}`;
     return [
       "FORBIDDEN",
-      `${said}. ${url === GIVEN_CLIENT ? "Its user" : `The user ${username ?? "(none)"}`} needs the permission ${permission} for the keys that begin with ` +
+      `${said}. ${url.startsWith(GIVEN_CLIENT) ? "Its user" : `The user ${username ?? "(none)"}`} needs the permission ${permission} for the keys that begin with ` +
         `${folder}. Grant it to a role of that user: ${grant}`,
     ];
   }
   if (status === STATUS.UNAUTHENTICATED || /authentication failed|user name (is empty|not found)/.test(message)) {
     const password = username === undefined ? "Set" : `Check the password of ${username} in`;
-    const advice = url === GIVEN_CLIENT ? "Correct auth in its options" : `${password} the option auth`;
+    const advice = url.startsWith(GIVEN_CLIENT) ? "Correct auth in its options" : `${password} the option auth`;
     return ["UNAUTHENTICATED", `${said}. The server requires authentication. ${advice}.`];
   }
   if (status === STATUS.DEADLINE_EXCEEDED) return ["TIMED_OUT", `${url}: ${message}.`];
