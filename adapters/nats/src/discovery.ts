@@ -25,9 +25,10 @@ export function createDiscovery(options: NatsDiscoveryOptions, open?: OpenBus): 
   const buses = new OpenBuses(name, open ?? busOpener(name, subjects.all, random, checked));
   const setup: Setup = { ...checked, name, subjects, clock, random, open: buses.open, ownLeases: new Set() };
   const lastSession: LastSession = { leases: [] };
-  // A lookup has no later listing to complete it, so it collects answers for the whole time.
+  // A lookup has no later listing to complete it, so it collects answers for the whole time. It ends before a
+  // check of the routes from other servers would have a result.
   const lookup = (request: SessionRequest) =>
-    firstListing(browse({ ...setup, settleMs: setup.gatherMs }, request, { leases: [] }));
+    firstListing(browse({ ...setup, settleMs: setup.gatherMs, servers: [] }, request, { leases: [] }));
   const finder = defineDiscovery({
     name,
     clock,

@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { Alarm, DiscoveryError, type InstanceLike, toDiscoveryError } from "@rollcall/core";
 import { RecentRemovals } from "@rollcall/core/adapter";
 import { answered, type Bus, type BusMessage } from "../bus/bus.js";
@@ -5,6 +6,7 @@ import { type Setup, token } from "../setup/setup.js";
 import { decodeAlive, decodeBye, encodeQuestion, type Lease } from "../wire/messages.js";
 import { AnswerCollector } from "./answer-collector.js";
 import { LeaseTable } from "./lease-table.js";
+import { checkRoute } from "./route-check.js";
 
 /** After this long without a message the server is checked, because a broken connection may give no error. */
 const SILENCE_MS = 10_000;
@@ -32,6 +34,7 @@ export class Browser {
   readonly #removals: RecentRemovals;
   readonly #reported = new Set<string>();
   readonly #alarm: Alarm;
+  readonly #stopped = new AbortController();
   #bus: Bus | undefined;
   #collector: AnswerCollector | undefined;
   #heardAt = 0;
@@ -53,7 +56,7 @@ export class Browser {
   }
 
   async start(signal: AbortSignal): Promise<void> {
-    const { open, subjects, random } = this.#setup;
+    const { open } = this.#setup;
     const onFailure = (error: DiscoveryError) => this.#fail(error);
     try {
       const bus = await open(signal, { lost: onFailure, denied: onFailure });
@@ -62,14 +65,10 @@ export class Browser {
       this.#remember();
       const caughtUp = () => this.#ask(bus).catch((error) => this.#fail(error));
       this.#collector = new AnswerCollector({ ...this.#setup, caughtUp }, () => this.#gathered());
-      const answers = subjects.answers(token(random));
-      // The query comes last, so that an announcement between query and subscription is not missed.
-      bus.subscribe(subjects.alive, (message) => this.#received(message));
-      bus.subscribe(subjects.bye, (message) => this.#receivedBye(message));
-      bus.subscribe(answers, (message) => this.#answered(message));
-      bus.publish(subjects.who, encodeQuestion(), answers);
+      this.#listen(bus);
       await this.#ask(bus);
       this.#collector.begin();
+      this.#checkRoutes(bus);
       this.#checkLater();
     } catch (error) {
       this.#fail(error);
@@ -79,9 +78,36 @@ export class Browser {
   /** Idempotent. */
   async stop(): Promise<void> {
     this.#over = true;
+    this.#stopped.abort();
     this.#collector?.stop();
     this.#alarm.stop();
     await this.#bus?.close();
+  }
+
+  #listen(bus: Bus): void {
+    const { subjects, random } = this.#setup;
+    const answers = subjects.answers(token(random));
+    const subscribe = (subject: string, receive: (message: BusMessage) => void) =>
+      bus.subscribe(subject, (message) => {
+        // Messages from other servers do not show that the session's own server responds.
+        if (bus === this.#bus) this.#heardAt = this.#setup.clock.now();
+        receive(message);
+      });
+    // The query comes last, so that an announcement between query and subscription is not missed.
+    subscribe(subjects.alive, (message) => this.#received(message));
+    subscribe(subjects.bye, (message) => this.#receivedBye(message));
+    subscribe(answers, (message) => this.#answered(message));
+    bus.publish(subjects.who, encodeQuestion(), answers);
+  }
+
+  #checkRoutes(home: Bus): void {
+    const setup = this.#setup;
+    if (setup.servers.length < 2) return;
+    const { signal } = this.#stopped;
+    setMaxListeners(0, signal);
+    for (const server of setup.servers) {
+      if (server !== home.server) void checkRoute({ setup, home, server, listen: (bus) => this.#listen(bus) }, signal);
+    }
   }
 
   #fail(error: unknown): void {
@@ -105,33 +131,33 @@ export class Browser {
 
   #received({ data }: BusMessage, isAnswer = false): void {
     if (this.#over) return;
-    this.#heardAt = this.#setup.clock.now();
+    const now = this.#setup.clock.now();
     try {
       const lease = decodeAlive(data);
       // Answers have no order. If processes with one endpoint each listed themselves, none would notice the conflict.
       const isOldest = isAnswer && this.#setup.ownLeases.has(lease.lease);
-      const heard = this.#leaseTable.heard(lease, this.#heardAt, isOldest);
+      const heard = this.#leaseTable.heard(lease, now, isOldest);
       if (heard === "full") this.#report(overflow(this.#setup));
       if (heard === "changed") {
         this.#removals.delete(lease.instance);
         this.#list();
       }
-      if (heard === "changed" || heard === "renewed") this.#alarm.ringBy(this.#heardAt + lease.ttlMs);
+      if (heard === "changed" || heard === "renewed") this.#alarm.ringBy(now + lease.ttlMs);
     } catch (cause) {
       const problem = unreadable(this.#setup.name, this.#setup.subjects.alive, cause);
-      this.#unread = { problem, at: this.#heardAt };
+      this.#unread = { problem, at: now };
       this.#report(problem);
     }
   }
 
   #receivedBye({ data }: BusMessage): void {
     if (this.#over) return;
-    this.#heardAt = this.#setup.clock.now();
+    const now = this.#setup.clock.now();
     try {
       const lease = decodeBye(data);
       const instance = this.#leaseTable.instanceOf(lease);
       if (instance) this.#removals.add(instance);
-      if (this.#leaseTable.left(lease, this.#heardAt)) this.#list();
+      if (this.#leaseTable.left(lease, now)) this.#list();
     } catch (cause) {
       this.#report(unreadable(this.#setup.name, this.#setup.subjects.bye, cause));
     }

@@ -52,6 +52,8 @@ export interface BusEvents {
  * tests can run without a server and in virtual time.
  */
 export interface Bus {
+  /** The address that was dialled. */
+  readonly server?: string | undefined;
   /** Calls back for each message until the connection ends. */
   subscribe(subject: string, receive: (message: BusMessage) => void): void;
   /** Has no effect after the connection has ended. */
@@ -65,8 +67,12 @@ export interface Bus {
   close(): Promise<void>;
 }
 
-/** Rejects with a `DiscoveryError`, or with the signal's reason. It leaves no connection open then. */
-export type OpenBus = (signal: AbortSignal, events: BusEvents) => Promise<Bus>;
+/**
+ * Rejects with a `DiscoveryError`, or with the signal's reason. It leaves no connection open then.
+ *
+ * @param only the server to connect to. Default: the first that accepts the connection
+ */
+export type OpenBus = (signal: AbortSignal, events: BusEvents, only?: string) => Promise<Bus>;
 
 /** A round trip with a time-out. @throws DiscoveryError `TIMED_OUT`, or the error of the lost connection */
 export function answered(bus: Bus, { name, clock, timeoutMs }: AnswerOptions): Promise<void> {

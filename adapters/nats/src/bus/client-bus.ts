@@ -15,6 +15,7 @@ export interface ClientBusOptions {
 
 /** A bus on a connection of the NATS client. It ends with the first disconnect, even if the client reconnects. */
 export class ClientBus implements Bus {
+  readonly server: string;
   readonly #options: ClientBusOptions;
   readonly #events: BusEvents;
   readonly #subscriptions: { unsubscribe(): void }[] = [];
@@ -25,6 +26,7 @@ export class ClientBus implements Bus {
   #over = false;
 
   constructor(options: ClientBusOptions, events: BusEvents) {
+    this.server = options.context.server;
     this.#options = options;
     this.#events = events;
     this.#statuses = options.client.status();

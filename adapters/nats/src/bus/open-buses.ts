@@ -14,7 +14,7 @@ export class OpenBuses {
     this.#open = open;
   }
 
-  readonly open: OpenBus = async (signal, events) => {
+  readonly open: OpenBus = async (signal, events, only) => {
     if (this.#disposed) throw this.#disposed;
     signal.throwIfAborted();
     const attempt = new AbortController();
@@ -22,7 +22,7 @@ export class OpenBuses {
     signal.addEventListener("abort", abort);
     this.#attempts.add(attempt);
     try {
-      return this.#keep(await this.#open(attempt.signal, events));
+      return this.#keep(await this.#open(attempt.signal, events, only));
     } finally {
       this.#attempts.delete(attempt);
       signal.removeEventListener("abort", abort);
@@ -39,6 +39,7 @@ export class OpenBuses {
 
   #keep(bus: Bus): Bus {
     const kept: Bus = {
+      server: bus.server,
       subscribe: (...values) => bus.subscribe(...values),
       publish: (...values) => bus.publish(...values),
       roundTrip: () => bus.roundTrip(),

@@ -29,7 +29,7 @@ export function busOpener(name: string, all: string, random: Random, options: Ch
     };
   }
   const credentials = describeAuth(auth);
-  return async (signal, events) => {
+  return async (signal, events, only) => {
     const authenticator = auth && (await orAborted(authenticatorOf(auth, name), signal));
     const secure = tls && (await readTls(tls, name));
     const options = {
@@ -45,7 +45,7 @@ export function busOpener(name: string, all: string, random: Random, options: Ch
     const failures: DiscoveryError[] = [];
     const others = learned.filter((server) => !servers.includes(server));
     // One at a time, because a client without reconnection gives up after the first server that rejects it.
-    for (const server of [...shuffled(servers, random), ...shuffled(others, random)]) {
+    for (const server of only ? [only] : [...shuffled(servers, random), ...shuffled(others, random)]) {
       try {
         const { client, close } = await connect(server, secure).catch((error) => {
           // Without the option tls the client uses TLS if the server offers it, but does not check it by the right
