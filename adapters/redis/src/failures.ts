@@ -7,6 +7,7 @@ export interface Asked {
   readonly server: string;
   /** The key and channel of the service, with which all other keys begin. */
   readonly key: string;
+  readonly hasSentinel?: boolean;
 }
 
 type Rule = readonly [pattern: RegExp, code: DiscoveryErrorCode, advice: string];
@@ -34,11 +35,19 @@ const RULES: readonly Rule[] = [
   [/^/, "UNAVAILABLE", "Check that the server runs, its address, and whether it requires TLS or a client certificate"],
 ];
 
+const NO_PRIMARY = "The client reaches no primary. Check that the Sentinels have a quorum: SENTINEL CKQUORUM";
+
+/** These come first for a client that asks Sentinel. */
+const SENTINEL_RULES: readonly Rule[] = [
+  [/^no response/, "TIMED_OUT", NO_PRIMARY],
+  [/no valid master|max retries|ECONNREFUSED|isn't writeable/, "UNAVAILABLE", NO_PRIMARY],
+];
+
 /**
  * Describes an error of a client. The cause has only its message and code, because the errors of ioredis have the
  * command, and so the password.
  */
-export function toRedisError(thrown: unknown, { name, server, key }: Asked): DiscoveryError {
+export function toRedisError(thrown: unknown, { name, server, key, hasSentinel }: Asked): DiscoveryError {
   if (isDiscoveryError(thrown)) return thrown;
   const {
     message,
@@ -46,7 +55,8 @@ export function toRedisError(thrown: unknown, { name, server, key }: Asked): Dis
     redirectedTo,
   } = Object(thrown) as Partial<Record<"message" | "code" | "redirectedTo", string>>;
   const said = (message || code || String(thrown)).replace(/(, with args.*|[.?\s]+)$/s, "");
-  const [, kind, advice] = RULES.find(([pattern]) => pattern.test(said) || pattern.test(code)) as Rule;
+  const rules = hasSentinel ? [...SENTINEL_RULES, ...RULES] : RULES;
+  const [, kind, advice] = rules.find(([pattern]) => pattern.test(said) || pattern.test(code)) as Rule;
   const rights = `~${key}* &${key.slice(key.lastIndexOf("{"))}* +psetex +pexpire +del +mget +sadd +srem +smembers +publish +subscribe +select`;
   const where = redirectedTo ? `${redirectedTo}, to which the Cluster at ${server} redirects` : server;
   const text = `${name}: ${where}: ${said}. ${advice}${kind === "FORBIDDEN" ? ` ${rights}` : ""}.`;

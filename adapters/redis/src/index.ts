@@ -20,6 +20,7 @@ import { describeAdapter } from "./description.js";
 import { toRedisError } from "./failures.js";
 import { AUTH_TIMEOUT_MS, checkOptions, type RedisDiscoveryOptions } from "./options.js";
 import { recordsOn } from "./records.js";
+import { FailoverGrace, usesSentinel, warnOfMissedFailovers } from "./sentinel.js";
 
 export type { RedisClient } from "./client.js";
 export { REDIS_DEFAULTS, type RedisDiscoveryOptions, type RedisTls, type RedisUser } from "./options.js";
@@ -37,13 +38,17 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
   const channelName = `{${prefix}:${service}}`;
   const key = `${checked.keyPrefix ?? ""}${channelName}`;
   const connection = client ? connectionOf(client, timeoutMs, clock) : connectionTo(checked, clock);
-  const asked = { name, key, server: client ? "the option client" : formatEndpoint(url) };
+  if (client) warnOfMissedFailovers(name, client);
+  const hasSentinel = usesSentinel(client);
+  const grace = hasSentinel ? new FailoverGrace(clock, ttlMs) : undefined;
+  const asked = { name, key, hasSentinel, server: client ? "the option client" : formatEndpoint(url) };
   const fail = (error: unknown): never => {
+    grace?.failed();
     throw toRedisError(error, asked);
   };
   const send = (command: Command, ...values: Argument[]) => connection.send(command, ...values).catch(fail);
 
-  const { lookup, registration } = recordsOn(send, key, channelName, ttlMs);
+  const { lookup, registration } = recordsOn(send, key, channelName, ttlMs, grace);
   // Each step has its own timeout, whose error names the cause. This one leaves room for all, also after a redirection.
   const allStepsMs = 2 * AUTH_TIMEOUT_MS + 8 * timeoutMs;
 
@@ -52,7 +57,8 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
     clock,
     random,
     lookup,
-    pollMs: ttlMs,
+    // A failover that lets records expire takes two thirds of their lifetime or more. A poll has to notice it.
+    pollMs: hasSentinel ? ttlMs / 3 : ttlMs,
     timeoutMs: allStepsMs,
     addressHints: () => ({ registryHosts: client ? hostsOf(client) : [url.host] }),
     changes() {

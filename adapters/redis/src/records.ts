@@ -8,6 +8,7 @@ import {
 } from "@rollcall/core";
 import { removed } from "@rollcall/core/adapter";
 import type { Argument, Command } from "./client.js";
+import type { FailoverGrace } from "./sentinel.js";
 
 type Send = (command: Command, ...values: Argument[]) => Promise<unknown>;
 
@@ -24,6 +25,7 @@ export function recordsOn(
   key: string,
   channel: string,
   ttlMs: number,
+  grace?: FailoverGrace,
 ): {
   lookup(): Promise<InstanceLike[]>;
   registration(self: ServiceInstance): RegistrationDefinition;
@@ -31,8 +33,8 @@ export function recordsOn(
   const recordOf = (address: string) => `${key}:${address}`;
   const tombstoneOf = (address: string) => `${key}#withdrawn:${address}`;
   const get = async (keys: string[]) => (keys.length > 0 ? ((await send("MGET", keys)) as unknown[]) : []);
-  /** The addresses that had a record or a tombstone at the last lookup. */
-  const known = new Set<string>();
+  /** The addresses that had a record or a tombstone at the last lookup, with their entries. */
+  const known = new Map<string, InstanceLike>();
 
   /** The addresses with their records, which are null if they have expired. */
   const read = async () => {
@@ -48,16 +50,17 @@ export function recordsOn(
 
   async function lookup(): Promise<InstanceLike[]> {
     const found = (await read()).filter(({ record }) => record !== null);
-    const entries = found.map(({ address, record }) => instanceOf(recordOf(address), record));
-    const listed = new Set(found.map(({ address }) => address));
-    const missing = [...known].filter((address) => !listed.has(address));
-    const tombstones = await get(missing.map(tombstoneOf));
-    for (const [index, address] of missing.entries()) {
-      if (tombstones[index] === null) known.delete(address);
-      else entries.push(removed(address));
+    const listed = new Map(found.map(({ address, record }) => [address, instanceOf(recordOf(address), record)]));
+    const missing = [...known].filter(([address]) => !listed.has(address));
+    const tombstones = await get(missing.map(([address]) => tombstoneOf(address)));
+    const keepsMissing = grace?.read();
+    for (const [index, [address, last]] of missing.entries()) {
+      if (tombstones[index] !== null) listed.set(address, removed(address));
+      else if (keepsMissing) listed.set(address, last);
+      else known.delete(address);
     }
-    for (const address of listed) known.add(address);
-    return entries;
+    for (const [address, entry] of listed) known.set(address, entry);
+    return [...listed.values()];
   }
 
   /** The registration of one instance. It leaves the record alone while another announcer has replaced it. */

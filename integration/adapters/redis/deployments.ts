@@ -70,7 +70,7 @@ export async function startSentinel(program: Redis, onEnd: Cleanup) {
   return { primary, replica, sentinels };
 }
 
-async function untilItSays(server: RedisServer, command: string, pattern: RegExp): Promise<void> {
+export async function untilItSays(server: RedisServer, command: string, pattern: RegExp): Promise<void> {
   const [name = "", ...values] = command.split(" ");
   const matches = async () => pattern.test(String(await ask(server, name, ...values)));
   await until(matches, `${command} matches ${pattern}`);

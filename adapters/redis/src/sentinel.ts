@@ -1,0 +1,53 @@
+import type { Clock } from "@rollcall/core";
+import type { RedisClient } from "./client.js";
+
+const warned = new WeakSet<object>();
+
+/** Whether a client of ioredis or node-redis asks Sentinel for the primary. */
+export function usesSentinel(client: RedisClient | undefined): boolean {
+  return Array.isArray(Object(client).options?.sentinels) || "getSentinelNode" in Object(client);
+}
+
+/** By default, ioredis asks Sentinel only after a connection has closed, and waits for ever for the response. */
+export function warnOfMissedFailovers(name: string, client: RedisClient): void {
+  const { options } = Object(client);
+  if (!options?.sentinels || warned.has(client)) return;
+  const needed = Object.entries({ failoverDetector: true, sentinelCommandTimeout: 1000 });
+  const missing = needed.filter(([option]) => !options[option]).map((entry) => entry.join(": "));
+  if (missing.length === 0) return;
+  warned.add(client);
+  process.emitWarning(
+    `${name}: the ioredis client for the primary ${JSON.stringify(options.name)} misses a failover if a server falls ` +
+      `silent, and new nodes then form a second cluster. Create the client with ${missing.join(" and ")}.`,
+    { code: "ROLLCALL_REDIS_MISSES_FAILOVER" },
+  );
+}
+
+/** A failover can take longer than records live. After it, announcers get `ttlMs` to write their records again. */
+export class FailoverGrace {
+  readonly #clock: Clock;
+  readonly #ttlMs: number;
+  #hasFailed = false;
+  #readAt = -Infinity;
+  #endsAt = -Infinity;
+
+  constructor(clock: Clock, ttlMs: number) {
+    this.#clock = clock;
+    this.#ttlMs = ttlMs;
+  }
+
+  /** Notes a failed request. A listing that was already old at that time is not worth keeping. */
+  failed(): void {
+    const now = this.#clock.now();
+    // Failures within the grace do not extend it, so that a crashed instance disappears.
+    if (now >= this.#endsAt && now - this.#readAt <= 2 * this.#ttlMs) this.#hasFailed = true;
+  }
+
+  /** Notes a successful read. Returns whether instances whose records are missing stay listed. */
+  read(): boolean {
+    this.#readAt = this.#clock.now();
+    if (this.#hasFailed) this.#endsAt = this.#readAt + this.#ttlMs;
+    this.#hasFailed = false;
+    return this.#readAt < this.#endsAt;
+  }
+}

@@ -1,0 +1,44 @@
+import { expect, it, vi } from "vitest";
+import { VirtualClock } from "../../../packages/testkit/src/virtual-clock.js";
+import { redisDiscovery } from "../src/index.js";
+
+const clientWith = (options: object) => ({
+  on() {},
+  duplicate() {},
+  publish() {},
+  subscribe() {},
+  options: { name: "main", sentinels: [], ...options },
+});
+
+// See `initFailoverDetector` and `connectToSentinel` in the `SentinelConnector` of ioredis.
+it.each([
+  [{}, [/"main".* with failoverDetector: true and sentinelCommandTimeout/]],
+  [{ failoverDetector: true }, [/with sentinelCommandTimeout/]],
+  [{ failoverDetector: true, sentinelCommandTimeout: 500 }, []],
+  [{ sentinels: null }, []],
+])("a client of ioredis with %j is named once if it can miss a failover", (options, expected) => {
+  using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  const client = clientWith(options);
+  for (const service of ["orders", "billing"]) redisDiscovery({ service, client });
+  expect(warn.mock.calls.map(([text]) => text)).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
+});
+
+it("an instance whose record has expired in a failover stays listed for ttlMs, unless it has withdrawn", async () => {
+  const clock = new VirtualClock();
+  const keys = new Map(["a", "b"].map((host) => [`{rollcall:orders}:${host}:1`, JSON.stringify({ host, port: 1 })]));
+  const client = {
+    ...clientWith({ failoverDetector: true, sentinelCommandTimeout: 500 }),
+    smembers: vi.fn(async () => ["a:1", "b:1"]),
+    mget: async (wanted: string[]) => wanted.map((key) => keys.get(key) ?? null),
+  };
+  await using discovery = redisDiscovery({ service: "orders", client, clock });
+  await discovery.lookup();
+  client.smembers.mockRejectedValueOnce(new Error("no valid master node"));
+  await expect(discovery.lookup()).rejects.toThrow(/no primary.*quorum/);
+  await clock.advance(60_000);
+  keys.clear();
+  keys.set("{rollcall:orders}#withdrawn:b:1", "1");
+  expect(await discovery.lookup()).toMatchObject([{ host: "a" }]);
+  await clock.advance(15_000);
+  expect(await discovery.lookup()).toEqual([]);
+});
