@@ -49,13 +49,14 @@ export interface KubernetesDiscoveryOptions extends AdapterOptions {
   readonly serviceAccountPath?: string;
   /**
    * Time after which the server is asked to end a watch, and a new one continues from there. It varies by up to a
-   * tenth, so that nodes do not return at the same time. Each new watch reads the token again. Default 300,000.
+   * tenth, so that nodes do not return at the same time. Each new watch reads the token again. Between two watches, a
+   * small request checks that the server reaches etcd. Keep it below the idle limit of load balancers. Default 20,000.
    */
   readonly watchMs?: number;
   /**
    * Time without data on a watch after which the adapter checks that the server answers, and begins the watch again
-   * from where it was. If the server does not answer, the session fails with `TIMED_OUT`. Most servers send something
-   * once a minute. Default 90,000.
+   * from where it was. If the server does not answer, the session fails with `TIMED_OUT`. Keep it above `watchMs`.
+   * Default 25,000.
    */
   readonly inactivityMs?: number;
   /** Timeout for the response to a request, and for the start of a watch. Default 10,000. */
@@ -72,8 +73,8 @@ export const KUBERNETES_DEFAULTS = aliasedDefaults(
   {
     includeNotReady: true,
     serviceAccountPath: "/var/run/secrets/kubernetes.io/serviceaccount",
-    watchMs: 300_000,
-    inactivityMs: 90_000,
+    watchMs: 20_000,
+    inactivityMs: 25_000,
     timeoutMs: 10_000,
   },
   ALIASES,

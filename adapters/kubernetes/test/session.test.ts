@@ -137,8 +137,9 @@ describe("sessions", () => {
     const next = subscription.next();
     server.store.put("shop/pods", slice("others", "other"));
     const version = String(server.store.version);
-    await until(() => server.requests.length === 3);
-    expect(server.requests[2]?.searchParams.get("resourceVersion")).toBe(version);
+    // The requests are: list, watch, a check of the server, watch.
+    await until(() => server.requests.length === 4);
+    expect(server.requests[3]?.searchParams.get("resourceVersion")).toBe(version);
     put(2);
     expect((await next).value).toHaveLength(2);
   });

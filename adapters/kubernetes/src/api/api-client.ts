@@ -59,9 +59,13 @@ export class ApiClient implements Disposable {
     }
   }
 
-  /** Resolves when the server answers, even with an empty list. */
+  /** Resolves if the server reaches etcd. A list without a version is consistent, and with a name it reads one key. */
   async probe(signal: AbortSignal): Promise<void> {
-    await this.#read(await this.#requests.asking("list"), { limit: "1" }, signal);
+    await this.#read(
+      await this.#requests.asking("list"),
+      { limit: "1", fieldSelector: "metadata.name=rollcall-probe" },
+      signal,
+    );
   }
 
   /**

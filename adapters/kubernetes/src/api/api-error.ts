@@ -73,6 +73,14 @@ export function refusal(asked: Asked, { code = 0, message = "" }: Status): Error
   }
 }
 
+/** The error for a server that runs, but cannot read its database. */
+export function withoutEtcd({ name, connection }: Asked): DiscoveryError {
+  const what = `${name}: ${connection.url} cannot read from etcd, as its /readyz says`;
+  return new DiscoveryError("UNAVAILABLE", `${what}. Check that etcd is reachable and has a quorum.`, {
+    adapter: name,
+  });
+}
+
 /** The complete rule, as YAML to paste: an account that lacks one verb usually lacks the other. */
 export function rbacRule({ apiGroup, plural, verbs }: ApiResource): string {
   return `{apiGroups: ["${apiGroup}"], resources: ["${plural}"], verbs: ${JSON.stringify(verbs).replaceAll(",", ", ")}}`;

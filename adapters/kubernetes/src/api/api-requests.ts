@@ -1,13 +1,15 @@
-import { type Clock, DiscoveryError } from "@rollcall/core";
+import { type Clock, DiscoveryError, isDiscoveryError } from "@rollcall/core";
 import type { Connection, LoadConnection } from "../credentials/connection.js";
 import { parseJson } from "../resources/kubernetes-objects.js";
 import { type ApiResource, pathOf } from "../resources/resource.js";
-import { type Asked, refusal, type Status } from "./api-error.js";
+import { type Asked, refusal, type Status, withoutEtcd } from "./api-error.js";
 import { Agents, type Answer, exchange } from "./exchange.js";
 import type { RetryAfter } from "./retry-after.js";
 
 /** Size limit of an answer, in bytes. One object has at most two million. */
 const MOST_BYTES = 2 ** 27;
+/** The part of `timeoutMs` for which a failure waits for its cause. The server gives its check of etcd 2 s. */
+const READINESS_SHARE = 0.3;
 
 export interface ApiRequestsOptions {
   readonly name: string;
@@ -68,8 +70,15 @@ export class ApiRequests implements Disposable {
           bodyLimitMs: bodyLimitMs ?? timeoutMs,
         },
       );
+    // Requests for leases have no time for a further request, and a list follows each watch.
+    const blameEtcd = async () => {
+      if (asked.verb === "list" && (await this.#lacksEtcd(asked, signal))) throw withoutEtcd(asked);
+    };
     const attempt = async () => {
-      let answer = await exchanged(asked.connection);
+      let answer = await exchanged(asked.connection).catch(async (error) => {
+        if (isDiscoveryError(error) && error.code === "TIMED_OUT") await blameEtcd();
+        throw error;
+      });
       if (answer.status === 401 && asked.connection.renew !== undefined) {
         await textOf(answer.body, asked);
         answer = await exchanged(await asked.connection.renew());
@@ -80,6 +89,20 @@ export class ApiRequests implements Disposable {
     if (answer !== undefined) return answer;
     const message = `retry in ${Math.ceil(retryAfter.inMs / 1000)} s (Retry-After)`;
     throw refusal(asked, { code: 429, message });
+  }
+
+  /** Whether the server says that it does not reach etcd; see "Kubernetes API health endpoints". Never rejects. */
+  async #lacksEtcd(asked: Asked, signal: AbortSignal): Promise<boolean> {
+    const { clock, timeoutMs } = this.#options;
+    const limitMs = timeoutMs * READINESS_SHARE;
+    const request = { method: "GET", path: "/readyz", query: {}, headLimitMs: limitMs, bodyLimitMs: limitMs };
+    try {
+      const { body } = await exchange(asked, { ...request, agents: this.#agents, clock, signal });
+      return (await textOf(body, asked)).includes("[-]etcd");
+    } catch {
+      // The caller reports its own error.
+      return false;
+    }
   }
 
   [Symbol.dispose](): void {

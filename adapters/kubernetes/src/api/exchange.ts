@@ -5,6 +5,8 @@ import { type Asked, connectionTrouble } from "./api-error.js";
 
 /** Idle time after which the system sends TCP keep-alive probes, in milliseconds. */
 const KEEP_ALIVE_MS = 10_000;
+/** An unused connection is closed before a load balancer forgets it, in milliseconds. */
+const IDLE_MS = 20_000;
 /** Limits of the body of an error, which only adds to the message. */
 const ERROR_BODY_MS = 1_000;
 const ERROR_BODY_BYTES = 2 ** 16;
@@ -27,8 +29,8 @@ export interface ExchangeOptions {
 
 /** The connections of one session, which its requests share. */
 export class Agents implements Disposable {
-  readonly #plain = new HttpAgent({ keepAlive: true });
-  readonly #secure = new HttpsAgent({ keepAlive: true });
+  readonly #plain = new HttpAgent({ keepAlive: true, timeout: IDLE_MS });
+  readonly #secure = new HttpsAgent({ keepAlive: true, timeout: IDLE_MS });
 
   for(url: URL) {
     return url.protocol === "http:"
@@ -126,6 +128,8 @@ export async function exchange(asked: Asked, options: ExchangeOptions): Promise<
     });
     response.on("error", () => {});
     const status = response.statusCode ?? 0;
+    // Behind a load balancer, a new connection can lead to a server that works.
+    if (status >= 500 || status === 429) sent.shouldKeepAlive = false;
     return {
       status,
       retryAfter: response.headers["retry-after"],

@@ -67,6 +67,8 @@ export async function* watchCollection(
       const message = `${name}: the server ended the watch at once. Check whether a proxy cuts long requests.`;
       throw new DiscoveryError("UNAVAILABLE", message, { adapter: name });
     }
+    // A server that has lost etcd still serves watches from its cache. The request uses the connection of the watch.
+    await api.probe(signal);
     hasRelisted = false;
   }
 }
