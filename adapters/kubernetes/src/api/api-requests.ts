@@ -95,7 +95,9 @@ export class ApiRequests implements Disposable {
   async #lacksEtcd(asked: Asked, signal: AbortSignal): Promise<boolean> {
     const { clock, timeoutMs } = this.#options;
     const limitMs = timeoutMs * READINESS_SHARE;
-    const request = { method: "GET", path: "/readyz", query: {}, headLimitMs: limitMs, bodyLimitMs: limitMs };
+    // The server would check etcd twice, one check after the other. The path of a single check needs a permission.
+    const query = { exclude: "etcd-readiness" };
+    const request = { method: "GET", path: "/readyz", query, headLimitMs: limitMs, bodyLimitMs: limitMs };
     try {
       const { body } = await exchange(asked, { ...request, agents: this.#agents, clock, signal });
       return (await textOf(body, asked)).includes("[-]etcd");
