@@ -140,7 +140,8 @@ it("the only node begins no call in the first moment after a pause in which it w
   const replacement = await start(OTHERS[0]);
   await msUntil(() => running().includes(replacement));
   // Like a request that has waited in a socket, the call comes before all timers of the node.
-  const outcome = new Promise((resolve) => clock.whenRunning(() => void counter.add().then(resolve, resolve)));
+  const outcome = counter.add().catch((error: unknown) => error);
+  await world.clock.advance(0);
   clock.thaw("network");
   expect([await world.clock.settle(outcome), calls]).toEqual([expect.any(Error), 1]);
 });
