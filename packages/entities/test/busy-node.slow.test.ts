@@ -20,6 +20,8 @@ class BusyWorld extends SimulatedCluster {
   /** The number of round trips of a commit. */
   roundTrips = 1;
   readonly callers: Record<"write" | "read" | "singleton", () => Promise<unknown>>[] = [];
+  /** For each node, reads the key that `write` counts up. */
+  readonly readers: (() => Promise<number>)[] = [];
   #isBusy = true;
 
   constructor(strategy: Strategy) {
@@ -85,6 +87,7 @@ class BusyWorld extends SimulatedCluster {
     class Counter extends DistributedActor.with("add", "read") {
       add() {
         this.context.storage.set("count", this.read() + 1);
+        return this.read();
       }
       read() {
         return this.context.storage.get<number>("count") ?? 0;
@@ -108,6 +111,7 @@ class BusyWorld extends SimulatedCluster {
       placement: ON_FIRST,
     });
     const single = system.singleton.host("single", Single);
+    this.readers.push(() => counters.get("a").read());
     this.callers.push({
       write: () => counters.get("a").add(),
       read: () => counters.get("b").read(),
@@ -243,6 +247,28 @@ describe("a node that is too busy to finish a request to the store", () => {
     await world.failures(7_000, 0);
     // A call times out after 5 s.
     expect([await world.failures(60_000), world.running.length]).toEqual([{}, size]);
+  });
+
+  it.each([ONE_TURN, 2])("gives no stale read while its keys move (gaps of %d ms)", async (gapMs) => {
+    await using world = await starve(2, gapMs);
+    const busy = world.clockOf(world.systems[0] as ClusterSystem);
+    const lags: number[] = [];
+    let confirmed = 0;
+    const write = async () => {
+      const count = Number(await world.callers[1]?.write());
+      confirmed = Math.max(confirmed, count);
+    };
+    const read = async (least: number) => lags.push(least - Number(await world.readers[0]?.()));
+    for (let turn = 0; turn < 80; turn++, await world.clock.advance(250)) {
+      void Promise.allSettled([write()]);
+      busy.whenRunning(() => void Promise.allSettled([read(confirmed)]));
+    }
+    expect([world.systems.map(hasGivenKeysAway), confirmed > 20, lags.length > 20]).toEqual([
+      [true, false],
+      true,
+      true,
+    ]);
+    expect(Math.max(...lags)).toBeLessThanOrEqual(0);
   });
 
   it("takes its keys back after the batch, and no call fails for that", async () => {
