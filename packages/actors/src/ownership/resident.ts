@@ -137,11 +137,14 @@ export class Resident {
     const { host, states } = this.#slot;
     host.hooks.began(this);
     try {
-      const loading = host.loadStorage(this.cell, instance);
-      if (loading !== undefined) this.cell.attachStorage(await loading);
+      const loading = this.cell.hasEnded ? undefined : host.loadStorage(this.cell, instance);
+      const stored = loading && (await loading);
+      // An instance that was given up has had its `onStop`. Nothing would end what a later hook begins.
+      if (this.cell.hasEnded) return;
+      if (stored !== undefined) this.cell.attachStorage(stored);
       await this.#run(async () => {
         await onStart?.call(instance);
-        await instance.onActivate?.(states.get(this.name));
+        if (!this.cell.hasEnded) await instance.onActivate?.(states.get(this.name));
       });
     } catch (error) {
       // The next instance receives the same state.
