@@ -289,3 +289,26 @@ describe("when a zone takes a node and the leader of the registry", () => {
     },
   );
 });
+
+it.for([1, 2])("%i refused processes that crash when they go down do not delay their successor", async (count) => {
+  const { msUntil, running, start, world } = await form(0);
+  const withSecret = (letter: string) => (settings: ClusterSettings) =>
+    void Object.assign(settings, { secret: `${letter}3Jx9vQ2mW7pL5tZ8cR1nB6y` });
+  const old = await start(undefined, withSecret("a"));
+  await world.clock.settle(old.cluster.joined());
+  for (const host of OTHERS.slice(0, count)) {
+    const refused = await start(host, withSecret("b"));
+    // As a program does that awaits this at its top level.
+    refused.cluster.joined().catch(() => {
+      world.leases.cutOff(
+        OTHERS.slice(0, count).filter((each) => each === host || !world.running.map(hostOf).includes(each)),
+      );
+      world.kill(refused);
+    });
+  }
+  await world.clock.advance(15_000);
+  await world.clock.settle(old.shutdown());
+  expect(await msUntil(() => world.running.length === 0)).toBeLessThan(1_000);
+  await start(OTHERS[count], withSecret("b"));
+  expect(await msUntil(() => running().length === 1)).toBeLessThan(2_000);
+});

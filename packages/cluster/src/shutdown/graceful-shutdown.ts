@@ -188,7 +188,7 @@ class ProcessShutdown implements GracefulShutdown {
     const work = this.#steps.work.running;
     (this.#system?.stopping.logger ?? stderrLogger).error(
       work.length > 0 ? { ...details, work: [...new Set(work)] } : details,
-      "the process exits before its shutdown has ended. Look for a second Ctrl-C, or another handler of the signal",
+      "the process exits before its shutdown has ended. Look for an uncaught error, a second Ctrl-C, or another handler of the signal",
     );
   };
 

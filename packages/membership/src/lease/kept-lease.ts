@@ -52,6 +52,7 @@ export class KeptLease implements DecidingLease {
   #problem: string | undefined;
   #held: HeldLease | undefined;
   #wanting: AbortController | undefined;
+  #isStopped = false;
   #owner: string;
   /** Ends the present pause or hold, so that the registry is asked again. */
   #wake: (() => void) | undefined;
@@ -95,7 +96,7 @@ export class KeptLease implements DecidingLease {
   }
 
   want(isWanted: boolean): void {
-    if (isWanted === (this.#wanting !== undefined)) return;
+    if (this.#isStopped || isWanted === (this.#wanting !== undefined)) return;
     this.#wanting?.abort();
     this.#wanting = undefined;
     this.#state = "unused";
@@ -110,6 +111,7 @@ export class KeptLease implements DecidingLease {
   async stop(): Promise<void> {
     this.onChange = () => {};
     this.want(false);
+    this.#isStopped = true;
     await this.#released;
   }
 

@@ -178,7 +178,7 @@ export class RecordKeeper implements Arbiter {
   }
 
   #perform(output: RecordOutput): void {
-    const { core, detector, formation, key, logger, onExpelled, values } = this.#context;
+    const { core, detector, formation, key, logger, values } = this.#context;
     if (output.kind === "read") {
       void this.#request(output.request, async (signal) => {
         const stored = await values.read(key, { signal });
@@ -200,11 +200,18 @@ export class RecordKeeper implements Arbiter {
     else if (output.kind === "connect") this.#peers.connect(output.to);
     else if (output.kind === "callRoll") detector.callRoll(output.needsAck);
     else if (output.kind === "down") core.downAll(output.nodeIds);
-    else if (output.kind === "expel") onExpelled(output.reason, output.isAtOnce);
+    else if (output.kind === "expel") this.#expel(output.reason, output.isAtOnce);
     else if (output.kind === "wantLease") formation.want(output.isWanted);
     else if (output.kind === "leaseAs") formation.actAs(output.owner);
     else if (output.kind === "retakeLease") formation.retake();
     else logger[output.level](output.details, output.message);
+  }
+
+  /** A program that awaits `joined()` crashes when its node goes down. The next process must not wait for its lease. */
+  #expel(reason: string, isAtOnce = false): void {
+    const { formation, onExpelled } = this.#context;
+    if (isAtOnce) void formation.stop().then(() => onExpelled(reason, true));
+    else onExpelled(reason);
   }
 
   async #request(request: number, send: (signal: AbortSignal) => Promise<RegistryResponse>): Promise<void> {

@@ -63,7 +63,7 @@ export class Succession {
     this.hasSeenFarewell = record.arbiter === "record" && record.members.length === 0;
     if (this.hasSeenFarewell) {
       this.#refutedAt = undefined;
-      this.#context.emit({ kind: "retakeLease" });
+      if (!this.#isRefused) this.#context.emit({ kind: "retakeLease" });
     } else {
       this.#aliveAt = now;
       if (this.#hasAccusedWithLease) this.#refutedAt = now;
@@ -130,7 +130,7 @@ export class Succession {
     );
     if (isMemberSpeaking && !accusations.isAbandoned && !isByLease) return undefined;
 
-    if (isByLease || now >= this.#dueAt) {
+    if (isByLease || now >= this.#dueAt || (this.#isRefused && this.hasSeenFarewell)) {
       if (!this.#isRefused) return without(founded(record, leaseOwner ?? record.owner, [own], view.wallTimeMs), ids);
       const reason = "the cluster that has refused this process has gone, and only a new process may form the next one";
       emit({ kind: "expel", reason, isAtOnce: true });
