@@ -140,7 +140,8 @@ it("the only node begins no call in the first moment after a pause in which it w
   const replacement = await start(OTHERS[0]);
   await msUntil(() => running().includes(replacement));
   // Like a request that has waited in a socket, the call comes before all timers of the node.
-  const outcome = new Promise((resolve) => clock.whenRunning(() => void counter.add().then(resolve, resolve)));
+  const outcome = counter.add().catch((error: unknown) => error);
+  await world.clock.advance(0);
   clock.thaw("network");
   expect([await world.clock.settle(outcome), calls]).toEqual([expect.any(Error), 1]);
 });
@@ -287,4 +288,27 @@ describe("when a zone takes a node and the leader of the registry", () => {
       expect([most, tookMs < 15_000]).toEqual([1, true]);
     },
   );
+});
+
+it.for([1, 2])("%i refused processes that crash when they go down do not delay their successor", async (count) => {
+  const { msUntil, running, start, world } = await form(0);
+  const withSecret = (letter: string) => (settings: ClusterSettings) =>
+    void Object.assign(settings, { secret: `${letter}3Jx9vQ2mW7pL5tZ8cR1nB6y` });
+  const old = await start(undefined, withSecret("a"));
+  await world.clock.settle(old.cluster.joined());
+  for (const host of OTHERS.slice(0, count)) {
+    const refused = await start(host, withSecret("b"));
+    // As a program does that awaits this at its top level.
+    refused.cluster.joined().catch(() => {
+      world.leases.cutOff(
+        OTHERS.slice(0, count).filter((each) => each === host || !world.running.map(hostOf).includes(each)),
+      );
+      world.kill(refused);
+    });
+  }
+  await world.clock.advance(15_000);
+  await world.clock.settle(old.shutdown());
+  expect(await msUntil(() => world.running.length === 0)).toBeLessThan(1_000);
+  await start(OTHERS[count], withSecret("b"));
+  expect(await msUntil(() => running().length === 1)).toBeLessThan(2_000);
 });
