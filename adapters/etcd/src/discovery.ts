@@ -17,6 +17,8 @@ export function etcdDiscovery(options: EtcdDiscoveryOptions): DefinedDiscovery &
   const life = new AbortController();
   setMaxListeners(0, life.signal);
   return defineDiscovery({
+    // A member ends its watches when it has no leader.
+    checkMs: Infinity,
     name,
     timeoutMs: Math.max(DISCOVERY_DEFAULTS.timeoutMs, longestRequestMs(checked)),
     ...(clock === undefined ? {} : { clock }),

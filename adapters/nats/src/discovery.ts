@@ -30,6 +30,8 @@ export function createDiscovery(options: NatsDiscoveryOptions, open?: OpenBus): 
   const lookup = (request: SessionRequest) =>
     firstListing(browse({ ...setup, settleMs: setup.gatherMs, servers: [] }, request, { leases: [] }));
   const finder = defineDiscovery({
+    // A session checks the routes between the servers.
+    checkMs: Infinity,
     name,
     clock,
     random,

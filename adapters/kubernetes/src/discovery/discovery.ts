@@ -35,6 +35,8 @@ export function createDiscovery(options: KubernetesDiscoveryOptions, { pageSize 
     collection: new Collection(name, resource, checked, report),
   });
   return defineDiscovery({
+    // A session checks its server between two watches.
+    checkMs: Infinity,
     name,
     clock,
     random,
