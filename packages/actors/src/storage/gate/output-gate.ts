@@ -177,6 +177,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   #stopped: Refusal | undefined;
   /** The call that has written the draft. */
   #author: Turn | undefined;
+  /** Settles when that draft is sealed or undone. Undefined unless a stream waits for that. */
+  #draftEnd: PromiseWithResolvers<void> | undefined;
   /** What has to follow the write in flight. */
   #due: "nothing" | "write" | "removal" = "nothing";
   #changes = 0;
@@ -318,6 +320,17 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     });
   }
 
+  /**
+   * @internal
+   * Like {@link flush}, but leaves it to a running call when its draft commits. Rejects if that call throws, because the
+   * output may tell of the writes that are undone.
+   */
+  flushAfterCall(): Promise<void> {
+    if (this.#phase !== "running" || this.#author?.isOver !== false || !this.contents.hasDraft()) return this.flush();
+    this.#draftEnd ??= Promise.withResolvers();
+    return this.#draftEnd.promise.then(() => this.durable());
+  }
+
   /** @internal Resolves at a moment at which no later instance can have loaded the record. */
   owned(): Promise<void> {
     return this.#waitAsOutput((output) => this.#release([output]));
@@ -328,11 +341,12 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     if (turn === undefined || this.#author !== turn || !this.contents.hasDraft()) return;
     this.contents.undo();
     this.#author = undefined;
-    if (this.#drafted === 0) return;
-    const undone = this.#next.splice(-this.#drafted);
+    if (this.#drafted === 0 && this.#draftEnd === undefined) return;
+    const undone = this.#next.splice(this.#next.length - this.#drafted);
     this.#drafted = 0;
     const why = `${titleOf(this.name)} has thrown an error, so its writes were undone and what followed them was not sent.`;
     this.#refuse(undone, new Refusal("NOT_CONFIRMED", why));
+    this.#endDraft(new Refusal("NOT_CONFIRMED", `${why} Open the stream again.`));
   }
 
   /** @param turn the call that goes on. Its draft is sealed late, so that its writes up to the next `await` stay together */
@@ -511,7 +525,14 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const hasSections = this.contents.sections?.hasDraft;
     this.#author?.sealed();
     this.contents.seal();
+    this.#endDraft();
     if (hasSections) this.sectionsChanged();
+  }
+
+  #endDraft(failure?: Refusal): void {
+    if (failure === undefined) this.#draftEnd?.resolve();
+    else this.#draftEnd?.reject(failure);
+    this.#draftEnd = undefined;
   }
 
   #seal(): void {
@@ -556,6 +577,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.#inFlight = undefined;
     this.#due = "nothing";
     this.#drafted = 0;
+    if (this.#draftEnd !== undefined) this.#endDraft(this.failure);
     if (outputs.length > 0) this.#refuse(outputs, this.failure);
   }
 
