@@ -217,6 +217,10 @@ class LocalCall extends CallerContext implements Delivery {
     return this.#calls.signals.of(this.number);
   }
 
+  abort(): void {
+    this.#calls.signals.abort(this.number);
+  }
+
   get isGivenUp(): boolean {
     return !this.#calls.pending.has(this.number);
   }

@@ -83,6 +83,11 @@ export class RemoteCall implements Delivery {
     return this.#answers.signals.of(this.number);
   }
 
+  /** @internal */
+  abort(): void {
+    this.#answers.signals.abort(this.number);
+  }
+
   get from(): UniqueNode {
     return this.#answers.peer;
   }

@@ -172,6 +172,13 @@ export class ActorCell implements Work {
     return this.#reentrant ? undefined : this.call;
   }
 
+  /** @internal The {@link blocker}, if its method runs, no caller waits for it, and other calls do wait. */
+  get orphan(): Delivery | undefined {
+    const { blocker } = this;
+    const isBlocking = blocker !== undefined && this.#intake?.hasCalls === true && this.#intake.delayed === 0;
+    return isBlocking && blocker.isGivenUp !== false ? blocker : undefined;
+  }
+
   /** @internal The longest timeout of the calls in the mailbox. */
   get timeoutMs(): number | undefined {
     return this.#intake?.longestTimeoutMs();
@@ -235,12 +242,14 @@ export class ActorCell implements Work {
       this.#keptWaiting();
     }
     this.#intake?.noteGivenUp();
+    this.#noteOrphan();
     this.#dropUnusedIntake();
   }
 
   /** Removes all calls that were given up from the mailbox. */
   dropGivenUp(): void {
     this.#intake?.sweep();
+    this.#noteOrphan();
     this.#dropUnusedIntake();
   }
 
@@ -411,6 +420,7 @@ export class ActorCell implements Work {
     this.#hasStartedInCrowd = this.#intake?.hasCalls === true;
     const isTimed = this.#hasStartedInCrowd || this.group.watcher !== undefined;
     this.#startedAt = isTimed ? Math.round(this.#owner.time) : undefined;
+    if (this.#hasStartedInCrowd) this.#noteOrphan();
     (result as PromiseLike<unknown>).then(
       (value) => {
         this.#ended(delivery);
@@ -432,6 +442,11 @@ export class ActorCell implements Work {
 
   #keptWaiting(): void {
     if (this.isWorking) this.group.watcher?.keptWaiting(this);
+  }
+
+  #noteOrphan(): void {
+    const { watcher } = this.group;
+    if (watcher !== undefined && this.orphan !== undefined) watcher.blocked?.(this.name);
   }
 
   #track(delivery: Delivery): void {
@@ -468,7 +483,8 @@ export class ActorCell implements Work {
 
   #wait(delivery: Delivery): void {
     this.#openIntake().push(delivery);
-    if (!this.isBusy()) this.#proceed();
+    if (this.isBusy()) this.#noteOrphan();
+    else this.#proceed();
   }
 
   #runNext(): void {

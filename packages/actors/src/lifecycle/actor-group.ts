@@ -28,6 +28,8 @@ export interface GroupWatcher {
   failed(actor: string, during: string, error: unknown): void;
   /** A call has timed out, or has found the mailbox full, because the actor is busy. */
   keptWaiting(cell: { readonly name: string; readonly current: string; readonly isOverloaded: boolean }): void;
+  /** @internal See `ActorCell.orphan`. */
+  blocked?(actor: string): void;
 }
 
 /** To follow a call needs an `AsyncLocalStorage`, which is slow. So a node follows only this many calls of a class in a row. */

@@ -12,7 +12,8 @@ import type { OwnershipMessage } from "./claim.js";
 export interface OwnershipLimits {
   /**
    * Time limit for `onStart` with `onActivate`, and for `onPassivate` with `onStop`. An `onPassivate` that throws is
-   * tried again for this long, and a move waits this long for a call whose caller has given up. Default 60,000.
+   * tried again for this long, and a move or another call waits this long for a call whose caller has given up.
+   * Default 60,000.
    */
   readonly hookTimeoutMs?: number | undefined;
   /** How long a move waits for open streams, unless the node leaves. Default 60,000. */

@@ -53,8 +53,11 @@ export class ActorTroubles implements GroupWatcher {
   readonly #errors = new Map<string, Entry>();
   readonly #troubles = new Map<Kind, Map<string, Entry>>();
   readonly #isStored: boolean;
+  /** @internal */
+  readonly blocked: (name: string) => void;
 
-  constructor(clock: Clock, isStored: boolean) {
+  constructor(clock: Clock, isStored: boolean, onBlocked: (name: string) => void = () => {}) {
+    this.blocked = onBlocked;
     this.#isStored = isStored;
     this.#clock = clock;
   }
