@@ -50,7 +50,14 @@ export type {
 export { DistributedActor } from "./definition/distributed-actor.js";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./definition/distributed-methods.js";
 export { type DistributedOptions, distributed } from "./definition/distributed-methods.js";
-export type { DurableStorage, FailedSend, ListsAndSends, Sender, StoredList } from "./definition/durable-storage.js";
+export {
+  type DurableStorage,
+  type FailedSend,
+  type ListsAndSends,
+  replaceEntry,
+  type Sender,
+  type StoredList,
+} from "./definition/durable-storage.js";
 export {
   ActorId,
   type AnyActorRef,

@@ -40,6 +40,18 @@ export interface StoredList<Entry = unknown> extends AsyncIterable<Entry> {
   delete(): void;
 }
 
+/**
+ * Stores a copy of an entry in place of the one at a position. The change commits with the call, and the old entry leaves
+ * the database within seconds, also if it was trimmed.
+ *
+ * @param list a result of `storage.list`
+ * @throws ActorError `INVALID_OPTION` for a position that no entry has had; the errors of `append`
+ */
+export function replaceEntry<Entry>(list: StoredList<Entry>, position: number, entry: Entry): void {
+  // `StoredList` cannot get a further method, because the test doubles of programs implement it.
+  (list as StoredList<Entry> & { replace(position: number, entry: Entry): void }).replace(position, entry);
+}
+
 /** The methods of a receiver, as `storage.send` offers them. They return nothing, because they run later. */
 export type Sender<Ref> = {
   readonly [Name in keyof Ref & string as Ref[Name] extends (...args: never) => Promise<unknown>

@@ -17,7 +17,11 @@ export interface ListHead {
   readonly full: readonly (readonly Stored[])[];
   readonly tail: readonly Stored[];
   readonly tailBytes: number;
+  /** Entries that count in place of those in the pages, until the pages have them. The latest last. */
+  readonly replaced?: readonly Replacement[] | undefined;
 }
+
+export type Replacement = readonly [position: number, entry: Stored];
 
 /** The pages from `from` and before `to`. */
 export interface PageRange {
@@ -82,7 +86,8 @@ const fields =
 
 const SEND = { method: text, args: list, at: whole };
 const POSITIONS = { start: whole, paged: whole, end: whole, firstPage: whole, nextPage: whole, swept: whole };
-const isHead = fields({ generation: text, ...POSITIONS, full: listOf(list), tail: list, tailBytes: whole });
+const replaced: Check = (value = []) => listOf(fields({ 0: whole }))(value);
+const isHead = fields({ generation: text, replaced, ...POSITIONS, full: listOf(list), tail: list, tailBytes: whole });
 const isComplete = ({ end, full, paged, tail }: ListHead) => paged + full.flat().length + tail.length === end;
 
 /** By section, whether a member has its form. */

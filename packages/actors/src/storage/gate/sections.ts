@@ -138,7 +138,9 @@ export class Sections {
   }
 
   get hasGarbage(): boolean {
-    return this.dead.sealed.size > 0 || [...this.lists.sealed.values()].some(needsSweep);
+    return (
+      this.dead.sealed.size > 0 || [...this.lists.sealed.values()].some((list) => needsSweep(list) || list.replaced)
+    );
   }
 
   /** When upkeep is due, in milliseconds since 1970. Undefined if neither the sections nor the store need that. */

@@ -5,7 +5,7 @@ import type { Stored } from "../../values/stored-values.js";
 import type { ListHead } from "../gate/section-forms.js";
 import { decode, encode } from "../gate/section-values.js";
 import { needsSweep, RESERVED, type Sections } from "../gate/sections.js";
-import { appended, emptyList, nameOfRange, pagesOf, SWEEP_MS, trimmed } from "./list-head.js";
+import { appended, emptyList, nameOfRange, pagesOf, replacedAt, SWEEP_MS, trimmed } from "./list-head.js";
 import { readList, type Span } from "./list-reader.js";
 import type { ListRules, Page } from "./pages.js";
 
@@ -72,6 +72,23 @@ export class ListHandle<Entry> implements StoredList<Entry> {
     return this.end - 1;
   }
 
+  replace(position: number, entry: Entry): void {
+    const [name, rules] = [this.#name, this.#rules];
+    if (whole("The position of replaceEntry", position) < 0 || position >= this.end)
+      throw invalid(
+        "The position of replaceEntry",
+        position,
+        `that of an entry of the list "${name}", below ${this.end}`,
+      );
+    const encoded = encode(rules, this.#access.actor, `an entry of the list "${name}"`, entry);
+    this.#requireRoom(encoded.bytes);
+    this.#change(({ lists }, before) => {
+      const list = replacedAt(before, position, encoded);
+      lists.put(name, list, encoded.bytes);
+      return list.replaced !== undefined;
+    });
+  }
+
   async slice(start = 0, end = Infinity): Promise<Entry[]> {
     const head = this.#head();
     const positionOf = (index: number) => (whole("An index of slice", index) < 0 ? head.end : head.start) + index;
@@ -116,7 +133,7 @@ export class ListHandle<Entry> implements StoredList<Entry> {
     });
   }
 
-  /** @param change returns whether it has left pages to sweep */
+  /** @param change returns whether it has left pages to sweep or to rewrite */
   #change(change: (sections: Sections, list: ListHead) => boolean): void {
     this.#access.write((sections) => {
       const list = sections.lists.now.get(this.#name);
@@ -151,7 +168,10 @@ export class ListHandle<Entry> implements StoredList<Entry> {
     }
     const limit = MAX_UNPAGED_BYTES + rules.maxBytes;
     if ((sections?.lists.bytes ?? 0) + bytes <= limit) return;
-    throw rules.tooLarge(actor, `would append more than ${limit} bytes at once. Append them in several calls`);
+    throw rules.tooLarge(
+      actor,
+      `would append or replace more than ${limit} bytes at once. Write them in several calls`,
+    );
   }
 }
 

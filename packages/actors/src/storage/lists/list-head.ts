@@ -1,5 +1,5 @@
 /** How the head of a list changes. */
-import type { ListHead, PageRange } from "../gate/section-forms.js";
+import type { ListHead, PageRange, Replacement } from "../gate/section-forms.js";
 import { type Sized, sized } from "../gate/section-values.js";
 
 /** A tail becomes a page at one of these sizes. Each commit writes the tail, and each page takes two requests. */
@@ -31,6 +31,20 @@ export function appended(list: ListHead, { bytes, stored }: Sized, lists: number
   return isFull
     ? { ...list, end, full: [...list.full, tail], tail: [], tailBytes: 0 }
     : { ...list, end, tail, tailBytes };
+}
+
+/** Only the tail changes in place, because an owner may be writing the full pages. */
+export function replacedAt(list: ListHead, position: number, { stored }: Sized): ListHead {
+  const index = position - (list.end - list.tail.length);
+  if (index < 0) return { ...list, replaced: (list.replaced ?? []).concat([[position, stored]]) };
+  const tail = list.tail.with(index, stored);
+  return { ...list, tail, tailBytes: sized(tail).bytes };
+}
+
+/** These replacements are durable in their pages, and leave the record. */
+export function rewritten(list: ListHead, done: ReadonlySet<Replacement>): ListHead {
+  const rest = list.replaced?.filter((each) => !done.has(each));
+  return { ...list, replaced: rest?.length ? rest : undefined };
 }
 
 /** Full pages stay as they are, because an owner may be writing them. */

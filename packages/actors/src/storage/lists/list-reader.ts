@@ -1,7 +1,7 @@
 import { isActorError } from "../../actor-error.js";
 import type { Stored } from "../../values/stored-values.js";
 import type { ListHead } from "../gate/section-forms.js";
-import type { Page, Pages } from "./pages.js";
+import { type Page, type Pages, withReplaced } from "./pages.js";
 
 /** Number of pages that a reader loads at once: at first, because a loop may end early, and at most. */
 const AHEAD = { first: 16, most: 256 };
@@ -30,9 +30,10 @@ export class ListReader {
   /** Yields the entries of a span, a page at a time. */
   async *read({ from, isReverse, to }: Span): AsyncGenerator<Page> {
     const { full, paged, tail } = this.#list;
+    const replaced = new Map(this.#list.replaced);
     const clip = (page: Page) => ({
       from: Math.max(from, page.from),
-      entries: page.entries.slice(Math.max(0, from - page.from), to - page.from),
+      entries: withReplaced(page, replaced).entries.slice(Math.max(0, from - page.from), to - page.from),
     });
     const inRecord = () => clip({ from: paged, entries: [...full, tail].flat() as Stored[] });
     if (from >= to) return;

@@ -3,12 +3,14 @@ import type { OutputGate } from "../gate/output-gate.js";
 import type { ListHead, PageRange } from "../gate/section-forms.js";
 import { sized } from "../gate/section-values.js";
 import { needsSweep, type Sections } from "../gate/sections.js";
-import { nameOfRange, pagedOut } from "./list-head.js";
+import { nameOfRange, pagedOut, rewritten } from "./list-head.js";
 import { ListReader } from "./list-reader.js";
 import type { Pages } from "./pages.js";
 
 /** Above this size of the lists in the record, calls wait until the full pages have left it. */
 const HOLD_BYTES = 512 * 1024;
+/** Number of pages of one list that a step rewrites. Full pages wait meanwhile. */
+const REWRITTEN_AT_ONCE = 32;
 
 export interface PagerContext {
   readonly gate: OutputGate;
@@ -18,7 +20,7 @@ export interface PagerContext {
   readonly onError: (error: unknown) => void;
 }
 
-/** Moves the full pages of one instance out of its record, and deletes dead pages. It never does both at a time. */
+/** Moves the full pages of one instance out of its record, rewrites pages, and deletes dead ones. It does one at a time. */
 export class Pager implements Chore {
   readonly #context: PagerContext;
   readonly #sections: Sections;
@@ -41,7 +43,8 @@ export class Pager implements Chore {
   }
 
   isDue(): boolean {
-    return this.#unswept !== undefined || this.#withFullPages().length > 0;
+    const lists = [...this.#sections.lists.sealed.values()];
+    return this.#unswept !== undefined || lists.some(({ full, replaced }) => full.length > 0 || replaced !== undefined);
   }
 
   async step(): Promise<void> {
@@ -52,6 +55,11 @@ export class Pager implements Chore {
     // Also after a failure, because the database may be full.
     if (this.#unswept !== undefined) await this.#sweep();
     if (failure !== undefined) throw failure.reason;
+    const rewrites = [...this.#sections.lists.sealed].flatMap(([name, list]) =>
+      list.replaced ? this.#rewrite(name, list) : [],
+    );
+    await Promise.allSettled(rewrites);
+    await Promise.all(rewrites);
   }
 
   failed(error: unknown): void {
@@ -69,6 +77,31 @@ export class Pager implements Chore {
     const change = ifSame(list, (now) => pagedOut(now, list.full.length));
     const { lists } = this.#sections;
     gate.amend(() => lists.amend(name, change, -Math.min(sized(list.full).bytes, lists.bytes)), false);
+  }
+
+  async #rewrite(name: string, list: ListHead): Promise<void> {
+    const { gate, pages } = this.#context;
+    const { generation, paged, replaced = [], start } = list;
+    const entries = new Map(replaced);
+    const positions = [...entries.keys()].filter((position) => position < paged).sort((one, other) => one - other);
+    const reader = new ListReader(pages, list);
+    await gate.durable();
+    // Of the pages with trimmed entries, the sweep leaves only the one that has the start of the list.
+    let doneUntil = start < paged ? 0 : paged;
+    let count = 0;
+    for (const position of positions) {
+      if (position < doneUntil || count++ >= REWRITTEN_AT_ONCE) continue;
+      doneUntil = await pages.rewrite(generation, await reader.find(Math.max(position, start)), entries, () =>
+        gate.owned(),
+      );
+    }
+    const done = new Set(replaced.filter(([position]) => position < doneUntil));
+    gate.amend(({ lists }) =>
+      lists.amend(
+        name,
+        ifSame(list, (now) => rewritten(now, done)),
+      ),
+    );
   }
 
   async #sweep(): Promise<void> {

@@ -17,11 +17,19 @@ export interface Page {
   readonly entries: readonly Stored[];
 }
 
+/** @param replaced entries by their positions */
+export function withReplaced(page: Page, replaced: ReadonlyMap<number, Stored>): Page {
+  if (replaced.size === 0) return page;
+  const entryAt = (entry: Stored, at: number) =>
+    replaced.has(page.from + at) ? (replaced.get(page.from + at) as Stored) : entry;
+  return { ...page, entries: page.entries.map(entryAt) };
+}
+
 export interface ListRules extends SharedRules {
   readonly pages: Pages;
 }
 
-/** The pages of the lists of one type. Each is an ordinary record, and never changes. */
+/** The pages of the lists of one type. Each is an ordinary record, whose positions never change. */
 export class Pages {
   readonly #queue: StoreQueue;
   readonly #collection: string;
@@ -40,9 +48,7 @@ export class Pages {
       .catch((cause: unknown) => {
         throw new ActorError("STORE_UNAVAILABLE", `A list cannot be loaded: ${describeThrown(cause)}`, { cause });
       });
-    const page = parsePage(record?.state ?? "");
-    if (page === undefined) throw this.unreadable(generation, number, record?.state == null ? "missing" : "damaged");
-    return page;
+    return this.#parse(generation, number, record?.state);
   }
 
   unreadable(generation: string, number: number, how = "damaged"): ActorError {
@@ -72,11 +78,37 @@ export class Pages {
     await this.#commit(claimed, states);
   }
 
+  /**
+   * Replaces entries of a durable page. The claim fences each earlier write of the page that is still under way.
+   *
+   * @param confirm as for {@link write}
+   * @returns the position after the page
+   */
+  async rewrite(
+    generation: string,
+    number: number,
+    replaced: ReadonlyMap<number, Stored>,
+    confirm: () => Promise<void>,
+  ): Promise<number> {
+    const id = this.#idOf(generation, number);
+    const { state, version } = await this.#queue.pages.claims.load(id);
+    const page = withReplaced(this.#parse(generation, number, state), replaced);
+    await confirm();
+    await this.#commit([{ ...id, version }], [JSON.stringify(page)]);
+    return page.from + page.entries.length;
+  }
+
   /** Deletes the first pages of a range. @returns the rest */
   async deleteSome(range: PageRange): Promise<PageRange | undefined> {
     const to = Math.min(range.to, range.from + DELETED_AT_ONCE);
     await this.#commit(await this.#claim({ ...range, to }), []);
     return to < range.to ? { ...range, from: to } : undefined;
+  }
+
+  #parse(generation: string, number: number, state: string | null | undefined): Page {
+    const page = parsePage(state ?? "");
+    if (page === undefined) throw this.unreadable(generation, number, state == null ? "missing" : "damaged");
+    return page;
   }
 
   #claim({ from, generation, to }: PageRange) {
