@@ -40,7 +40,7 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
   const connection = client ? connectionOf(client, timeoutMs, clock) : connectionTo(checked, clock);
   if (client) warnOfMissedFailovers(name, client);
   const hasSentinel = usesSentinel(client);
-  const grace = hasSentinel ? new FailoverGrace(clock, ttlMs) : undefined;
+  const grace = hasSentinel ? new FailoverGrace(client, clock, ttlMs) : undefined;
   const asked = { name, key, hasSentinel, server: client ? "the option client" : formatEndpoint(url) };
   const fail = (error: unknown): never => {
     grace?.failed();

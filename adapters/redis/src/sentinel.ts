@@ -18,7 +18,8 @@ export function warnOfMissedFailovers(name: string, client: RedisClient): void {
   warned.add(client);
   process.emitWarning(
     `${name}: the ioredis client for the primary ${JSON.stringify(options.name)} misses a failover if a server falls ` +
-      `silent, and new nodes then form a second cluster. Create the client with ${missing.join(" and ")}.`,
+      `silent, and new nodes then form a second cluster. Create the client with ${missing.join(" and ")}, as in ` +
+      '"Several servers" in the README of @rollcall/redis.',
     { code: "ROLLCALL_REDIS_MISSES_FAILOVER" },
   );
 }
@@ -27,11 +28,14 @@ export function warnOfMissedFailovers(name: string, client: RedisClient): void {
 export class FailoverGrace {
   readonly #clock: Clock;
   readonly #ttlMs: number;
+  readonly #client: unknown;
+  #primary: unknown;
   #hasFailed = false;
   #readAt = -Infinity;
   #endsAt = -Infinity;
 
-  constructor(clock: Clock, ttlMs: number) {
+  constructor(client: unknown, clock: Clock, ttlMs: number) {
+    this.#client = client;
     this.#clock = clock;
     this.#ttlMs = ttlMs;
   }
@@ -45,6 +49,11 @@ export class FailoverGrace {
 
   /** Notes a successful read. Returns whether instances whose records are missing stay listed. */
   read(): boolean {
+    // A primary that is cut off from its replicas responds until it is replaced, so no request fails.
+    const client = Object(this.#client);
+    const primary = client.stream ?? JSON.stringify(client.getMasterNode?.());
+    if (primary !== this.#primary) this.failed();
+    this.#primary = primary;
     this.#readAt = this.#clock.now();
     if (this.#hasFailed) this.#endsAt = this.#readAt + this.#ttlMs;
     this.#hasFailed = false;

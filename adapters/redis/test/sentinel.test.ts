@@ -23,22 +23,28 @@ it.each([
   expect(warn.mock.calls.map(([text]) => text)).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
 });
 
-it("an instance whose record has expired in a failover stays listed for ttlMs, unless it has withdrawn", async () => {
-  const clock = new VirtualClock();
-  const keys = new Map(["a", "b"].map((host) => [`{rollcall:orders}:${host}:1`, JSON.stringify({ host, port: 1 })]));
-  const client = {
-    ...clientWith({ failoverDetector: true, sentinelCommandTimeout: 500 }),
-    smembers: vi.fn(async () => ["a:1", "b:1"]),
-    mget: async (wanted: string[]) => wanted.map((key) => keys.get(key) ?? null),
-  };
-  await using discovery = redisDiscovery({ service: "orders", client, clock });
-  await discovery.lookup();
-  client.smembers.mockRejectedValueOnce(new Error("no valid master node"));
-  await expect(discovery.lookup()).rejects.toThrow(/no primary.*quorum/);
-  await clock.advance(60_000);
-  keys.clear();
-  keys.set("{rollcall:orders}#withdrawn:b:1", "1");
-  expect(await discovery.lookup()).toMatchObject([{ host: "a" }]);
-  await clock.advance(15_000);
-  expect(await discovery.lookup()).toEqual([]);
-});
+it.each(["an outage", "a new primary"])(
+  "after %s, an instance without a record or tombstone stays for ttlMs",
+  async (event) => {
+    const clock = new VirtualClock();
+    const keys = new Map(["a", "b"].map((host) => [`{rollcall:orders}:${host}:1`, JSON.stringify({ host, port: 1 })]));
+    const client = {
+      ...clientWith({ failoverDetector: true, sentinelCommandTimeout: 500 }),
+      stream: {},
+      smembers: vi.fn(async () => ["a:1", "b:1"]),
+      mget: async (wanted: string[]) => wanted.map((key) => keys.get(key) ?? null),
+    };
+    await using discovery = redisDiscovery({ service: "orders", client, clock });
+    await discovery.lookup();
+    if (event === "an outage") {
+      client.smembers.mockRejectedValueOnce(new Error("no valid master node"));
+      await expect(discovery.lookup()).rejects.toThrow(/no primary.*quorum/);
+      await clock.advance(60_000);
+    } else client.stream = {};
+    keys.clear();
+    keys.set("{rollcall:orders}#withdrawn:b:1", "1");
+    expect(await discovery.lookup()).toMatchObject([{ host: "a" }]);
+    await clock.advance(15_000);
+    expect(await discovery.lookup()).toEqual([]);
+  },
+);

@@ -42,9 +42,9 @@ export function sentinelRow(program: Redis, library: keyof typeof MARKERS): Serv
       return {
         async discovery() {
           const file = `${folder}/sentinel-${randomUUID()}.ts`;
-          writeFileSync(file, code.replace(/(?<=const sentinels = ).*/, addresses).replace("console.warn", "void "));
-          const { client, discovery } = await import(file).finally(() => rmSync(file));
-          onEnd(() => void (library === "ioredis" ? client.disconnect() : client.destroy()));
+          writeFileSync(file, code.replace(/(?<=const sentinels = ).*/, addresses).replaceAll("console.warn", "void "));
+          const { client, close, discovery } = await import(file).finally(() => rmSync(file));
+          onEnd(() => void (library === "ioredis" ? close() : client.destroy()));
           return discovery;
         },
         inUse: async () => primary,
