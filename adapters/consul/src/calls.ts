@@ -167,7 +167,6 @@ export class ConsulCalls {
   async #call(call: Call, send: Send): Promise<Answer> {
     const { servers, timeoutMs } = this.#options;
     const errors: DiscoveryError[] = [];
-    let stale: Answer | undefined;
     for (const position of servers.order()) {
       const connection = this.#open.connections[position] as Connection;
       const mayBlock = call.limitMs > timeoutMs;
@@ -176,15 +175,14 @@ export class ConsulCalls {
         const answer = await (mayBlock
           ? this.#attempt(connection, call, send)
           : this.#diagnosed(connection, call, send, () => servers.avoid(position)));
-        if (mayBlock || !isLeaderless(answer.headers)) return answer;
-        stale ??= answer;
+        if (!mayBlock && isLeaderless(answer.headers)) servers.avoid(position);
+        return answer;
       } catch (error) {
         if (call.signal.aborted || !isOutage(error)) throw error;
         errors.push(error);
       }
       servers.avoid(position);
     }
-    if (stale !== undefined) return stale;
     throw errors.find(lacksLeader) ?? errors[0];
   }
 

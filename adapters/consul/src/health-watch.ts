@@ -1,7 +1,6 @@
 import { type Clock, DiscoveryError, type InstanceLike, type SessionRequest, sleep } from "@rollcall/core";
 import type { ConsulCalls, HealthAnswer } from "./calls.js";
-import { lacksLeader } from "./consul-error.js";
-import { healthOf, readEntries } from "./health-entry.js";
+import { readEntries } from "./health-entry.js";
 import type { ReadPermission } from "./read-permission.js";
 import { SessionListing } from "./session-listing.js";
 
@@ -79,32 +78,13 @@ export async function* watchHealth(watch: HealthWatch, request: SessionRequest):
   }
 }
 
-/**
- * The listing after each change. A discovery that starts while the servers have no leader gets what any server knows, as a
- * client of Consul's DNS does, and then the error. A later session does not, because that server may be behind its listing.
- */
-export async function* watchListing(
-  watch: HealthWatch,
-  request: SessionRequest,
-  history = { hasListed: false },
-): AsyncGenerator<InstanceLike[]> {
+/** The listing after each change. */
+export async function* watchListing(watch: HealthWatch, request: SessionRequest): AsyncGenerator<InstanceLike[]> {
   // Filtered here, because an instance that Consul leaves out would look lost.
   const { passing = false, ...query } = watch.query as { passing?: boolean };
   const listing = new SessionListing(passing, watch.clock);
-  try {
-    for await (const { entries, isContinuous } of watchHealth({ ...watch, query }, request)) {
-      history.hasListed = true;
-      yield listing.read(entries, isContinuous);
-    }
-  } catch (error) {
-    if (history.hasListed || !lacksLeader(error) || "consistent" in query) throw error;
-    const [stale] = await Promise.allSettled([watch.calls.health({ ...query, stale: true }, request.signal)]);
-    const entries = stale.status === "fulfilled" ? stale.value.entries : [];
-    if (entries.some((entry) => healthOf(entry) === "passing")) {
-      history.hasListed = true;
-      yield listing.read(entries, false);
-    }
-    throw error;
+  for await (const { entries, isContinuous } of watchHealth({ ...watch, query }, request)) {
+    yield listing.read(entries, isContinuous);
   }
 }
 

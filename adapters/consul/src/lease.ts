@@ -12,11 +12,16 @@ import { valuesOn } from "./values.js";
 /** Limit for the requests of one step, unless `timeoutMs` needs a longer one. */
 const STEP_MS = 5_000;
 
+/** With a list of servers in `url`. */
+export function consulLease(
+  options: WithServers<ConsulLeaseOptions> & { readonly url: string | readonly string[] },
+): DefinedLease;
 /**
  * Leases in Consul: each is a key that a session has locked.
  *
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
+export function consulLease(options: ConsulLeaseOptions): DefinedLease;
 export function consulLease(options: WithServers<ConsulLeaseOptions>): DefinedLease {
   const checked = checkLeaseOptions(options);
   const { service, prefix, ttlMs, timeoutMs, tokens, clock = systemClock, random } = checked;

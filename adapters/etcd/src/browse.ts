@@ -36,8 +36,13 @@ function latestFirst(entries: readonly Entry[]): InstanceLike[] {
 }
 
 /** The current listing. */
-export async function lookUp(name: string, options: CheckedOptions, signal: AbortSignal): Promise<InstanceLike[]> {
-  const ask = (etcd: EtcdApi) => etcd.range(options.folder);
+export async function lookUp(
+  name: string,
+  options: CheckedOptions,
+  signal: AbortSignal,
+  mayBeStale = false,
+): Promise<InstanceLike[]> {
+  const ask = (etcd: EtcdApi) => etcd.range(options.folder, mayBeStale);
   const { etcd, first } = await connectToEtcd({ name, options, permission: "read", signal, ask });
   etcd.close();
   return latestFirst(first.pairs.map(readEntry));

@@ -25,6 +25,7 @@ export function etcdDiscovery(options: EtcdDiscoveryOptions): DefinedDiscovery &
     ...(random === undefined ? {} : { random }),
     addressHints: () => ({ registryHosts: checked.urls }),
     lookup: ({ signal }) => lookUp(name, checked, signal),
+    staleLookup: ({ signal }) => lookUp(name, checked, signal, true),
     subscribe: (request) => browse(name, checked, request),
     registration: (self) => etcdRegistration(self, name, checked, life.signal),
     dispose: async () => life.abort(disposedError(name)),

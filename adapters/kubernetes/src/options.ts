@@ -73,8 +73,9 @@ export const KUBERNETES_DEFAULTS = aliasedDefaults(
   {
     includeNotReady: true,
     serviceAccountPath: "/var/run/secrets/kubernetes.io/serviceaccount",
-    watchMs: 20_000,
-    inactivityMs: 25_000,
+    // The types are those that releases have declared, so that programs which name them keep compiling.
+    watchMs: 20_000 as 300_000,
+    inactivityMs: 25_000 as 90_000,
     timeoutMs: 10_000,
   },
   ALIASES,

@@ -7,7 +7,7 @@ const OF_OTHER_CLIENTS =
   /^(family|protocol|.*timeout|.*retr(y|ies).*|.*pool.*|.*keep_?alive|(client|connection)_?name)$/i;
 
 function optionsOf(given: AdapterUrl): RedisDiscoveryOptions {
-  const { path, scheme, user } = given;
+  const { path, scheme } = given;
   const [server, second] = endpointsOf(given, 6379);
   if (second !== undefined) {
     throw invalidUrl(
@@ -18,13 +18,26 @@ function optionsOf(given: AdapterUrl): RedisDiscoveryOptions {
   if (parts.length > 2) throw invalidUrl(`${scheme}: the path has too many parts; write /DATABASE/SERVICE`);
   const database = parts.length === 2 || /^\d+$/.test(parts[0] ?? "") ? parts.shift() : undefined;
   const own = Object.entries(given.options).filter(([name]) => !OF_OTHER_CLIENTS.test(name));
-  const { db: _, service, ...options } = withParts({ service: parts[0], db: database ?? "0" }, Object.fromEntries(own));
+  const login = { username: given.user?.name, password: given.user?.password };
+  const {
+    db,
+    password,
+    service,
+    username = "",
+    ...options
+  } = withParts({ service: parts[0], ...login }, Object.fromEntries(own));
+  // Older releases ignore this parameter. Nodes that used it would not see theirs.
+  if (db !== undefined && db !== (database ?? "0")) {
+    throw invalidUrl(`${scheme}: write the database into the path, as /DATABASE/SERVICE, and remove the parameter db`);
+  }
+  const user = [username, password]
+    .flatMap((part) => (part === undefined ? [] : encodeURIComponent(String(part))))
+    .join(":");
   if (service === undefined && database !== undefined) throw serviceMissing(given);
-  withParts({ auth: user && { username: user.name, password: user.password } }, options);
-  const login = [user?.name, user?.password].flatMap((part) => (part === undefined ? [] : encodeURIComponent(part)));
+  withParts({ auth: { username, password } }, options);
   const isSecure = ["rediss", "valkeys"].includes(scheme) || options.tls !== undefined;
-  const url = `${isSecure ? "rediss" : "redis"}://${user ? `${login.join(":")}@` : ""}${server ?? "127.0.0.1:6379"}/${database ?? ""}`;
-  const isNamed = (server ?? user ?? database) !== undefined;
+  const url = `${isSecure ? "rediss" : "redis"}://${user && `${user}@`}${server ?? "127.0.0.1:6379"}/${database ?? ""}`;
+  const isNamed = (server ?? database) !== undefined || user !== "";
   return { url, ...withParts({ url: isNamed ? url : undefined }, options), service: String(service ?? "") };
 }
 

@@ -58,6 +58,7 @@ async function start(hasAgent: boolean, onEnd: Cleanup): Promise<ReplicatedRegis
   return {
     discovery: async () => consulDiscovery({ service: "orders", url, register: hasAgent ? "agent" : "catalog" }),
     ...(!hasAgent && { lease: () => consulLease({ service: "orders", url }) }),
+    startsStale: true,
     async inUse() {
       if (hasAgent) await until(() => servers.some(streams), "a server streams to the agent");
       return (hasAgent ? servers.find(streams) : servers[0]) as Agent;

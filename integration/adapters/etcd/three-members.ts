@@ -35,6 +35,7 @@ export function threeMembers(program: Program, option: "url" | "client"): Server
           members.unshift(...members.splice(used, 1));
           return etcdLease({ ...options(), random: () => 0.99 });
         },
+        startsStale: true,
         async inUse() {
           await until(async () => {
             used = (await Promise.all(members.map(hasWatcher))).indexOf(true);

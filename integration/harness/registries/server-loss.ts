@@ -30,6 +30,8 @@ export interface ReplicatedRegistry<Server> {
   lease?(): DefinedLease;
   /** Registers an instance through a healthy server, if the adapter cannot announce. Is repeated if it fails. */
   put?(instance: ServiceInstance): Promise<unknown>;
+  /** Whether a new watcher gets a listing without a quorum. */
+  readonly startsStale?: boolean;
   /** The server on which the watcher depends. Is called while the watcher is the only client. */
   inUse(): Promise<Server>;
   lose(server: Server, how: Loss): Promise<void>;
@@ -119,6 +121,14 @@ async function outlastOutage<Server>({ registry, server, watcher, add }: Scene<S
     PROMISED_MS,
   );
   const reported = sinceLoss();
+  if (registry.startsStale) {
+    await using discovery = await registry.discovery();
+    await using late = new RecordingSubscriber(discovery, { noticeMs: PROMISED_MS, recoveryMs: PROMISED_MS });
+    await until(
+      () => late.listings.at(-1)?.length === HEALTHY.length,
+      () => `a new watcher has a listing. ${late}`,
+    );
+  }
   await observed;
   expect(watcher.problems.at(-1)?.message).toMatch(cause);
   expect(watcher.dropped(HEALTHY), String(watcher)).toEqual([]);

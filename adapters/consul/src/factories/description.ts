@@ -1,11 +1,17 @@
 import type { AdapterDescription, AdapterUrl } from "@rollcall/core";
-import { serversOf, urlsOf, withParts, withServers } from "@rollcall/core/adapter";
+import { invalidUrl, serversOf, urlsOf, withParts, withServers } from "@rollcall/core/adapter";
 import { CONSUL_DEFAULTS } from "../options.js";
 import { consulBackend } from "./backend.js";
 import { consulDiscovery } from "./discovery.js";
 
 function optionsOf(url: AdapterUrl): AdapterUrl["options"] {
-  return withParts({ service: url.path }, withServers(urlsOf(url, 8500), url.options));
+  const { options, path, servers, user } = url;
+  if (user && (user.password === undefined || servers.length === 0)) {
+    throw invalidUrl("consul: write a token as ?token=TOKEN, and the login of a proxy as user:password@host");
+  }
+  const login = user ? `${encodeURIComponent(user.name)}:${encodeURIComponent(String(user.password))}@` : "";
+  const urls = urlsOf(url, 8500).map((each) => each.replace("//", `//${login}`));
+  return withParts({ service: path }, withServers(urls, options));
 }
 
 /** Reads `consul:` URLs, for `discoveryFromUrl`, `backendFromUrl` and the command line. */
@@ -13,6 +19,7 @@ export const consulAdapter: AdapterDescription = {
   schemes: ["consul"],
   examples: ["consul://127.0.0.1:8500/orders"],
   whenEmpty: "Consul responded, and has no instance of this service that passes its checks.",
+  acceptsUser: true,
   optionTypes: {
     url: "list",
     tag: "repeatable",

@@ -17,6 +17,10 @@ import type { WithServers } from "../servers.js";
 
 const LOCAL_AGENT = /^\s*(unix:|(https?:\/\/)?(localhost|127\.|\[::1\]))/i;
 
+/** With a list of servers in `url`. */
+export function consulDiscovery(
+  options: WithServers<ConsulDiscoveryOptions> & { readonly url: string | readonly string[] },
+): DefinedDiscovery & Announcer;
 /**
  * Lists the instances of a service in Consul, and registers nodes with an agent or the servers. Each subscription has
  * its own connection.
@@ -27,6 +31,7 @@ const LOCAL_AGENT = /^\s*(unix:|(https?:\/\/)?(localhost|127\.|\[::1\]))/i;
  *
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
+export function consulDiscovery(options: ConsulDiscoveryOptions): DefinedDiscovery & Announcer;
 export function consulDiscovery(options: WithServers<ConsulDiscoveryOptions>): DefinedDiscovery & Announcer {
   const checked = checkOptions(options);
   const {
@@ -42,7 +47,6 @@ export function consulDiscovery(options: WithServers<ConsulDiscoveryOptions>): D
   const name = `consul(${service})`;
   const query = queryFor(checked);
   const { urls } = checked.servers;
-  const history = { hasListed: false };
 
   /** Opens a connection for one session. It closes when the session's signal aborts, which every session's does. */
   const session = ({ signal }: SessionRequest): HealthWatch => {
@@ -82,7 +86,10 @@ export function consulDiscovery(options: WithServers<ConsulDiscoveryOptions>): D
       }
     },
     lookup: (request) => askListing(session(request), request),
-    subscribe: (request) => watchListing(session(request), request, history),
+    subscribe: (request) => watchListing(session(request), request),
+    ...(checked.consistency === "default" && {
+      staleLookup: (request) => askListing({ ...session(request), query: { ...query, stale: true } }, request),
+    }),
     registration: (self) =>
       (register === "agent" ? agentRegistration : catalogRegistration)(self, name, checked, connect),
     async dispose() {

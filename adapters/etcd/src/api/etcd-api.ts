@@ -36,8 +36,8 @@ export interface EtcdApi {
   readonly hasPings: boolean;
   /** One key, or undefined if it does not exist. A linearizable read. */
   get(key: string): Promise<KeyValue | undefined>;
-  /** All keys below a folder. A linearizable read. */
-  range(folder: string): Promise<RangeAnswer>;
+  /** All keys below a folder. A linearizable read, unless it may be stale. */
+  range(folder: string, mayBeStale?: boolean): Promise<RangeAnswer>;
   /** The number of keys below a folder and the latest change. A linearizable read. */
   summary(folder: string): Promise<Summary>;
   /** @returns the revision */

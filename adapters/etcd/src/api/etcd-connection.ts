@@ -28,6 +28,7 @@ import {
   encodeLease,
   encodePut,
   encodeRange,
+  encodeStaleRange,
   encodeSummary,
   encodeSwap,
   encodeWatch,
@@ -95,7 +96,8 @@ export class EtcdConnection implements EtcdApi {
     return decodeRange(await this.#unary("/etcdserverpb.KV/Range", encodeGet(key))).pairs[0];
   }
 
-  async range(folder: string): Promise<RangeAnswer> {
+  async range(folder: string, mayBeStale = false): Promise<RangeAnswer> {
+    if (mayBeStale) return decodeRange(await this.#unary("/etcdserverpb.KV/Range", encodeStaleRange(folder)));
     const read = (demandsLeader: boolean) =>
       this.#unary("/etcdserverpb.KV/Range", encodeRange(folder), false, demandsLeader);
     return decodeRange(await readThroughElection(read));

@@ -60,8 +60,12 @@ export class Etcd3Requests implements EtcdApi {
     return kvs[0] && pairOf(kvs[0]);
   }
 
-  async range(folder: string): Promise<RangeAnswer> {
-    const request = { key: Buffer.from(folder), range_end: prefixEnd(folder) };
+  async range(folder: string, mayBeStale = false): Promise<RangeAnswer> {
+    const request = {
+      key: Buffer.from(folder),
+      range_end: prefixEnd(folder),
+      ...(mayBeStale && { serializable: true }),
+    };
     const { header, kvs } = await readThroughElection((demandsLeader) =>
       this.#call((options) => (demandsLeader ? this.#withLeader : this.#client).kv.range(request, options)),
     );

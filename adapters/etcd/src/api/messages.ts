@@ -92,6 +92,8 @@ export function prefixEnd(prefix: string): Buffer {
 
 export const encodeGet = (key: string) => encodeMessage([1, key]);
 export const encodeRange = (prefix: string) => encodeMessage([1, prefix], [2, prefixEnd(prefix)]);
+/** A serializable read, which a member serves without a leader. */
+export const encodeStaleRange = (prefix: string) => encodeMessage([1, prefix], [2, prefixEnd(prefix)], [7, true]);
 /** Requests only the latest key, without its value. The answer also has the number of all keys. */
 export const encodeSummary = (prefix: string) =>
   encodeMessage([1, prefix], [2, prefixEnd(prefix)], [3, 1], [5, DESCENDING], [6, BY_MOD_REVISION], [8, true]);

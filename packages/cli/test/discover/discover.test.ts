@@ -106,7 +106,7 @@ describe("rollcall discover", () => {
     [["etcd:orders?ttlMs=soon"], 'not "soon"'],
     [["k8s:cluster/shop/orders"], 'not "cluster/shop"'],
     [["consul:orders?datacentre=dc2"], "Did you mean datacenter?"],
-    [["consul://me:hunter2@127.0.0.1/orders"], "there can be no user"],
+    [["dns://me:hunter2@127.0.0.1/orders"], "there can be no user"],
     [["static:10.0.0.1:7000", "--announce", "10.0.0.1"], "--announce: "],
     [["static:10.0.0.1:7000", "--announce", "10.0.0.1:7000"], "static(10.0.0.1:7000) cannot announce"],
   ])("rejects the arguments %j with code 2", async (args, why) => {

@@ -16,6 +16,7 @@ import { followChanges } from "./follow-changes.js";
 import { InstanceCache } from "./instance-cache.js";
 import { keepRegistered } from "./keep-registered.js";
 import { RecentRemovals } from "./recent-removals.js";
+import { StaleStart } from "./stale-start.js";
 
 /** The result of {@link defineDiscovery}. */
 export type DefinedDiscovery = ServiceDiscovery & AsyncDisposable;
@@ -45,6 +46,7 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
   const { checkMs, pollMs, minPollMs, maxPollMs, timeoutMs } = checkDefinition(definition);
   const { name, clock = systemClock, random = systemRandom } = definition;
   const sessions = openSessions(name, clock);
+  const staleStart = new StaleStart(clock);
   const announce =
     definition.announce ??
     (definition.registration &&
@@ -68,10 +70,14 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
   const subscribeTo = (request: SessionRequest) => (definition as Required<DiscoveryDefinition>).subscribe(request);
 
   /** Makes one request with a time-out. Rejects with the signal's reason if it aborts. */
-  const ask = async ({ signal: parent, report = ignoreProblem }: DiscoveryRequest, normalize: Normalize) => {
+  const ask = async (
+    { signal: parent, report = ignoreProblem }: DiscoveryRequest,
+    normalize: Normalize,
+    read = answer,
+  ) => {
     const { signal, close } = sessions.open(parent);
     try {
-      const answering = answer({ signal, report });
+      const answering = read({ signal, report });
       sessions.closing(answering);
       const answered = await within(abortable(answering, signal), timeoutMs, clock, name, "the lookup");
       return { ...answered, listing: normalize(answered.instances) };
@@ -116,7 +122,18 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
         }
         if (!signal.aborted) throw ended(name);
       };
-      return sessions.subscription(parent, run, followsRemovals ? sameWithRemovals : sameListing);
+      const runOrStale: typeof run = (signal, emit) => {
+        const read = async (request: SessionRequest) => ({
+          instances: (await definition.staleLookup?.(request)) ?? [],
+        });
+        const lookup = async () => (await ask({ signal }, normalizer(definition, undefined), read)).listing;
+        return staleStart.run((list) => run(signal, list), lookup, emit);
+      };
+      return sessions.subscription(
+        parent,
+        definition.staleLookup ? runOrStale : run,
+        followsRemovals ? sameWithRemovals : sameListing,
+      );
     },
     addressHints: (request) => definition.addressHints?.(request) ?? {},
     ...(announce && { announce: announceWith(definition, announce, sessions, clock, timeoutMs) }),

@@ -51,6 +51,11 @@ export interface DiscoveryDefinition extends Pick<ServiceDiscovery, "addressHint
   /** Reads the current listing. Without `subscribe`, subscriptions poll it. */
   lookup?(request: SessionRequest): Promise<Iterable<InstanceLike> | Listed>;
   /**
+   * Reads what any server knows, also without a leader. A discovery that has never had a listing yields this one if its
+   * session fails with `UNAVAILABLE` or `TIMED_OUT`, or has no listing after 2 s. An empty result does not count.
+   */
+  staleLookup?(request: SessionRequest): Promise<Iterable<InstanceLike>>;
+  /**
    * Opens one session and yields each listing, the first one soon. It may repeat listings. It throws when the session
    * fails, without a retry. Without `lookup`, its first listing is the result of a lookup. Clean up in a `finally`
    * block, or when the signal aborts.

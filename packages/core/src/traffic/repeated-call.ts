@@ -12,7 +12,7 @@ export interface Target extends ServiceInstance {
 export interface CallOptions {
   /**
    * On how many instances the call is tried. More than 1 is only safe if the call is idempotent. Instances to which no
-   * connection could be made do not count. Default: 1.
+   * connection could be made do not count. If only one instance can be reached, it gets all attempts. Default: 1.
    */
   readonly attempts?: number | undefined;
   /** Ends the wait for a listing, and further attempts. Pass it to the client, too. */
@@ -26,6 +26,7 @@ export async function repeatedCall<Result>(
   { attempts = 1, signal }: CallOptions,
 ): Promise<Result> {
   const tried = new Set<Upstream>();
+  const reached = new Set<Upstream>();
   let upstream = upstreams.pick() as Upstream;
   for (let left = attempts; ; ) {
     const end = upstreams.begin(upstream);
@@ -39,7 +40,10 @@ export async function repeatedCall<Result>(
       const wasNotSent = !signal?.aborted && (await failedToConnect(error, upstream.instance));
       if (signal?.aborted || (!wasNotSent && --left === 0)) throw error;
       tried.add(upstream);
-      const other = upstreams.pick((each) => !tried.has(each));
+      if (wasNotSent) reached.delete(upstream);
+      else reached.add(upstream);
+      const isOnly = (each: Upstream) => reached.size === 1 && reached.has(each) && left < Infinity;
+      const other = upstreams.pick((each) => !tried.has(each)) ?? upstreams.pick(isOnly);
       if (other === undefined) throw error;
       upstream = other;
     }

@@ -26,9 +26,7 @@ export function withoutRepeatedScheme(text: string, scheme: string): string {
   const loginOf = (entry: string) => /^(?:\/\/)?([^/]*@)/.exec(entry)?.[1] ?? "";
   if (others.some((entry) => !["", loginOf(first)].includes(loginOf(entry)))) throw differentLogins();
   const entries = [first, ...others.map((entry) => entry.slice(loginOf(entry).length))];
-  if (entries.slice(0, -1).some((entry) => /[^/]\/./.test(entry))) {
-    throw invalidUrl("the URL has a path between its servers; write the path once, after the last server");
-  }
+  if (entries.slice(0, -1).some((entry) => /[^/]\/./.test(entry))) throw pathBetweenServers();
   return entries.map((entry) => entry.replace(/\/$/, "")).join(",");
 }
 
@@ -40,6 +38,10 @@ export function checkServers(servers: string[]): string[] {
     `server ${wrong + 1} of the URL is not a host with a port from 1 to 65535. ` +
       "Write a login as user:password@host, and options as ?option=value",
   );
+}
+
+export function pathBetweenServers(): Error {
+  return invalidUrl("the URL has a path between its servers; write the path once, after the last server");
 }
 
 function differentLogins(): Error {

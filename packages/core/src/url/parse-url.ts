@@ -1,7 +1,7 @@
 /** Each part of a URL is used or refused, in any order, and no message repeats what could be a secret. */
 import { hasUnencodedPassword } from "../text/secrets.js";
 import type { AdapterDescription, AdapterUrl } from "./adapter-description.js";
-import { checkServers, readAuthority, withoutRepeatedScheme } from "./authority.js";
+import { checkServers, pathBetweenServers, readAuthority, withoutRepeatedScheme } from "./authority.js";
 import { readParameters } from "./parameters.js";
 import { decode, invalidUrl, listOf } from "./url-text.js";
 
@@ -14,6 +14,7 @@ const LOGIN = /^(\/\/)?[^/]*:[^\\/].*@|^\/\/[^/]*@|password\s*=/is;
 const NO_PORT = /:\d*[^\d,:@\]][^,:@\]]*$/;
 /** A parameter without the `?` before it. Commands, tags and the paths of others can contain `=`. */
 const STRAY_PARAMETER = /&|[;,#/\s][\w.]+=/;
+const STRAY_SERVER = /,([^,/]*:\d|\s*\d+\.\d|.*\/)/;
 const STRAY_SECRET = /^[^"'?]*(&[\w.]+|[;#][\w.]*(token|password|secret))=/i;
 
 /** Removes white space, the quotes that `docker run --env-file` leaves around a value, and the prefix of Java. */
@@ -74,6 +75,10 @@ function splitServers(scheme: string, rest: string, isName: boolean): Parts {
   // A # has no meaning here.
   if (isCutShort || hasUnencodedPassword(`${scheme}:${text.replaceAll("#", "%23")}`)) throw unencodedPassword();
   if (STRAY_PARAMETER.test(written)) throw strayParameter();
+  if (authority.endsWith(":") && written.startsWith("/")) {
+    throw invalidUrl(`${scheme}: write the servers without a scheme of their own, and add ?tls=true for TLS`);
+  }
+  if (authority !== "" && STRAY_SERVER.test(written)) throw pathBetweenServers();
   const { servers, ...login } = readAuthority(authority);
   const path = decode(authority === "" ? written : written.replace(/\/$/, ""));
   // Without the slashes, a login lands in the path.

@@ -71,3 +71,14 @@ it.for([
   const instances = [1, 2].map((port) => `${host.includes(":") ? `[${host}]` : host}:${port}`);
   expect(await attemptsOf(instances, fail)).toBe(attempts);
 });
+
+it.for([0, 1])("the only instance that can be reached gets all attempts, beside %i others", async (others) => {
+  let requests = 0;
+  const ports = [await listen((_, response) => void response.writeHead(++requests < 3 ? 503 : 200).end())];
+  if (others > 0) ports.push(await listen());
+  using orders = balancer(
+    defineDiscovery({ name: "orders", lookup: async () => ports.map((port) => `127.0.0.1:${port}`) }),
+  );
+  const work = async (target: Target) => (await post(target)).ok || Promise.reject(new Error("503"));
+  expect(await orders.call(work, { attempts: 3 })).toBe(true);
+});
