@@ -13,9 +13,7 @@ import { valuesOn } from "./values.js";
 const STEP_MS = 5_000;
 
 /** With a list of servers in `url`. */
-export function consulLease(
-  options: WithServers<ConsulLeaseOptions> & { readonly url: string | readonly string[] },
-): DefinedLease;
+export function consulLease(options: WithServers<ConsulLeaseOptions>): DefinedLease;
 /**
  * Leases in Consul: each is a key that a session has locked.
  *

@@ -15,9 +15,7 @@ export interface ConsulBackendOptions extends Omit<ConsulDiscoveryOptions, "serv
 const SHARED = ["url", "token", "tls", "client", "namespace", "partition", "clock", "random"] as const;
 
 /** With a list of servers in `url`. */
-export function consulBackend(
-  options: WithServers<ConsulBackendOptions> & { readonly url: string | readonly string[] },
-): Backend;
+export function consulBackend(options: WithServers<ConsulBackendOptions>): Backend;
 /**
  * Discovery and leases, for `settings.backend`. It has no store. The start of the system throws `INVALID_OPTION` for an
  * invalid option.

@@ -18,9 +18,7 @@ import type { WithServers } from "../servers.js";
 const LOCAL_AGENT = /^\s*(unix:|(https?:\/\/)?(localhost|127\.|\[::1\]))/i;
 
 /** With a list of servers in `url`. */
-export function consulDiscovery(
-  options: WithServers<ConsulDiscoveryOptions> & { readonly url: string | readonly string[] },
-): DefinedDiscovery & Announcer;
+export function consulDiscovery(options: WithServers<ConsulDiscoveryOptions>): DefinedDiscovery & Announcer;
 /**
  * Lists the instances of a service in Consul, and registers nodes with an agent or the servers. Each subscription has
  * its own connection.
