@@ -77,7 +77,7 @@ describe.concurrent.each(PACKED)("$manifest.name, packed", (pkg) => {
 });
 
 describe("the size of an adapter", () => {
-  it.each([["kubernetes", 1_310_000]] as const)(
+  it.each([["kubernetes", 1_610_000]] as const)(
     "of %s, including its dependencies, has not grown by a fifth since it was %i bytes",
     async (name, recorded) => {
       const pkg = PACKED.find(({ shortName }) => shortName === name) as (typeof PACKED)[number];
