@@ -61,6 +61,21 @@ for (const commit of releasesSince(FIFTH_RELEASE)) {
       expect(world.stored("bob", "bank").state).toContain('"format":1');
     });
 
+    it("and deliver sends whose attempts have failed, once", async () => {
+      await using world = await WalletWorld.create();
+      const first = await world.add(writer);
+      first.proxy("bank");
+      for (const amount of [1, 10]) await world.clock.settle(first.wallets.get("ada").pay("bob", amount, "bank"));
+      await world.clock.advance(40_000);
+      if (writer === TODAY) expect(world.stored("ada").state).toContain('"attempts"');
+
+      (await world.replace(first, reader)).proxy("bank");
+      const bob = (await world.add(writer, "bank")).wallets.get("bob");
+      await world.clock.advance(120_000);
+      expect(await world.clock.settle(bob.add(0))).toBe(11);
+      expect(world.stored("ada").state).toContain('"format":1');
+    });
+
     it("and tell a receiver to forget a channel that has ended", async () => {
       await using world = await WalletWorld.create();
       const [sender, bank] = [await world.add(writer), await world.add(writer, "bank")];

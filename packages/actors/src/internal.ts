@@ -47,9 +47,10 @@ export {
 } from "./ownership/slot-type.js";
 export type { TroubledKey } from "./repairs/actor-troubles.js";
 export * from "./repairs/entity-operations.js";
+export { afterFailure, afterInterruption } from "./retries/retry-policy.js";
+export { WorkLimit } from "./retries/work-limit.js";
 export type { JobLock, JobLock as LoneTenant, RecordChange } from "./storage/index.js";
 export {
-  afterInterruption,
   alarmOf,
   formatState,
   inspectSections,

@@ -35,9 +35,14 @@ export function openTelemetry({ tracerProvider }: OpenTelemetryOptions = {}): Ca
 
   return {
     name: "openTelemetry",
+    prepareSend(stored) {
+      attempt(() => propagation.inject(context.active(), stored));
+    },
     call(call, next) {
       const span = attempt(() => {
-        const parent = context.active();
+        const active = context.active();
+        // The delivery of a send continues the trace that was stored with the send.
+        const parent = trace.getSpanContext(active) === undefined ? propagation.extract(active, call.context) : active;
         const isWanted = !isUnsampled(parent);
         const started = isWanted ? startSpan(call, SpanKind.CLIENT, parent) : undefined;
         propagation.inject(started === undefined ? parent : trace.setSpan(parent, started), call.context);

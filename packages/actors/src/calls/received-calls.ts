@@ -221,13 +221,22 @@ export function handleCall(
   const { args, method, once } = call;
   const plain = table.streams?.has(method) === true ? invokeGenerator : invokeMethod;
   const invoke = once === undefined ? plain : invokingOnce(once, name, scope, actors);
-  if (!handling.isActive || (once !== undefined && "closes" in once)) return adopt(invoke(actor, table, method, args));
+  if (!handling.isActive || (once !== undefined && ("closes" in once || "refusal" in once)))
+    return adopt(invoke(actor, table, method, args));
   const { context = {} } = call;
   const start = { peer, actor: name, actorClass: table.className, method, context };
-  return handling.run(start, {}, () => {
+  let hasPassed = false;
+  const outcome = handling.run(start, {}, () => {
+    hasPassed = true;
     // An interceptor may have delayed the call.
     if (call.isGivenUp === true) throw new Refusal("TIMED_OUT", `The caller gave ${method} up before it began.`);
     return invoke(actor, table, method, args);
+  });
+  if (hasPassed || scope === undefined || once === undefined || !("channel" in once)) return outcome;
+  // For a send, the error of an interceptor counts like an error of the method.
+  return (outcome as Promise<unknown>).catch((error: unknown) => {
+    if (hasPassed) throw error;
+    return scope.once(once, method, () => Promise.reject(error));
   });
 }
 

@@ -28,6 +28,12 @@ export interface ActorSettings {
    */
   maxLiveBytes?: number | undefined;
   /**
+   * Number of alarms, deliveries of sends, compensations and starts of workers that this node runs at once. Further
+   * tasks wait, and calls do not. At the limit, each type can still run one task of each kind. A task counts for at most
+   * `hookTimeoutMs`. Default 256.
+   */
+  maxBackgroundTasks?: number | undefined;
+  /**
    * Whether calls within a node copy arguments, results and errors, and refuse unsupported values, as calls between nodes
    * do. Otherwise such calls pass them by reference. Turn it on in development; `@rollcall/testkit` does so in tests.
    * Default `false`.

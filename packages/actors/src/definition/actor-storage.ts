@@ -107,6 +107,11 @@ export interface StorageOptions {
   /** The node deletes and logs an alarm after this many attempts have thrown or were interrupted. Default: never. */
   readonly maxAlarmAttempts?: number | undefined;
   /**
+   * Whether a send **to** this type is repeated if its method throws an unexpected error. Only an expected error, such as
+   * one with `expected: true`, then rejects the send. Default `false`: each error of the program rejects the send.
+   */
+  readonly retrySends?: boolean | undefined;
+  /**
    * The minimum time for which an actor remembers an `idempotencyKey`, in milliseconds. The value has to be a minute or
    * more. Default: 24 hours.
    */

@@ -74,7 +74,7 @@ export interface ListsAndSends {
   /**
    * Stores a call to an entity or a singleton that has a store: `storage.send(wallet).credit(10)`. The send is
    * committed with the current call, and is delivered afterwards. The send takes effect once, after this actor's
-   * earlier sends to the same receiver. If the receiver throws, the node calls this actor's `onSendFailed`.
+   * earlier sends to the same receiver. If the receiver rejects it, the node calls this actor's `onSendFailed`.
    *
    * The returned methods throw `NOT_SENDABLE` if an argument cannot be sent. They throw `TOO_LARGE` if the undelivered
    * sends to one receiver would exceed `maxStorageBytes`, or if the undelivered sends to all receivers would exceed

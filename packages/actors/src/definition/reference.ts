@@ -159,6 +159,15 @@ export class ActorTarget implements Target {
   }
 }
 
+/** The options of a call that delivers a `storage.send`. */
+export interface StoredCallOptions extends CallOptions {
+  readonly stored?: {
+    readonly context: CallContext | undefined;
+    /** An interceptor of this node has thrown. @returns the outcome of the call */
+    readonly onRefused: (error: unknown) => Promise<unknown>;
+  };
+}
+
 /** Makes a call, with everything that surrounds the calls of this node. */
 export function intercept(
   interception: Interception,
@@ -166,16 +175,20 @@ export function intercept(
   actorClass: string | undefined,
   method: string,
   args: readonly unknown[],
-  options: CallOptions | undefined,
+  options: StoredCallOptions | undefined,
 ): Promise<unknown> {
   const { name, node } = target.id;
-  const start = { peer: node, actor: name, actorClass, method, context: {} };
-  const outcome = interception.run(start, options ?? {}, (call, timeoutMs) =>
-    target.call(method, args, timeoutMs === undefined ? options : { ...options, timeoutMs }, call),
-  ) as Promise<unknown>;
+  const stored = options?.stored;
+  const start = { peer: node, actor: name, actorClass, method, context: { ...stored?.context } };
+  let hasPassed = false;
+  const outcome = interception.run(start, options ?? {}, (call, timeoutMs) => {
+    hasPassed = true;
+    return target.call(method, args, timeoutMs === undefined ? options : { ...options, timeoutMs }, call);
+  }) as Promise<unknown>;
   // Interceptors have seen the promise, so Node.js would not report an error that the caller ignores.
   // For the same reason, V8 could not find the caller from the promise of the call.
   return outcome.catch((error: unknown) => {
+    if (stored !== undefined && !hasPassed) return stored.onRefused(error);
     throw withCaller(error, options?.signal);
   });
 }

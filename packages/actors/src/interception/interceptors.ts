@@ -1,5 +1,6 @@
 import type { AsyncLocalStorage } from "node:async_hooks";
 import type { ActorCall } from "./call-channels.js";
+import { type CallContext, checkContext } from "./call-context.js";
 
 /**
  * An interceptor surrounds the calls of a node. It can read and write the context of a call, choose the
@@ -16,25 +17,47 @@ export interface CallInterceptor {
   call?(call: ActorCall, next: () => Promise<unknown>): unknown;
   /** Surrounds each call that an actor of this node handles. Until `next` is called, the actor is busy. */
   handle?(call: ActorCall, next: () => Promise<unknown>): unknown;
+  /**
+   * Adds strings to the context of a `storage.send`, synchronously and in the `AsyncLocalStorage` context of the sending
+   * method. **The strings are stored with the send.** `call` and `handle` find them in the context of each delivery. If
+   * this function throws, the send throws that error.
+   */
+  prepareSend?(context: CallContext): void;
+}
+
+/** What a send that is made now has to store. Undefined if that is nothing. @throws like `checkContext` */
+export function contextOfSend(interceptors: readonly CallInterceptor[], maxBytes: number): CallContext | undefined {
+  const context: CallContext = {};
+  for (const interceptor of interceptors) interceptor.prepareSend?.(context);
+  checkContext(context, maxBytes);
+  const texts = Object.entries(context).map(([name, text]) => [name, text.toWellFormed()]);
+  return texts.length === 0 ? undefined : Object.fromEntries(texts);
 }
 
 /**
  * Sends the string in an `AsyncLocalStorage` along with each call, such as a tenant, a user or the id of a request. The
- * method runs with its caller's string, and passes the string on with its own calls.
+ * method runs with its caller's string, and passes the string on with its own calls. A `storage.send` stores the
+ * string until the send has ended.
  *
  * @param name the name of the string in the context of a call. Use the same name on all nodes
  */
 export function carry(name: string, storage: AsyncLocalStorage<string>): CallInterceptor {
+  const write = (context: CallContext) => {
+    const text = storage.getStore();
+    if (text !== undefined) context[name] = text;
+  };
+  const enter = ({ context }: ActorCall, next: () => Promise<unknown>) => {
+    const text = context[name];
+    return text === undefined || text === storage.getStore() ? next() : storage.run(text, next);
+  };
   return {
     name: `carry(${name})`,
-    call({ context }, next) {
-      const text = storage.getStore();
-      if (text !== undefined) context[name] = text;
-      return next();
+    prepareSend: write,
+    call(call, next) {
+      write(call.context);
+      // The delivery of a send has its string only in the context, and later interceptors may read the storage.
+      return enter(call, next);
     },
-    handle({ context }, next) {
-      const text = context[name];
-      return text === undefined ? next() : storage.run(text, next);
-    },
+    handle: enter,
   };
 }

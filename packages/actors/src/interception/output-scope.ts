@@ -17,6 +17,8 @@ export interface SentCall {
   readonly number: number;
   readonly done: number;
   readonly ticket: Ticket;
+  /** The stored error of an interceptor on the sender's node. It takes the place of the method. */
+  readonly refusal?: unknown;
 }
 
 /** Asks for a ticket, or closes a channel. No method runs. */

@@ -1,6 +1,5 @@
 /** All that the rest of Rollcall uses of storage. See "Storage" in docs/architecture.md. */
 
-export { afterInterruption } from "./alarms/alarm-backoff.js";
 export type { SlotStorage } from "./alarms/alarmed-type.js";
 export { type PackedAlarms, SlotAlarms } from "./alarms/slot-alarms.js";
 export { UPKEEP_ALARM } from "./gate/sections.js";

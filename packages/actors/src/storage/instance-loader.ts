@@ -74,7 +74,7 @@ export class InstanceLoader {
     shared.largest?.set(name, instance.contents.bytes);
     if (cell.hasEnded) instance.end();
     else alarms.loaded(instance);
-    if (!cell.hasEnded && instance.contents.sections !== undefined) instance.upkeep.review();
+    if (!cell.hasEnded && instance.contents.sections !== undefined) instance.upkeep.loaded();
     return instance;
   }
 

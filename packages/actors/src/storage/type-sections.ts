@@ -1,4 +1,4 @@
-import type { Clock } from "@rollcall/core";
+import type { Clock, Random } from "@rollcall/core";
 import type { Ranking } from "@rollcall/core/internal";
 import { lacks } from "@rollcall/membership/internal";
 import { ActorError, Refusal } from "../actor-error.js";
@@ -7,6 +7,10 @@ import { needsUpgrade } from "../calls/once.js";
 import type { KeyNearLimit, StuckSend } from "../definition/actor-storage.js";
 import type { Target } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
+import type { CallContext } from "../interception/call-context.js";
+import { contextOfSend } from "../interception/interceptors.js";
+import { type Task, WorkLimit } from "../retries/work-limit.js";
+import { wholeBytes } from "../wire/outgoing.js";
 import type { Sections } from "./gate/sections.js";
 import type { HostedGroup } from "./hosted-type.js";
 import type { StorageRules } from "./instance/storage-handle.js";
@@ -35,6 +39,8 @@ export class TypeSections implements SectionRules {
   readonly maxDepth: number;
   readonly maxBytes: number;
   readonly receiptLifetimeMs: number;
+  readonly retrySends: boolean;
+  readonly random: Random;
   readonly pages: Pages;
   readonly stuck: StuckSends;
   readonly #group: HostedGroup;
@@ -50,6 +56,8 @@ export class TypeSections implements SectionRules {
     this.maxDepth = shared.maxDepth;
     this.maxBytes = shared.maxBytes;
     this.receiptLifetimeMs = group.type.storage?.receiptLifetimeMs ?? RECEIPT_LIFETIME_MS;
+    this.retrySends = group.type.storage?.retrySends ?? false;
+    this.random = group.services.node.random;
     // An actor without a store is refused before it gets here.
     this.pages = new Pages(shared.queue as StoreQueue, collection);
     this.stuck = new StuckSends(shared.clock, (sender, { isRejected, ...sends }) => {
@@ -59,6 +67,15 @@ export class TypeSections implements SectionRules {
 
   newId(): string {
     return this.#shared.node.newId();
+  }
+
+  limit(kind: string, task: Task): void {
+    WorkLimit.of(this.#group.services).run(this.#group.type, kind, task);
+  }
+
+  context(): CallContext | undefined {
+    const { maxFrameBytes, settings } = this.#group.services.node;
+    return contextOfSend(settings.interceptors ?? [], wholeBytes(settings.maxMessageBytes, maxFrameBytes));
   }
 
   requireFormat(actor: string, sections: Sections | undefined): void {

@@ -1,6 +1,7 @@
 import type { UniqueNode } from "@rollcall/cluster";
 import { isActorError } from "@rollcall/cluster/actors";
 import {
+  afterFailure,
   asRunOf,
   type Delivery,
   type MissingWorker,
@@ -9,9 +10,9 @@ import {
   type Slot,
   type SlotGroup,
   type TaskEnd,
+  WorkLimit,
 } from "@rollcall/cluster/internal";
-import type { Backoff } from "@rollcall/core";
-import { count } from "@rollcall/core/internal";
+import { count, queueMicrotask } from "@rollcall/core/internal";
 import { type CrashCounts, PROBATION_MS } from "./crash-counts.js";
 import { FINISHED } from "./finished.js";
 import type { Roster } from "./roster.js";
@@ -43,7 +44,7 @@ interface Runnable {
 export interface Supervision {
   readonly group: SlotGroup;
   readonly queue: StartQueue<SupervisedWorker>;
-  readonly backoff: Backoff;
+  readonly minBackoffMs: number;
   /** A worker that has run for so long has no failures in a row any more. */
   readonly maxBackoffMs: number;
   readonly crashes: CrashCounts;
@@ -71,6 +72,8 @@ export class SupervisedWorker {
   readonly #slot: Slot;
   /** Changes with the state, which cancels a pause. */
   #step = 0;
+  /** Frees the place of its start in the node's limit. */
+  #release: (() => void) | undefined;
   #mayDelayMove = true;
   /** Number of failures up to the last one that an outage of the store has caused. They raise no later backoff. */
   #excused = 0;
@@ -125,11 +128,22 @@ export class SupervisedWorker {
     } else {
       this.#mayDelayMove = true;
       this.#become("starting");
-      if (crashes.watches(this.name, this.since)) this.#launchOnProbation();
-      else this.#launch();
+      this.#launchWithinLimit();
       return true;
     }
     return false;
+  }
+
+  #launchWithinLimit(): void {
+    const { crashes, group } = this.#supervision;
+    const step = this.#step;
+    WorkLimit.of(group.services).run(group.type, "starts", (release) => {
+      if (step !== this.#step) return release();
+      this.#release = release;
+      if (!this.#supervision.mayStartIn(this.#slot)) this.#become("owner");
+      else if (crashes.watches(this.name, this.since)) this.#launchOnProbation();
+      else this.#launch();
+    });
   }
 
   #launch(): void {
@@ -168,6 +182,9 @@ export class SupervisedWorker {
     const change = Number(state === "running") - Number(this.state === "running");
     this.state = state;
     this.#step++;
+    // Later, so that the next worker does not start in the middle of this change.
+    if (this.#release !== undefined) queueMicrotask(this.#release);
+    this.#release = undefined;
     if (change === 0) return;
     this.since = this.#now;
     this.#supervision.counted(change as 1 | -1);
@@ -263,10 +280,13 @@ export class SupervisedWorker {
   }
 
   #failed(during: "start" | "run", error: unknown): void {
-    const { backoff, group, maxBackoffMs } = this.#supervision;
+    const { group, maxBackoffMs, minBackoffMs } = this.#supervision;
     const isStore = isActorError(error) && (error.code === "STORE_UNAVAILABLE" || error.code === "NOT_CONFIRMED");
     const isOutage = isStore && (during === "start" || group.storage?.isUnavailable === true);
-    const backoffMs = backoff.delayMs(++this.failures - (isOutage ? 0 : this.#excused), group.services.node.random);
+    // Workers that have lost the same server must not return in step.
+    const jitter = 0.8 + 0.4 * group.services.node.random();
+    const backoffMs =
+      jitter * afterFailure(++this.failures - (isOutage ? 0 : this.#excused), minBackoffMs, maxBackoffMs);
     const delayMs = Math.round(Math.min(backoffMs, maxBackoffMs, isOutage ? STORE_BACKOFF_MS : Infinity));
     if (isOutage) this.#excused = this.failures;
     if (during === "run") group.troubles.failed(this.name, during, error);

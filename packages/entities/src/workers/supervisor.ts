@@ -1,5 +1,4 @@
 import type { MissingWorker, Slot, SlotGroup, WorkersExplanation } from "@rollcall/cluster/internal";
-import { type Backoff, exponentialBackoff } from "@rollcall/core";
 import { keyOf, nameOf, SHARDS } from "../shards/entity-name.js";
 import type { CrashCounts } from "./crash-counts.js";
 import { Roster } from "./roster.js";
@@ -33,7 +32,7 @@ interface OwnedShard {
 export class Supervisor implements Supervision, WorkerCensus {
   readonly group: SlotGroup;
   readonly queue: StartQueue<SupervisedWorker>;
-  readonly backoff: Backoff;
+  readonly minBackoffMs: number;
   readonly crashes: CrashCounts;
   readonly maxBackoffMs: number;
   readonly count: number | undefined;
@@ -58,7 +57,7 @@ export class Supervisor implements Supervision, WorkerCensus {
     this.crashes = crashes;
     this.count = count;
     this.queue = new StartQueue(group, startsPerSecond, (worker) => worker.start());
-    this.backoff = exponentialBackoff({ initialMs: minBackoffMs, factor: 2, maxMs: maxBackoffMs });
+    this.minBackoffMs = minBackoffMs;
     this.maxBackoffMs = maxBackoffMs;
     plan.census = this;
   }

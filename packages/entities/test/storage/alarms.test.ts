@@ -293,7 +293,7 @@ describe("stored alarms", () => {
     world.onAlarm = (_storage, _name, key) => key !== "good" && hanging.promise;
     await world.clock.advance(10_000);
     const node = await world.add();
-    await world.clock.advance(2_000);
+    await world.clock.advance(9_000); // each hookTimeoutMs, 256 further handlers begin
     expect(world.fired.map(({ key }) => key)).toContain("good");
     expect(alarmsOf(node)).toMatchObject({ fired: 1, overdue: 2_501 });
     hanging.resolve();

@@ -51,7 +51,7 @@ function stuck(sends: readonly ReportedSend[]): RelatedFinding {
   return {
     ...common,
     what: `${subject} are stuck.`,
-    todo: "Check that the receiver is hosted with a store, can start, and has the method. The sends are kept, and tried again.",
+    todo: "Check that the receiver is hosted with a store, can start, and has a method that works. The sends are kept, and tried again.",
     follows: ["members", "the store"],
   };
 }

@@ -1,8 +1,8 @@
 import { type Clock, type Random, wallTime } from "@rollcall/core";
 import { inScope } from "../../interception/output-scope.js";
+import { afterFailure, begunAttempt } from "../../retries/retry-policy.js";
 import type { Writable } from "../gate/output-gate.js";
 import type { SetAlarm } from "../gate/stored-state.js";
-import { afterFailedHandler, afterInterruption } from "./alarm-backoff.js";
 import type { LoneAttempt } from "./lone-attempt.js";
 
 export type NamedAlarm = readonly [name: string, alarm: SetAlarm];
@@ -76,12 +76,9 @@ export class AlarmAttempts {
       return;
     }
     this.#before = { failures, interruptions, nextAt };
-    alarm.failures++;
     this.begun = next;
-    if (this.#gate.queue === undefined) return;
-    alarm.interruptions = interruptions + 1;
-    alarm.nextAt = Math.ceil(now + afterInterruption(interruptions, this.#rules.random));
-    this.#store(name, alarm);
+    if (this.#gate.queue === undefined) alarm.failures++;
+    else this.#store(name, Object.assign(alarm, begunAttempt(alarm, now, this.#rules.random)));
   }
 
   /** @internal The attempt is durable, so its handler may be called. */
@@ -98,7 +95,7 @@ export class AlarmAttempts {
       return;
     }
     alarm.interruptions = 0;
-    alarm.nextAt = Math.ceil(wallTime(this.#clock) + afterFailedHandler(alarm.failures - 1));
+    alarm.nextAt = Math.ceil(wallTime(this.#clock) + afterFailure(alarm.failures));
     this.#store(name, alarm);
   }
 

@@ -1,16 +1,17 @@
 import { type Clock, type Timer, wallTime } from "@rollcall/core";
 import { Queue } from "@rollcall/core/internal";
-import { afterFailedWaking } from "./alarm-backoff.js";
+import { afterFailure } from "../../retries/retry-policy.js";
+import type { Task } from "../../retries/work-limit.js";
 
 /** Alarms that are due within this time have timers. Later ones stay in the store. In milliseconds. */
 export const HORIZON_MS = 10_000;
 /** An alarm counts as overdue after this time, in milliseconds. */
 const OVERDUE_MS = 5_000;
-/** Maximum number of actors that are woken at the same time, and how long a slow one counts, in milliseconds. */
-const AT_ONCE = 2_000;
-const COUNTS_FOR_MS = 1_000;
-/** The same for actors that have to start while the node is crowded. */
+/** Maximum number of actors that start at once while the node is crowded, and how often they are counted, in milliseconds. */
 const CROWDED_AT_ONCE = 64;
+const COUNT_EVERY_MS = 1_000;
+/** The first pause after an actor could not be started, or has not got to its alarm, in milliseconds. */
+const WAKE_AGAIN_MS = 250;
 
 /** When an actor has to be woken, in milliseconds since 1970. */
 export interface Waking {
@@ -31,6 +32,8 @@ export interface AlarmTimersContext {
   readonly isCrowded: () => boolean;
   /** Whether an actor has loaded its state. */
   readonly runs: (name: string) => boolean;
+  /** See `WorkLimit.run`. */
+  readonly limit: (kind: string, task: Task) => void;
   /** Fires the first alarm of an actor. Calls `done` once. */
   readonly wake: (name: string, done: (woken: Woken) => void) => void;
 }
@@ -54,10 +57,11 @@ export class AlarmTimers {
   readonly #due = new Queue<Entry>();
   /** Due actors that run. They need no room, so they do not wait behind those that do. */
   readonly #dueRunning = new Queue<Entry>();
-  /** The actors that are being woken, and count against the limit. */
-  #waking = new Set<Entry>();
+  /** The actors that are being woken, and may still need room. */
+  readonly #waking = new Set<Entry>();
+  /** The queues whose first actor waits for the node's limit. */
+  readonly #asking = new Set<Queue<Entry>>();
   #pause: Timer | undefined;
-  #isProceeding = false;
   #isStopped = false;
 
   constructor(context: AlarmTimersContext) {
@@ -137,24 +141,33 @@ export class AlarmTimers {
   }
 
   #proceed(): void {
-    if (this.#isProceeding || this.#isStopped) return;
-    this.#isProceeding = true;
-    const quietMs = this.#context.quietMs();
-    const atOnce = this.#context.isCrowded() ? CROWDED_AT_ONCE : AT_ONCE;
-    while (quietMs === 0 && this.#dueRunning.length > 0) this.#wake(this.#dueRunning.shift() as Entry);
-    while (quietMs === 0 && this.#due.length > 0 && this.#waking.size < atOnce) this.#wake(this.#due.shift() as Entry);
-    this.#isProceeding = false;
-    if (this.#due.length + this.#dueRunning.length === 0) return;
-    this.#pause ??= this.#context.clock.schedule(quietMs || COUNTS_FOR_MS, () => {
+    this.#ask(this.#dueRunning, "alarms of running actors");
+    this.#ask(this.#due, "alarms");
+    if (this.#isStopped || this.#due.length + this.#dueRunning.length === 0) return;
+    this.#pause ??= this.#context.clock.schedule(this.#context.quietMs() || COUNT_EVERY_MS, () => {
       this.#pause = undefined;
-      // Handlers that hang must not keep the alarms of other actors from firing. Starts that wait for room still count.
-      const { isCrowded, runs } = this.#context;
-      this.#waking = new Set(isCrowded() ? [...this.#waking].filter(({ name }) => !runs(name)) : []);
+      for (const entry of this.#waking) if (this.#context.runs(entry.name)) this.#waking.delete(entry);
       this.#proceed();
     });
   }
 
-  #wake(entry: Entry): void {
+  #ask(queue: Queue<Entry>, kind: string): void {
+    if (this.#asking.has(queue) || !this.#mayWake(queue)) return;
+    this.#asking.add(queue);
+    this.#context.limit(kind, (release) => {
+      this.#asking.delete(queue);
+      if (this.#mayWake(queue)) this.#wake(queue.shift() as Entry, release);
+      else release();
+      this.#proceed();
+    });
+  }
+
+  #mayWake(queue: Queue<Entry>): boolean {
+    if (queue.length === 0 || this.#isStopped || this.#context.quietMs() > 0) return false;
+    return queue === this.#dueRunning || this.#waking.size < CROWDED_AT_ONCE || !this.#context.isCrowded();
+  }
+
+  #wake(entry: Entry, release: () => void): void {
     const { at, failures, name } = entry;
     this.#unlist(entry);
     this.#waking.add(entry);
@@ -163,9 +176,10 @@ export class AlarmTimers {
       this.#remove(entry);
       if ("next" in woken) this.set(name, woken.next);
       else {
-        const nextAt = wallTime(this.#context.clock) + afterFailedWaking(failures, woken.retryWithinMs);
+        const nextAt = wallTime(this.#context.clock) + afterFailure(failures + 1, WAKE_AGAIN_MS, woken.retryWithinMs);
         this.#add(name, { at, nextAt }, failures + 1, false);
       }
+      release();
       this.#proceed();
     });
   }

@@ -8,11 +8,12 @@ import type { AlarmsExplanation } from "../../definition/actor-storage.js";
 import { inScope } from "../../interception/output-scope.js";
 import type { ActorServices } from "../../lifecycle/actor-services.js";
 import { SlowHooks } from "../../lifecycle/slow-hooks.js";
+import { afterInterruption, LAST_RETRY_MS } from "../../retries/retry-policy.js";
+import { WorkLimit } from "../../retries/work-limit.js";
 import type { SetAlarm } from "../gate/stored-state.js";
 import { KeptElsewhere } from "../session/slot-lock.js";
 import type { StoreSession } from "../session/store-session.js";
 import type { AttemptRules } from "./alarm-attempts.js";
-import { afterInterruption, LAST_RETRY_MS } from "./alarm-backoff.js";
 import { AlarmListing } from "./alarm-listing.js";
 import { AlarmTimers, HORIZON_MS, type Woken } from "./alarm-timers.js";
 import type { AlarmedInstance, AlarmedNode, AlarmedSlot, AlarmedType, StrayAlarm } from "./alarmed-type.js";
@@ -69,7 +70,14 @@ export class TypeAlarms {
     const quietMs = () => context.node.quietMs();
     const isCrowded = () => context.node.live.isCrowded;
     const runs = (name: string) => context.slots[context.type.slotOf(name)]?.residents.get(name)?.stored !== undefined;
-    this.#timers = new AlarmTimers({ clock, quietMs, isCrowded, runs, wake: (name, done) => this.#wake(name, done) });
+    this.#timers = new AlarmTimers({
+      clock,
+      quietMs,
+      isCrowded,
+      runs,
+      limit: (kind, task) => WorkLimit.of(context.services).run(context.type, kind, task),
+      wake: (name, done) => this.#wake(name, done),
+    });
     this.#listing = new Alarm(clock, () => void this.#list());
     const { collection, services, session, type } = context;
     this.#stored =

@@ -1,14 +1,18 @@
 import { type Clock, detached, sleep } from "@rollcall/core";
-import { backoffMs, Queue } from "@rollcall/core/internal";
-import { hashText } from "@rollcall/membership/internal";
+import { Queue } from "@rollcall/core/internal";
+import { afterFailure } from "../../retries/retry-policy.js";
 
-/** Number of steps of one instance that run at a time. */
-const AT_ONCE = 128;
+/** The pauses after a step has failed, in milliseconds. They are short, because no handler of the program has failed. */
+const FIRST_PAUSE_MS = 20;
 const LAST_PAUSE_MS = 5_000;
 
 export interface Chore {
   /** Asked before each step. */
   isDue(): boolean;
+  /** The time until the next step may begin, in milliseconds. */
+  pauseMs?(): number;
+  /** The longest backoff, in milliseconds. */
+  readonly lastPauseMs?: number;
   step(): Promise<void>;
   /** The step is tried again after a backoff. */
   failed(error: unknown): void;
@@ -19,11 +23,14 @@ export class Chores {
   readonly #gate: { readonly failure: unknown };
   readonly #clock: Clock;
   readonly #stopped: AbortSignal;
+  readonly #atOnce: number;
   readonly #running = new Set<string>();
   #waiting: Queue<() => void> | undefined;
   #steps = 0;
 
-  constructor(gate: { readonly failure: unknown }, clock: Clock, stopped: AbortSignal) {
+  /** @param atOnce the number of steps that run at a time */
+  constructor(gate: { readonly failure: unknown }, clock: Clock, stopped: AbortSignal, atOnce = 128) {
+    this.#atOnce = atOnce;
     this.#gate = gate;
     this.#clock = clock;
     this.#stopped = stopped;
@@ -38,7 +45,8 @@ export class Chores {
 
   async #run(name: string, chore: Chore): Promise<void> {
     for (let failures = 0; this.#gate.failure === undefined && chore.isDue(); ) {
-      const begunAt = this.#clock.now();
+      const pauseMs = chore.pauseMs?.() ?? 0;
+      if (pauseMs > 0) await this.#sleep(pauseMs);
       try {
         await this.#step(chore);
         failures = 0;
@@ -46,18 +54,19 @@ export class Chores {
         // The record has all that is left to do, and the next instance goes on.
         if (this.#gate.failure !== undefined) break;
         chore.failed(error);
-        // Two receivers that have timed out waiting for each other must not meet again.
-        const now = this.#clock.now();
-        const jitterMs = (Math.min(now - begunAt, LAST_PAUSE_MS) / 2) * ((hashText(name + now).low >>> 0) / 2 ** 32);
-        // A signal of its own, because Node.js warns of many listeners on one.
-        await sleep(this.#clock, backoffMs(failures++, 20, LAST_PAUSE_MS) + jitterMs, AbortSignal.any([this.#stopped]));
+        await this.#sleep(afterFailure(++failures, FIRST_PAUSE_MS, chore.lastPauseMs ?? LAST_PAUSE_MS));
       }
     }
     this.#running.delete(name);
   }
 
+  #sleep(delayMs: number): Promise<unknown> {
+    // A signal of its own, because Node.js warns of many listeners on one.
+    return sleep(this.#clock, delayMs, AbortSignal.any([this.#stopped]));
+  }
+
   async #step(chore: Chore): Promise<void> {
-    await (this.#steps++ < AT_ONCE || this.#turn());
+    await (this.#steps++ < this.#atOnce || this.#turn());
     try {
       if (this.#gate.failure === undefined) await chore.step();
     } finally {

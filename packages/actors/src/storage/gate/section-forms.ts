@@ -1,4 +1,6 @@
 /** What a state of format 2 has besides values; see docs/reference/stored-form.md. All of it is replaced, never changed. */
+import type { CallContext } from "../../interception/call-context.js";
+import type { Attempts } from "../../retries/retry-policy.js";
 import type { Stored } from "../../values/stored-values.js";
 
 /** The part of a list that is in the actor's record. */
@@ -38,6 +40,9 @@ export interface Send {
   readonly method: string;
   readonly args: Stored;
   readonly at: number;
+  readonly context?: CallContext;
+  /** Those of its delivery, or of its compensation once it is rejected. */
+  readonly attempts?: Attempts | undefined;
 }
 
 /** The sends to one receiver. The first of the queue has the number `done + 1`. */
@@ -80,7 +85,9 @@ const fields =
     value !== null &&
     Object.entries(checks).every(([name, check]) => check(Reflect.get(value, name)));
 
-const SEND = { method: text, args: list, at: whole };
+const isAttempts: Check = (value) =>
+  value === undefined || fields({ failures: whole, interruptions: whole, nextAt: whole })(value);
+const SEND = { method: text, args: list, at: whole, attempts: isAttempts };
 const POSITIONS = { start: whole, paged: whole, end: whole, firstPage: whole, nextPage: whole, swept: whole };
 const isHead = fields({ generation: text, ...POSITIONS, full: listOf(list), tail: list, tailBytes: whole });
 const isComplete = ({ end, full, paged, tail }: ListHead) => paged + full.flat().length + tail.length === end;

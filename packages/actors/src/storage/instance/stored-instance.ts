@@ -111,6 +111,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   override finish(hook: () => unknown): Promise<void> {
     this.#attempts?.withdraw();
+    this.#upkeep?.finish();
     return super.finish(hook);
   }
 

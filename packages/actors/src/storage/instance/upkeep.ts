@@ -8,14 +8,17 @@ import { SWEEP_MS } from "../lists/list-head.js";
 import { Pager } from "../lists/pager.js";
 import { type ReceiptRules, Receipts } from "../once/receipts.js";
 import { ChannelDelivery, channelClosing, type SendRules } from "../sends/channel-delivery.js";
-import { FailedSends } from "../sends/failed-sends.js";
-import { Receiver } from "../sends/receiver.js";
-import { RESUME_MS } from "../sends/sender.js";
+import { Compensation } from "../sends/compensation.js";
+import { Receiver, type ReceiverRules } from "../sends/receiver.js";
+import { SendAttempts } from "../sends/send-attempts.js";
+import { RESUME_MS, type SenderRules } from "../sends/sender.js";
 
-/** The alarm of an actor whose sends are stuck backs off to this pause, in milliseconds. */
-const LAST_RESUME_MS = 30_000;
+/** An actor with sends is woken at least this often, so that a new owner reports them. In milliseconds. */
+const LAST_RESUME_MS = 60_000;
+/** Number of compensations that wait in the mailbox together, and share a commit. */
+const COMPENSATIONS_AT_ONCE = 16;
 
-export interface SectionRules extends ReceiptRules, SendRules {
+export interface SectionRules extends ReceiptRules, ReceiverRules, SenderRules, SendRules {
   /** @throws ActorError `INVALID_OPTION` if another host could not read the record with sections */
   requireFormat(actor: string, sections: Sections | undefined): void;
 }
@@ -28,7 +31,8 @@ export class Upkeep {
   readonly #sections: Sections;
   readonly #stopping = new AbortController();
   /** Receivers that hang must not hold up the actor's own chores. */
-  readonly #chores: Readonly<Record<"own" | "sends", Chores>>;
+  readonly #chores: Readonly<Record<"own" | "sends" | "compensations", Chores>>;
+  readonly #attempts: SendAttempts;
   readonly #pager: Pager;
   readonly #receipts: Receipts;
   #receiver: Receiver | undefined;
@@ -36,7 +40,7 @@ export class Upkeep {
   #sendsChangedAt = 0;
 
   constructor(gate: OutputGate, cell: ActorCell, rules: SectionRules) {
-    const chores = () => new Chores(gate, rules.clock, this.#stopping.signal);
+    const chores = (atOnce?: number) => new Chores(gate, rules.clock, this.#stopping.signal, atOnce);
     const onError = (err: unknown) => {
       // An outage has its own report.
       if (gate.queue?.problem === undefined)
@@ -46,7 +50,8 @@ export class Upkeep {
     this.#cell = cell;
     this.#rules = rules;
     this.#sections = gate.contents.useSections();
-    this.#chores = { own: chores(), sends: chores() };
+    this.#chores = { own: chores(), sends: chores(), compensations: chores(COMPENSATIONS_AT_ONCE) };
+    this.#attempts = new SendAttempts(gate, rules);
     this.#pager = new Pager({ gate, pages: rules.pages, release: () => cell.release(), onError });
     this.#receipts = new Receipts(gate, rules, () => this.#reviewPages());
   }
@@ -63,7 +68,17 @@ export class Upkeep {
     return this.#pager.holdsCalls();
   }
 
-  /** The record was loaded, or its sealed sections have changed. */
+  loaded(): void {
+    this.#attempts.loaded();
+    this.review();
+  }
+
+  /** The instance stops in good order. */
+  finish(): void {
+    this.#attempts.withdraw();
+  }
+
+  /** The sealed sections have changed. */
   review(): void {
     this.#reviewPages();
     if (!this.#sections.hasSends) return;
@@ -80,7 +95,9 @@ export class Upkeep {
   wake(): boolean {
     const now = wallTime(this.#rules.clock);
     if ((this.#sections.alarmAt ?? Infinity) > now) return false;
-    const resumeMs = Math.min(now - this.#sendsChangedAt, LAST_RESUME_MS);
+    // A running instance has its own timers. The alarm follows them, in case the instance stops.
+    const pausedMs = this.#sections.closing.now.size > 0 ? 0 : this.#attempts.pausedUntil() - now;
+    const resumeMs = Math.min(pausedMs > 0 ? pausedMs + RESUME_MS : now - this.#sendsChangedAt, LAST_RESUME_MS);
     // In an outage, reads would wait behind the commit.
     const isDue = this.#gate.queue?.problem === undefined;
     this.#gate.amend((sections) => {
@@ -108,11 +125,16 @@ export class Upkeep {
   async #reviewSends(): Promise<void> {
     const [gate, rules, { closing, rejected, sends }] = [this.#gate, this.#rules, this.#sections];
     const receivers = [...sends.sealed.keys()];
+    // A rejection has to be durable before its hook runs, or a hook that ends the process would never back off.
+    const rejections = [...rejected.now.keys()];
     this.#areSendsChanged = false;
     await gate.durable();
     for (const to of receivers)
-      this.#chores.sends.start(to, () => new ChannelDelivery(gate, rules, to, () => this.review()));
+      this.#chores.sends.start(to, () =>
+        this.#attempts.choreOf(new ChannelDelivery(gate, rules, to, () => this.review())),
+      );
     for (const [id, to] of closing.now) this.#chores.sends.start(id, () => channelClosing(gate, rules, id, to));
-    if (rejected.now.size > 0) this.#chores.own.start("rejected", () => new FailedSends(gate, this.#cell, rules));
+    for (const id of rejections)
+      this.#chores.compensations.start(id, () => this.#attempts.choreOf(new Compensation(gate, this.#cell, rules, id)));
   }
 }

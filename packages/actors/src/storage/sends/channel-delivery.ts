@@ -1,13 +1,17 @@
+import { isActorError, isPassedOn, isSafeToRepeat } from "../../actor-error.js";
+import { entityOf } from "../../actor-title.js";
 import { explainOldReceiver, type SendOptions } from "../../calls/once.js";
-import type { Target } from "../../definition/reference.js";
+import type { StoredCallOptions, Target } from "../../definition/reference.js";
 import type { ActorCall } from "../../interception/call-channels.js";
 import type { Ticket } from "../../interception/output-scope.js";
+import { type Attempts, LAST_RETRY_MS } from "../../retries/retry-policy.js";
 import type { Chore } from "../gate/chores.js";
 import type { OutputGate } from "../gate/output-gate.js";
 import type { Channel, Rejection, Send } from "../gate/section-forms.js";
-import { decode, type SharedRules } from "../gate/section-values.js";
-import { reviveError } from "../once/stored-errors.js";
+import { decode } from "../gate/section-values.js";
+import { reviveError, storeError } from "../once/stored-errors.js";
 import type { SendResponse } from "./receiver.js";
+import type { RetryRules, SendWork } from "./send-attempts.js";
 import { pendingSends, type StuckSends } from "./stuck-sends.js";
 
 /** Number of sends to one receiver that are under way together: at first, and at most. */
@@ -15,7 +19,7 @@ const WINDOW = { first: 4, most: 1_024 };
 /** The window shrinks if the receiver needs longer for it, because its other calls wait meanwhile. In milliseconds. */
 const WINDOW_MS = 100;
 
-export interface SendRules extends SharedRules {
+export interface SendRules extends RetryRules {
   readonly stuck: StuckSends;
   /** @throws ActorError if this node cannot call the type */
   targetOf(receiver: string): Target;
@@ -29,7 +33,8 @@ function control(target: Target, closes: string | null): Promise<unknown> {
 }
 
 /** Delivers the sends of one instance to one receiver. */
-export class ChannelDelivery implements Chore {
+export class ChannelDelivery implements SendWork {
+  readonly kind: string;
   readonly #gate: OutputGate;
   readonly #rules: SendRules;
   readonly #to: string;
@@ -41,15 +46,24 @@ export class ChannelDelivery implements Chore {
     this.#gate = gate;
     this.#rules = rules;
     this.#to = to;
+    this.kind = `sends to ${entityOf(to)?.type ?? to}`;
     this.#onAmended = onAmended;
   }
 
-  isDue(): boolean {
-    return this.#channel() !== undefined;
+  next(): Send | undefined {
+    return this.#channel()?.queue[0];
   }
 
-  async step(): Promise<void> {
+  note(attempts: Attempts): void {
+    const noted = (channel: Channel) => channel.queue.with(0, { ...(channel.queue[0] as Send), attempts });
+    this.#gate.contents
+      .useSections()
+      .sends.amend(this.#to, (channel) => channel && { ...channel, queue: noted(channel) });
+  }
+
+  async attempt(): Promise<void> {
     const target = this.#rules.targetOf(this.#to);
+    const hadTicket = this.#ticket !== undefined;
     this.#ticket ??= (await control(target, null)) as Ticket;
     const channel = this.#channel() as Channel;
     // After the ticket: see `Receiver`.
@@ -62,17 +76,26 @@ export class ChannelDelivery implements Chore {
     }
     for (const [at, response] of responses.entries()) this.#count(target, channel.queue[at] as Send, response);
     if (responses.length > 0) return this.#acknowledge(channel, responses);
-    throw results[0]?.status === "rejected" ? results[0].reason : new Error("the receiver has restarted");
+    if (results[0]?.status === "rejected") throw results[0].reason;
+    if (!hadTicket) throw new Error("the receiver has restarted");
+    // The receiver has moved since the last delivery, which is no failure.
+    this.#ticket = undefined;
+    return this.attempt();
   }
 
-  failed(error: unknown): void {
+  /** A crash that is noticed late looks like a timeout. Without a ticket, no send was under way. */
+  isInterruption(error: unknown): boolean {
+    if (!isActorError(error) || isSafeToRepeat(error) || isPassedOn(error)) return false;
+    return error.code === "NODE_DOWN" || (error.code === "TIMED_OUT" && this.#ticket !== undefined);
+  }
+
+  report(error: unknown): void {
+    const queue = this.#channel()?.queue;
     this.#ticket = undefined;
     this.#window = 1;
-    this.#rules.stuck.failed(
-      this.#gate.name,
-      pendingSends(this.#to, (this.#channel() as Channel).queue, false),
-      explainOldReceiver(error),
-    );
+    if (queue === undefined) return;
+    const pending = pendingSends(this.#to, queue, false);
+    this.#rules.stuck.failed(this.#gate.name, pending, explainOldReceiver(error), queue[0]?.attempts?.nextAt);
   }
 
   #channel(): Channel | undefined {
@@ -82,8 +105,14 @@ export class ChannelDelivery implements Chore {
   async #send(target: Target, { done, id, queue }: Channel, ticket: Ticket) {
     const { clock } = this.#rules;
     let firstAt: number | undefined;
-    const calls = queue.slice(0, this.#window).map(async ({ args, method }, at) => {
-      const options: SendOptions = { once: { channel: id, number: done + 1 + at, done, ticket } };
+    const calls = queue.slice(0, this.#window).map(async ({ args, context, method }, at) => {
+      const once = { channel: id, number: done + 1 + at, done, ticket };
+      // Only the receiver can reject a send, because an earlier attempt may have taken effect.
+      const onRefused = (error: unknown) => {
+        const refused: SendOptions = { once: { ...once, refusal: storeError(this.#rules, error) } };
+        return target.call("a send that an interceptor has refused", [], refused, {} as ActorCall);
+      };
+      const options: SendOptions & StoredCallOptions = { once, stored: { context, onRefused } };
       const given = decode(this.#rules, this.#gate.name, `the arguments of ${method}`, args) as unknown[];
       const response = await target.call(method, given, options);
       firstAt ??= clock.now();
@@ -125,7 +154,12 @@ export class ChannelDelivery implements Chore {
       if (isOver) closing.amend(id, () => to);
       for (const [at, response] of responses.entries()) {
         if (typeof response === "object")
-          rejected.amend(`${id}.${done + 1 + at}`, () => ({ to, ...(queue[at] as Send), ...response }));
+          rejected.amend(`${id}.${done + 1 + at}`, () => ({
+            to,
+            ...(queue[at] as Send),
+            ...response,
+            attempts: undefined,
+          }));
       }
     });
     this.#rules.stuck.moved(this.#gate.name, pendingSends(to, queue, false));
@@ -138,6 +172,7 @@ export function channelClosing(gate: OutputGate, rules: SendRules, id: string, t
   const { closing } = gate.contents.useSections();
   let failures = 0;
   return {
+    lastPauseMs: LAST_RETRY_MS,
     isDue: () => closing.now.has(id),
     async step() {
       // Until the record says that the channel has ended, the next instance would repeat its sends.

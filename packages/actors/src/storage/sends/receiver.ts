@@ -1,25 +1,19 @@
-import { type ActorErrorCode, isActorError } from "../../actor-error.js";
+import { isActorError } from "../../actor-error.js";
+import { isExpectedError } from "../../diagnosis/expected-error.js";
 import type { SentCall, Ticket } from "../../interception/output-scope.js";
+import type { Stored } from "../../values/stored-values.js";
 import type { OutputGate, Turn } from "../gate/output-gate.js";
 import type { Cursor, Rejection } from "../gate/section-forms.js";
 import type { SharedRules } from "../gate/section-values.js";
 import { runOnce, Turns } from "../once/run-once.js";
-import { interrupted, storeError } from "../once/stored-errors.js";
+import { interrupted, reviveError, storeError } from "../once/stored-errors.js";
 
 /** How long a closed channel stays in memory, in milliseconds. A shorter time would only make more tickets invalid. */
 const REMEMBER_MS = 10_000;
 
-const PASSING: ReadonlySet<ActorErrorCode> = new Set([
-  "UNKNOWN_METHOD",
-  "STORE_UNAVAILABLE",
-  "NOT_CONFIRMED",
-  "TIMED_OUT",
-  "NODE_DOWN",
-  "SHUT_DOWN",
-  "MAILBOX_FULL",
-  "TOO_MANY_CALLS",
-  "CONGESTED",
-]);
+export interface ReceiverRules extends SharedRules {
+  readonly retrySends: boolean;
+}
 
 /** `again`: the ticket is out of date, or an earlier send of the channel is missing. */
 export type SendResponse = "done" | "again" | Rejection;
@@ -34,14 +28,14 @@ export type SendResponse = "done" | "again" | Rejection;
  */
 export class Receiver {
   readonly #gate: OutputGate;
-  readonly #rules: SharedRules;
+  readonly #rules: ReceiverRules;
   readonly #id: string;
   readonly #turns = new Turns();
   /** When the latest channels were closed, and how many earlier ones there were. */
   readonly #closed = new Map<string, number>();
   #forgotten = 0;
 
-  constructor(gate: OutputGate, rules: SharedRules) {
+  constructor(gate: OutputGate, rules: ReceiverRules) {
     this.#gate = gate;
     this.#rules = rules;
     this.#id = rules.newId();
@@ -81,17 +75,24 @@ export class Receiver {
   #run(turn: Turn, sent: SentCall, method: string, run: () => unknown): unknown {
     let isPartial = false;
     const reject = (error: unknown) => this.#store(sent, { error: storeError(this.#rules, error), isPartial });
-    return runOnce(turn, run, {
+    const refuse = () => {
+      throw reviveError(this.#rules, this.#gate.name, sent.refusal as Stored);
+    };
+    return runOnce(turn, sent.refusal === undefined ? run : refuse, {
       committing: (hasWritten) => {
         isPartial = hasWritten;
         reject(interrupted(this.#gate.name, method));
       },
       returned: () => this.#store(sent, undefined),
       threw: (error) => {
-        if (!turn.hasCommitted && mayPass(error)) throw error;
+        if (!turn.hasCommitted && this.#mayPass(error)) throw error;
         return reject(error);
       },
     });
+  }
+
+  #mayPass(error: unknown): boolean {
+    return !isExpectedError(error) && (this.#rules.retrySends || isOfRuntime(error));
   }
 
   #store({ channel, done, number }: SentCall, rejection: Rejection | undefined): SendResponse {
@@ -107,7 +108,11 @@ export class Receiver {
   }
 }
 
-/** These errors are no decision of the receiver: a deploy can bring the method, and a store or a node can come back. */
-function mayPass(error: unknown): boolean {
-  return isActorError(error) && PASSING.has(error.code);
+/**
+ * Aborts and the errors of Rollcall are no decision of the receiver, also if another actor has passed them on: a queue can
+ * empty, a node can come back, and a deploy can bring the method. A schema that refuses arguments is such a decision.
+ */
+function isOfRuntime(thrown: unknown): boolean {
+  const { code, name } = (isActorError(thrown) && thrown.remote) || Object(thrown);
+  return name === "AbortError" || (name === "ActorError" && code !== "REMOTE_ERROR" && code !== "INVALID_ARGUMENTS");
 }

@@ -2,7 +2,8 @@ import { wallTime } from "@rollcall/core";
 import { ActorError } from "../../actor-error.js";
 import { titleOf } from "../../actor-title.js";
 import { type AnyActorRef, POOL_SHAPE, STREAM_SUFFIX, shapeOf, targetOf } from "../../definition/reference.js";
-import { encode, type SharedRules } from "../gate/section-values.js";
+import type { CallContext } from "../../interception/call-context.js";
+import { encode, type SharedRules, sized } from "../gate/section-values.js";
 import type { Sections } from "../gate/sections.js";
 import type { SectionAccess } from "../lists/list-handle.js";
 
@@ -16,8 +17,13 @@ const SHARES = 4;
 /** Saves measuring a long queue for each send. */
 const queueBytes = new WeakMap<object, number>();
 
+export interface SenderRules extends SharedRules {
+  /** See `contextOfSend`. */
+  context(): CallContext | undefined;
+}
+
 /** The result of `storage.send`. @throws ActorError `INVALID_OPTION` */
-export function senderOf(receiver: AnyActorRef, access: SectionAccess, rules: SharedRules): object {
+export function senderOf(receiver: AnyActorRef, access: SectionAccess, rules: SenderRules): object {
   const { name: to } = targetOf(receiver).id;
   if (POOL_SHAPE in receiver || !/^\$(entity|singleton)\./.test(to)) {
     throw new ActorError(
@@ -29,14 +35,16 @@ export function senderOf(receiver: AnyActorRef, access: SectionAccess, rules: Sh
   const send = (method: string, given: readonly unknown[]): void => {
     const args = encode(rules, actor, `the arguments of ${method}`, given);
     const queue = access.read()?.sends.now.get(to)?.queue;
-    const bytes = args.bytes + method.length + FRAME_BYTES.send + (queue ? 0 : to.length + FRAME_BYTES.channel);
+    const context = rules.context();
+    const ownBytes = args.bytes + (context ? sized({ context }).bytes : 0);
+    const bytes = ownBytes + method.length + FRAME_BYTES.send + (queue ? 0 : to.length + FRAME_BYTES.channel);
     const queued = bytes + (queue ? (queueBytes.get(queue) ?? Buffer.byteLength(JSON.stringify(queue))) : 0);
     const why = whyFull(access.read(), bytes, queued, rules.maxBytes);
     if (why !== undefined) throw rules.tooLarge(actor, `cannot send ${method} to ${titleOf(to)}: ${why}`);
     const at = Math.floor(wallTime(rules.clock));
     access.write((sections) => {
       const channel = sections.sends.now.get(to) ?? { id: rules.newId(), done: 0, queue: [] };
-      const longer = channel.queue.concat({ method, args: args.stored, at });
+      const longer = channel.queue.concat({ method, args: args.stored, at, ...(context && { context }) });
       queueBytes.set(longer, queued);
       sections.sends.put(to, { ...channel, queue: longer }, bytes);
       sections.wakeBy(at + RESUME_MS);

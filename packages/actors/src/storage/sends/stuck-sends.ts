@@ -4,7 +4,7 @@ import { titleOf } from "../../actor-title.js";
 import type { PendingSends } from "../../definition/actor-storage.js";
 import type { Send } from "../gate/section-forms.js";
 
-/** A send that fails at this age is stuck. A report lasts beyond the next start of its sender. In milliseconds. */
+/** A send that has failed is stuck from this age on. A report lasts so long beyond the next attempt. In milliseconds. */
 const STUCK_MS = 5_000;
 const LASTS_MS = 60_000;
 const REMEMBERED = 1_000;
@@ -12,6 +12,7 @@ const REMEMBERED = 1_000;
 interface Report {
   readonly sender: string;
   readonly sends: PendingSends;
+  /** When the next attempt is due. */
   readonly at: number;
 }
 
@@ -34,16 +35,19 @@ export class StuckSends {
     this.#onStuck = onStuck;
   }
 
-  failed(sender: string, pending: PendingSends, error: unknown): void {
+  /** @param thrown undefined if an earlier instance of the sender has got the error */
+  failed(sender: string, pending: PendingSends, thrown: unknown, nextAt = 0): void {
+    const now = wallTime(this.#clock);
+    const error = thrown ?? this.problemOf(sender, pending) ?? "an attempt of an earlier owner has failed";
     const problem = excerpt(
       withoutSecrets(describeThrown(error).slice(0, 4 * MAX_MESSAGE)),
       2 * MAX_MESSAGE,
     ).toWellFormed();
-    const report = { sender, sends: { ...pending, problem }, at: wallTime(this.#clock) };
+    const report = { sender, sends: { ...pending, problem }, at: Math.max(now, nextAt) };
     this.moved(sender, pending);
     this.#reports.set(keyOf(sender, pending), report);
     if (this.#reports.size > REMEMBERED) this.#reports.delete(this.#reports.keys().next().value as string);
-    if (isStuck(report)) this.#onStuck(sender, report.sends);
+    if (isStuck(report, now)) this.#onStuck(sender, report.sends);
   }
 
   moved(sender: string, pending: PendingSends): void {
@@ -61,8 +65,10 @@ export class StuckSends {
   /** The oldest first. */
   list(): Report[] {
     for (const [key, { at }] of this.#reports) if (wallTime(this.#clock) > at + LASTS_MS) this.#reports.delete(key);
-    return [...this.#reports.values()].filter(isStuck).sort((one, other) => one.sends.since - other.sends.since);
+    return [...this.#reports.values()]
+      .filter((report) => isStuck(report, wallTime(this.#clock)))
+      .sort((one, other) => one.sends.since - other.sends.since);
   }
 }
 
-const isStuck = ({ at, sends }: Report) => at >= sends.since + STUCK_MS;
+const isStuck = ({ at, sends }: Report, now: number) => Math.min(at, now) >= sends.since + STUCK_MS;

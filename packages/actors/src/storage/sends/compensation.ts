@@ -5,51 +5,42 @@ import type { Behaviour } from "../../definition/distributed-methods.js";
 import type { FailedSend } from "../../definition/durable-storage.js";
 import { inScope } from "../../interception/output-scope.js";
 import type { ActorCell } from "../../lifecycle/actor-cell.js";
-import type { Chore } from "../gate/chores.js";
+import type { Attempts } from "../../retries/retry-policy.js";
 import type { OutputGate, Turn } from "../gate/output-gate.js";
 import type { RejectedSend } from "../gate/section-forms.js";
 import { decode } from "../gate/section-values.js";
 import { runOnce } from "../once/run-once.js";
 import { reviveError } from "../once/stored-errors.js";
 import type { SendRules } from "./channel-delivery.js";
+import type { SendWork } from "./send-attempts.js";
 import { pendingSends } from "./stuck-sends.js";
 
-/** Number of rejections that wait in the mailbox together, and share a commit. */
-const AT_ONCE = 16;
-
-/** Passes rejected sends to `onSendFailed`. A send leaves the record with the last commit of that hook. */
-export class FailedSends implements Chore {
+/** Passes a rejected send to `onSendFailed`. The send leaves the record with the last commit of that hook. */
+export class Compensation implements SendWork {
+  readonly kind = "compensations";
   readonly #gate: OutputGate;
   readonly #cell: ActorCell;
   readonly #rules: SendRules;
-  /** Sends whose hook has thrown. They wait until all others have had their turn. */
-  readonly #tried = new Set<string>();
+  readonly #id: string;
 
-  constructor(gate: OutputGate, cell: ActorCell, rules: SendRules) {
+  constructor(gate: OutputGate, cell: ActorCell, rules: SendRules, id: string) {
     this.#gate = gate;
     this.#cell = cell;
     this.#rules = rules;
+    this.#id = id;
   }
 
-  isDue(): boolean {
-    return this.#rejected().size > 0;
+  next(): RejectedSend | undefined {
+    return this.#gate.contents.useSections().rejected.now.get(this.#id);
   }
 
-  async step(): Promise<void> {
-    const next = [...this.#rejected()].filter(([id]) => !this.#tried.has(id)).slice(0, AT_ONCE);
-    if (next.length === 0) throw new Error("all rejections have been tried");
-    await Promise.all(next.map(([id, send]) => this.#tell(id, send).catch((error) => this.#report(id, send, error))));
+  note(attempts: Attempts): void {
+    this.#gate.contents.useSections().rejected.amend(this.#id, (send) => send && { ...send, attempts });
   }
 
-  failed(): void {
-    this.#tried.clear();
-  }
-
-  #rejected(): ReadonlyMap<string, RejectedSend> {
-    return this.#gate.contents.useSections().rejected.now;
-  }
-
-  async #tell(id: string, send: RejectedSend): Promise<void> {
+  async attempt(): Promise<void> {
+    const [id, send] = [this.#id, this.next()];
+    if (send === undefined) return;
     const remove = () => this.#gate.amend(({ rejected }) => rejected.amend(id, () => undefined));
     const outcomes = {
       committing: (hasWritten: boolean) => {
@@ -89,15 +80,17 @@ export class FailedSends implements Chore {
     return adopt(actor[hook]({ ...receiver, method, args, error, isPartial } satisfies FailedSend));
   }
 
-  #report(id: string, { method, to }: RejectedSend, err: unknown): void {
-    const { failure, name } = this.#gate;
-    this.#tried.add(id);
-    if (failure !== undefined || this.#cell.isStopping || !this.#rejected().has(id)) return;
+  report(err: unknown): void {
+    const [{ contents, name }, send] = [this.#gate, this.next()];
+    if (send === undefined || this.#cell.isStopping) return;
+    const { attempts, method, to } = send;
     const message = "a send was rejected, and stays stored until onSendFailed has handled it";
-    this.#rules.warn(name, message, { to: titleOf(to), method, err });
-    // Each report reads all rejections.
-    if (this.#tried.size > AT_ONCE) return;
-    const same = [...this.#rejected().values()].filter((send) => send.to === to);
-    this.#rules.stuck.failed(name, pendingSends(to, same, true), err);
+    if (err !== undefined) this.#rules.warn(name, message, { to: titleOf(to), method, err });
+    const same: RejectedSend[] = [];
+    for (const other of contents.useSections().rejected.now.values()) {
+      // The oldest rejection of a receiver reports for all of them.
+      if (other.to === to && same.push(other) === 1 && other !== send) return;
+    }
+    this.#rules.stuck.failed(name, pendingSends(to, same, true), err, attempts?.nextAt);
   }
 }

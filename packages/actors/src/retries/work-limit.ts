@@ -1,0 +1,94 @@
+import { type Clock, detached, type Timer } from "@rollcall/core";
+import { Queue } from "@rollcall/core/internal";
+import type { ActorServices } from "../lifecycle/actor-services.js";
+
+/** Default of `maxBackgroundTasks`. */
+const MAX_TASKS = 256;
+/** Default of `hookTimeoutMs`. */
+const COUNTS_FOR_MS = 60_000;
+
+/** Must not throw. Calls `release` when its work has ended; further calls do nothing. */
+export type Task = (release: () => void) => void;
+
+interface Lane {
+  readonly name: string;
+  readonly countsForMs: number;
+  readonly waiting: Queue<Task>;
+  running: number;
+}
+
+const known = new WeakMap<ActorServices, WorkLimit>();
+
+/**
+ * Limits the work of one node that no caller waits for. The backlog waits here and not in mailboxes, so calls go first.
+ *
+ * Each kind of work of each type has its own queue, a *lane*. Three rules keep slow tasks from starving the others: the
+ * lane that runs the fewest tasks goes next, each lane can always run one task, and a task stops counting after the
+ * `hookTimeoutMs` of its type.
+ */
+export class WorkLimit {
+  readonly #clock: Clock;
+  readonly #max: number;
+  readonly #lanes = new Map<string, Lane>();
+  /** The deadlines of the tasks that count. */
+  readonly #running = new Set<Timer>();
+  #isProceeding = false;
+  #isStopped = false;
+
+  static of(services: ActorServices): WorkLimit {
+    if (!known.has(services)) known.set(services, new WorkLimit(services));
+    return known.get(services) as WorkLimit;
+  }
+
+  private constructor(services: ActorServices) {
+    this.#clock = services.node.clock;
+    this.#max = services.node.settings.maxBackgroundTasks ?? MAX_TASKS;
+    services.onStop(() => {
+      this.#isStopped = true;
+      for (const deadline of this.#running) deadline.cancel();
+    });
+  }
+
+  /** Begins the task now or later, outside the caller's `AsyncLocalStorage` context. */
+  run(type: { readonly name: string; readonly hookTimeoutMs?: number | undefined }, kind: string, task: Task): void {
+    const name = `${type.name} ${kind}`;
+    const countsForMs = type.hookTimeoutMs ?? COUNTS_FOR_MS;
+    const lane = this.#lanes.get(name) ?? { name, countsForMs, waiting: new Queue<Task>(), running: 0 };
+    this.#lanes.set(name, lane);
+    lane.waiting.push(task);
+    this.#proceed();
+  }
+
+  #proceed(): void {
+    if (this.#isProceeding || this.#isStopped) return;
+    this.#isProceeding = true;
+    try {
+      detached(() => {
+        for (let lane = this.#next(); lane !== undefined; lane = this.#next()) this.#begin(lane);
+      });
+    } finally {
+      this.#isProceeding = false;
+    }
+  }
+
+  #next(): Lane | undefined {
+    let next: Lane | undefined;
+    for (const lane of this.#lanes.values()) {
+      if (lane.waiting.length > 0 && lane.running < (next?.running ?? Infinity)) next = lane;
+    }
+    return next?.running === 0 || this.#running.size < this.#max ? next : undefined;
+  }
+
+  #begin(lane: Lane): void {
+    const release = () => {
+      if (!this.#running.delete(deadline)) return;
+      deadline.cancel();
+      if (--lane.running + lane.waiting.length === 0) this.#lanes.delete(lane.name);
+      this.#proceed();
+    };
+    const deadline = this.#clock.schedule(lane.countsForMs, release);
+    this.#running.add(deadline);
+    lane.running++;
+    lane.waiting.shift()?.(release);
+  }
+}
