@@ -121,6 +121,7 @@ export default defineConfig({
           { text: "Storage failures", link: "/guide/storage-failures" },
           { text: "Lists", link: "/guide/lists" },
           { text: "Calls that count once", link: "/guide/calls-that-count-once" },
+          { text: "Retries", link: "/guide/retries" },
           { text: "Topics", link: "/guide/topics" },
           { text: "Presence", link: "/guide/presence" },
         ],
