@@ -178,3 +178,27 @@ it("no span has the password in an error, and the caller gets the error unchange
   expect(shown).toEqual([expect.stringContaining("https://…@bank"), expect.stringContaining("https://…@bank")]);
   expect(shown.join()).not.toContain("hush");
 });
+
+it("a send continues the trace of the call that has made it", async () => {
+  class Mailer extends DistributedActor.with("order", "mail") {
+    order(): void {
+      this.context.storage.send(mailer).mail();
+    }
+
+    mail(): void {}
+  }
+  const configure = (settings: ClusterSettings) => {
+    settings.actors.interceptors = [openTelemetry()];
+  };
+  await using world = new SimulatedCluster({ backend: true, configure });
+  const mailer: ActorRef<Mailer> = (await world.start()).singleton.host("mailer", { actor: Mailer, store: true });
+  await world.clock.advance(5_000);
+  await world.clock.settle(mailer.order());
+  await world.clock.advance(1_000);
+  expect(tree()).toEqual([
+    "client Mailer/order",
+    "  server Mailer/order",
+    "    client Mailer/mail",
+    "      server Mailer/mail",
+  ]);
+});

@@ -63,6 +63,17 @@ describe("the retry policy", () => {
     expect(runs).toBe(8);
   });
 
+  it("lets an alarm back off whose actor cannot start", async () => {
+    await using world = new StoredWorld({ idleMs: 500 });
+    await world.run((await world.add()).boxes.get("a"), (storage) => storage.setAlarm("ring", world.now + 3_000));
+    world.onActivate = refuse;
+    await world.clock.advance(60_000);
+    expect(world.starts.length).toBeLessThan(12);
+    world.onActivate = undefined;
+    await world.clock.advance(60_000);
+    expect(world.fired).toHaveLength(1);
+  });
+
   it.each([
     ["a full queue", false, new ActorError("TOO_LARGE", "full"), "repeated"],
     ["an abort", false, new DOMException("aborted", "AbortError"), "repeated"],

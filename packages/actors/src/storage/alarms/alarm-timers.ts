@@ -88,6 +88,11 @@ export class AlarmTimers {
     if (entry !== undefined && entry.failures > 0) this.set(name, { at: entry.at, nextAt: entry.at });
   }
 
+  /** Whether the actor could not be woken the last time. */
+  hasFailed(name: string): boolean {
+    return (this.#entries.get(name)?.failures ?? 0) > 0;
+  }
+
   isDue(name: string): boolean {
     const entry = this.#entries.get(name);
     return entry !== undefined && entry.timer === undefined;

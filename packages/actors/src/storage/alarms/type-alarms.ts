@@ -153,7 +153,9 @@ export class TypeAlarms {
   /** An instance has changed its alarms. */
   changed(instance: AlarmedInstance): void {
     if (this.#failing.has(instance.name)) this.#noteFailing(instance);
-    this.#timers.set(instance.name, instance.nextAlarm);
+    // An instance whose start fails loads its alarms and takes its attempt back. Neither may end the backoff.
+    const isBackingOff = instance.alarms.isStarting && this.#timers.hasFailed(instance.name);
+    if (!isBackingOff) this.#timers.set(instance.name, instance.nextAlarm);
     for (const { at } of instance.contents.sealedAlarms) this.#stored?.expect(at);
     this.#stored?.expect(instance.contents.sections?.alarmAt ?? Infinity);
   }
