@@ -101,7 +101,7 @@ describe("maxBackgroundTasks", () => {
       running--;
       ended++;
     };
-    class Worker extends DistributedActor.with() {
+    class Worker extends DistributedActor {
       onActivate = work;
       run(signal: AbortSignal) {
         return sleep(world.clock, 1e6, signal);
