@@ -117,8 +117,8 @@ export const isBackend = (value: unknown) => hasMethods(value, "open") && typeof
 export const A_LEASE = "a Lease, such as etcdLease({ … })";
 
 const isInterceptor = (value: unknown) => {
-  const { call, handle } = Object(value) as Readonly<Record<string, unknown>>;
-  const given = [call, handle].filter((each) => each !== undefined);
+  const { call, handle, prepareSend } = Object(value) as Readonly<Record<string, unknown>>;
+  const given = [call, handle, prepareSend].filter((each) => each !== undefined);
   return given.length > 0 && given.every((each) => typeof each === "function");
 };
 

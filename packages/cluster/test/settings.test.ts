@@ -57,6 +57,7 @@ const NUMBERS: readonly [path: string, least: number][] = [
   ["logRate.perMs", 1],
   ["actors.callTimeoutMs", 1],
   ["actors.mailboxSize", 1],
+  ["actors.maxBackgroundTasks", 1],
   ["actors.maxCallsInFlight", 1],
   ["actors.maxMessageBytes", 64],
   ["actors.maxDepth", 1],
@@ -134,7 +135,7 @@ const WRONG: readonly [path: string, value: unknown][] = [
     [path, Number.NaN],
     [path, "1"],
     // Newer than programs that replace all settings for singletons.
-    ...(["singletons.maxStateBytes", "node.hostTimeoutMs"].includes(path)
+    ...(["singletons.maxStateBytes", "node.hostTimeoutMs", "actors.maxBackgroundTasks"].includes(path)
       ? []
       : [[path, undefined] satisfies [string, unknown]]),
   ]),
