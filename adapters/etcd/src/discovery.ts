@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { type Announcer, type DefinedDiscovery, DISCOVERY_DEFAULTS, defineDiscovery } from "@rollcall/core";
+import { hostsOf } from "./api/etcd3-members.js";
 import { browse, lookUp } from "./browse.js";
 import { disposedError, longestRequestMs } from "./connect.js";
 import { checkOptions, type EtcdDiscoveryOptions } from "./options.js";
@@ -23,7 +24,7 @@ export function etcdDiscovery(options: EtcdDiscoveryOptions): DefinedDiscovery &
     timeoutMs: Math.max(DISCOVERY_DEFAULTS.timeoutMs, longestRequestMs(checked)),
     ...(clock === undefined ? {} : { clock }),
     ...(random === undefined ? {} : { random }),
-    addressHints: () => ({ registryHosts: checked.urls }),
+    addressHints: () => ({ registryHosts: checked.client ? hostsOf(checked.client) : checked.urls }),
     lookup: ({ signal }) => lookUp(name, checked, signal),
     staleLookup: ({ signal }) => lookUp(name, checked, signal, true),
     subscribe: (request) => browse(name, checked, request),

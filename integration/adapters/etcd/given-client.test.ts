@@ -35,6 +35,12 @@ for (const { name, program } of await etcdVersions()) {
       return { server, admin, open };
     }
 
+    it("gives its hosts as hints for the address of a node", async ({ onTestFinished, signal }) => {
+      const { open, server } = await begin(onTestFinished);
+      const registryHosts = [`127.0.0.1:${server.port}`, `localhost:${server.port}`];
+      expect(await open().discovery.addressHints?.({ port: 0, signal })).toEqual({ registryHosts });
+    });
+
     // lib/namespace.js of etcd3 1.1 keeps the prefix in the member `prefix`, and its `kv` does not apply it.
     it("keeps all keys in its namespace with useNamespace, and warns without it", async ({ onTestFinished }) => {
       const { client } = (await begin(onTestFinished)).open();

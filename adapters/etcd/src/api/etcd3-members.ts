@@ -44,6 +44,12 @@ export function membersOf(client: Etcd3Client): ReadonlyMap<string, Etcd3Member>
   return members;
 }
 
+/** The addresses of the members that a client knows. Empty for a client of another shape. */
+export function hostsOf(client: Etcd3Client): string[] {
+  const pool: Partial<Pool> | undefined = Object(client.kv).client;
+  return pool?.hosts?.map(({ host }) => host) ?? [];
+}
+
 function hasSeveralHosts(pool: Partial<Pool> | undefined): pool is Pool {
   return typeof pool?.hosts?.[1]?.getServiceClient === "function" && pool.authenticator?.options !== undefined;
 }

@@ -154,7 +154,8 @@ export class Etcd3Requests implements EtcdApi {
       this.#open.delete(close);
       // In this order, the client does not take it for a failure of the server.
       stream?.end();
-      stream?.cancel();
+      // Node.js 24 can loop for ever if a stream is cancelled while its connection delivers an event.
+      afterReading(() => stream?.cancel());
     };
     this.#open.add(close);
     const fail = (error: Error) => {
