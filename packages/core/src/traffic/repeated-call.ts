@@ -11,8 +11,8 @@ export interface Target extends ServiceInstance {
 
 export interface CallOptions {
   /**
-   * On how many instances the call is tried. More than 1 is only safe if the call is idempotent. Instances to which no
-   * connection could be made do not count. If only one instance can be reached, it gets all attempts. Default: 1.
+   * How often the call is tried. More than 1 is only safe if the call is idempotent. An instance gets another attempt only
+   * after all others have had one. Instances to which no connection could be made do not count. Default: 1.
    */
   readonly attempts?: number | undefined;
   /** Ends the wait for a listing, and further attempts. Pass it to the client, too. */
@@ -26,7 +26,8 @@ export async function repeatedCall<Result>(
   { attempts = 1, signal }: CallOptions,
 ): Promise<Result> {
   const tried = new Set<Upstream>();
-  const reached = new Set<Upstream>();
+  const unreachable = new Set<Upstream>();
+  const isUntried = (each: Upstream) => !tried.has(each) && !unreachable.has(each);
   let upstream = upstreams.pick() as Upstream;
   for (let left = attempts; ; ) {
     const end = upstreams.begin(upstream);
@@ -40,10 +41,13 @@ export async function repeatedCall<Result>(
       const wasNotSent = !signal?.aborted && (await failedToConnect(error, upstream.instance));
       if (signal?.aborted || (!wasNotSent && --left === 0)) throw error;
       tried.add(upstream);
-      if (wasNotSent) reached.delete(upstream);
-      else reached.add(upstream);
-      const isOnly = (each: Upstream) => reached.size === 1 && reached.has(each) && left < Infinity;
-      const other = upstreams.pick((each) => !tried.has(each)) ?? upstreams.pick(isOnly);
+      if (wasNotSent) unreachable.add(upstream);
+      let other = upstreams.pick(isUntried);
+      // Without a limit, one round has to end the call.
+      if (other === undefined && left < Infinity) {
+        tried.clear();
+        other = upstreams.pick(isUntried);
+      }
       if (other === undefined) throw error;
       upstream = other;
     }

@@ -132,7 +132,7 @@ describe("a balancer", () => {
       await orders.call(({ host }) => Promise.reject(hosts.push(host)), { attempts }).catch(() => {});
       return [hosts.length, new Set(hosts).size];
     };
-    expect([await tried(), await tried(2), await tried(9)].flat()).toEqual([1, 1, 2, 2, 3, 3]);
+    expect([await tried(), await tried(2), await tried(9)].flat()).toEqual([1, 1, 2, 2, 9, 3]);
   });
 
   it("does not blame an instance for callers that give up", async () => {
