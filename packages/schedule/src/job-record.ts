@@ -98,8 +98,8 @@ function isRecord(record: Partial<JobRecord>): record is JobRecord {
 
 function isResult(result: RunResult | null): boolean {
   if (result === null) return false;
-  const { endedAt, error = "", failures, number, outcome } = result;
-  const hasCounts = [failures, number].every((count) => Number.isSafeInteger(count) && count >= 0);
+  const { endedAt, error = "", failures, lostAgain = 0, number, outcome } = result;
+  const hasCounts = [failures, lostAgain, number].every((count) => Number.isSafeInteger(count) && count >= 0);
   return hasCounts && isTime(endedAt) && OUTCOMES.includes(outcome) && typeof error === "string";
 }
 

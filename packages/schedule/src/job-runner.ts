@@ -1,3 +1,4 @@
+import { afterInterruption } from "@rollcall/cluster/internal";
 import { type Clock, detached, sleep, type Timer, wallTime } from "@rollcall/core";
 import type { CronTimes } from "./cron-times.js";
 import { type JobRecord, latest, type Standing } from "./job-record.js";
@@ -168,7 +169,7 @@ export class JobRunner {
     if (runsAgain) this.#again.push(at);
     const details = { schedule: name, scheduledAt: new Date(at), runsAgain };
     logger.warn(details, "the node of a scheduled job is gone, and did not report the end of a run");
-    this.#record("lost");
+    this.#context.history.crashed(wallTime(this.#context.clock));
   }
 
   start({ after, last, again = [], lost = 0, of, unfinished = [] }: Progress): void {
@@ -244,6 +245,13 @@ export class JobRunner {
     return this.#running.size >= (!overlap ? 1 : guarantee === "at-least-once" ? MAX_UNFINISHED : MAX_RUNS);
   }
 
+  /** A run that is lost again and again may be what ends its process, so it is repeated ever later. */
+  get #repeatsAt(): number {
+    const { endedAt = 0, lostAgain = 0 } = this.#context.history.last ?? {};
+    const isPlausible = endedAt <= wallTime(this.#context.clock) + MAX_AHEAD_MS;
+    return lostAgain > 0 && isPlausible ? endedAt + afterInterruption(lostAgain - 1, () => 0) : 0;
+  }
+
   get #progress(): Progress {
     const again = this.#again.length > 0 && { again: [...this.#again] };
     const of = this.#context.times.fingerprint;
@@ -268,9 +276,10 @@ export class JobRunner {
     }
     const next = this.#again[0] ?? times.after(this.#after);
     if (next === undefined) return;
-    if (next > now) {
+    const dueAt = this.#again.length > 0 ? Math.max(next, this.#repeatsAt) : next;
+    if (dueAt > now) {
       this.#isBehind = false;
-      this.#timer = clock.schedule(Math.min(next - now, LOOK_AGAIN_MS), this.#tick);
+      this.#timer = clock.schedule(Math.min(dueAt - now, LOOK_AGAIN_MS), this.#tick);
       return;
     }
     const [current] = this.#running;

@@ -19,6 +19,8 @@ export interface RunResult {
   readonly endedAt: number;
   /** Number of runs that have failed or were lost since the last one that succeeded. */
   readonly failures: number;
+  /** Number of crashes in a row after the first. Older nodes leave it out. */
+  readonly lostAgain?: number;
   /** What the function threw. */
   readonly error?: string;
 }
@@ -72,14 +74,17 @@ export function fromText(text: string): Progress {
   return { after, unfinished, ...(last && { last }), ...(of && { of }), ...(result && { result }) };
 }
 
-function resultToText({ endedAt, failures, number, outcome }: RunResult): string {
+function resultToText({ endedAt, failures, lostAgain, number, outcome }: RunResult): string {
   const numbers = [OUTCOMES.indexOf(outcome), number % MAX_COUNT, Math.min(failures, MAX_COUNT), Math.floor(endedAt)];
+  if (lostAgain) numbers.push(Math.min(lostAgain, 35));
   return numbers.map((each) => each.toString(36)).join(".");
 }
 
 /** @returns undefined for an outcome that only a newer node knows */
 function resultFromText(text: string, error: string): RunResult | undefined {
-  const [index = -1, number = 0, failures = 0, endedAt = 0] = text.split(".").map((each) => Number.parseInt(each, 36));
+  const [index = -1, number = 0, failures = 0, endedAt = 0, lostAgain] = text
+    .split(".")
+    .map((each) => Number.parseInt(each, 36));
   const outcome = OUTCOMES[index];
-  return outcome && { number, outcome, endedAt, failures, ...(error && { error }) };
+  return outcome && { number, outcome, endedAt, failures, ...(lostAgain && { lostAgain }), ...(error && { error }) };
 }

@@ -4,6 +4,8 @@ import type { RunOutcome, RunResult } from "./progress.js";
 
 /** All members receive the error with each run. */
 const MAX_ERROR_LENGTH = 300;
+/** No process starts, takes the job and ends within this time, in milliseconds. */
+const SAME_CRASH_MS = 100;
 
 /** How the runs of a job have ended: the last one on any node, and the totals of this node. */
 export class RunHistory {
@@ -21,6 +23,14 @@ export class RunHistory {
       failures: outcome === "succeeded" ? 0 : failures + 1,
       ...(outcome === "failed" && { error: describeError(thrown) }),
     };
+  }
+
+  /** The node of a run is gone. Runs that are lost together count as one crash. */
+  crashed(now: number): void {
+    const { endedAt = 0, lostAgain = 0, outcome } = this.last ?? {};
+    const again = outcome === "lost" ? lostAgain + Number(now - endedAt > SAME_CRASH_MS) : 0;
+    this.record("lost", now);
+    if (again > 0) this.last = { ...(this.last as RunResult), lostAgain: again };
   }
 
   /**

@@ -95,7 +95,14 @@ describe("the result of a job", () => {
 
   it("fits into what a node advertises, beside the most unfinished runs", () => {
     const at = Date.parse("2050-01-01") + 0.123_456;
-    const result = { number: 2e9, outcome: "failed", endedAt: Math.floor(at), failures: 2e9, error: "a: b" } as const;
+    const result = {
+      number: 2e9,
+      outcome: "failed",
+      endedAt: Math.floor(at),
+      failures: 2e9,
+      lostAgain: 35,
+      error: "a: b",
+    } as const;
     const unfinished = Array.from({ length: MAX_UNFINISHED }, () => Math.floor(at));
     const progress = { after: at, last: at, of: 2 ** 32 - 1, unfinished, result };
     expect(toText(progress)).toMatch(/^[\w.:]{1,256}$/);
