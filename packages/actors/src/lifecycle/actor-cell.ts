@@ -309,6 +309,7 @@ export class ActorCell implements Work {
     void this.stop();
     for (const call of this.#inProgress()) {
       if (call.from !== undefined || (failsOwn && call.isPersonal !== true)) call.fail(failure(call));
+      else if (call.isPersonal) call.abort?.();
     }
     this.#owner.streams.interrupt(this);
     this.#finish();

@@ -189,7 +189,7 @@ function interrupted({ interrupted = [], type }: AlarmsSummary): Finding[] {
       severity: "warning",
       what: `An alarm of ${keyTitle(type, key)} may be what ends its nodes.`,
       todo: "Correct onAlarm, or add --delete-alarm NAME to this command. Until then it fires again, ever later.",
-      more: `Its process has ended during ${interruptions} or more attempts in a row.`,
+      more: `Its process has ended during ${interruptions} or more attempts in a row, or they hung and were given up.`,
       ...about(type, key),
     }));
 }

@@ -106,11 +106,7 @@ export class TypeAlarms {
         // Each crash interrupts the alarms that happen to run.
         if (interruptions === 1) logger.info(details, "an alarm was interrupted");
         else logger.error(details, `an alarm was interrupted again. ${advice}`);
-        const key = this.#keyOf(name);
-        if (interruptions === 1 || key === undefined) return;
-        // Beyond the latest time of the next attempt.
-        const forMs = afterInterruption(interruptions, () => 1) + LAST_RETRY_MS;
-        context.node.suspected.tell({ type: type.name, key, interruptions, forMs });
+        this.#suspect(name, interruptions);
       },
       gaveUp: (name, [alarm, { at, failures: attempt }]) => {
         this.#givenUp++;
@@ -147,6 +143,8 @@ export class TypeAlarms {
       const alarm = instance.contents.alarms.get(name);
       if (alarm?.at === at) Object.assign(alarm, { failures, nextAt });
     }
+    // No other node may have lived to remember it.
+    for (const { interruptions = 0 } of instance.contents.alarms.values()) this.#suspect(instance.name, interruptions);
     this.changed(instance);
   }
 
@@ -210,6 +208,14 @@ export class TypeAlarms {
   #keyOf(name: string): string | undefined {
     const { single, storage } = this.#context.type;
     return single === undefined ? storage?.keyOf(name) : undefined;
+  }
+
+  #suspect(name: string, interruptions: number): void {
+    const key = this.#keyOf(name);
+    if (interruptions < 2 || key === undefined) return;
+    // Beyond the latest time of the next attempt.
+    const forMs = afterInterruption(interruptions, () => 1) + LAST_RETRY_MS;
+    this.#context.node.suspected.tell({ type: this.#context.type.name, key, interruptions, forMs });
   }
 
   #clearSuspicion(name: string, always = false): void {
@@ -289,10 +295,18 @@ export class TypeAlarms {
     if (!services.deliver(name, this.#delivery(name, slot, done), SENDER)) done({ retryWithinMs: LIST_SOON_MS });
   }
 
-  #delivery(name: string, slot: AlarmedSlot, done: (woken: Woken) => void): Delivery {
+  #delivery(name: string, slot: AlarmedSlot, onDone: (woken: Woken) => void): Delivery {
     const { services, troubles, type } = this.#context;
     let instance: AlarmedInstance | undefined;
     let hasThrown = false;
+    let isDone = false;
+    // A handler that was given up may still end.
+    const done = (woken: Woken) => {
+      if (isDone) return;
+      isDone = true;
+      this.rules.lone.release(name);
+      onDone(woken);
+    };
     const report = (alarm: string, err: unknown, attempt = 0) => {
       hasThrown = true;
       this.#clearSuspicion(name);
@@ -323,11 +337,10 @@ export class TypeAlarms {
         }
         const isFailing = [...(instance?.contents.alarms.values() ?? [])].some(({ failures }) => failures > 0);
         if (!isFailing) troubles.end(name, ["alarm"]);
-        this.rules.lone.release(name);
         done(instance?.attempts.isWaiting ? { retryWithinMs: LIST_SOON_MS } : { next: instance?.nextAlarm });
       },
+      abort: () => done({ retryWithinMs: LAST_RETRY_MS }),
       fail: (error) => {
-        this.rules.lone.release(name);
         const code = isActorError(error) ? error.code : undefined;
         // The constructor has thrown, whose error otherwise only a caller gets.
         if (!hasThrown && code === undefined)
