@@ -37,7 +37,7 @@ it("an outage does not move the sessions of leases to the node of the agent", as
   const ask = vi
     .spyOn(calls, "ask")
     .mockRejectedValueOnce(outage)
-    .mockResolvedValue({ headers: {}, body: { ID: "s" } });
+    .mockResolvedValue({ headers: {}, body: { ID: "s" }, server: "a" });
   const sessions = new LeaseSessions(calls, "orders", 20_000, new VirtualClock());
   await expect(sessions.open(signal)).rejects.toBe(outage);
   expect(await sessions.open(signal)).toBe("s");
