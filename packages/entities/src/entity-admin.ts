@@ -6,6 +6,8 @@ import {
   inspectSections,
   parseState,
   type Repair,
+  repairSend,
+  type SendRepair,
   type SetAlarm,
   type Slot,
   type SlotGroup,
@@ -33,7 +35,15 @@ export interface DeskContext {
 }
 
 /** Serves `EntityOperations` on the owner of a shard. It is called like an actor, and is never spawned. */
-export class EntityAdmin extends DistributedActor.with("inspect", "restart", "fireAlarm", "deleteAlarm", "erase") {
+export class EntityAdmin extends DistributedActor.with(
+  "inspect",
+  "restart",
+  "fireAlarm",
+  "deleteAlarm",
+  "erase",
+  "dropSend",
+  "deliverSend",
+) {
   readonly #context: DeskContext;
 
   constructor(context: DeskContext) {
@@ -102,7 +112,27 @@ export class EntityAdmin extends DistributedActor.with("inspect", "restart", "fi
     });
   }
 
-  #repair(repair: Repair, name: string, force: boolean, more: object, work: (hasRun: boolean) => Promise<boolean>) {
+  dropSend(name: string, force: boolean, send: string): Promise<boolean> {
+    return this.#repairSend("dropSend", name, force, send);
+  }
+
+  deliverSend(name: string, force: boolean, send: string): Promise<boolean> {
+    return this.#repairSend("deliverSend", name, force, send);
+  }
+
+  #repairSend(repair: SendRepair, name: string, force: boolean, send: string): Promise<boolean> {
+    const { storage } = this.#context.group;
+    const work = async () => storage !== undefined && this.#hasStore && repairSend(storage, name, repair, send);
+    return this.#repair(repair, name, force, { send }, work);
+  }
+
+  #repair(
+    repair: Repair | SendRepair,
+    name: string,
+    force: boolean,
+    more: object,
+    work: (hasRun: boolean) => Promise<boolean>,
+  ) {
     const { from, group, shard, slot } = this.#context;
     return slot.repair(name, force, async (hasRun) => {
       // The caller repeats it at the next owner.

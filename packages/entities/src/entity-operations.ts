@@ -1,5 +1,12 @@
 import { ActorError, isActorError } from "@rollcall/cluster/actors";
-import type { EntityInspection, EntityOperations, Repair, RepairOptions } from "@rollcall/cluster/internal";
+import type {
+  EntityInspection,
+  EntityOperations,
+  Repair,
+  RepairOptions,
+  SendOperations,
+  SendRepair,
+} from "@rollcall/cluster/internal";
 import { checkOptionNames, describeValue } from "@rollcall/core";
 import { nameOf } from "./shards/entity-name.js";
 
@@ -9,7 +16,7 @@ const TIMEOUT_MS = 8_000;
 /** Calls a method of `EntityAdmin` on the owner of an entity, whose name is the first argument. */
 export type AskOwner = (method: string, args: readonly [string, ...unknown[]], timeoutMs: number) => Promise<unknown>;
 
-export function operationsOf(type: string, askOwner: AskOwner): EntityOperations {
+export function operationsOf(type: string, askOwner: AskOwner): EntityOperations & SendOperations {
   const ask = async (method: string, key: string, ...args: unknown[]) => {
     try {
       return await askOwner(method, [nameOf(type, key), ...args], TIMEOUT_MS);
@@ -19,12 +26,18 @@ export function operationsOf(type: string, askOwner: AskOwner): EntityOperations
       throw new ActorError("UNKNOWN_METHOD", why);
     }
   };
-  const repair = async (method: Repair, key: string, options: RepairOptions, ...alarm: [] | [string]) => {
+  const repair = async (
+    method: Repair | SendRepair,
+    key: string,
+    options: RepairOptions,
+    ...subject: [] | [string]
+  ) => {
     checkOptionNames(method, options, ["force"], invalid);
-    if (alarm.length > 0 && typeof alarm[0] !== "string") {
-      throw invalid(`${method}: the name of the alarm is ${describeValue(alarm[0])}; it has to be a string.`);
+    if (subject.length > 0 && typeof subject[0] !== "string") {
+      const what = method.endsWith("Send") ? "the id of the send" : "the name of the alarm";
+      throw invalid(`${method}: ${what} is ${describeValue(subject[0])}; it has to be a string.`);
     }
-    return (await ask(method, key, options.force === true, ...alarm)) === true;
+    return (await ask(method, key, options.force === true, ...subject)) === true;
   };
   return {
     async inspect(key, options = {}) {
@@ -34,6 +47,8 @@ export function operationsOf(type: string, askOwner: AskOwner): EntityOperations
     restart: (key, options = {}) => repair("restart", key, options),
     fireAlarm: (key, name, options = {}) => repair("fireAlarm", key, options, name),
     deleteAlarm: (key, name, options = {}) => repair("deleteAlarm", key, options, name),
+    dropSend: (key, id, options = {}) => repair("dropSend", key, options, id),
+    deliverSend: (key, id, options = {}) => repair("deliverSend", key, options, id),
     erase: (key, options = {}) => repair("erase", key, options),
   };
 }

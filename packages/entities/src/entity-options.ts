@@ -9,7 +9,7 @@ import {
   type OwnershipLimits,
   type SpawnOptions,
 } from "@rollcall/cluster/extension";
-import { type EntityOperations, LIMIT_RULES, STORAGE_RULES } from "@rollcall/cluster/internal";
+import { type EntityOperations, LIMIT_RULES, type SendOperations, STORAGE_RULES } from "@rollcall/cluster/internal";
 import { checkOptionNames, checkValues, optionRule } from "@rollcall/core";
 import type { Placement } from "./shards/placement.js";
 
@@ -114,7 +114,7 @@ export interface EntityRefs<Actor extends AnyActor> {
 }
 
 /** What `host` and `proxy` return. */
-export interface EntityType<Actor extends AnyActor> extends EntityRefs<Actor>, EntityOperations {}
+export interface EntityType<Actor extends AnyActor> extends EntityRefs<Actor>, EntityOperations, SendOperations {}
 
 const NAME = /^[\w-]{1,64}$/;
 export const RULES = Object.freeze({

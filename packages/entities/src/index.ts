@@ -9,6 +9,7 @@ export type {
   EntityOperations,
   InspectedAlarm,
   RepairOptions,
+  SendOperations,
 } from "@rollcall/cluster/internal";
 export { type Entities, type EntityClass, entities, type FurtherArguments } from "./entities.js";
 export type { EntityHooks, EntityRefs, EntitySpec, EntityType, EntityTypeOptions } from "./entity-options.js";

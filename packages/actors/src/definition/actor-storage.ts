@@ -142,6 +142,8 @@ export interface StorageExplanation {
 
 /** The sends of one actor to one receiver that are still stored. */
 export interface PendingSends {
+  /** Names the oldest send for `dropSend` and `deliverSend`. Only in an inspection, and not from older releases. */
+  readonly id?: string;
   /** Such as `wallet "bob"`. */
   readonly to: string;
   /** The method of the oldest send, and when it was made, in milliseconds since 1970. */

@@ -21,7 +21,23 @@ export interface EntityOperations {
   erase(key: string, options?: RepairOptions): Promise<boolean>;
 }
 
+/**
+ * Repairs one send. `key` is that of the sender, which is stopped first, and `id` is from `sends` of its inspection. Both
+ * functions are safe to repeat, and return false if the sender no longer has that send.
+ */
+export interface SendOperations {
+  /** Deletes the send without `onSendFailed`. An earlier attempt of a pending send may take effect, or may have done so. */
+  dropSend(key: string, id: string, options?: RepairOptions): Promise<boolean>;
+  /**
+   * Ends the backoff of a pending send, or queues a rejected send again under a new id. Does not wait for the receiver.
+   *
+   * @throws ActorError `INVALID_OPTION` if the method that has rejected the send, or `onSendFailed`, has committed early
+   */
+  deliverSend(key: string, id: string, options?: RepairOptions): Promise<boolean>;
+}
+
 export type Repair = Exclude<keyof EntityOperations, "inspect">;
+export type SendRepair = keyof SendOperations;
 
 export interface RepairOptions {
   /**
@@ -75,7 +91,7 @@ export interface InspectedAlarm {
 
 /** A type that a node hosts or calls. */
 export interface OperatedType {
-  readonly operations: EntityOperations;
+  readonly operations: EntityOperations & SendOperations;
   /** Calls of the distributed methods by name, without those that return streams. */
   readonly methods?: Map<string, (key: string, args: readonly unknown[]) => Promise<unknown>>;
   /** The keys with the most stored bytes, of those that this node has loaded and still owns. */

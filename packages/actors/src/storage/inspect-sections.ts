@@ -1,12 +1,15 @@
 import type { SectionsInspection } from "../definition/actor-storage.js";
 import { Contents } from "./gate/contents.js";
-import type { ListHead } from "./gate/section-forms.js";
+import type { Channel, ListHead } from "./gate/section-forms.js";
 import { Sections } from "./gate/sections.js";
 import type { StoredState } from "./gate/stored-state.js";
 import { pendingSends } from "./sends/stuck-sends.js";
 import type { TypeStorage } from "./type-storage.js";
 
 const MAX_RECEIVERS = 100;
+
+/** The id of the oldest send of a channel. The send keeps this id if it is rejected. */
+export const idOfHead = ({ done, id }: Channel): string => `${id}.${done + 1}`;
 
 /** Describes the sections of a running actor, or of a record, without their values. @throws Error if they are damaged */
 export function inspectSections(
@@ -21,10 +24,16 @@ export function inspectSections(
     const { end, firstPage, nextPage, start } = sections.lists.now.get(name) as ListHead;
     return { name, length: end - start, pages: nextPage - firstPage };
   });
-  const rejected = Map.groupBy(sections.rejected.now.values(), ({ to }) => to);
+  const rejected = Map.groupBy(
+    Array.from(sections.rejected.now, ([id, send]) => ({ ...send, id })),
+    ({ to }) => to,
+  );
   const sends = [
-    ...Array.from(sections.sends.sealed, ([to, { queue }]) => pendingSends(to, queue, false)),
-    ...Array.from(rejected, ([to, queue]) => pendingSends(to, queue, true)),
+    ...Array.from(sections.sends.sealed, ([to, channel]) => ({
+      id: idOfHead(channel),
+      ...pendingSends(to, channel.queue, false),
+    })),
+    ...Array.from(rejected, ([to, queue]) => ({ id: queue[0]?.id as string, ...pendingSends(to, queue, true) })),
   ]
     .sort((one, other) => one.since - other.since)
     .slice(0, MAX_RECEIVERS)

@@ -59,6 +59,8 @@ export interface Channel {
 export interface Rejection {
   readonly error: Stored;
   readonly isPartial: boolean;
+  /** Set if the method has committed early, even without writes: it may have called another actor. */
+  readonly hasCommitted?: true;
 }
 
 export interface RejectedSend extends Send, Rejection {

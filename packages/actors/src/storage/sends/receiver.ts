@@ -73,14 +73,14 @@ export class Receiver {
   }
 
   #run(turn: Turn, sent: SentCall, method: string, run: () => unknown): unknown {
-    let isPartial = false;
-    const reject = (error: unknown) => this.#store(sent, { error: storeError(this.#rules, error), isPartial });
+    let effects: Omit<Rejection, "error"> = { isPartial: false };
+    const reject = (error: unknown) => this.#store(sent, { error: storeError(this.#rules, error), ...effects });
     const refuse = () => {
       throw reviveError(this.#rules, this.#gate.name, sent.refusal as Stored);
     };
     return runOnce(turn, sent.refusal === undefined ? run : refuse, {
       committing: (hasWritten) => {
-        isPartial = hasWritten;
+        effects = { isPartial: hasWritten, hasCommitted: true };
         reject(interrupted(this.#gate.name, method));
       },
       returned: () => this.#store(sent, undefined),

@@ -1,0 +1,113 @@
+/** Drops or delivers one send, by a change of the record of its stopped sender. The receiver takes no part. */
+import { describeThrown, wallTime } from "@rollcall/core";
+import type { StoredAlarm, StoredRecord } from "@rollcall/core/store";
+import { Refusal } from "../actor-error.js";
+import { titleOf } from "../actor-title.js";
+import type { PendingSends } from "../definition/actor-storage.js";
+import type { Channel, RejectedSend, Send } from "../storage/gate/section-forms.js";
+import { Sections, UPKEEP_ALARM } from "../storage/gate/sections.js";
+import { formatState, parseState, type StoredState } from "../storage/gate/stored-state.js";
+import { idOfHead } from "../storage/inspect-sections.js";
+import { pendingSends } from "../storage/sends/stuck-sends.js";
+import type { TypeStorage } from "../storage/type-storage.js";
+import type { SendRepair } from "./entity-operations.js";
+
+interface Request {
+  readonly repair: SendRepair;
+  readonly id: string;
+  readonly now: number;
+  newId(): string;
+}
+
+/** @returns false if the actor has no such send @throws ActorError `INVALID_OPTION`, `UNDECODABLE`, or that of the store */
+export async function repairSend(
+  storage: TypeStorage,
+  actor: string,
+  repair: SendRepair,
+  id: string,
+): Promise<boolean> {
+  const rules = storage.sectionRules;
+  let repaired: PendingSends | undefined;
+  let alarms: StoredAlarm[] = [];
+  await storage.rewrite(actor, (record) => {
+    const { sections, state } = read(actor, record);
+    const request = { repair, id, now: Math.floor(wallTime(rules.clock)), newId: () => rules.newId() };
+    repaired = sections && (repairPending(sections, request) ?? repairRejected(sections, request));
+    if (state === undefined || sections === undefined || repaired === undefined)
+      return { state: undefined, alarms: [], isLast: record.state === null && record.alarms.length === 0 };
+    sections.wakeBy(request.now);
+    const changed = sections.takeAlarms();
+    alarms = [...record.alarms.filter(({ name }) => name !== UPKEEP_ALARM), ...sections.storedAlarms];
+    const isLast = sections.isEmpty && alarms.length + Object.keys(state.values).length === 0;
+    return { state: isLast ? null : format(state, sections), alarms: changed, isLast };
+  });
+  if (repaired === undefined) return false;
+  // A pending send stays stuck until an attempt succeeds.
+  if (repair === "dropSend" || repaired.isRejected) rules.stuck.moved(actor, repaired);
+  storage.alarms.repaired(actor, alarms);
+  return true;
+}
+
+function repairPending({ sends }: Sections, { id, now, repair }: Request): PendingSends | undefined {
+  const found = [...sends.now].find(([, channel]) => idOfHead(channel) === id);
+  if (found === undefined) return undefined;
+  const [to, channel] = found;
+  sends.amend(to, () => (repair === "dropSend" ? withoutHead(channel) : dueAt(channel, now)));
+  return pendingSends(to, channel.queue, false);
+}
+
+/**
+ * The later sends keep their numbers, and the receiver goes on after `done`. An empty channel is not closed, because its
+ * receiver may be gone for good. As after an erasure, a cursor that stays in the receiver stops late copies.
+ */
+function withoutHead({ done, id, queue }: Channel): Channel | undefined {
+  return queue.length > 1 ? { id, done: done + 1, queue: queue.slice(1) } : undefined;
+}
+
+/** Keeps the number of attempts, so that a receiver that still ends its process does so only once. */
+function dueAt(channel: Channel, nextAt: number): Channel {
+  const head = channel.queue[0] as Send;
+  return {
+    ...channel,
+    queue: channel.queue.with(0, { ...head, attempts: head.attempts && { ...head.attempts, nextAt } }),
+  };
+}
+
+function repairRejected({ rejected, sends }: Sections, { id, newId, now, repair }: Request): PendingSends | undefined {
+  const send = rejected.now.get(id);
+  if (send === undefined) return undefined;
+  const { args, context, method, to } = send;
+  if (repair === "deliverSend") {
+    requireNoEffect(id, send);
+    // The old number is used up: the receiver would respond without running the method.
+    const channel = sends.now.get(to) ?? { id: newId(), done: 0, queue: [] };
+    const queue = channel.queue.concat({ method, args, at: now, ...(context && { context }) });
+    sends.amend(to, () => ({ ...channel, queue }));
+  }
+  rejected.amend(id, () => undefined);
+  return pendingSends(to, [send], true);
+}
+
+function requireNoEffect(id: string, { hasCommitted, isBegun, isPartial, method, to }: RejectedSend): void {
+  if (!isBegun && !isPartial && !hasCommitted) return;
+  const handler = isBegun ? "onSendFailed" : `${method} of ${titleOf(to)}`;
+  const why = `${handler} has committed early, so the send could count twice`;
+  throw new Refusal(
+    "INVALID_OPTION",
+    `The send ${id} is not delivered again: ${why}. Let the sender handle it, or drop it.`,
+  );
+}
+
+function read(actor: string, record: StoredRecord) {
+  try {
+    const state = record.state === null ? undefined : parseState(record.state);
+    return { state, sections: state && Sections.of(state, record.alarms) };
+  } catch (error) {
+    throw new Refusal("UNDECODABLE", `The state of ${titleOf(actor)} cannot be read: ${describeThrown(error)}.`);
+  }
+}
+
+function format({ attempts, migrations, values }: StoredState, sections: Sections): string {
+  const ofAlarms = attempts === undefined ? "" : `,"attempts":${JSON.stringify(attempts)}`;
+  return formatState(migrations, JSON.stringify(values).slice(1, -1), ofAlarms, sections.format());
+}
