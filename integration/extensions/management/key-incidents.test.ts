@@ -135,6 +135,33 @@ describe.skipIf(!chromium || !postgres)("the operator of three processes with on
     await seats.deploy({ migrations: 1 });
   });
 
+  it("delivers and drops single sends, on the page and with the command", async () => {
+    await seats.nodes[0]?.ask("cancel", "gala", ODD_KEY);
+    const { faults, page } = await browser.open(seats.url);
+    page.on("dialog", (dialog) => void (dialog.type() === "confirm" ? dialog.accept() : dialog.dismiss()));
+    const press = (name: string) => page.getByRole("button", { name }).first().click();
+    const outcome = () => page.locator("#entity-outcome").textContent();
+    await press("Open it here");
+    await press("Deliver again");
+    await page.getByLabel("Token of the node").fill(TOKEN);
+    await press("Continue");
+    await expect.poll(outcome).toContain("is queued for delivery");
+    await page.getByRole("button", { name: "Deliver again" }).waitFor();
+    await check(page, "sends");
+    await press("Drop");
+    await expect.poll(outcome).toContain("is dropped");
+    expect([await page.locator("img").count(), faults]).toEqual([0, []]);
+    await page.close();
+
+    const { text } = await seats.run("rollcall entity show gala");
+    expect(text).not.toContain("\u001b");
+    const drop = `rollcall entity show gala --drop-send ${text.match(/\(id\s+(\S+)\)/)?.[1]}`;
+    expect(await seats.run(drop)).toMatchObject({ code: 2 });
+    expect(await seats.run(`${drop} --yes --json`)).toEqual({ code: 0, text: expect.stringContaining('"dropSend"') });
+    expect(await seats.run(`${drop} --yes`)).toEqual({ code: 1, text: expect.stringContaining("has no send") });
+    await seats.explains();
+  });
+
   it("is told of an outage of the database as one problem, until it is back", async () => {
     await database.stopImmediately();
     // Calls wait for the database before they fail, so the finding is there before it lists them.

@@ -289,6 +289,24 @@ tests:
       - expr: ALERTS
         eval_time: 11m
 
+  - name: a send that stays stuck while its sender moves, and one that is stuck for a minute
+    interval: 30s
+    input_series:
+      - series: rollcall_sends_stuck{system="shop", address="a:1", actor_type="wallet"}
+        values: 1x5 stale
+      - series: rollcall_sends_stuck{system="shop", address="b:1", actor_type="wallet"}
+        values: _x8 1x6 stale
+      - series: rollcall_sends_stuck{system="shop", address="b:1", actor_type="cart"}
+        values: 1x2 stale
+    promql_expr_test:
+      - expr: count by (alertname, actor_type) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - labels: '{alertname="RollcallSendsStuck", actor_type="wallet"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 11m
+
   - name: a job that has missed its time
     interval: 30s
     input_series:

@@ -143,6 +143,17 @@ groups:
           description: "`rollcall explain` names the nodes. Read their log: onAlarm throws or is slow, or the store fails."
           runbook_url: docs/guide/metrics.md#rollcallalarmsoverdue
 
+      - alert: RollcallSendsStuck
+        # The range covers the minute in which a sender that has moved is not reported.
+        expr: max by (system, actor_type) (max_over_time(rollcall_sends_stuck[2m])) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Sends of {{ $labels.actor_type }} are stuck."
+          description: "`rollcall explain` names the oldest send and its error. `rollcall entity` can deliver or drop it."
+          runbook_url: docs/guide/metrics.md#rollcallsendsstuck
+
       - alert: RollcallJobFailing
         expr: max by (system, schedule) (rollcall_job_consecutive_failures) > 0
         for: 5m

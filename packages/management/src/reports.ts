@@ -191,6 +191,17 @@ export interface RepairReport {
   readonly applied: boolean;
 }
 
+/** `POST /entity/drop-send` and `/entity/deliver-send`. */
+export interface SendRepairReport {
+  readonly type: string;
+  readonly key: string;
+  readonly repair: "dropSend" | "deliverSend";
+  /** The id of the send. */
+  readonly send: string;
+  /** False if the entity had no such send. */
+  readonly applied: boolean;
+}
+
 export interface MinuteFigures {
   /** The beginning of the minute: milliseconds since 1970. */
   readonly at: number;

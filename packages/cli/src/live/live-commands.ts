@@ -22,6 +22,8 @@ export const OWN_OPTIONS = {
     restart: { type: "boolean", help: "Stop it, so that it is loaded again." },
     "fire-alarm": { type: "string", value: "NAME", help: "Set this alarm to now." },
     "delete-alarm": { type: "string", value: "NAME", help: "Delete this alarm." },
+    "deliver-send": { type: "string", value: "ID", help: "Deliver this send now, or again if it was rejected." },
+    "drop-send": { type: "string", value: "ID", help: "Delete this send, without onSendFailed." },
     erase: { type: "boolean", help: "Delete its state, lists, alarms and undelivered sends." },
     force: { type: "boolean", help: "Give up a call that does not end within 3 s." },
     escaped: { type: "boolean", help: "Read escapes such as \\u000a in the arguments." },
@@ -95,14 +97,14 @@ ${EXIT_CODES}`,
   {
     name: "entity",
     summary: "Look at one entity, or repair it.",
-    description: `Prints the owner of an entity, its calls, last error, size and alarms, without
-starting it. Each repair stops the entity first. Repairs and --values need the
-token.
+    description: `Prints the owner of an entity, its calls, last error, size, sends and alarms,
+without starting it. Each repair stops the entity first. Repairs and --values
+need the token.
 
   rollcall entity show premiere
   rollcall entity show premiere --delete-alarm expire
 
-Exit codes: 0 done, 1 there is no such entity or alarm, or it has failed,
+Exit codes: 0 done, 1 there is no such entity, alarm or send, or it has failed,
 2 invalid arguments, 3 no node responded.`,
     argument: "type",
     secondArgument: "key",

@@ -1,5 +1,5 @@
 import { indent } from "@rollcall/core/internal";
-import type { EntityReport, RepairReport } from "@rollcall/management";
+import type { EntityReport, RepairReport, SendRepairReport } from "@rollcall/management";
 import { alarmText, entityFacts, REPAIRS, repairText } from "@rollcall/management/internal";
 import { type OptionValues, UsageError } from "../command-line/command.js";
 import { allPrintable, printable, wrap } from "../terminal/text.js";
@@ -21,9 +21,17 @@ export async function entity(session: LiveSession, values: OptionValues): Promis
   if (values.values) throw new UsageError(`--values and --${repair.path} exclude each other`);
   requireToken(session);
   const { [repair.path]: given, force = false, yes } = values;
-  const named = { type, key, ...(typeof given === "string" && { alarm: values.escaped ? unescaped(given) : given }) };
+  const subject = repair.path.endsWith("send") ? "send" : "alarm";
+  const named = {
+    type,
+    key,
+    ...(typeof given === "string" && { [subject]: values.escaped ? unescaped(given) : given }),
+  };
   if (repair.warning !== undefined && !(await agreed(session, yes, repair.warning(named)))) return EXIT_CODES.wrong;
-  const report = await (await session.connect()).post<RepairReport>(`entity/${repair.path}`, { ...named, force });
+  const report = await (await session.connect()).post<RepairReport | SendRepairReport>(`entity/${repair.path}`, {
+    ...named,
+    force,
+  });
   session.print(report, repairText);
   return report.applied || report.repair === "restart" ? EXIT_CODES.fine : EXIT_CODES.wrong;
 }
@@ -40,9 +48,9 @@ function entityText({ columns, paint }: LiveSession, { values, ...report }: Enti
   const shown = allPrintable(report);
   const facts = [
     ...entityFacts(shown),
-    ...shown.alarms.map((alarm) => ["Alarm", `"${alarm.name}" ${alarmText(alarm)}`]),
+    ...shown.alarms.map((alarm) => ["Alarm", `"${alarm.name}" ${alarmText(alarm)}`] as const),
   ];
-  const lines = facts.map(([name = "", text = ""]) => {
+  const lines = facts.map(([name, text]) => {
     const wrapped = wrap(text, columns - NAMES).join(`\n${" ".repeat(NAMES)}`);
     return paint("dim", name.padEnd(NAMES)) + wrapped;
   });

@@ -1,7 +1,7 @@
 /** The words in which the page and the commands show keys and entities. */
 import type { PendingSends } from "@rollcall/cluster/actors";
 import { addressOf, count, excerpt, grouped } from "@rollcall/core/internal";
-import type { EntityReport, KeyFigure, RepairReport, TypeKeys } from "../reports.js";
+import type { EntityReport, KeyFigure, RepairReport, SendRepairReport, TypeKeys } from "../reports.js";
 import { keyTitle, quoted } from "./keys.js";
 import { duration, latency, size } from "./text.js";
 
@@ -18,7 +18,7 @@ export const KEY_LISTS: readonly KeyList[] = [
   { list: "largest", title: "Largest state", figure: ({ value }) => size(value) },
 ];
 
-type Named = Pick<RepairReport, "alarm" | "key" | "type">;
+type Named = Pick<RepairReport, "alarm" | "key" | "type"> & { readonly send?: string };
 
 /** By the end of their routes. Those that cannot be undone have a warning. */
 export const REPAIRS: readonly { readonly path: string; readonly warning?: (named: Named) => string }[] = [
@@ -29,6 +29,12 @@ export const REPAIRS: readonly { readonly path: string; readonly warning?: (name
     warning: ({ alarm, key, type }) =>
       `The alarm "${alarm}" of ${keyTitle(type, key)} will be deleted. This cannot be undone.`,
   },
+  { path: "deliver-send" },
+  {
+    path: "drop-send",
+    warning: ({ key, send, type }) =>
+      `The send "${send}" of ${keyTitle(type, key)} will be dropped, and onSendFailed will not run. Unless the send was rejected, an earlier attempt may have taken effect, or still can. This cannot be undone.`,
+  },
   {
     path: "erase",
     warning: ({ key, type }) =>
@@ -36,7 +42,15 @@ export const REPAIRS: readonly { readonly path: string; readonly warning?: (name
   },
 ];
 
-export function repairText({ alarm, applied, key, repair, type }: RepairReport): string {
+function sendRepairText({ applied, key, repair, send, type }: SendRepairReport): string {
+  const title = keyTitle(type, key);
+  if (!applied) return `${title} has no send "${send}". It may have been delivered, handled or repaired already.`;
+  return `The send "${send}" of ${title} ${repair === "dropSend" ? "is dropped" : "is queued for delivery"}.`;
+}
+
+export function repairText(report: RepairReport | SendRepairReport): string {
+  if ("send" in report) return sendRepairText(report);
+  const { alarm, applied, key, repair, type } = report;
   const title = keyTitle(type, key);
   if (repair === "restart")
     return `${title} ${applied ? "has stopped" : "did not run"}. Its next call or alarm loads it; a worker starts now.`;
@@ -54,7 +68,7 @@ const STATUS: Readonly<Record<EntityReport["status"], string>> = {
   unknown: "not running",
 };
 
-type Fact = [name: string, text: string];
+type Fact = [name: string, text: string, sends?: PendingSends];
 
 /** Number of lists, and of receivers, that get a line each. */
 const MAX_LINES = 10;
@@ -77,15 +91,20 @@ export function entityFacts(report: EntityReport, now = Date.now()): Fact[] {
   };
   return [
     ...Object.entries(facts).flatMap(([name, text]): Fact[] => (text === undefined ? [] : [[name, text]])),
-    ...firstLines("List", lists, listText),
-    ...firstLines("Sends", sends, (pending) => sendsText(pending, now)),
+    ...firstLines(
+      "List",
+      lists.map((list) => ["List", listText(list)]),
+    ),
+    ...firstLines(
+      "Sends",
+      sends.map((pending) => ["Sends", sendsText(pending, now), pending]),
+    ),
   ];
 }
 
-function firstLines<Item>(name: string, items: readonly Item[], textOf: (item: Item) => string): Fact[] {
-  const texts = items.slice(0, MAX_LINES).map(textOf);
-  if (items.length > MAX_LINES) texts.push(`and at least ${grouped(items.length - MAX_LINES)} more`);
-  return texts.map((text) => [name, text]);
+function firstLines(name: string, facts: Fact[]): Fact[] {
+  if (facts.length <= MAX_LINES) return facts;
+  return [...facts.slice(0, MAX_LINES), [name, `and at least ${grouped(facts.length - MAX_LINES)} more`]];
 }
 
 function listText({ length, name, pages }: NonNullable<EntityReport["lists"]>[number]): string {
@@ -93,10 +112,11 @@ function listText({ length, name, pages }: NonNullable<EntityReport["lists"]>[nu
 }
 
 function sendsText(sends: PendingSends, now: number): string {
-  const { isRejected, method, problem, since, to } = sends;
+  const { id, isRejected, method, problem, since, to } = sends;
   const where = isRejected ? `rejected by ${excerpt(to)}, waiting for onSendFailed` : `to ${excerpt(to)}`;
+  const oldest = excerpt(method) + (id === undefined ? "" : ` (id ${id})`);
   const error = problem === undefined ? "" : `. Error: ${problem}`;
-  return `${grouped(sends.count)} ${where}; the oldest is ${excerpt(method)}, ${duration(now - since)} ago${error}`;
+  return `${grouped(sends.count)} ${where}; the oldest is ${oldest}, ${duration(now - since)} ago${error}`;
 }
 
 export function alarmText({ at, attempts, nextAt }: EntityReport["alarms"][number], now = Date.now()): string {

@@ -41,17 +41,19 @@ function stuck(sends: readonly ReportedSend[]): RelatedFinding {
   ];
   const common = { severity: "warning", more: more.filter(Boolean).join(" "), ...linkTo(oldest) } as const;
   const subject = `Sends from ${titleOf(oldest)} to ${excerpt(to)}`;
+  const repairs =
+    oldest.key === undefined ? "" : " For one send, add --deliver-send ID or --drop-send ID to this command.";
   if (isRejected) {
     return {
       ...common,
       what: `${subject} were rejected, and are not handled.`,
-      todo: "Add onSendFailed to the sender, or correct it. The sends stay stored until it succeeds.",
+      todo: `Add onSendFailed to the sender, or correct it. The sends stay stored until it succeeds.${repairs}`,
     };
   }
   return {
     ...common,
     what: `${subject} are stuck.`,
-    todo: "Check that the receiver is hosted with a store, can start, and has a method that works. The sends are kept, and tried again.",
+    todo: `Check that the receiver is hosted with a store, can start, and has a method that works. The sends are kept, and tried again.${repairs}`,
     follows: ["members", "the store"],
   };
 }

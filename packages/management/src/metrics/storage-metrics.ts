@@ -1,4 +1,4 @@
-import type { AlarmsExplanation, StoreExplanation } from "@rollcall/cluster/actors";
+import type { AlarmsExplanation, StoreExplanation, StuckSend } from "@rollcall/cluster/actors";
 import { excerpt } from "@rollcall/core/internal";
 import { refusalsOf, sumAlarms, sumStores } from "../findings/storage.js";
 import { byLabel, type MetricDefinition, type Reading, type Sample, single } from "./definition.js";
@@ -6,7 +6,7 @@ import { byLabel, type MetricDefinition, type Reading, type Sample, single } fro
 /** Beyond this number of stores or types, the others are summed up. */
 const MAX_NAMES = 100;
 
-/** The stores and the alarms of singletons and entities. */
+/** The stores, alarms and sends of singletons and entities. */
 export const STORAGE_METRICS: readonly MetricDefinition[] = [
   {
     name: "rollcall_store_loads_total",
@@ -95,6 +95,13 @@ export const STORAGE_METRICS: readonly MetricDefinition[] = [
     labels: ["actor_type"],
     read: byType(({ overdueMs }) => single(overdueMs / 1_000)),
   },
+  {
+    name: "rollcall_sends_stuck",
+    type: "gauge",
+    help: "Actors on this node with a send that fails, or is rejected and not handled, after 5 s. Up to 1,000; absent if there are none.",
+    labels: ["actor_type"],
+    read: ({ explanation }) => stuckSenders(explanation.actors?.storage?.stuckSends ?? []),
+  },
 ];
 
 function byStore(read: (store: StoreExplanation) => readonly Sample[]): MetricDefinition["read"] {
@@ -109,6 +116,15 @@ function byType(read: (alarms: AlarmsExplanation) => readonly Sample[]): MetricD
     grouped(explanation.actors?.storage?.alarms ?? [], ({ type }) => type).flatMap(([type, entries]) =>
       read(sumAlarms(type, entries)).map((sample) => ({ ...sample, shared: { actor_type: type } })),
     );
+}
+
+function stuckSenders(sends: readonly StuckSend[]): Sample[] {
+  // Each send has the count of its whole type. An entity and a singleton can have the same name.
+  const types = new Map(sends.map((send) => [`${send.key === undefined} ${send.type}`, send]));
+  return grouped([...types.values()], ({ type }) => type).map(([type, entries]) => ({
+    value: entries.reduce((sum, { senders }) => sum + senders, 0),
+    shared: { actor_type: type },
+  }));
 }
 
 /** By the value of the label, because Prometheus refuses a series that occurs twice. */

@@ -1,16 +1,23 @@
 import type { ClusterSystem, Member } from "@rollcall/cluster";
 import { isActorError } from "@rollcall/cluster/actors";
 import { actorsOf } from "@rollcall/cluster/extension";
-import { type EntityInspection, hostsKey, operatedTypes, type Repair } from "@rollcall/cluster/internal";
+import {
+  type EntityInspection,
+  hostsKey,
+  operatedTypes,
+  type Repair,
+  type SendRepair,
+} from "@rollcall/cluster/internal";
 import { describeThrown } from "@rollcall/core";
 import { enumerate, excerpt, withoutSecrets } from "@rollcall/core/internal";
 import { ManagementError, type ManagementErrorCode } from "../management-error.js";
 import type { ErrorReport } from "../reports.js";
 
-/** One of `EntityOperations`, as data. */
+/** One of `EntityOperations` and `SendOperations`, as data. */
 export type EntityRequest = { readonly type: string; readonly key: string } & (
   | { readonly operation: "inspect"; readonly values: boolean }
   | { readonly operation: Repair; readonly alarm: string; readonly force: boolean }
+  | { readonly operation: SendRepair; readonly send: string; readonly force: boolean }
 );
 
 /** An error is a value, so that it keeps its code between nodes. */
@@ -30,6 +37,8 @@ export async function operateHere(system: ClusterSystem, request: EntityRequest)
   if (operations === undefined) return { error: { code: "UNKNOWN_TYPE", message: unknownType(system, type) } };
   try {
     if (request.operation === "inspect") return { result: await operations.inspect(key, { values: request.values }) };
+    if ("send" in request)
+      return { result: await operations[request.operation](key, request.send, { force: request.force }) };
     const { alarm, force, operation } = request;
     const isOfAlarm = operation === "fireAlarm" || operation === "deleteAlarm";
     const repairing = isOfAlarm ? operations[operation](key, alarm, { force }) : operations[operation](key, { force });
@@ -47,6 +56,19 @@ export function otherHostsOf(system: ClusterSystem, type: string): Member[] {
   const hosts = services.advertised(hostsKey(type));
   return [...system.cluster.membership].filter(
     ({ node, reachability }) => hosts.has(node.id) && reachability === "reachable",
+  );
+}
+
+/** Translates the failure of a member whose release has `operateHere`, but not this operation. */
+export function explainOldHost(
+  error: unknown,
+  { node }: Member,
+  { operation }: EntityRequest,
+): ManagementError | undefined {
+  if (!describeThrown(error).includes("operations[operation] is not a function")) return undefined;
+  return new ManagementError(
+    "ENTITY_FAILED",
+    `${node.address} runs an older release, which has no ${operation}(). Upgrade it.`,
   );
 }
 

@@ -9,7 +9,14 @@ import { LISTED, mergeKeys, ownKeys } from "../calls/key-figures.js";
 import { ManagementError } from "../management-error.js";
 import { EventLoopDelay } from "../metrics/event-loop-delay.js";
 import type { KeysReport, ManagementPlace, NodeReport, NodesReport, TypeKeys } from "../reports.js";
-import { type EntityRequest, type EntityResponse, operateHere, otherHostsOf, resultOf } from "./cluster-entities.js";
+import {
+  type EntityRequest,
+  type EntityResponse,
+  explainOldHost,
+  operateHere,
+  otherHostsOf,
+  resultOf,
+} from "./cluster-entities.js";
 import { askActor, type Question, spawnActor } from "./management-actor.js";
 
 const MAX_MEMBERS = 100;
@@ -133,7 +140,9 @@ export class ClusterNodes {
       try {
         return resultOf((await this.#ask(host, request, ENTITY_MS)) as EntityResponse);
       } catch (error) {
-        if ((error as ManagementError).code !== "NO_MANAGEMENT" || host === hosts.at(-1)) throw error;
+        const outdated = explainOldHost(error, host, request);
+        const mayAskNext = outdated !== undefined || (error as ManagementError).code === "NO_MANAGEMENT";
+        if (!mayAskNext || host === hosts.at(-1)) throw outdated ?? error;
       }
     }
     return resultOf(await operateHere(this.#system, request));

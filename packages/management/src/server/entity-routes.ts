@@ -1,14 +1,16 @@
-import type { Repair } from "@rollcall/cluster/internal";
+import type { Repair, SendRepair } from "@rollcall/cluster/internal";
 import { requireAccess } from "../access/access.js";
 import { clientOf } from "../access/client.js";
 import { ManagementError } from "../management-error.js";
-import type { EntityReport, RepairReport } from "../reports.js";
+import type { EntityReport, RepairReport, SendRepairReport } from "../reports.js";
 import { type Route, readBody } from "./route.js";
 
-const REPAIRS: readonly (readonly [Repair, path: string, answers: string])[] = [
+const REPAIRS: readonly (readonly [Repair | SendRepair, path: string, answers: string])[] = [
   ["restart", "restart", 'stops { "type", "key" }, so that it is loaded again'],
   ["fireAlarm", "fire-alarm", 'sets { "type", "key", "alarm" } to now'],
   ["deleteAlarm", "delete-alarm", 'deletes { "type", "key", "alarm" }'],
+  ["deliverSend", "deliver-send", 'delivers { "type", "key", "send" } now, or again if it was rejected'],
+  ["dropSend", "drop-send", 'deletes { "type", "key", "send" }, which cannot be undone'],
   ["erase", "erase", 'deletes the state and the alarms of { "type", "key" }, which cannot be undone'],
 ];
 
@@ -40,7 +42,14 @@ export const ENTITY_ROUTES: readonly Route[] = [
   },
   ...REPAIRS.map(([operation, path, answers]): Route => {
     const isOfAlarm = path.endsWith("alarm");
-    const example = { type: "show", key: "premiere", ...(isOfAlarm && { alarm: "expire" }), force: false };
+    const isOfSend = operation === "dropSend" || operation === "deliverSend";
+    const example = {
+      type: "show",
+      key: "premiere",
+      ...(isOfAlarm && { alarm: "expire" }),
+      ...(isOfSend && { send: "ID" }),
+      force: false,
+    };
     return {
       method: "POST",
       path: `/entity/${path}`,
@@ -52,11 +61,15 @@ export const ENTITY_ROUTES: readonly Route[] = [
         const alarm = isOfAlarm ? text("alarm", body.alarm) : "";
         const { force = false } = body;
         if (typeof force !== "boolean") throw new ManagementError("INVALID_REQUEST", "force has to be true or false.");
-        const named = { type, key, repair: operation, ...(isOfAlarm && { alarm }) };
+        const send = isOfSend ? text("send", body.send) : "";
+        const named = isOfSend
+          ? { type, key, repair: operation, send }
+          : { type, key, repair: operation, ...(isOfAlarm && { alarm }) };
         note({ ...named, force });
-        const applied = (await nodes.operate({ operation, type, key, alarm, force })) === true;
+        const asked = isOfSend ? { operation, send } : { operation, alarm };
+        const applied = (await nodes.operate({ ...asked, type, key, force })) === true;
         note({ applied });
-        return { report: { ...named, applied } satisfies RepairReport };
+        return { report: { ...named, applied } satisfies RepairReport | SendRepairReport };
       },
     };
   }),

@@ -1,6 +1,8 @@
 import { DistributedActor, withOptions } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
+import { clusterMetrics } from "@rollcall/management";
 import { SimulatedCluster } from "@rollcall/testkit";
+import { Registry } from "prom-client";
 import { expect, it, onTestFinished } from "vitest";
 import type { ClusterReport } from "../../src/findings/cluster-report.js";
 import { entityFacts, REPAIRS } from "../../src/findings/entity-text.js";
@@ -33,7 +35,7 @@ async function bank() {
   return { clock: world.clock, node, other, options, wallets, findings };
 }
 
-it("the stuck sends of a type are one finding, until their receiver is hosted", async () => {
+it("the stuck sends of a type are one finding and a metric, until their receiver is hosted", async () => {
   const { clock, findings, node, options, other, wallets } = await bank();
   entities(node).proxy("vault", Wallet);
   for (const key of ["ada", "ada", "eve"]) await clock.settle(wallets.get(key).pay("vault", 1));
@@ -45,9 +47,12 @@ it("the stuck sends of a type are one finding, until their receiver is hosted", 
       command: "rollcall entity wallet ada",
     },
   ]);
+  const metrics = clusterMetrics(node, { registry: new Registry() });
+  expect(await metrics.text()).toMatch(/^rollcall_sends_stuck\{.*actor_type="wallet".* 2$/m);
   entities(other).host("vault", options());
   await clock.advance(45_000);
   expect(findings()).toEqual([]);
+  expect(await metrics.text()).not.toContain("rollcall_sends_stuck{");
 });
 
 it("a rejected send is a finding that names onSendFailed, and the entity shows it with lists and receipts", async () => {
@@ -58,7 +63,7 @@ it("a rejected send is a finding that names onSendFailed, and the entity shows i
   expect(entityFacts(await clock.settle(wallets.inspect("ada"))).slice(-3)).toEqual([
     ["Receipts", "1 idempotency key"],
     ["List", '"history": 1 entry'],
-    ["Sends", expect.stringMatching(/^1 rejected by wallet "bob".*credit.*negative amount/)],
+    ["Sends", expect.stringMatching(/^1 rejected by wallet "bob".*credit \(id .*negative amount/), expect.anything()],
   ]);
 });
 

@@ -22,7 +22,7 @@ export type Served = typeof served;
 
 const { lacksConfiguration, migrations = 0, readsUpToMigration, url } = readSetup<Setup>();
 
-class Show extends DistributedActor.with("book", "pay", "hold", "hang") {
+class Show extends DistributedActor.with("book", "pay", "hold", "hang", "cancel", "refund") {
   onActivate(): void {
     if (lacksConfiguration) throw new Error("PRICE_SERVICE is not set");
   }
@@ -42,6 +42,15 @@ class Show extends DistributedActor.with("book", "pay", "hold", "hang") {
 
   hang(): Promise<void> {
     return new Promise(() => {});
+  }
+
+  /** No node hosts the bank. */
+  cancel(customer: string): void {
+    for (const type of ["bank", "show"]) this.context.storage.send(this.context.entity<Show>(type, customer)).refund();
+  }
+
+  refund(): void {
+    throw Object.assign(new Error(`${this.context.key} has no account`), { expected: true });
   }
 
   onAlarm(): void {
@@ -65,6 +74,7 @@ const shows = entities(system).host("show", {
   readsUpToMigration,
   exposeValues: true,
 });
+entities(system).proxy("bank", Show);
 await system.cluster.joined();
 
 const counts = { made: 0, ended: 0, failed: 0 };
@@ -87,6 +97,7 @@ const served = {
     hotKey = key ?? undefined;
   },
   hold: (key: string, customer: string) => count(shows.get(key).hold(customer)),
+  cancel: (key: string, customer: string) => shows.get(key).cancel(customer),
   hang: (key: string) => count(shows.get(key).hang()),
   /** Books so many shows that each node hosts some of them. @returns how many of the calls have failed */
   async bookTour(): Promise<number> {

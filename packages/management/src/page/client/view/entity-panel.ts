@@ -1,5 +1,6 @@
+import type { PendingSends } from "@rollcall/cluster/actors";
 import { alarmText, entityFacts, REPAIRS, repairText } from "../../../findings/entity-text.js";
-import type { EntityReport, RepairReport } from "../../../reports.js";
+import type { EntityReport, RepairReport, SendRepairReport } from "../../../reports.js";
 import { type Access, RequestError } from "../net/access.js";
 import { byId, type Child, element, update } from "./dom.js";
 
@@ -24,9 +25,9 @@ export class EntityPanel {
     this.#access = access;
     const field = (id: string) => byId<HTMLInputElement>(id);
     document.addEventListener("click", ({ target }) => {
-      const { alarm, entity: key, repair, type } = (target as Element).closest("button")?.dataset ?? {};
+      const { alarm, entity: key, repair, send, type } = (target as Element).closest("button")?.dataset ?? {};
       if (type !== undefined && key !== undefined) this.#open({ type, key });
-      else if (repair !== undefined) this.#repair(repair, alarm);
+      else if (repair !== undefined) this.#repair(repair, alarm, send);
     });
     byId("look-up").addEventListener("submit", (event) => {
       event.preventDefault();
@@ -67,14 +68,22 @@ export class EntityPanel {
     if (withValues) update(byId("entity-json"), JSON.stringify(report.values ?? {}, undefined, 2));
   }
 
-  #repair(path: string, alarm: string | undefined): void {
-    const body = { ...(this.#named as Named), ...(alarm !== undefined && { alarm }) };
+  #repair(path: string, alarm: string | undefined, send: string | undefined): void {
+    const body = {
+      ...(this.#named as Named),
+      ...(alarm !== undefined && { alarm }),
+      ...(send !== undefined && { send }),
+    };
     const warning = REPAIRS.find((each) => each.path === path)?.warning?.(body);
     if (warning !== undefined && !confirm(warning)) return;
     const { checked: force } = byId<HTMLInputElement>("entity-force");
     void this.#attempt(async () => {
       const signal = AbortSignal.timeout(TIME_LIMIT_MS);
-      const report = await this.#access.post<RepairReport>(`entity/${path}`, { ...body, force }, signal);
+      const report = await this.#access.post<RepairReport | SendRepairReport>(
+        `entity/${path}`,
+        { ...body, force },
+        signal,
+      );
       update(byId("entity-json"));
       this.refresh();
       return repairText(report);
@@ -113,6 +122,15 @@ function failure(error: unknown): HTMLElement {
   );
 }
 
+/** An owner of an older release reports no ids, and cannot repair sends. */
+function sendButtons({ id, isRejected }: PendingSends): Child {
+  if (id === undefined) return undefined;
+  const button = (path: string, text: string) =>
+    element("button", { type: "button", "data-repair": path, "data-send": id }, text);
+  const deliver = button("deliver-send", isRejected ? "Deliver again" : "Deliver now");
+  return element("span", { class: "actions" }, deliver, button("drop-send", "Drop"));
+}
+
 function factsView(report: EntityReport): HTMLElement {
   const row = (key: string, name: string, ...content: Child[]) =>
     element(
@@ -133,7 +151,7 @@ function factsView(report: EntityReport): HTMLElement {
     return row(`alarm ${alarm.name}`, "Alarm", element("bdi", {}, `"${alarm.name}"`), ` ${alarmText(alarm)}`, buttons);
   });
   const facts = [...Map.groupBy(entityFacts(report), ([name]) => name).values()].flatMap((lines) =>
-    lines.map(([name, text], at) => row(`${name} ${at}`, name, text)),
+    lines.map(([name, text, sends], at) => row(`${name} ${sends?.id ?? at}`, name, text, sends && sendButtons(sends))),
   );
   return element("dl", {}, ...facts, ...alarms);
 }
