@@ -141,7 +141,7 @@ describe.skipIf(!chromium || !postgres)("the operator of three processes with on
     page.on("dialog", (dialog) => void (dialog.type() === "confirm" ? dialog.accept() : dialog.dismiss()));
     const press = (name: string) => page.getByRole("button", { name }).first().click();
     const outcome = () => page.locator("#entity-outcome").textContent();
-    await press("Open it here");
+    await page.locator('button[data-entity="gala"]', { hasText: "Open it here" }).first().click();
     await press("Deliver again");
     await page.getByLabel("Token of the node").fill(TOKEN);
     await press("Continue");
@@ -159,7 +159,7 @@ describe.skipIf(!chromium || !postgres)("the operator of three processes with on
     expect(await seats.run(drop)).toMatchObject({ code: 2 });
     expect(await seats.run(`${drop} --yes --json`)).toEqual({ code: 0, text: expect.stringContaining('"dropSend"') });
     expect(await seats.run(`${drop} --yes`)).toEqual({ code: 1, text: expect.stringContaining("has no send") });
-    await seats.explains();
+    expect((await seats.run("rollcall explain")).text).not.toContain("Sends from");
   });
 
   it("is told of an outage of the database as one problem, until it is back", async () => {
