@@ -47,7 +47,6 @@ export {
 } from "./ownership/slot-type.js";
 export type { TroubledKey } from "./repairs/actor-troubles.js";
 export * from "./repairs/entity-operations.js";
-export { repairSend } from "./repairs/send-repairs.js";
 export { afterFailure, afterInterruption } from "./retries/retry-policy.js";
 export { WorkLimit } from "./retries/work-limit.js";
 export type { JobLock, JobLock as LoneTenant, RecordChange } from "./storage/index.js";
@@ -56,6 +55,7 @@ export {
   formatState,
   inspectSections,
   parseState,
+  repairSend,
   type SetAlarm,
   UPKEEP_ALARM,
 } from "./storage/index.js";

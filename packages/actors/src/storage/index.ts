@@ -9,6 +9,7 @@ export type { StoredInstance } from "./instance/stored-instance.js";
 export { JobLock, type JobLockContext } from "./job-lock.js";
 export { NodeStorage } from "./node-storage.js";
 export type { RecordChange } from "./records/type-records.js";
+export { repairSend } from "./send-repairs.js";
 export { warnOfStoredHosts } from "./session/identity/store-agreement.js";
 export type { InheritedLock } from "./session/slot-locks.js";
 export { collectionOf, TypeStorage } from "./type-storage.js";

@@ -4,13 +4,14 @@ import type { StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../actor-error.js";
 import { titleOf } from "../actor-title.js";
 import type { PendingSends } from "../definition/actor-storage.js";
-import type { Channel, RejectedSend, Send } from "../storage/gate/section-forms.js";
-import { Sections, UPKEEP_ALARM } from "../storage/gate/sections.js";
-import { formatState, parseState, type StoredState } from "../storage/gate/stored-state.js";
-import { idOfHead } from "../storage/inspect-sections.js";
-import { pendingSends } from "../storage/sends/stuck-sends.js";
-import type { TypeStorage } from "../storage/type-storage.js";
-import type { SendRepair } from "./entity-operations.js";
+import type { Channel, RejectedSend, Send } from "./gate/section-forms.js";
+import { Sections, UPKEEP_ALARM } from "./gate/sections.js";
+import { formatState, parseState, type StoredState } from "./gate/stored-state.js";
+import { idOfHead } from "./inspect-sections.js";
+import { pendingSends } from "./sends/stuck-sends.js";
+import type { TypeStorage } from "./type-storage.js";
+
+type SendRepair = "dropSend" | "deliverSend";
 
 interface Request {
   readonly repair: SendRepair;
