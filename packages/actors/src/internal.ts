@@ -55,6 +55,7 @@ export {
   formatState,
   inspectSections,
   parseState,
+  repairSend,
   type SetAlarm,
   UPKEEP_ALARM,
 } from "./storage/index.js";
