@@ -82,8 +82,10 @@ describe("a replaced entry of a list", () => {
       const late = Promise.withResolvers<void>();
       world.wrap = (store) => ({
         ...store,
-        [method]: (ids: never[]) =>
-          ids.some(isPage) ? late.promise.then(() => world.store.connect()[method](ids)) : store[method](ids),
+        [method]: (ids: never[], request: never) =>
+          ids.some(isPage)
+            ? late.promise.then(() => world.store.connect()[method](ids, request))
+            : store[method](ids, request),
       });
       const { system } = await world.add();
       await world.run(box, fill(64));
