@@ -52,8 +52,11 @@ export { WorkLimit } from "./retries/work-limit.js";
 export type { JobLock, JobLock as LoneTenant, RecordChange } from "./storage/index.js";
 export {
   alarmOf,
+  beginRun,
+  forgetRuns,
   formatState,
   inspectSections,
+  interruptedRuns,
   parseState,
   repairSend,
   type SetAlarm,

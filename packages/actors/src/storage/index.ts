@@ -6,6 +6,7 @@ export { UPKEEP_ALARM } from "./gate/sections.js";
 export { alarmOf, formatState, LaterState, parseState, type SetAlarm } from "./gate/stored-state.js";
 export { inspectSections } from "./inspect-sections.js";
 export type { StoredInstance } from "./instance/stored-instance.js";
+export { beginRun, forgetRuns, interruptedRuns } from "./instance/stored-runs.js";
 export { JobLock, type JobLockContext } from "./job-lock.js";
 export { NodeStorage } from "./node-storage.js";
 export type { RecordChange } from "./records/type-records.js";

@@ -165,6 +165,11 @@ export class TypeStorage implements StoredType {
     return await this.#session?.inherit(this.#locks, slot, isFrom);
   }
 
+  /** When the store last showed that a node had ended without giving its slots back. */
+  get crashSeenAt(): number {
+    return this.#session?.crashSeenAt ?? -Infinity;
+  }
+
   /** @internal Whether this node has left its keys to other hosts. */
   get isCordoned(): boolean {
     return this.#session?.aside.has(this.#locks) === true;

@@ -5,7 +5,7 @@ import { queueMicrotask } from "@rollcall/core/internal";
 /** A crash counts against the workers that have started within this time before it, in milliseconds. */
 export const PROBATION_MS = 30_000;
 /** The workers that come to a host within this time after a crash start on probation, in milliseconds. */
-const WATCH_MS = 120_000;
+export const WATCH_MS = 120_000;
 /** How long a count is kept without news after its backoff, in milliseconds. */
 const KEPT_MS = 600_000;
 /** Number of workers that a host remembers, and that one message names. */

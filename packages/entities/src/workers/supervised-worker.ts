@@ -3,7 +3,10 @@ import { isActorError } from "@rollcall/cluster/actors";
 import {
   afterFailure,
   asRunOf,
+  beginRun,
   type Delivery,
+  forgetRuns,
+  interruptedRuns,
   type MissingWorker,
   type Resident,
   ResidentTask,
@@ -12,8 +15,9 @@ import {
   type TaskEnd,
   WorkLimit,
 } from "@rollcall/cluster/internal";
+import { wallTime } from "@rollcall/core";
 import { count, queueMicrotask } from "@rollcall/core/internal";
-import { type CrashCounts, PROBATION_MS } from "./crash-counts.js";
+import { type CrashCounts, PROBATION_MS, WATCH_MS } from "./crash-counts.js";
 import { FINISHED } from "./finished.js";
 import type { Roster } from "./roster.js";
 import type { StartQueue } from "./start-queue.js";
@@ -79,6 +83,8 @@ export class SupervisedWorker {
   #excused = 0;
   /** Whether the last run has returned `FINISHED`. */
   #hasFinished = false;
+  /** Whether an operator has ended the wait that its record demands. */
+  #isPardoned = false;
 
   /** @param failures on earlier hosts, whose backoff continues */
   constructor(supervision: Supervision, slot: Slot, name: string, failures: number) {
@@ -102,6 +108,7 @@ export class SupervisedWorker {
   /** An operator has stopped it, so its backoff ends. */
   repaired(): void {
     this.#supervision.crashes.forget(this.name);
+    this.#isPardoned = true;
     this.failures = this.#failuresHere = this.#excused = 0;
     if (this.state === "backoff") this.#enqueue();
   }
@@ -222,6 +229,7 @@ export class SupervisedWorker {
       invoke: (actor) => {
         const resident = this.#slot.residents.get(this.name) as Resident;
         if (resident.cell.isStopping) return this.#pause("starting", AGAIN_MS);
+        if (this.#waitsForRecord(resident)) return resident.passivate();
         this.#become("running");
         const run = (signal: AbortSignal) => this.#run(actor as unknown as Runnable, resident, signal);
         new ResidentTask(resident, run, (end) => this.#ended(resident, end));
@@ -236,6 +244,23 @@ export class SupervisedWorker {
     };
   }
 
+  /** Begins the wait that the crashes in its record demand. One crash is no reason to wait. */
+  #waitsForRecord({ stored }: Resident): boolean {
+    const { failures = 0, nextAt = 0 } = (stored && interruptedRuns(stored)) ?? {};
+    const delayMs = Math.ceil(nextAt - wallTime(this.#slot.host.services.node.clock));
+    const waits = failures > 1 && delayMs > 0 && !this.#isPardoned;
+    this.#isPardoned = false;
+    if (waits) this.#suspect(failures, delayMs);
+    return waits;
+  }
+
+  /** Whether the store shows a crash that no host remembers, as in a cluster of one node. */
+  get #followsUnseenCrash(): boolean {
+    const { crashes, group } = this.#supervision;
+    const seenAt = group.storage?.crashSeenAt ?? -Infinity;
+    return this.#now < seenAt + WATCH_MS && !crashes.watches(this.name, seenAt);
+  }
+
   /** The removal of a finished key is part of the task, so that a move of the slot waits for it. */
   async #run(actor: Runnable, { stored }: Resident, signal: AbortSignal): Promise<void> {
     const roster = this.#supervision.rosterOf(this.#slot);
@@ -243,6 +268,11 @@ export class SupervisedWorker {
     const onUncaught = (err: unknown) =>
       services.node.logger.error({ ...type.about(this.name), err }, "a worker has caused an uncaught error");
     this.#hasFinished = false;
+    if (stored !== undefined && (interruptedRuns(stored) !== undefined || this.#followsUnseenCrash)) {
+      await beginRun(stored, services.node);
+      if (signal.aborted) return;
+      this.#slot.host.later(PROBATION_MS, () => forgetRuns(stored));
+    }
     const result = await asRunOf({ services, name: this.name, onUncaught }, () => actor.run(signal));
     // A loop that the signal has ended reaches the same `return` as a loop that has done all its work.
     if (result !== FINISHED || signal.aborted) return;
@@ -258,6 +288,7 @@ export class SupervisedWorker {
   #ended(resident: Resident, { thrown, wasAborted }: TaskEnd): void {
     const { cell, stored } = resident;
     const { services, type } = this.#slot.host;
+    if (stored !== undefined) forgetRuns(stored);
     // It fails to write, or to send, after its store has.
     const lost = cell.hasEnded ? undefined : stored?.failure;
     if (wasAborted && thrown !== undefined && lost === undefined && !isAbortion(thrown.error)) {

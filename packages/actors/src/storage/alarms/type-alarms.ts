@@ -213,6 +213,7 @@ export class TypeAlarms {
   #suspect(name: string, interruptions: number): void {
     const key = this.#keyOf(name);
     if (interruptions < 2 || key === undefined) return;
+    this.#isUsed = true;
     // Beyond the latest time of the next attempt.
     const forMs = afterInterruption(interruptions, () => 1) + LAST_RETRY_MS;
     this.#context.node.suspected.tell({ type: this.#context.type.name, key, interruptions, forMs });

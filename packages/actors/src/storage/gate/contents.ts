@@ -1,8 +1,10 @@
 import { count } from "@rollcall/core/internal";
 import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/store";
+import type { Attempts } from "../../retries/retry-policy.js";
 import type { Stored } from "../../values/stored-values.js";
 import { costOf } from "../io/writer.js";
 import { DraftMap } from "./draft-map.js";
+import { isAttempts } from "./section-forms.js";
 import { Sections, UPKEEP_ALARM } from "./sections.js";
 import {
   alarmOf,
@@ -40,6 +42,8 @@ export class Contents {
   isDeferred = false;
   /** @internal Undefined until the actor uses lists, receipts or sends. */
   sections: Sections | undefined;
+  /** @internal Set while the run of a worker is on probation after a crash. Changed outside the draft. */
+  run: Attempts | undefined;
   readonly #ownMigrations: number;
   readonly #values = new DraftMap<StoredValue>();
   readonly #alarms = new DraftMap<SetAlarm>();
@@ -58,6 +62,7 @@ export class Contents {
     const parsed: StoredState = state === null ? { migrations, values: {} } : parseState(state);
     const { attempts, migrations: done, values } = parsed;
     this.sections = Sections.of(parsed, alarms);
+    if (isAttempts(parsed.run)) this.run = parsed.run as Attempts | undefined;
     const own = this.sections === undefined ? alarms : alarms.filter(({ name }) => name !== UPKEEP_ALARM);
     const isEmpty = own.length === 0 && Object.keys(values).length === 0 && !this.sections?.listNames.length;
     this.migrations = isEmpty ? migrations : done;
@@ -70,7 +75,7 @@ export class Contents {
     }
     for (const alarm of own) this.#alarms.load(alarm.name, alarmOf(alarm, attempts));
     this.#storedAttempts = state === null ? undefined : attempts === undefined ? "" : "unknown";
-    this.#areValuesChanged = isEmpty && state !== null && this.sections === undefined;
+    this.#areValuesChanged = isEmpty && state !== null && this.sections === undefined && this.run === undefined;
     for (const [name, stored] of Object.entries(values)) {
       const value = storedValue(name, stored);
       value.json = undefined;
@@ -106,7 +111,7 @@ export class Contents {
 
   /** @internal Whether the record needs neither a state nor alarms. */
   get isBare(): boolean {
-    return this.values.size + this.alarms.size === 0 && this.sections?.isEmpty !== false;
+    return this.values.size + this.alarms.size === 0 && this.sections?.isEmpty !== false && this.run === undefined;
   }
 
   /** @internal Whether the sections have changes that no commit has taken. */
@@ -225,6 +230,7 @@ export class Contents {
   /** Undefined if the record needs no state. With alarms alone, a state still has to say which migrations have run. */
   #attempts(): string | undefined {
     const { sealed } = this.#alarms;
+    if (this.run !== undefined) return `${formatAttempts(sealed)},"run":${JSON.stringify(this.run)}`;
     if (sealed.size > 0) return formatAttempts(sealed);
     return this.#values.sealed.size > 0 || this.sections?.isEmpty === false ? "" : undefined;
   }

@@ -91,7 +91,7 @@ const fields =
     value !== null &&
     Object.entries(checks).every(([name, check]) => check(Reflect.get(value, name)));
 
-const isAttempts: Check = (value) =>
+export const isAttempts: Check = (value) =>
   value === undefined || fields({ failures: whole, interruptions: whole, nextAt: whole })(value);
 const SEND = { method: text, args: list, at: whole, attempts: isAttempts };
 const POSITIONS = { start: whole, paged: whole, end: whole, firstPage: whole, nextPage: whole, swept: whole };

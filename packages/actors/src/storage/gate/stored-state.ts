@@ -26,6 +26,7 @@ export interface StoredState {
   readonly migrations: number;
   readonly values: Readonly<Record<string, Stored>>;
   readonly attempts?: unknown;
+  readonly run?: unknown;
 }
 
 /** A later program or release has written the state. */

@@ -13,7 +13,7 @@ import { runOnce } from "../once/run-once.js";
 import { reviveError } from "../once/stored-errors.js";
 import type { SendRules } from "./channel-delivery.js";
 import type { SendWork } from "./send-attempts.js";
-import { pendingSends } from "./stuck-sends.js";
+import { pendingSends, STUCK_MS } from "./stuck-sends.js";
 
 /** Passes a rejected send to `onSendFailed`. The send leaves the record with the last commit of that hook. */
 export class Compensation implements SendWork {
@@ -49,6 +49,7 @@ export class Compensation implements SendWork {
       returned: remove,
       threw: (error: unknown) => Promise.reject(error),
     };
+    const slow = this.#rules.clock.schedule(STUCK_MS, () => this.report("onSendFailed has not ended yet"));
     await new Promise((succeed, fail) => {
       if (this.#cell.isStopping) throw new Error("the sender has stopped");
       this.#cell.notify({
@@ -59,8 +60,9 @@ export class Compensation implements SendWork {
           inScope(scope, runOnce, scope as Turn, () => this.#call(actor, send), outcomes),
         succeed,
         fail,
+        abort: () => slow.cancel(),
       });
-    });
+    }).finally(() => slow.cancel());
     this.#rules.stuck.moved(this.#gate.name, pendingSends(send.to, [send], true));
   }
 

@@ -5,7 +5,7 @@ import type { PendingSends } from "../../definition/actor-storage.js";
 import type { Send } from "../gate/section-forms.js";
 
 /** A send that has failed is stuck from this age on. A report lasts so long beyond the next attempt. In milliseconds. */
-const STUCK_MS = 5_000;
+export const STUCK_MS = 5_000;
 const LASTS_MS = 60_000;
 const REMEMBERED = 1_000;
 

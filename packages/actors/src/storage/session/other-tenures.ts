@@ -43,6 +43,8 @@ export interface OtherTenuresContext {
  * or after its node has reported the end of the term.
  */
 export class OtherTenures {
+  /** @internal When this node last found a tenure that had expired, as after a crash. */
+  expiredAt = -Infinity;
   readonly #context: OtherTenuresContext;
   readonly #sightings = new Map<string, Sighting>();
   readonly #watchedAt = new Map<string, number>();
@@ -220,6 +222,7 @@ export class OtherTenures {
   /** Removes the records unless they were renewed meanwhile, so that no later renewal succeeds. @returns those that are gone */
   async #revoke(expired: readonly (readonly [string, Sighting])[]): Promise<string[]> {
     if (expired.length === 0) return [];
+    this.expiredAt = this.#now();
     const { records } = this.#context;
     const claimed = await records.claim(expired.map(([key]) => key));
     const removals = expired.flatMap(([key, sighting], at) => {

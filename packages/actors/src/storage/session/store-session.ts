@@ -262,6 +262,11 @@ export class StoreSession {
     this.#others.noteEnded(ended);
   }
 
+  /** @internal See `OtherTenures.expiredAt`. */
+  get crashSeenAt(): number {
+    return this.#others.expiredAt;
+  }
+
   /** @internal Whether the store does not respond, and no other host is known to reach it. */
   isUnavailableFor(owner: LockOwner): boolean {
     return this.tenure.isUnavailable && !this.aside.has(owner);

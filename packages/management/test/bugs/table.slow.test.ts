@@ -1,0 +1,4 @@
+import { bugTable } from "./table.js";
+
+bugTable(1, 3);
+bugTable(3, 3);
