@@ -20,10 +20,20 @@ export function hostWallets(
   type = "wallet",
   options: WalletOptions = {},
 ) {
-  const { DistributedActor, withOptions } = load<typeof Actors>(packages, "@rollcall/cluster/actors");
+  const { DistributedActor, replaceEntry, withOptions } = load<typeof Actors>(packages, "@rollcall/cluster/actors");
   const { entities } = load<typeof Entities>(packages, "@rollcall/entities");
 
-  class Wallet extends DistributedActor.with("add", "freeze", "keep", "note", "notes", "dropNotes", "order", "pay") {
+  class Wallet extends DistributedActor.with(
+    "add",
+    "freeze",
+    "keep",
+    "note",
+    "notes",
+    "dropNotes",
+    "blankNote",
+    "order",
+    "pay",
+  ) {
     add(amount: number): number {
       if (amount > 0 && this.context.storage.get("isFrozen")) throw new RangeError("the wallet is frozen");
       const balance = (this.context.storage.get<number>("balance") ?? 0) + amount;
@@ -56,6 +66,10 @@ export function hostWallets(
       const notes = this.context.storage.list("notes");
       if (keep === undefined) notes.delete();
       else notes.trim(keep);
+    }
+
+    blankNote(position: number): void {
+      replaceEntry(this.context.storage.list("notes"), position, "");
     }
 
     /** Costs 1, and ends in one of the ways that a receipt can store. */

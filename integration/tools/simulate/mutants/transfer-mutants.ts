@@ -105,7 +105,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: TRANSFER_RULES.noOrphan,
     fault: "an instance that was replaced writes a page",
     file: `${STORAGE}/lists/pages.ts`,
-    edits: [["await confirm();", ""]],
+    edits: [["await confirm();\n    await this.#commit(claimed", "await this.#commit(claimed"]],
   },
   {
     invariant: TRANSFER_RULES.noOrphan,

@@ -40,3 +40,23 @@ it("crashes that are more than 30 s apart delay no worker", async () => {
   expect([world.activeKeys, world.logged.filter(({ key }) => key !== undefined)]).toEqual([["0"], []]);
   await world.clock.advance(LEASE_MS);
 });
+
+it("the only host counts crashes in the store, until the worker is restarted and has run for 30 s", async () => {
+  await using world = new WorkerWorld({ count: 1, store: true });
+  const stored = () => world.store.read({ collection: "simulated/workers/pump", key: "0" })?.state ?? null;
+  let [node] = (await world.add(1)) as [WorkerNode];
+  expect(stored()).toBeNull();
+  for (let crashes = 0; crashes < 5; crashes++) {
+    await world.clock.until(() => world.active.length > 0, 120_000, "that the worker runs");
+    world.kill(node.system);
+    [node] = (await world.add(1)) as [WorkerNode];
+  }
+  await world.clock.advance(15_000);
+  expect(explained(node).missing).toMatchObject([{ key: "0", waitsFor: "backoff", failures: 4 }]);
+
+  await world.outcome(node.pumps.restart("0"));
+  await world.clock.advance(1_000);
+  expect([world.activeKeys, stored()]).toEqual([["0"], expect.stringContaining('"run"')]);
+  await world.clock.advance(31_000);
+  expect([world.activeKeys, stored()]).toEqual([["0"], null]);
+});
