@@ -6,6 +6,9 @@ import type { Behaviour, MethodTable } from "../definition/distributed-methods.j
 import type { Follower } from "../diagnosis/call-chains.js";
 import type { OutputScope } from "../interception/output-scope.js";
 
+/** The method of the call with which a sender asks again after a timeout. It may be waiting for its own send. */
+export const REPEATED_SEND = "a repeated send";
+
 /** Receives the result of a call. */
 export interface CallEnd {
   succeed(value: unknown): void;

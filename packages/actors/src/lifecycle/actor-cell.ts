@@ -176,7 +176,7 @@ export class ActorCell implements Work {
   get orphan(): Delivery | undefined {
     const { blocker } = this;
     const isBlocking = blocker !== undefined && this.#intake?.hasCalls === true && this.#intake.delayed === 0;
-    return isBlocking && blocker.isGivenUp !== false ? blocker : undefined;
+    return isBlocking && blocker.isGivenUp !== false && this.#intake?.hasNewCalls() ? blocker : undefined;
   }
 
   /** @internal The longest timeout of the calls in the mailbox. */

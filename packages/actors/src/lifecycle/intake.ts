@@ -1,7 +1,7 @@
 import type { Clock } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/core/internal";
 import { queueMicrotask } from "@rollcall/core/internal";
-import type { Delivery } from "../calls/delivery.js";
+import { type Delivery, REPEATED_SEND } from "../calls/delivery.js";
 import type { ActorGroup } from "./actor-group.js";
 import { hasWaitedLong, LoadShedder } from "./load-shedder.js";
 import { Mailbox } from "./mailbox.js";
@@ -56,6 +56,12 @@ export class Intake {
 
   longestTimeoutMs(): number {
     return [...(this.#mailbox ?? [])].reduce((longest, { timeoutMs = 0 }) => Math.max(longest, timeoutMs), 0);
+  }
+
+  /** Whether a call is in the mailbox, apart from the repetitions of sends. */
+  hasNewCalls(): boolean {
+    for (const { method } of this.#mailbox ?? []) if (method !== REPEATED_SEND) return true;
+    return false;
   }
 
   /** Number of calls that wait outside the mailbox, for room for their responses. */

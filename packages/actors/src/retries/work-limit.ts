@@ -6,9 +6,16 @@ import type { ActorServices } from "../lifecycle/actor-services.js";
 const MAX_TASKS = 256;
 /** Default of `hookTimeoutMs`. */
 const COUNTS_FOR_MS = 60_000;
+/** The part of the limit that the tasks for one actor may fill. */
+const SHARE_OF_TARGET = 1 / 4;
 
 /** Must not throw. Calls `release` when its work has ended; further calls do nothing. */
 export type Task = (release: () => void) => void;
+
+interface TaskType {
+  readonly name: string;
+  readonly hookTimeoutMs?: number | undefined;
+}
 
 interface Lane {
   readonly name: string;
@@ -30,6 +37,8 @@ export class WorkLimit {
   readonly #clock: Clock;
   readonly #max: number;
   readonly #lanes = new Map<string, Lane>();
+  /** By actor, the number of its tasks that are in lanes, and those that wait for a place there. */
+  readonly #targets = new Map<string, { entered: number; readonly waiting: Queue<() => void> }>();
   /** The deadlines of the tasks that count. */
   readonly #running = new Set<Timer>();
   #isProceeding = false;
@@ -49,8 +58,34 @@ export class WorkLimit {
     });
   }
 
-  /** Begins the task now or later, outside the caller's `AsyncLocalStorage` context. */
-  run(type: { readonly name: string; readonly hookTimeoutMs?: number | undefined }, kind: string, task: Task): void {
+  /**
+   * Begins the task now or later, outside the caller's `AsyncLocalStorage` context.
+   *
+   * @param target the actor for which the task waits. Such a task must call `release` exactly once
+   */
+  run(type: TaskType, kind: string, task: Task, target?: string): void {
+    if (target === undefined) this.#enter(type, kind, task);
+    else this.#enterInTurn(type, kind, task, target);
+  }
+
+  #enterInTurn(type: TaskType, kind: string, task: Task, target: string): void {
+    const turns = this.#targets.get(target) ?? { entered: 0, waiting: new Queue<() => void>() };
+    this.#targets.set(target, turns);
+    const leave = (release: () => void) => {
+      release();
+      turns.entered--;
+      turns.waiting.shift()?.();
+      if (turns.entered === 0) this.#targets.delete(target);
+    };
+    const enter = () => {
+      turns.entered++;
+      this.#enter(type, kind, (release) => task(() => leave(release)));
+    };
+    if (turns.entered < this.#max * SHARE_OF_TARGET) enter();
+    else turns.waiting.push(enter);
+  }
+
+  #enter(type: TaskType, kind: string, task: Task): void {
     const name = `${type.name} ${kind}`;
     const countsForMs = type.hookTimeoutMs ?? COUNTS_FOR_MS;
     const lane = this.#lanes.get(name) ?? { name, countsForMs, waiting: new Queue<Task>(), running: 0 };

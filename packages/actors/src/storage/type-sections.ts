@@ -69,8 +69,12 @@ export class TypeSections implements SectionRules {
     return this.#shared.node.newId();
   }
 
-  limit(kind: string, task: Task): void {
-    WorkLimit.of(this.#group.services).run(this.#group.type, kind, task);
+  get callTimeoutMs(): number {
+    return this.#group.services.node.settings.callTimeoutMs;
+  }
+
+  limit(kind: string, task: Task, target?: string): void {
+    WorkLimit.of(this.#group.services).run(this.#group.type, kind, task, target);
   }
 
   context(): CallContext | undefined {

@@ -63,6 +63,27 @@ describe("the retry policy", () => {
     expect(runs).toBe(8);
   });
 
+  it("does not give a slow receiver up for the repetitions of its own send", async () => {
+    await using world = new StoredWorld();
+    let runs = 0;
+    const node = await world.add();
+    await send(world, node, () => sleep(world.clock, 200_000 + runs++));
+    await world.clock.advance(300_000);
+    expect([runs, stuckOf(node) ?? []]).toEqual([1, []]);
+  });
+
+  it("does not take a receiver that throws after the timeout for one that crashes", async () => {
+    await using world = new StoredWorld({ retrySends: true });
+    let isMended = false;
+    const node = await world.add();
+    await send(world, node, () => isMended || sleep(world.clock, 10_000).then(refuse));
+    await world.clock.advance(600_000);
+    expect(stuckOf(node)).toMatchObject([{ problem: expect.stringContaining("closed") }]);
+    isMended = true;
+    await world.clock.advance(80_000);
+    expect(stuckOf(node) ?? []).toEqual([]);
+  });
+
   it("lets an alarm back off whose actor cannot start", async () => {
     await using world = new StoredWorld({ idleMs: 500 });
     await world.run((await world.add()).boxes.get("a"), (storage) => storage.setAlarm("ring", world.now + 3_000));
@@ -91,6 +112,31 @@ describe("the retry policy", () => {
 });
 
 describe("maxBackgroundTasks", () => {
+  it("is not filled by the sends to one slow receiver", async () => {
+    await using world = new StoredWorld({}, withActors({ maxBackgroundTasks: 8 }));
+    const node = await world.add();
+    const slow = world.script(() => sleep(world.clock, 500));
+    for (const key of keysUpTo(40))
+      await world.run(node.boxes.get(key), (storage) => storage.send(node.boxes.get("slow")).run(slow));
+    let runs = 0;
+    await send(world, node, () => runs++);
+    await world.clock.advance(200);
+    expect(runs).toBe(1);
+    await world.clock.advance(30_000);
+  });
+
+  it("lets a new alarm pass a backlog of alarms that keep failing", async () => {
+    await using world = new StoredWorld({}, withActors({ maxBackgroundTasks: 2 }));
+    const { boxes } = await world.add();
+    const ring = (key: string) => world.run(boxes.get(key), (storage) => storage.setAlarm("ring", world.now));
+    world.onAlarm = () => sleep(world.clock, 2_000).then(refuse);
+    for (const key of keysUpTo(20)) await ring(key);
+    await world.clock.advance(25_000);
+    await ring("new");
+    await world.clock.advance(2_500);
+    expect(JSON.stringify(world.fired)).toContain("new");
+  });
+
   it.each(["alarm", "worker's start", ...HANDLERS])("counts each %s, and holds up no call", async (kind) => {
     await using world = new StoredWorld({}, withActors({ maxBackgroundTasks: 5 }));
     const node = await world.add();

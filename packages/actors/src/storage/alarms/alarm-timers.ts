@@ -57,6 +57,8 @@ export class AlarmTimers {
   readonly #due = new Queue<Entry>();
   /** Due actors that run. They need no room, so they do not wait behind those that do. */
   readonly #dueRunning = new Queue<Entry>();
+  /** Due actors whose alarms have failed. The other alarms do not wait behind them. */
+  readonly #dueAgain = new Queue<Entry>();
   /** The actors that are being woken, and may still need room. */
   readonly #waking = new Set<Entry>();
   /** The queues whose first actor waits for the node's limit. */
@@ -126,7 +128,8 @@ export class AlarmTimers {
       // Timers do not follow the calendar exactly.
       entry.timer = wallTime(clock) < nextAt ? schedule() : undefined;
       if (entry.timer !== undefined) return;
-      (this.#context.isCrowded() && this.#context.runs(name) ? this.#dueRunning : this.#due).push(entry);
+      const queue = nextAt > at ? this.#dueAgain : this.#due;
+      (this.#context.isCrowded() && this.#context.runs(name) ? this.#dueRunning : queue).push(entry);
       this.#proceed();
     };
     const entry: Entry = { name, at, timer: schedule(), failures, isListed };
@@ -148,7 +151,8 @@ export class AlarmTimers {
   #proceed(): void {
     this.#ask(this.#dueRunning, "alarms of running actors");
     this.#ask(this.#due, "alarms");
-    if (this.#isStopped || this.#due.length + this.#dueRunning.length === 0) return;
+    this.#ask(this.#dueAgain, "repeated alarms");
+    if (this.#isStopped || this.#due.length + this.#dueRunning.length + this.#dueAgain.length === 0) return;
     this.#pause ??= this.#context.clock.schedule(this.#context.quietMs() || COUNT_EVERY_MS, () => {
       this.#pause = undefined;
       for (const entry of this.#waking) if (this.#context.runs(entry.name)) this.#waking.delete(entry);

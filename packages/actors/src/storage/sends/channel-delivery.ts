@@ -1,5 +1,6 @@
 import { isActorError, isPassedOn, isSafeToRepeat } from "../../actor-error.js";
 import { entityOf } from "../../actor-title.js";
+import { REPEATED_SEND } from "../../calls/delivery.js";
 import { explainOldReceiver, type SendOptions } from "../../calls/once.js";
 import type { StoredCallOptions, Target } from "../../definition/reference.js";
 import type { ActorCall } from "../../interception/call-channels.js";
@@ -21,31 +22,34 @@ const WINDOW_MS = 100;
 
 export interface SendRules extends RetryRules {
   readonly stuck: StuckSends;
+  readonly callTimeoutMs: number;
   /** @throws ActorError if this node cannot call the type */
   targetOf(receiver: string): Target;
   warn(actor: string, message: string, details: object): void;
 }
 
 /** Asks for a ticket, or closes a channel. Interceptors do not see that, because no method of the program runs. */
-function control(target: Target, closes: string | null): Promise<unknown> {
+function control(target: Target, closes: string | null, name = "a send"): Promise<unknown> {
   const options: SendOptions = { once: { closes } };
-  return target.call("a send", [], options, {} as ActorCall);
+  return target.call(name, [], options, {} as ActorCall);
 }
 
 /** Delivers the sends of one instance to one receiver. */
 export class ChannelDelivery implements SendWork {
   readonly kind: string;
+  readonly target: string;
   readonly #gate: OutputGate;
   readonly #rules: SendRules;
-  readonly #to: string;
   readonly #onAmended: () => void;
   #ticket: Ticket | undefined;
+  /** The instance of the receiver at which the next send has timed out. */
+  #timedOutAt: string | undefined;
   #window = WINDOW.first;
 
   constructor(gate: OutputGate, rules: SendRules, to: string, onAmended: () => void) {
     this.#gate = gate;
     this.#rules = rules;
-    this.#to = to;
+    this.target = to;
     this.kind = `sends to ${entityOf(to)?.type ?? to}`;
     this.#onAmended = onAmended;
   }
@@ -58,13 +62,13 @@ export class ChannelDelivery implements SendWork {
     const noted = (channel: Channel) => channel.queue.with(0, { ...(channel.queue[0] as Send), attempts });
     this.#gate.contents
       .useSections()
-      .sends.amend(this.#to, (channel) => channel && { ...channel, queue: noted(channel) });
+      .sends.amend(this.target, (channel) => channel && { ...channel, queue: noted(channel) });
   }
 
   async attempt(): Promise<void> {
-    const target = this.#rules.targetOf(this.#to);
+    const target = this.#rules.targetOf(this.target);
     const hadTicket = this.#ticket !== undefined;
-    this.#ticket ??= (await control(target, null)) as Ticket;
+    this.#ticket ??= (await control(target, null, this.#timedOutAt && REPEATED_SEND)) as Ticket;
     const channel = this.#channel() as Channel;
     // After the ticket: see `Receiver`.
     await this.#gate.durable();
@@ -86,7 +90,15 @@ export class ChannelDelivery implements SendWork {
   /** A crash that is noticed late looks like a timeout. Without a ticket, no send was under way. */
   isInterruption(error: unknown): boolean {
     if (!isActorError(error) || isSafeToRepeat(error) || isPassedOn(error)) return false;
-    return error.code === "NODE_DOWN" || (error.code === "TIMED_OUT" && this.#ticket !== undefined);
+    if (error.code !== "TIMED_OUT" || this.#ticket === undefined) return error.code === "NODE_DOWN";
+    const isSlow = this.#isSlow;
+    [this.#timedOutAt] = this.#ticket;
+    return !isSlow;
+  }
+
+  /** Whether the receiver has survived an attempt that timed out. */
+  get #isSlow(): boolean {
+    return this.#ticket !== undefined && this.#ticket[0] === this.#timedOutAt;
   }
 
   report(error: unknown): void {
@@ -94,16 +106,17 @@ export class ChannelDelivery implements SendWork {
     this.#ticket = undefined;
     this.#window = 1;
     if (queue === undefined) return;
-    const pending = pendingSends(this.#to, queue, false);
+    const pending = pendingSends(this.target, queue, false);
     this.#rules.stuck.failed(this.#gate.name, pending, explainOldReceiver(error), queue[0]?.attempts?.nextAt);
   }
 
   #channel(): Channel | undefined {
-    return this.#gate.contents.sections?.sends.sealedOf(this.#to);
+    return this.#gate.contents.sections?.sends.sealedOf(this.target);
   }
 
   async #send(target: Target, { done, id, queue }: Channel, ticket: Ticket) {
-    const { clock } = this.#rules;
+    const { callTimeoutMs, clock } = this.#rules;
+    const patience = this.#isSlow && { timeoutMs: Math.max(callTimeoutMs, LAST_RETRY_MS) };
     let firstAt: number | undefined;
     const calls = queue.slice(0, this.#window).map(async ({ args, context, method }, at) => {
       const once = { channel: id, number: done + 1 + at, done, ticket };
@@ -112,7 +125,7 @@ export class ChannelDelivery implements SendWork {
         const refused: SendOptions = { once: { ...once, refusal: storeError(this.#rules, error) } };
         return target.call("a send that an interceptor has refused", [], refused, {} as ActorCall);
       };
-      const options: SendOptions & StoredCallOptions = { once, stored: { context, onRefused } };
+      const options: SendOptions & StoredCallOptions = { once, stored: { context, onRefused }, ...patience };
       const given = decode(this.#rules, this.#gate.name, `the arguments of ${method}`, args) as unknown[];
       const response = await target.call(method, given, options);
       firstAt ??= clock.now();
@@ -129,20 +142,21 @@ export class ChannelDelivery implements SendWork {
   /** A send counts as one call when its outcome is known. A rejection travels as a result, but is an error. */
   #count(target: Target, { method }: Send, response: SendResponse): void {
     const tally = target.tallyOf?.(method);
-    if (typeof response === "object") tally?.failed(this.#to, this.#errorOf(response), false);
+    if (typeof response === "object") tally?.failed(this.target, this.#errorOf(response), false);
     else tally?.succeeded();
   }
 
   #errorOf({ error }: Rejection): unknown {
     try {
-      return reviveError(this.#rules, this.#to, error);
+      return reviveError(this.#rules, this.target, error);
     } catch (undecodable) {
       return undecodable;
     }
   }
 
   #acknowledge({ done, id, queue }: Channel, responses: readonly SendResponse[]): void {
-    const to = this.#to;
+    const to = this.target;
+    this.#timedOutAt = undefined;
     const isOver = this.#channel()?.queue.length === responses.length;
     // Sends that are only in the draft get a new channel.
     const next = isOver ? { id: this.#rules.newId(), done: 0 } : { id, done: done + responses.length };

@@ -13,13 +13,15 @@ const ROUNDING = 1 / 8;
 export interface RetryRules extends SharedRules {
   readonly random: Random;
   /** See `WorkLimit.run`. */
-  limit(kind: string, task: Task): void;
+  limit(kind: string, task: Task, target?: string): void;
 }
 
 /** The deliveries to one receiver, or the compensation of one send. */
 export interface SendWork {
   /** Names its lane in the node's limit. */
   readonly kind: string;
+  /** The actor for which it waits, if that is another one. */
+  readonly target?: string;
   /** The send whose turn it is. Undefined if the work is done. */
   next(): Send | undefined;
   /** Amends that send. */
@@ -75,7 +77,7 @@ export class SendAttempts {
       pauseMs: () => (work.next()?.attempts?.nextAt ?? 0) - wallTime(this.#rules.clock),
       step: async () => {
         const kind = work.next()?.attempts === undefined ? work.kind : `repeated ${work.kind}`;
-        const release = await new Promise<() => void>((begin) => this.#rules.limit(kind, begin));
+        const release = await new Promise<() => void>((begin) => this.#rules.limit(kind, begin, work.target));
         await this.#attempt(work).finally(release);
       },
       failed: (error) => work.report(error),
