@@ -135,6 +135,8 @@ describe("maxBackgroundTasks", () => {
     await ring("new");
     await world.clock.advance(2_500);
     expect(JSON.stringify(world.fired)).toContain("new");
+    world.onAlarm = undefined;
+    await world.clock.advance(3_000);
   });
 
   it.each(["alarm", "worker's start", ...HANDLERS])("counts each %s, and holds up no call", async (kind) => {

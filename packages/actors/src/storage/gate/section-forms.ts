@@ -45,8 +45,8 @@ export interface Send {
   readonly args: Stored;
   readonly at: number;
   readonly context?: CallContext;
-  /** Those of its delivery, or of its compensation once it is rejected. */
-  readonly attempts?: Attempts | undefined;
+  /** Those of its delivery, or of its compensation once it is rejected. `timedOutAt` is an instance of the receiver. */
+  readonly attempts?: (Attempts & { readonly timedOutAt?: string | undefined }) | undefined;
 }
 
 /** The sends to one receiver. The first of the queue has the number `done + 1`. */

@@ -52,6 +52,7 @@ export class ChannelDelivery implements SendWork {
     this.target = to;
     this.kind = `sends to ${entityOf(to)?.type ?? to}`;
     this.#onAmended = onAmended;
+    this.#timedOutAt = this.next()?.attempts?.timedOutAt;
   }
 
   next(): Send | undefined {
@@ -59,6 +60,8 @@ export class ChannelDelivery implements SendWork {
   }
 
   note(attempts: Attempts): void {
+    // `SendAttempts` knows a running attempt by its identity.
+    Object.assign(attempts, { timedOutAt: this.#timedOutAt });
     const noted = (channel: Channel) => channel.queue.with(0, { ...(channel.queue[0] as Send), attempts });
     this.#gate.contents
       .useSections()
