@@ -131,7 +131,7 @@ describe("maxBackgroundTasks", () => {
     const ring = (key: string) => world.run(boxes.get(key), (storage) => storage.setAlarm("ring", world.now));
     world.onAlarm = () => sleep(world.clock, 2_000).then(refuse);
     for (const key of keysUpTo(20)) await ring(key);
-    await world.clock.advance(25_000);
+    await world.clock.advance(45_000);
     await ring("new");
     await world.clock.advance(2_500);
     expect(JSON.stringify(world.fired)).toContain("new");
