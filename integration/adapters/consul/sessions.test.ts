@@ -158,7 +158,11 @@ describe.skipIf(!consul)("a session with Consul", { concurrent: true }, () => {
     // The server waits for a leader longer than a lookup does.
     for (const consistency of ["default", "stale"] as const) {
       await using discovery = consulDiscovery({ service: SERVICE, url: `http://127.0.0.1:${port}`, consistency });
-      await expect(discovery.lookup()).rejects.toMatchObject({ code: "TIMED_OUT", retryable: true });
+      await expect(discovery.lookup()).rejects.toMatchObject({
+        code: "UNAVAILABLE",
+        retryable: true,
+        message: expect.stringContaining("no leader"),
+      });
     }
   });
 

@@ -84,7 +84,7 @@ describe("a replaced entry of a list", () => {
         ...store,
         [method]: (ids: never[], request: never) =>
           ids.some(isPage)
-            ? late.promise.then(() => world.store.connect()[method](ids, request))
+            ? late.promise.then<unknown>(() => world.store.connect()[method](ids, request))
             : store[method](ids, request),
       });
       const { system } = await world.add();
