@@ -245,8 +245,8 @@ export class JobRunner {
     return this.#running.size >= (!overlap ? 1 : guarantee === "at-least-once" ? MAX_UNFINISHED : MAX_RUNS);
   }
 
-  /** A run that is lost again and again may be what ends its process, so it is repeated ever later. */
-  get #repeatsAt(): number {
+  /** A run that is lost again and again may be what ends its process, so the next run begins ever later. */
+  get #resumesAt(): number {
     const { endedAt = 0, lostAgain = 0 } = this.#context.history.last ?? {};
     const isPlausible = endedAt <= wallTime(this.#context.clock) + MAX_AHEAD_MS;
     return lostAgain > 0 && isPlausible ? endedAt + afterInterruption(lostAgain - 1, () => 0) : 0;
@@ -276,7 +276,7 @@ export class JobRunner {
     }
     const next = this.#again[0] ?? times.after(this.#after);
     if (next === undefined) return;
-    const dueAt = this.#again.length > 0 ? Math.max(next, this.#repeatsAt) : next;
+    const dueAt = Math.max(next, this.#resumesAt);
     if (dueAt > now) {
       this.#isBehind = false;
       this.#timer = clock.schedule(Math.min(dueAt - now, LOOK_AGAIN_MS), this.#tick);

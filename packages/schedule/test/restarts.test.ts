@@ -62,3 +62,16 @@ describe("a schedule in a cluster whose nodes restart", () => {
     expect(world.logged).toContain("a scheduled job did not end after its signal aborted. It does not run again");
   });
 });
+
+it("a job that ends its process runs ever later, also with the default guarantee", async () => {
+  await using world = new JobWorld("* * * * * *", { store: true }, { backend: true });
+  world.work = () => new Promise(() => {});
+  await world.startHosts(1);
+  for (const until = world.clock.now() + 300_000; world.clock.now() < until; await world.clock.advance(1_000)) {
+    const host = world.runs.at(-1)?.on;
+    if (host === undefined || !world.isRunning(host)) continue;
+    world.kill(host);
+    await world.startHosts(1);
+  }
+  expect(world.runs).toHaveLength(6);
+});
