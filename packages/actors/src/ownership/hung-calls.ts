@@ -1,6 +1,10 @@
 import type { Delivery } from "../calls/delivery.js";
 import type { Resident, ResidentHost } from "./resident.js";
 
+/** Number of actors whose raised limits are kept, and the highest factor. */
+const REMEMBERED = 10_000;
+const MOST_FACTOR = 64;
+
 /**
  * Frees the actors of one type from methods and handlers that never end. A call hangs if no caller waits for it, and other
  * calls wait behind it. It is reported after the default timeout of a call, and given up after `hookTimeoutMs`.
@@ -10,6 +14,8 @@ export class HungCalls {
   /** The actors that have a timer. */
   readonly #watched = new WeakSet<Resident>();
   readonly #reported = new WeakSet<Delivery>();
+  /** By actor. A task may only be slow, and would never end if each attempt got the same time. */
+  readonly #factors = new Map<string, number>();
   #warnedAt = -Infinity;
 
   constructor(host: ResidentHost) {
@@ -20,8 +26,7 @@ export class HungCalls {
   watch(resident: Resident | undefined): void {
     const call = resident?.cell.orphan;
     if (resident === undefined || call === undefined || this.#watched.has(resident)) return;
-    const { hookTimeoutMs } = this.#host;
-    const dueMs = this.#reported.has(call) ? hookTimeoutMs : this.#reportMs;
+    const dueMs = this.#reported.has(call) ? this.#limitMs(resident, call) : this.#reportMs;
     this.#watched.add(resident);
     this.#host.later(Math.max(1, dueMs - (resident.cell.runningMs ?? 0)), () => {
       this.#watched.delete(resident);
@@ -34,13 +39,23 @@ export class HungCalls {
     return Math.min(this.#host.services.node.settings.callTimeoutMs, this.#host.hookTimeoutMs);
   }
 
+  #limitMs(resident: Resident, call: Delivery): number {
+    return this.#host.hookTimeoutMs * (isTask(resident, call) ? (this.#factors.get(resident.name) ?? 1) : 1);
+  }
+
+  #raiseLimit({ name }: Resident): void {
+    this.#factors.set(name, Math.min(2 * (this.#factors.get(name) ?? 1), MOST_FACTOR));
+    if (this.#factors.size > REMEMBERED) this.#factors.delete(this.#factors.keys().next().value as string);
+  }
+
   #judge(resident: Resident, call: Delivery): void {
-    const { hookTimeoutMs, protocol, services, type } = this.#host;
+    const { protocol, services, type } = this.#host;
     const { clock, logger } = services.node;
     const { runningMs = 0 } = resident.cell;
     // Without a store, the only copy of its state would be lost. An operator has to decide that.
     const mayGiveUp = !resident.holdsState || type.storage?.store !== undefined;
-    if (mayGiveUp && runningMs >= hookTimeoutMs) {
+    if (mayGiveUp && runningMs >= this.#limitMs(resident, call)) {
+      if (isTask(resident, call)) this.#raiseLimit(resident);
       call.abort?.();
       resident.abandon();
       return;
@@ -57,4 +72,9 @@ export class HungCalls {
     this.#reported.add(call);
     if (mayGiveUp) this.watch(resident);
   }
+}
+
+/** Whether the node repeats the work: an alarm, a compensation or a send. */
+function isTask({ stored }: Resident, { isPersonal }: Delivery): boolean {
+  return isPersonal === true || stored?.isReceiving === true;
 }

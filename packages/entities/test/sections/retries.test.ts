@@ -84,6 +84,21 @@ describe("the retry policy", () => {
     expect(stuckOf(node) ?? []).toEqual([]);
   });
 
+  it.each(["alarm", "send"])("lets a slow %s end although its key is polled", async (kind) => {
+    await using world = new StoredWorld();
+    const node = await world.add();
+    const box = node.boxes.get("to a");
+    let runs = 0;
+    const slow = () => sleep(world.clock, 90_000 + runs++);
+    world.onAlarm = slow;
+    await (kind === "send" ? send(world, node, slow) : world.run(box, (storage) => storage.setAlarm("a", world.now)));
+    for (let polls = 0; polls < 20; polls++) {
+      void Promise.allSettled([box.run(world.script(() => {}))]);
+      await world.clock.advance(20_000);
+    }
+    expect(runs).toBe(2);
+  });
+
   it("lets an alarm back off whose actor cannot start", async () => {
     await using world = new StoredWorld({ idleMs: 500 });
     await world.run((await world.add()).boxes.get("a"), (storage) => storage.setAlarm("ring", world.now + 3_000));

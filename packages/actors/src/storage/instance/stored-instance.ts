@@ -88,6 +88,11 @@ export class StoredInstance extends OutputGate implements CellStorage {
     return this.#upkeep;
   }
 
+  /** @internal */
+  get isReceiving(): boolean {
+    return this.#upkeep?.isReceiving === true;
+  }
+
   /** @internal @returns whether the alarm of the sections was due */
   wakeUpkeep(): boolean {
     return this.contents.sections !== undefined && this.failure === undefined && this.upkeep.wake();

@@ -64,6 +64,11 @@ export class Upkeep {
     return once.closes === null ? this.#receiver.ticket() : this.#receiver.close(once.closes);
   }
 
+  /** Whether the method of a send runs. */
+  get isReceiving(): boolean {
+    return this.#receiver?.isReceiving === true;
+  }
+
   holdsCalls(): boolean {
     return this.#pager.holdsCalls();
   }

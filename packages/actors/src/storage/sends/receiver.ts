@@ -34,11 +34,16 @@ export class Receiver {
   /** When the latest channels were closed, and how many earlier ones there were. */
   readonly #closed = new Map<string, number>();
   #forgotten = 0;
+  #lastTurn: Turn | undefined;
 
   constructor(gate: OutputGate, rules: ReceiverRules) {
     this.#gate = gate;
     this.#rules = rules;
     this.#id = rules.newId();
+  }
+
+  get isReceiving(): boolean {
+    return this.#lastTurn?.isOver === false;
   }
 
   ticket(): Ticket {
@@ -73,6 +78,7 @@ export class Receiver {
   }
 
   #run(turn: Turn, sent: SentCall, method: string, run: () => unknown): unknown {
+    this.#lastTurn = turn;
     let effects: Omit<Rejection, "error"> = { isPartial: false };
     const reject = (error: unknown) => this.#store(sent, { error: storeError(this.#rules, error), ...effects });
     const refuse = () => {
