@@ -83,13 +83,18 @@ export class SteadyFaults {
     this.#registers.isReadOnly = true;
     await clock.advance(8_000);
     this.#store.cutOff([victim.host]);
-    await clock.advance(3_000);
+    // At once, because a node that has heard of a working member gives its keys away when it wakes.
     const others = world.running.filter((node) => node !== victim).map(({ host }) => host);
     network.partition([victim.host], others);
+    await clock.advance(3_000);
     void world.pause(victim, 20_000);
     this.#registers.isReadOnly = false;
-    await clock.advance(20_500);
+    await clock.advance(19_000);
+    // A write would fail, and end the instance before a read could be stale.
+    this.#registers.isReadOnly = true;
+    await clock.advance(1_050);
     await this.#confirmed([victim], read);
+    this.#registers.isReadOnly = false;
   }
 
   async #outage(): Promise<void> {

@@ -43,7 +43,10 @@ export function makeStoredPlan(seed: number, focus?: string): StoredPlan {
   const only = all.find((step) => describe(step) === focus);
   if (focus !== undefined && focus !== ISOLATED_PAUSE && only === undefined)
     throw new Error(`There is no step "${focus}".`);
-  const events = Array.from({ length: STEPS }, (): Step => only ?? [pick(random, EVENTS), pick(random, STORE_FAULTS)]);
+  const events = Array.from(
+    { length: focus === ISOLATED_PAUSE ? 0 : STEPS },
+    (): Step => only ?? [pick(random, EVENTS), pick(random, STORE_FAULTS)],
+  );
   const told = events.map(describe);
   const steady = focus === ISOLATED_PAUSE ? focus : pick(random, STEADY_FAULTS);
   const hasPeek = random() < 0.75;
