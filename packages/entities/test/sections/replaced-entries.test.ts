@@ -99,4 +99,30 @@ describe("a replaced entry of a list", () => {
       expect(await world.run(box, all)).toEqual(texts(64).with(3, ""));
     },
   );
+
+  it("is not overwritten by a former owner whose claim of the page arrives late", async () => {
+    await using world = new StoredWorld();
+    const box = (await world.add()).boxes.get("a");
+    await world.run(box, fill(64));
+    await world.clock.advance(1_000);
+    const late = Promise.withResolvers<void>();
+    world.wrap = (store) => ({
+      ...store,
+      claim: async (ids, request) => {
+        if (ids.some(isPage)) await late.promise;
+        return await store.claim(ids, request);
+      },
+    });
+    await world.add();
+    await world.add();
+    await world.run(box, (storage) => replaceEntry(storage.list("log"), 3, "earlier"));
+    world.wrap = (store) => store;
+    await world.add();
+    await world.run(box, (storage) => replaceEntry(storage.list("log"), 3, "later"));
+    await world.clock.advance(100);
+    late.resolve();
+    await world.clock.advance(1_000);
+    expect(await bytesOf(world)).not.toContain("earlier");
+    expect(await world.run(box, all)).toEqual(texts(64).with(3, "later"));
+  });
 });
