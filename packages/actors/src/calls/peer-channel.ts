@@ -16,6 +16,7 @@ import { Outgoing, type OutgoingListener } from "../wire/outgoing.js";
 import { FRAME_HEADER_BYTES, type Position, positionOf } from "../wire/records.js";
 import { type CallDetails, fromFailure, fromUnreadable } from "./call-errors.js";
 import type { CalledActors, Delivery } from "./delivery.js";
+import { explainMissingMethod } from "./missing-method.js";
 import { ONCE_MARK, onceOf } from "./once.js";
 import type { OutgoingTotals } from "./outgoing-totals.js";
 import { type CallSender, type PendingCall, PendingCalls } from "./pending-calls.js";
@@ -188,7 +189,7 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
       this.#context.onUndecodable(this.peer, value.why);
       if (call !== undefined) this.pending.reject(call, fromUnreadable(value, call));
     } else if (call === undefined) this.#context.onLateAnswer(this.peer, number);
-    else if (isFailure) this.pending.reject(call, fromFailure(value, call));
+    else if (isFailure) this.pending.reject(call, explainMissingMethod(fromFailure(value, call), call, this.#context));
     else call.succeed(value);
   }
 
