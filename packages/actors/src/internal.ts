@@ -31,6 +31,7 @@ export type { OwnershipMachineContext, OwnershipPhase } from "./ownership/machin
 export { MovingCalls, type MovingPlace, MovingTarget } from "./ownership/moving-calls.js";
 export { Ownership } from "./ownership/ownership.js";
 export { OwnershipMachine } from "./ownership/ownership-machine.js";
+export { Probation, type ProbationChecks } from "./ownership/probation.js";
 export { noteUse, type Resident } from "./ownership/resident.js";
 export { ResidentTask, type TaskEnd } from "./ownership/resident-task.js";
 export type { Slot } from "./ownership/slot.js";

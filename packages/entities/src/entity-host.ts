@@ -4,6 +4,7 @@ import type { EntityHostExplanation } from "@rollcall/cluster/internal";
 import {
   Candidacy,
   type Delivery,
+  hostsKey,
   methodTable,
   type Ownership,
   type Slot,
@@ -77,7 +78,10 @@ export class EntityHost {
     });
     this.#supervisor = supervise?.(this.group);
     const idle = new IdleEntities(this.group, idleMs, maxLive);
-    const candidacy = new Candidacy(() => nodes.host({ capacity, zone, spareMs: spec.spareMs }));
+    const candidacy = new Candidacy(services, {
+      hostsKey: hostsKey(type),
+      announce: () => nodes.host({ capacity, zone, spareMs: spec.spareMs }),
+    });
     this.withdraw = () => candidacy.withdraw();
     this.group.review();
   }

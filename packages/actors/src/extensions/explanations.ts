@@ -12,6 +12,8 @@ export interface ExtensionExplanations {
   readonly topics: TopicsExplanation;
   /** The pools that this node calls. */
   readonly pools?: readonly PoolExplanation[];
+  /** Set until the readiness checks of the program have passed for the first time. */
+  readonly probation?: { readonly failedChecks: readonly string[] } | undefined;
 }
 
 /** Nodes of older releases report no numbers. */

@@ -1,26 +1,61 @@
-/** The offer of a node to own slots of a type, which it can suspend. */
+import type { ActorServices } from "../lifecycle/actor-services.js";
+import { Probation } from "./probation.js";
+
+export interface CandidacyOptions {
+  /** The key under which the hosts of the type are advertised. */
+  readonly hostsKey: string;
+  /** Tells the members, and returns a function that takes that back. */
+  readonly announce: () => () => void;
+  /** Whether the type could run on one of these hosts. Default: on any host. */
+  readonly accepts?: (nodeIds: readonly string[]) => boolean;
+}
+
+/** The offer of a node to own slots of a type. The node can suspend the offer, and so can its {@link Probation}. */
 export class Candidacy {
-  readonly #announce: () => () => void;
+  readonly #services: ActorServices;
+  readonly #options: CandidacyOptions;
+  readonly #probation: Probation;
+  readonly #unwatch: () => void;
   #end: (() => void) | undefined;
+  #isAside = false;
   #isWithdrawn = false;
 
-  /** @param announce tells the members, and returns a function that takes that back */
-  constructor(announce: () => () => void) {
-    this.#announce = announce;
-    this.#end = announce();
+  constructor(services: ActorServices, options: CandidacyOptions) {
+    this.#services = services;
+    this.#options = options;
+    this.#probation = Probation.of(services);
+    this.#unwatch = this.#probation.onChange(options.hostsKey, () => this.#review());
+    this.#review();
   }
 
   standAside(isAside: boolean): void {
-    const end = this.#end;
-    if (!isAside) this.#end ??= this.#isWithdrawn ? undefined : this.#announce();
-    else {
-      this.#end = undefined;
-      end?.();
-    }
+    this.#isAside = isAside;
+    this.#review();
   }
 
   withdraw(): void {
     this.#isWithdrawn = true;
-    this.standAside(true);
+    this.#unwatch();
+    this.#review();
+  }
+
+  #review(): void {
+    const end = this.#end;
+    if (this.#isWithdrawn || this.#isAside || this.#isHeldBack()) {
+      this.#end = undefined;
+      end?.();
+    } else this.#end ??= this.#options.announce();
+  }
+
+  #isHeldBack(): boolean {
+    if (!this.#probation.isOn) return false;
+    const { member, self } = this.#services.node;
+    const { accepts = () => true, hostsKey } = this.#options;
+    const hosts = this.#probation.provenHosts(hostsKey);
+    // A program can add its checks when the node already owns slots. They move only once it is clear that they have to.
+    const mayOwn = this.#end !== undefined && member(self.id)?.status === "up";
+    if (hosts === undefined) return !mayOwn;
+    if (mayOwn && this.#probation.failedChecks.length === 0) return false;
+    return hosts.length > 0 && accepts(hosts);
   }
 }

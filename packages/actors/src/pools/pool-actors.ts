@@ -4,14 +4,12 @@ import { isLiving } from "@rollcall/membership/internal";
 import { ActorId, type AnyActorRef, actorId, STREAM_SUFFIX, shapeOf, type Target } from "../definition/reference.js";
 import type { PoolExplanation } from "../extensions/explanations.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
+import { DRAINING_KEY, PROBATION_KEY } from "../ownership/probation.js";
 import { hashOf, highest } from "./affinity.js";
 import { pooledId } from "./withdrawal.js";
 
 /** Stricter than the rules for servers: most actors handle one call at a time, and their streams are no load. */
 const RULES = { overload: 1, maxShare: Infinity, prefersIdle: true, minReady: 1 };
-
-/** A node advertises this key from the beginning of its shutdown. Pools then treat the node as leaving. */
-export const DRAINING_KEY = "$draining";
 
 /** How a reference chooses. */
 export interface Preference {
@@ -139,8 +137,10 @@ export class PoolActors {
   }
 
   #leftOut(): PoolExplanation["leftOut"] {
+    const onProbation = this.#runtime.advertised(PROBATION_KEY);
     return this.all().flatMap((each) => {
       const actor = each.id.toString();
+      if (!each.isStaying && onProbation.has(each.id.node.id)) return { actor, why: "its node has never been ready" };
       if (!each.isStaying) return { actor, why: `its node is ${each.rotation ? "leaving" : "unreachable"}` };
       const why = `it is ejected, because ${each.health.failures} calls in a row have failed`;
       return this.#chooser.ejectedForMs(each) > 0 ? { actor, why } : [];
@@ -164,14 +164,19 @@ export class PoolActors {
     const zoneOf = (node: UniqueNode) => member(node.id)?.attributes?.zone;
     const zone = zoneOf(self);
     const draining = this.#runtime.advertised(DRAINING_KEY);
+    const onProbation = this.#runtime.advertised(PROBATION_KEY);
+    const hasProven = [...this.#actors.values()].some(
+      ({ id }) => !onProbation.has(id.node.id) && this.#isThere(id.node),
+    );
     const callable: Record<"near" | "staying" | "leaving", PooledActor[]> = { near: [], staying: [], leaving: [] };
     for (const actor of this.#actors.values()) {
       const { node } = actor.id;
-      if (!this.#canCall(node)) {
+      if (!this.#canCall(node) || (hasProven && onProbation.has(node.id))) {
         this.#exclude(actor);
         continue;
       }
-      const status = member(node.id)?.status === "leaving" || draining.has(node.id) ? "leaving" : "staying";
+      const isDraining = draining.has(node.id) && !onProbation.has(node.id);
+      const status = member(node.id)?.status === "leaving" || isDraining ? "leaving" : "staying";
       actor.isStaying = status === "staying";
       const isNear = actor.isStaying && zone !== undefined && zoneOf(node) === zone;
       callable[status].push(actor);
@@ -204,12 +209,17 @@ export class PoolActors {
     }
   }
 
+  #isThere({ id }: UniqueNode): boolean {
+    const { hasLeft, member } = this.#runtime.node;
+    const known = member(id);
+    return known?.reachability === "reachable" && isLiving(known) && !hasLeft(id);
+  }
+
   /** Also connects to a reachable node. A dead process loses its connection before it is marked as unreachable. */
   #canCall(node: UniqueNode): boolean {
-    const { hasLeft, isConnected, member, reach, self } = this.#runtime.node;
+    const { isConnected, reach, self } = this.#runtime.node;
     if (node.id === self.id) return true;
-    const known = member(node.id);
-    if (known?.reachability !== "reachable" || !isLiving(known) || hasLeft(node.id)) return false;
+    if (!this.#isThere(node)) return false;
     if (isConnected(node.id)) return true;
     reach(node);
     return false;

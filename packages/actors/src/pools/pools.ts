@@ -5,11 +5,12 @@ import type { PendingCalls } from "../calls/pending-calls.js";
 import type { AnyActorRef } from "../definition/reference.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { guardOf } from "../ownership/guard.js";
+import { DRAINING_KEY, PROBATION_KEY } from "../ownership/probation.js";
 import type { ReceptionKey } from "../receptionist/reception-key.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
 import { Mailboxes } from "./mailboxes.js";
 import { Pool } from "./pool.js";
-import { DRAINING_KEY, PoolActors } from "./pool-actors.js";
+import { PoolActors } from "./pool-actors.js";
 import { checkPoolOptions, type PoolOptions } from "./pool-options.js";
 import { poolReference } from "./pool-reference.js";
 import { withdraw } from "./withdrawal.js";
@@ -28,7 +29,7 @@ export class NodePools {
     this.#peers = peers;
     this.#mailboxes = new Mailboxes(runtime, peers, local, (key) => this.#pools.get(key)?.stealing);
     guardOf(runtime.node).onChange(() => this.changed());
-    receptionist.observe(DRAINING_KEY, () => this.changed());
+    for (const key of [DRAINING_KEY, PROBATION_KEY]) receptionist.observe(key, () => this.changed());
     runtime.onChange((change) => {
       this.changed();
       if (change.kind === "reachability" && change.member.reachability === "unreachable") {

@@ -86,7 +86,11 @@ export class SingletonHost {
         onFailedStart: () => this.#failedToStart(),
       },
     });
-    this.#candidacy = new Candidacy(() => this.#announce(shape.key));
+    this.#candidacy = new Candidacy(context.runtime, {
+      hostsKey: hostsKey(name),
+      announce: () => this.#announce(shape.key),
+      accepts: (nodeIds) => this.#accepts(nodeIds),
+    });
   }
 
   /** This node is no candidate any more. */
@@ -170,14 +174,20 @@ export class SingletonHost {
     // The last candidate stays one until the next host has returned.
     const hosts = [...receptionist.origins(hostsKey(this.#name)), ...(this.#isYielding ? failed.keys() : [])];
     // Unreachable hosts count: no instance could start here before they are down.
-    const ahead = this.#upAmong(hosts.filter((id) => (failed.get(id)?.position ?? 0) < own.position));
-    if (ahead.length === 0) return false;
+    return this.#accepts(hosts.filter((id) => (failed.get(id)?.position ?? 0) < own.position));
+  }
+
+  /** Whether the allocation would choose one of these hosts. */
+  #accepts(nodeIds: readonly string[]): boolean {
+    const hosts = this.#upAmong(nodeIds);
+    if (hosts.length === 0) return false;
     try {
-      const chosen = this.#allocation.choose(this.#situationOf(ahead));
+      const chosen = this.#allocation.choose(this.#situationOf(hosts));
       disown(chosen);
-      return ahead.some(({ node }) => node.id === chosen?.id);
+      return hosts.some(({ node }) => node.id === chosen?.id);
     } catch (err) {
-      runtime.node.logger.debug({ singleton: this.#name, err }, "the allocation of a singleton accepts no other host");
+      const { logger } = this.#context.runtime.node;
+      logger.debug({ singleton: this.#name, err }, "the allocation of a singleton accepts no other host");
       return false;
     }
   }

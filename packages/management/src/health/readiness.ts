@@ -1,7 +1,9 @@
 import { type ClusterSystem, NODE_SITUATIONS } from "@rollcall/cluster";
+import { actorsOf } from "@rollcall/cluster/extension";
 import { describeThrown } from "@rollcall/core";
 import { callSafely, withoutSecrets } from "@rollcall/core/internal";
 import type { CheckReport, LiveReport, ReadyReport } from "../reports.js";
+import { FirstPass } from "./first-pass.js";
 
 /** A condition of the application. It fails if the result is `false`, or the function throws. */
 export type ReadyCheck = (signal: AbortSignal) => unknown;
@@ -13,6 +15,8 @@ const CHECK_MS = 900;
 export class Readiness {
   readonly #system: ClusterSystem;
   readonly #checks: Readonly<Record<string, ReadyCheck>>;
+  /** Undefined without checks, and on a client, which hosts nothing. */
+  readonly #firstPass: FirstPass | undefined;
   #wasDowned = false;
   /** The checks in progress. Any client may ask, so all that ask at the same time share one run. */
   #running: Promise<Readonly<Record<string, CheckReport>>> | undefined;
@@ -20,6 +24,8 @@ export class Readiness {
   constructor(system: ClusterSystem, checks: Readonly<Record<string, ReadyCheck>>) {
     this.#system = system;
     this.#checks = checks;
+    const isHeldBack = Object.keys(checks).length > 0 && !actorsOf(system).node.isClient;
+    this.#firstPass = isHeldBack ? new FirstPass(system, () => this.ready(false)) : undefined;
     void system.terminated.then(({ reason }) => {
       this.#wasDowned = reason === "downed";
     });
@@ -41,6 +47,7 @@ export class Readiness {
     // The node may have begun to leave in the meantime.
     const now = this.#situation(detailed);
     if (!now.ready) return now;
+    this.#firstPass?.checked(checks);
     const failed = Object.keys(checks).filter((name) => !checks[name]?.ready);
     const shown = Object.fromEntries(
       Object.entries(checks).map(([name, { ready, message }]) => [

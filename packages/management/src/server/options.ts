@@ -33,7 +33,8 @@ export interface ManagementOptions {
   readonly requireToken?: boolean | undefined;
   /**
    * What else has to hold before this node is ready, by name. A check fails if its function returns `false`, throws, or
-   * takes longer than 900 ms; its signal aborts then. Default: none.
+   * takes longer than 900 ms; its signal aborts then. Until all checks have passed once, the node leaves entities,
+   * singletons, jobs, workers and calls of pools to other hosts. Default: none.
    */
   readonly ready?: Readonly<Record<string, ReadyCheck>> | undefined;
   /** The methods that `rollcall call` may call, by type of entities, such as `{ wallet: ["add"] }`. Default: none. */

@@ -1,0 +1,55 @@
+import type { ClusterSystem } from "@rollcall/cluster";
+import { type ActorServices, actorsOf } from "@rollcall/cluster/extension";
+import { Probation, type ProbationChecks } from "@rollcall/cluster/internal";
+import { detached, sleep } from "@rollcall/core";
+import type { CheckReport } from "../reports.js";
+
+/** The pause between two runs of the checks doubles within these limits, in milliseconds. */
+const PAUSE_MS = { first: 50, longest: 1_000 };
+/** Checks that wait for a warm-up fail at first. A warning follows after this time, in milliseconds. */
+const WARN_AFTER_MS = 30_000;
+
+/** Keeps a node on probation until its checks have passed, and runs them, because there may be no probe that does. */
+export class FirstPass {
+  readonly #services: ActorServices;
+  readonly #probation: ProbationChecks;
+  readonly #over = new AbortController();
+  #warnAt: number | undefined;
+
+  /** @param check runs the checks, and passes the results to {@link checked}. Never rejects */
+  constructor(system: ClusterSystem, check: () => Promise<unknown>) {
+    this.#services = actorsOf(system);
+    this.#probation = Probation.of(this.#services).begin();
+    this.#services.onStop(() => this.#over.abort());
+    void detached(() => this.#repeat(check));
+  }
+
+  checked(checks: Readonly<Record<string, CheckReport>>): void {
+    if (this.#over.signal.aborted) return;
+    const { clock, logger } = this.#services.node;
+    const failed = Object.entries(checks).filter(([, { ready }]) => !ready);
+    if (failed.length === 0) {
+      this.#over.abort();
+      this.#probation.passed();
+      if (this.#warnAt !== undefined) logger.info({}, "the readiness checks have passed, so this node takes its share");
+      return;
+    }
+    this.#probation.failed(failed.map(([name]) => name));
+    this.#warnAt ??= clock.now() + WARN_AFTER_MS;
+    if (clock.now() < this.#warnAt) return;
+    this.#warnAt = Infinity;
+    logger.warn(
+      { failed: Object.fromEntries(failed.map(([name, { message }]) => [name, message])) },
+      "the readiness checks of this node have never passed, so it leaves the work to other hosts. Correct the cause, or roll back",
+    );
+  }
+
+  async #repeat(check: () => Promise<unknown>): Promise<void> {
+    const { signal } = this.#over;
+    await this.#services.caughtUp();
+    for (let pauseMs = PAUSE_MS.first; !signal.aborted; pauseMs = Math.min(2 * pauseMs, PAUSE_MS.longest)) {
+      await check();
+      await sleep(this.#services.node.clock, pauseMs, signal);
+    }
+  }
+}
