@@ -10,3 +10,11 @@ export interface ServiceSetup {
   /** The time between SIGTERM and SIGKILL. */
   readonly graceMs: number;
 }
+
+/** What a process of the service for payments is told. */
+export interface PaymentsSetup extends Pick<ServiceSetup, "http" | "management"> {
+  /** The file of SQLite. Undefined for the stateless service. */
+  readonly path: string | undefined;
+  readonly version: string | undefined;
+  readonly isBroken: boolean;
+}
