@@ -150,6 +150,7 @@ export default defineConfig({
           { text: "Management", link: "/guide/management" },
           { text: "Command line", link: "/guide/command-line" },
           { text: "Finding and repairing a key", link: "/guide/keys" },
+          { text: "Environments", link: "/guide/environments" },
           { text: "Backups, restores and moves", link: "/guide/backups" },
           { text: "Metrics", link: "/guide/metrics" },
           { text: "Logging", link: "/guide/logging" },

@@ -1,27 +1,15 @@
 import { readFileSync } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { findServer } from "../../scripts/lib/server-report.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { startProgram } from "../harness/processes/start-program.ts";
-import { findProgramSet } from "../harness/servers/install/debian-server.ts";
-import { ADMIN, findPostgres, PostgresServer } from "../harness/servers/postgres.ts";
+import { ADMIN, PostgresServer } from "../harness/servers/postgres.ts";
 import type { ShopHandlers, ShopSetup } from "./programs/shop-node.ts";
 import { follow } from "./support/backup-steps.ts";
+import { postgresWithClients as found } from "./support/postgres-clients.ts";
 
 const NODE = join(import.meta.dirname, "programs/shop-node.ts");
 const KEYS = ["billing", "注文 🛒", ...Array.from({ length: 30 }, (_, at) => `customer-${at}`)];
-
-const found = await findServer("postgres", async () => {
-  const server = await findPostgres();
-  const clients = await findProgramSet({
-    name: "postgresql-client",
-    paths: { pg_dump: "usr/lib/postgresql/15/bin/pg_dump", pg_restore: "usr/lib/postgresql/15/bin/pg_restore" },
-    versionArguments: ["--version"],
-    packages: ["postgresql-client-15", "libldap-2.5-0", "liblz4-1", "libpq5", "libsasl2-2", "libzstd1"],
-  });
-  return { ...server, clients };
-});
 
 /** Two processes. */
 async function startShop(store: string, type = "cart") {
@@ -50,13 +38,12 @@ async function startShop(store: string, type = "cart") {
 }
 
 async function prepare(signal: AbortSignal) {
-  const { clients, ...postgres } = found as NonNullable<typeof found>;
+  const { clientEnv, ...postgres } = found as NonNullable<typeof found>;
   const server = await PostgresServer.start(postgres);
   onTestFinished(() => server[Symbol.asyncDispose]());
   const cwd = temporaryFolder("backups", onTestFinished);
   const env = {
-    ...clients.env,
-    PATH: `${dirname(clients.programs.pg_dump)}${delimiter}${process.env.PATH}`,
+    ...clientEnv,
     PGHOST: "127.0.0.1",
     PGPORT: String(server.port),
     PGDATABASE: "postgres",

@@ -1,32 +1,10 @@
 /** Plays the tutorial with its own files, on each of its databases. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { describe, expect, it, onTestFailed, onTestFinished } from "vitest";
-import { examplesIn } from "../../scripts/lib/examples.ts";
-import { REPOSITORY } from "../../scripts/lib/workspace.ts";
-import { freePort } from "../harness/ports.ts";
+import { describe, expect, it } from "vitest";
 import { startProgram } from "../harness/processes/start-program.ts";
 import { DATABASES } from "./support/tutorial-databases.ts";
-
-const page = readFileSync(join(REPOSITORY, "docs/guide/tutorial.md"), "utf8");
-
-function replaced(text: string, from: string | RegExp, to: string): string {
-  expect(text).toMatch(from);
-  return text.replace(from, to);
-}
-
-/** Saves the files of the page. @returns their folder */
-function release(change = (_name: string, code: string) => code): string {
-  mkdirSync(join(REPOSITORY, ".cache/guide"), { recursive: true });
-  const folder = mkdtempSync(join(REPOSITORY, ".cache/guide/tutorial-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  for (const { code } of examplesIn(page)) {
-    const name = /^\/\/ (\S+)/.exec(code)?.[1] as string;
-    writeFileSync(join(folder, name), change(name, code));
-  }
-  return folder;
-}
+import { forTests, release, replaced, startService, TUTORIAL } from "./support/tutorial-service.ts";
 
 it("the test of the tutorial passes", async () => {
   const program = startProgram(join(release(), "show.test.ts"));
@@ -42,43 +20,15 @@ describe.each(DATABASES)("the service of the tutorial with $name", ({ name, isAv
     { timeout: 300_000 },
     async () => {
       const DATABASE_URL = await start();
-      const adapt = (file: string, code: string) => {
-        if (file === "show.ts") return replaced(code, "HOLD_MS = 600_000", "HOLD_MS = Number(process.env.HOLD_MS)");
-        if (file !== "main.ts") return code;
-        const own = code.replaceAll("postgres", name).replace("sqliteBackend({ url:", "sqliteBackend({ path:");
-        // The test stays on loopback, and has no load balancer that needs time.
-        const local = replaced(own, "DATABASE_URL });", 'DATABASE_URL });\n  settings.node.host = "127.0.0.1";');
-        return replaced(
-          replaced(local, "graceMs: 10_000", "graceMs: 60_000, drainMs: 0"),
-          "listen(Number(PORT))",
-          'listen(Number(PORT), "127.0.0.1")',
-        );
-      };
-      const line = /```ts fragment\n(.*)\n/.exec(page)?.[1] as string;
+      const adapt = (file: string, code: string) => forTests(file, code, name);
+      const line = /```ts fragment\n(.*)\n/.exec(TUTORIAL)?.[1] as string;
       const first = release(adapt);
       const second = release((file, code) =>
         file === "show.ts" ? replaced(adapt(file, code), /.*isSold: true.*/, line) : adapt(file, code),
       );
       const run = async (folder: string) => {
-        const [port, management] = [await freePort(), await freePort()];
-        const env = {
-          DATABASE_URL,
-          PORT: `${port}`,
-          MANAGEMENT_PORT: `${management}`,
-          HOLD_MS: "20000",
-        };
-        const program = startProgram(join(folder, "main.ts"), { env });
-        onTestFailed(() => console.error(`stderr of the node at port ${port}:\n${program.stderr}`));
-        const ready = () =>
-          fetch(`http://127.0.0.1:${management}/ready`).then(
-            ({ status }) => status,
-            () => program.stderr,
-          );
-        await expect.poll(ready).toBe(200);
-        const post = (path: string) =>
-          fetch(`http://127.0.0.1:${port}/${path}`, { method: "POST" }).then(({ status }) => status);
-        await expect.poll(() => post("").catch(String)).toBe(404);
-        return { program, post, busy: new Set<Promise<unknown>>() };
+        const service = await startService(folder, { DATABASE_URL, HOLD_MS: "20000", RELEASE: basename(folder) });
+        return { ...service, busy: new Set<Promise<unknown>>() };
       };
 
       const nodes = await Promise.all([run(first), run(first), run(first)]);
@@ -111,13 +61,13 @@ describe.each(DATABASES)("the service of the tutorial with $name", ({ name, isAv
         }
       })().catch((error) => unexpected.push(error));
       for (const folder of [second, second, second, first, first, first]) {
+        nodes.push(await run(folder));
         const old = nodes.shift() as (typeof nodes)[0];
         await Promise.allSettled(old.busy);
         expect([await old.program.kill("SIGTERM"), old.program.stderr]).toMatchObject([
           { code: 0 },
           expect.any(String),
         ]);
-        nodes.push(await run(folder));
       }
       isSelling = false;
       await selling;
