@@ -22,8 +22,16 @@ beforeEach(() => {
 async function storeCarts(count: number): Promise<void> {
   await using store = sqliteStore({ path, timeoutMs: 100_000 });
   const ids = Array.from({ length: count }, (_, at) => ({ collection: "shop/cart", key: `${at}` }));
-  await store.claim(ids);
-  await store.commit(ids.map((id) => ({ ...id, version: 1, state: id.key.padEnd(2_000), alarms: [], shard: 0 })));
+  const records = await store.claim(ids);
+  await store.commit(
+    ids.map((id, at) => ({
+      ...id,
+      version: records[at]?.version ?? 0,
+      state: id.key.padEnd(2_000),
+      alarms: [],
+      shard: 0,
+    })),
+  );
 }
 
 /** Starts a process that counts in one record without a pause. Resolves after its first write. */

@@ -18,7 +18,12 @@ const NAMES: Readonly<Record<number, string>> = {
 /** Says what a problem of the thread means for the file, and what to try. */
 export function toError(name: string, path: string, problem: Problem): DiscoveryError {
   const [code, what] = explain(path, problem);
-  const error = new DiscoveryError(code, `${name}: ${what}`, { adapter: name, cause: problem });
+  const mayReturn = ["DELETED", "REPLACED", "NO_TABLES"].includes(problem.code ?? "");
+  const error = new DiscoveryError(code, `${name}: ${what}`, {
+    adapter: name,
+    cause: problem,
+    ...(mayReturn && { retryable: true }),
+  });
   return problem.isRejected ? Object.assign(error, { isRejected: true }) : error;
 }
 
@@ -80,12 +85,12 @@ function explain(path: string, { code, errcode = 0, isRejected, message }: Probl
     case "DELETED":
     case "REPLACED":
       return [
-        "UNAVAILABLE",
+        "MISCONFIGURED",
         `${message} was ${code === "DELETED" ? "deleted or moved" : "replaced"} while in use, by a command or by another driver such as better-sqlite3 in a node's process. Move it back, or restart all processes that use the file.`,
       ];
     case "NO_TABLES":
       return [
-        "UNAVAILABLE",
+        "MISCONFIGURED",
         `a table in ${path} was dropped or renamed (${message}). Rename it back, or restore a backup.`,
       ];
     case "NO_WAL":

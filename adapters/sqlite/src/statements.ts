@@ -15,11 +15,14 @@ const CURRENT = `${ID} AND version = :version`;
 const IS_CURRENT = `EXISTS (SELECT 1 FROM rollcall_states WHERE ${CURRENT})`;
 const HAS_ALARM = "EXISTS (SELECT 1 FROM rollcall_alarms a WHERE a.collection = s.collection AND a.key = s.key)";
 
+/** Versions follow the clock. With counters, a write from before a restore could fit the version of a restored record. */
+const MICROSECONDS = "CAST((julianday('now') - julianday('1970-01-01')) * 86400e6 AS INTEGER)";
+
 // Without its columns, ON CONFLICT would also answer a unique index of the application, by changing another record.
 const CLAIM = `
   INSERT INTO rollcall_states (collection, key, version)
-  VALUES (:collection, :key, (SELECT value + 1 FROM rollcall_meta WHERE name = 'removed'))
-  ON CONFLICT (collection, key) DO UPDATE SET version = version + 1
+  VALUES (:collection, :key, (SELECT max(value + 1, ${MICROSECONDS}) FROM rollcall_meta WHERE name = 'removed'))
+  ON CONFLICT (collection, key) DO UPDATE SET version = max(version + 1, ${MICROSECONDS})
   RETURNING version, state`;
 const ALARMS = `SELECT name, at FROM rollcall_alarms WHERE ${ID}`;
 

@@ -37,6 +37,16 @@ function open(options: Partial<SqliteStoreOptions> = {}) {
   return store;
 }
 
+const above = (least: number) => expect.toSatisfy((version: number) => version > least);
+const versionsIn = (database: DatabaseSync) => database.prepare("SELECT version FROM rollcall_states").all();
+
+/** Gives all records a version that the test knows. */
+function setVersions(version: number): void {
+  const database = new DatabaseSync(path);
+  database.exec(`PRAGMA busy_timeout = 10000; UPDATE rollcall_states SET version = ${version}`);
+  database.close();
+}
+
 /** A connection of the application. */
 function connect(): DatabaseSync {
   const database = new DatabaseSync(path);
@@ -81,8 +91,8 @@ describe("the file", () => {
     ]);
     const state = '{"format":1,"migrations":0,"values":{"items":["tea"]}}';
     expect(await store.claim([alice, { collection, key: "gone" }])).toEqual([
-      { version: 3, state, alarms: [{ name: "expire", at: 1_800_000_000_000 }] },
-      { version: 4, state: null, alarms: [] },
+      { version: above(2), state, alarms: [{ name: "expire", at: 1_800_000_000_000 }] },
+      { version: above(3), state: null, alarms: [] },
     ]);
     expect(await put(store, "next")).toEqual(["ok"]);
   });
@@ -101,6 +111,7 @@ describe("the file", () => {
     const store = open();
     const bob = { collection, key: "bob" };
     await store.claim([alice, bob]);
+    setVersions(1);
     const last = { version: 1, shard: 0, isLast: true };
     const writes = [
       { ...alice, ...last, alarms: [] },
@@ -108,6 +119,15 @@ describe("the file", () => {
     ];
     expect(await store.commit(writes)).toEqual(["ok", "ok"]);
     expect(connect().prepare("SELECT key FROM rollcall_states").all()).toEqual([{ key: "bob" }]);
+  });
+
+  it("fences a write from before its records were replaced by those of another file", async () => {
+    const [store, other] = [open(), join(folder, "production.db")];
+    await put(open({ path: other }), "production");
+    await put(store, "staging");
+    const version = Number(versionsIn(connect())[0]?.version);
+    connect().exec(`ATTACH '${other}' AS other; REPLACE INTO rollcall_states SELECT * FROM other.rollcall_states`);
+    expect(await store.commit([{ ...alice, version, state: "stale", alarms: [], shard: 0 }])).toEqual(["fenced"]);
   });
 
   it("has a write-ahead log that does not grow with the writes", async () => {
@@ -178,7 +198,7 @@ describe("under a running store", () => {
       (each) => each.catch((error) => error),
     )) {
       const error = await request;
-      expect(error).toMatchObject(failure("UNAVAILABLE", says));
+      expect(error).toMatchObject(failure("MISCONFIGURED", says));
       expect(error).toMatchObject({ message: expect.stringContaining(path) });
       expect(error).not.toHaveProperty("isRejected");
     }
@@ -187,6 +207,7 @@ describe("under a running store", () => {
   async function running(): Promise<Store> {
     const store = open();
     await put(store, "first");
+    setVersions(2);
     return store;
   }
 
@@ -212,7 +233,7 @@ describe("under a running store", () => {
         for (const ending of endings) renameSync(path + ending, `${path}.away${ending}`);
         await expectRefusal(store, "was deleted or moved");
         for (const ending of endings) renameSync(`${path}.away${ending}`, path + ending);
-        expect(await store.claim([alice])).toEqual([{ version: 3, state: "first", alarms: [] }]);
+        expect(await store.claim([alice])).toEqual([{ version: above(2), state: "first", alarms: [] }]);
       },
     );
 
@@ -236,7 +257,7 @@ describe("under a running store", () => {
       for (const table of tables) database.exec(`ALTER TABLE rollcall_${table} RENAME TO old_${table}`);
       await expectRefusal(store, "was dropped or renamed");
       for (const table of tables) database.exec(`ALTER TABLE old_${table} RENAME TO rollcall_${table}`);
-      expect(await store.claim([alice])).toEqual([{ version: 3, state: "first", alarms: [] }]);
+      expect(await store.claim([alice])).toEqual([{ version: above(2), state: "first", alarms: [] }]);
     },
   );
 });
@@ -253,6 +274,7 @@ describe("a record", () => {
   async function withRule(rule: string): Promise<Store> {
     const store = open();
     await store.claim([alice, bob]);
+    setVersions(1);
     connect().exec(rule);
     return store;
   }
@@ -310,10 +332,11 @@ describe("while another connection has the write lock", () => {
 
   it("a write times out, and is not carried out later", async () => {
     const { database, store } = await locked({ timeoutMs: 300 });
+    const before = versionsIn(database);
     await expect(store.claim([alice])).rejects.toMatchObject({ code: "TIMED_OUT" });
     database.exec("COMMIT");
     await expect.poll(() => store.keys(ALL)).toEqual(["alice"]);
-    expect(database.prepare("SELECT version FROM rollcall_states").all()).toEqual([{ version: 2 }]);
+    expect(versionsIn(database)).toEqual(before);
   });
 
   it("dispose does not wait for the lock", async () => {
@@ -356,9 +379,10 @@ describe("an error", () => {
   it("says that the tables are of a later version, and leaves them unchanged", async () => {
     await createFile();
     const database = connect();
+    const before = versionsIn(database);
     database.exec("UPDATE rollcall_meta SET value = 2 WHERE name = 'schema'");
     await expect(open().claim([alice])).rejects.toMatchObject(failure("MISCONFIGURED", "have version 2"));
-    expect(database.prepare("SELECT version FROM rollcall_states").all()).toEqual([{ version: 2 }]);
+    expect(versionsIn(database)).toEqual(before);
   });
 
   it("says that the file is read-only", async () => {
@@ -371,6 +395,7 @@ describe("an error", () => {
   it("in the middle of a commit undoes all of it", async () => {
     const store = open();
     await store.claim([alice]);
+    setVersions(1);
     connect().exec("CREATE TRIGGER refuse BEFORE UPDATE ON rollcall_states BEGIN SELECT RAISE(FAIL, 'refused'); END");
     const write = { ...alice, version: 1, state: "state", alarms: [{ name: "expire", at: 1 }], shard: 0 };
     await expect(store.commit([write])).rejects.toMatchObject(failure("UNAVAILABLE", "refused"));
