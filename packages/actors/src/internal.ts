@@ -58,6 +58,7 @@ export {
   formatState,
   inspectSections,
   interruptedRuns,
+  NodeStorage,
   parseState,
   repairSend,
   type SetAlarm,

@@ -41,6 +41,8 @@ export interface ActorRuntimeContext {
         readonly store: Store | undefined;
         /** @internal */
         readonly sharedStore?: SharedStore | undefined;
+        /** @internal Set if the access record admits the members. */
+        readonly database?: object | undefined;
       }
     | undefined;
   readonly self: UniqueNode;

@@ -66,6 +66,12 @@ export class NodeStorage {
     };
   }
 
+  /** Why the node cannot use one of its stores until a person acts. An idle node may know that only at the next call. */
+  static probe(services: ActorServices): string | undefined {
+    const storage = known.get(services);
+    return storage && Array.from(storage.#sessions.values(), (session) => session.probe()).find(Boolean);
+  }
+
   private constructor(services: ActorServices) {
     const { clock, heapBytes, settings } = services.node;
     this.#services = services;

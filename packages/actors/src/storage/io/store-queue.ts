@@ -1,4 +1,4 @@
-import { describeThrown } from "@rollcall/core";
+import { describeThrown, detached, isDiscoveryError } from "@rollcall/core";
 import {
   defineStore,
   type KeysQuery,
@@ -29,6 +29,8 @@ const WARN_EVERY_MS = 60_000;
 const LARGE_COST = 128 * 1024;
 /** Number of listings at a time for {@link StoreQueue.has}, with a store that cannot read records. */
 const LISTINGS = 8;
+/** The least time between two requests of {@link StoreQueue.verify}, in milliseconds. */
+const VERIFY_EVERY_MS = 500;
 
 /** The requests of one node to one store. */
 export class StoreQueue {
@@ -36,6 +38,8 @@ export class StoreQueue {
   waiting = 0;
   /** The error of the last request, until one succeeds. */
   problem: string | undefined;
+  /** @internal Whether that error needs a person, as a missing table does. */
+  isMisconfigured = false;
   readonly refusals = { fenced: 0, tooLarge: 0, congested: 0, unreadable: 0 };
   readonly store: IdentifiedStore;
   /** @internal Pages of lists have queues of their own, so that no load and no write of an actor waits behind them. */
@@ -51,6 +55,7 @@ export class StoreQueue {
   readonly #listings: Promise<unknown>[] = [];
   readonly #warnedAt = new Map<string, number>();
   #hasWarned = false;
+  #verifiesFrom = -Infinity;
   #workedAt = -Infinity;
 
   constructor(
@@ -165,6 +170,17 @@ export class StoreQueue {
     return this.#outage.over();
   }
 
+  /** @internal Checks the identity in the background. `problem` and the store's `refusal` get the result. */
+  verify(): void {
+    const { clock } = this.#node;
+    if (clock.now() < this.#verifiesFrom || this.store.id === undefined || this.stopped.aborted) return;
+    this.#verifiesFrom = Infinity;
+    const end = () => {
+      this.#verifiesFrom = clock.now() + VERIFY_EVERY_MS;
+    };
+    detached(() => this.ask((_, request) => this.store.verify(request))).then(end, end);
+  }
+
   /** Makes one request, and notes whether the store works. */
   async ask<Result>(request: (store: Store, request: StoreRequest) => Promise<Result>): Promise<Result> {
     const { clock, logger } = this.#node;
@@ -175,12 +191,14 @@ export class StoreQueue {
       this.#hasWarned = false;
       this.#workedAt = clock.now();
       this.problem = undefined;
+      this.isMisconfigured = false;
       this.#outage.end();
       return result;
     } catch (err) {
       if (this.stopped.aborted) throw err;
       this.#totals.failures++;
       this.problem = describeThrown(err);
+      this.isMisconfigured = isDiscoveryError(err) && err.code === "MISCONFIGURED";
       if (mayPass(err)) this.#outage.failed(err);
       else this.#outage.end();
       if (this.#warn({ err }, "a request to the store failed, so calls that need it fail")) this.#hasWarned = true;

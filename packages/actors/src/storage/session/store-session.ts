@@ -60,6 +60,7 @@ export class StoreSession {
   readonly #agreements = new Map<LockOwner, StoreAgreement>();
   readonly #context: StoreSessionContext;
   readonly #suffix: string;
+  readonly #hasAccessRecord: boolean;
   #warnedAt = -Infinity;
   #polledAt = -Infinity;
   /** When another cluster may last have stored an alarm. */
@@ -70,6 +71,9 @@ export class StoreSession {
     const { node } = services;
     const requests = new StoreQueue(store, node, live, {
       isAwaited: (id) => [...this.#agreements.values()].every((agreement) => agreement.awaits(id)),
+      onRefusal: () => {
+        for (const agreement of this.#agreements.values()) agreement.reviewSoon();
+      },
       onDoubt: (hasGoneBack) => {
         if (hasGoneBack) this.tenure.restart();
         context.onStaleListings();
@@ -80,6 +84,7 @@ export class StoreSession {
     const records = Records.tenures(requests, self.system);
     this.requests = requests;
     this.#node = node;
+    this.#hasAccessRecord = store === node.backend?.store && node.backend.database !== undefined;
     this.#suffix = place === 0 ? "" : `/${place}`;
     this.#others = new OtherTenures({
       node,
@@ -158,7 +163,14 @@ export class StoreSession {
   add(owner: LockOwner): void {
     const { probes, services } = this.#context;
     const onAside = () => owner.standAside(agreement.isAside || this.aside.has(owner));
-    const agreement = new StoreAgreement({ services, probes, requests: this.requests, owner: owner.name, onAside });
+    const agreement = new StoreAgreement({
+      services,
+      probes,
+      requests: this.requests,
+      owner: owner.name,
+      onAside,
+      hasAccessRecord: this.#hasAccessRecord,
+    });
     this.tenants.add(owner);
     this.#agreements.set(owner, agreement);
     this.#watchAbsent();
@@ -269,7 +281,7 @@ export class StoreSession {
 
   /** @internal Whether the store does not respond, and no other host is known to reach it. */
   isUnavailableFor(owner: LockOwner): boolean {
-    return this.tenure.isUnavailable && !this.aside.has(owner);
+    return this.tenure.isUnavailable && !this.aside.has(owner) && !this.#agreements.get(owner)?.isAside;
   }
 
   /** Why the store is not that of the other hosts of a lock owner. */
@@ -278,7 +290,18 @@ export class StoreSession {
   }
 
   isRefused(owner: LockOwner): boolean {
-    return this.mismatchOf(owner) !== undefined;
+    return this.mismatchOf(owner) !== undefined || this.#agreements.get(owner)?.isAside === true;
+  }
+
+  /** @internal Why this node cannot use the store until a person acts. An outage is no such reason. */
+  probe(): string | undefined {
+    const { requests, tenants, tenure } = this;
+    if (tenants.size === 0) return undefined;
+    // The database of a backend is awake anyway. Any other one may fall asleep while the node is idle.
+    if (this.#hasAccessRecord && tenure.term === undefined) requests.verify();
+    // The renewals tell whether the whole store fails, and when it works again.
+    if (requests.isMisconfigured) this.suspect();
+    return this.#mismatch() ?? (requests.isMisconfigured && tenure.isUnavailable ? requests.problem : undefined);
   }
 
   remove(owner: LockOwner): void {
@@ -301,10 +324,9 @@ export class StoreSession {
   explain(): StoreExplanation {
     const { isUnavailable, term } = this.tenure;
     const trusted = isUnavailable ? "vouched" : "held";
-    const mismatches = Array.from(this.#agreements.values(), ({ problem }) => problem);
     return {
       ...this.requests.explain(),
-      mismatch: this.requests.store.refusal?.message ?? mismatches.find((problem) => problem !== undefined),
+      mismatch: this.#mismatch(),
       tenure: term === undefined ? "none" : term.isTrusted() ? trusted : "late",
       hasOtherCluster: this.#node.clock.now() < this.rivalAt + WARN_EVERY_MS,
       leftToOthers: Array.from(this.aside, ({ name }) => name),
@@ -317,6 +339,11 @@ export class StoreSession {
     this.#absent.stop();
     this.holds.stop();
     this.tenure.stop();
+  }
+
+  #mismatch(): string | undefined {
+    const mismatches = Array.from(this.#agreements.values(), ({ problem }) => problem);
+    return this.requests.store.refusal?.message ?? mismatches.find((problem) => problem !== undefined);
   }
 
   #mayHaveRival(): boolean {

@@ -38,6 +38,8 @@ export interface IdentityHooks {
   readonly onDoubt: (hasGoneBack: boolean) => void;
   /** Whether this node waits for the store to have another identity. */
   readonly isAwaited: (id: string) => boolean;
+  /** Called each time that the store is refused, and when it is accepted again. */
+  readonly onRefusal?: () => void;
 }
 
 const idOf = ({ collection, key }: RecordId): RecordId => ({ collection, key });
@@ -54,11 +56,14 @@ export class IdentifiedStore implements Store {
   id: string | undefined;
   /** Why it is not used. */
   refusal: DiscoveryError | undefined;
+  /** @internal While it is refused: the identity that it has now, if it has one. */
+  replacedBy: string | undefined;
   /** How often it has gone back in time, and when last. */
   rollbacks = 0;
   wentBackAt = -Infinity;
   readonly onDoubt: IdentityHooks["onDoubt"];
   readonly isAwaited: IdentityHooks["isAwaited"];
+  readonly #onRefusal: IdentityHooks["onRefusal"];
   readonly #store: Store;
   readonly #node: Pick<ActorRuntimeContext, "clock" | "logger" | "random" | "self">;
   /** The copy that this node uses, and its version after the last claim. */
@@ -81,6 +86,7 @@ export class IdentifiedStore implements Store {
     const { peek, read } = store;
     this.onDoubt = hooks.onDoubt;
     this.isAwaited = hooks.isAwaited;
+    this.#onRefusal = hooks.onRefusal;
     this.name = store.name;
     this.#store = store;
     this.#node = node;
@@ -118,13 +124,13 @@ export class IdentifiedStore implements Store {
 
   async due(query: DueQuery, request?: StoreRequest): Promise<readonly DueAlarm[]> {
     const alarms = await this.#watched(this.#store.due(query, request));
-    if (!this.#isFresh()) await this.#show(request);
+    if (!this.#isFresh()) await this.verify(request);
     return alarms;
   }
 
   async keys(query: KeysQuery, request?: StoreRequest): Promise<readonly string[]> {
     const keys = await this.#watched(this.#store.keys(query, request));
-    await this.#show(request);
+    await this.verify(request);
     return keys;
   }
 
@@ -203,7 +209,8 @@ export class IdentifiedStore implements Store {
     }
   }
 
-  async #show(request: StoreRequest | undefined): Promise<void> {
+  /** @internal Rejects if the store is another one. */
+  async verify(request: StoreRequest | undefined): Promise<void> {
     await (this.read === undefined ? this.claim([], request) : this.read([], request));
   }
 
@@ -271,17 +278,21 @@ export class IdentifiedStore implements Store {
     }
     const wasRefused = this.refusal !== undefined;
     if (found === undefined || found !== this.id) {
-      const back = "Bring the database back; or, if the change is deliberate, stop all nodes and start them again";
+      const back = "Bring the database back; or, if the change is deliberate, restart the nodes in any order";
       let why = `it is another database than before: its identity is ${found}, and was ${this.id}. ${back}`;
       if (state === null) why = `its records have vanished, and its identity ${this.id} with them. ${back}`;
       else if (found === undefined)
-        why = `the record "id" in ${originalOf(self.system).collection} is damaged. Restore it, or stop all nodes and start them again`;
+        why = `the record "id" in ${originalOf(self.system).collection} is damaged. Restore it, or restart the nodes in any order`;
       this.refusal = this.#error(why);
       if (!wasRefused) logger.error({ store: this.name, err: this.refusal }, "this node refuses its store");
+      this.replacedBy = found;
+      this.#onRefusal?.();
       throw this.refusal;
     }
-    this.refusal = undefined;
-    if (wasRefused) this.onDoubt(false);
+    this.refusal = this.replacedBy = undefined;
+    if (!wasRefused) return found;
+    this.#onRefusal?.();
+    this.onDoubt(false);
     return found;
   }
 

@@ -3,7 +3,18 @@ import type { RecordId } from "@rollcall/core/store";
 import type { ActorServices } from "../../../lifecycle/actor-services.js";
 import type { StoreQueue } from "../../io/store-queue.js";
 import type { IdentityProbes } from "./identity-probes.js";
-import { choose, formatOffer, type Offer, offersKey, parseOffer, storeIdOf, type Tag, tagOf } from "./store-offers.js";
+import {
+  afterReplacements,
+  choose,
+  formatOffer,
+  type Offer,
+  offersKey,
+  parseOffer,
+  storeIdOf,
+  type Tag,
+  tagOf,
+  usableTagOf,
+} from "./store-offers.js";
 
 /** How long the first load waits for other hosts that do not say which store they have, in milliseconds. */
 const WAIT_MS = 2_000;
@@ -16,6 +27,8 @@ export interface StoreAgreementContext {
   readonly requests: StoreQueue;
   readonly probes: IdentityProbes;
   readonly owner: string;
+  /** Whether the access record that has admitted this node lies in this database. */
+  readonly hasAccessRecord?: boolean;
   /** Called when {@link StoreAgreement.isAside} has changed. */
   readonly onAside: () => void;
 }
@@ -24,14 +37,14 @@ export interface StoreAgreementContext {
 export class StoreAgreement {
   /** Why this node loads nothing. */
   problem: string | undefined;
-  /** Whether it has a problem, and another host can have its keys. */
+  /** Whether it cannot use its store, and another host can have its keys. */
   isAside = false;
   /** Whether actors may load. */
   isAgreed = false;
   readonly #context: StoreAgreementContext;
   readonly #alarm: Alarm;
   #own: Tag | undefined;
-  /** The database of the cluster. Once an actor has loaded somewhere, it stays while any host runs. */
+  /** The database of the cluster. Once an actor has loaded somewhere, it stays until its hosts find it replaced. */
   #expected: Tag | undefined;
   #isSettled = false;
   /** Whether a host of the expected database has not seen what this node has written. */
@@ -49,9 +62,9 @@ export class StoreAgreement {
     const { services, owner } = context;
     this.#context = context;
     this.#alarm = new Alarm(services.node.clock, (now) => this.#review(now));
-    services.onAdvertised(offersKey(owner), () => this.#reviewSoon());
+    services.onAdvertised(offersKey(owner), () => this.reviewSoon());
     this.#advertise({ kind: "asking" });
-    this.#reviewSoon();
+    this.reviewSoon();
   }
 
   awaits(storeId: string): boolean {
@@ -77,14 +90,15 @@ export class StoreAgreement {
     this.#endWaiting("this node no longer hosts it");
   }
 
-  #reviewSoon(): void {
+  /** @internal */
+  reviewSoon(): void {
     this.#alarm.ringBy(this.#context.services.node.clock.now());
   }
 
   #review(now: number): void {
     const { requests, services, owner } = this.#context;
     const { self } = services.node;
-    const { id } = requests.store;
+    const { id, refusal } = requests.store;
     if (this.#isStopped) {
       this.#endWaiting("this node no longer hosts it");
       return;
@@ -97,15 +111,17 @@ export class StoreAgreement {
     if (this.#own === undefined || storeIdOf(this.#own) !== id) this.#own = tagOf(id, self.id);
     const texts = [...services.advertised(offersKey(owner))].filter(([nodeId]) => nodeId !== self.id);
     const others = new Map(texts.map(([nodeId, text]) => [nodeId, parseOffer(text)]));
-    const own: Offer = this.#isSettled
-      ? { kind: "used", tag: this.#expected as Tag }
-      : { kind: "offered", tag: this.#own };
-    const { isSettled, tag } = choose([own, ...others.values()]) as { tag: Tag; isSettled: boolean };
+    if (refusal !== undefined && this.problem === undefined) {
+      this.#withdraw(this.#own, [...others.values()], refusal);
+      this.#verify(now);
+      return;
+    }
+    const { isSettled, tag } = this.#choose(this.#own, [...others.values()]);
     const hasWaited = now >= this.#wantedAt + WAIT_MS;
     const isComplete = hasWaited || ![...others.values()].some(({ kind }) => kind === "asking");
     this.#expected = tag;
     this.#isSettled = isSettled || (isComplete && this.#wantedAt <= now);
-    const users = [...others].filter(([, offer]) => "tag" in offer && offer.tag === tag && offer.kind !== "refused");
+    const users = [...others].filter(([, offer]) => usableTagOf(offer) === tag);
     const user = users[Math.floor(services.node.random() * users.length)]?.[0];
     const isSameId = storeIdOf(tag) === id;
     if (isSameId && user === undefined && !this.#isCopy) this.#own = tag;
@@ -113,12 +129,42 @@ export class StoreAgreement {
     else if (!isSameId) this.#attempt(now, PROVE_EVERY_MS, () => this.#sign());
     else if (user !== undefined)
       this.#attempt(now, this.#isCopy ? PROVE_EVERY_MS : RETRY_MS, () => this.#prove(user, tag));
-    this.#noteProblem(isSameId && !this.#isCopy ? undefined : this.#describe(tag, user), user !== undefined);
+    // An idle host would not notice that the other host is right.
+    const isDisputed = [...others.values()].some(({ kind }) => kind === "refused" || kind === "differs");
+    if (isDisputed && this.#own === tag) this.#verify(now);
+    this.#noteProblem(isSameId && !this.#isCopy ? undefined : this.#describe(tag, user));
+    // Without another host, callers would wait in vain, and not learn why.
+    this.#standAside(this.problem !== undefined && user !== undefined);
     this.isAgreed = this.#isSettled && this.problem === undefined && (this.#own === tag || hasWaited);
-    if (this.problem !== undefined) this.#advertise(this.#isSettled ? { kind: "refused", tag } : undefined);
+    if (this.problem !== undefined) this.#advertise(this.#isSettled ? { kind: "refused", tag } : { kind: "differs" });
     else this.#advertise({ kind: this.#isSettled && this.#own === tag ? "used" : "offered", tag: this.#own });
     if (this.isAgreed || this.problem !== undefined) this.#endWaiting(this.problem);
     else if (!hasWaited) this.#alarm.ringBy(this.#wantedAt + WAIT_MS);
+  }
+
+  #choose(ownTag: Tag, others: readonly Offer[]): { readonly tag: Tag; readonly isSettled: boolean } {
+    const offered: Offer = { kind: "offered", tag: ownTag };
+    const tag = this.#expected as Tag;
+    const own: Offer = this.#isSettled ? { kind: this.problem === undefined ? "used" : "refused", tag } : offered;
+    // A node that the access record has admitted has the right address, so it need not remember a database without users.
+    const offers =
+      this.#context.hasAccessRecord && !this.#isCopy
+        ? [own.kind === "refused" ? offered : own, ...others].filter(usableTagOf)
+        : afterReplacements([own, ...others]);
+    return choose(offers) as { tag: Tag; isSettled: boolean };
+  }
+
+  /** The database has changed under this node. Its memory does not fit the new one, so only new processes use that. */
+  #withdraw(tag: Tag, others: readonly Offer[], refusal: Error): void {
+    const { replacedBy } = this.#context.requests.store;
+    this.#advertise({ kind: "refused", tag, replacedBy });
+    this.#standAside(others.map(usableTagOf).some((other) => other !== undefined && storeIdOf(other) === replacedBy));
+    this.#endWaiting(refusal.message);
+  }
+
+  #verify(now: number): void {
+    this.#context.requests.verify();
+    this.#alarm.ringBy(now + RETRY_MS);
   }
 
   #attempt(now: number, everyMs: number, attempt: () => Promise<unknown>): void {
@@ -132,7 +178,7 @@ export class StoreAgreement {
       const isDone = !hasFailed && this.problem === undefined;
       this.#lastAttempt = hasFailed ? "failed" : "succeeded";
       this.#nextAttemptAt = isDone ? now : now + everyMs;
-      this.#reviewSoon();
+      this.reviewSoon();
     };
     // The requests have logged and counted the error.
     detached(attempt).then(
@@ -169,8 +215,8 @@ export class StoreAgreement {
     return `${requests.name} is another database than the one that ${other} uses for ${owner}: ${why}. ${advice}`;
   }
 
-  #noteProblem(problem: string | undefined, hasOtherHost: boolean): void {
-    const { onAside, requests, services, owner } = this.#context;
+  #noteProblem(problem: string | undefined): void {
+    const { requests, services, owner } = this.#context;
     const details = { store: requests.name, type: owner };
     if (problem !== undefined && this.problem === undefined) {
       const what = "this node has another database than the other hosts of a type, so it takes no keys";
@@ -179,11 +225,12 @@ export class StoreAgreement {
       services.node.logger.info(details, "this node has the same database as the other hosts again");
     }
     this.problem = problem;
-    // Without another host, callers would wait in vain, and not learn why.
-    const isAside = problem !== undefined && hasOtherHost;
+  }
+
+  #standAside(isAside: boolean): void {
     if (isAside === this.isAside) return;
     this.isAside = isAside;
-    onAside();
+    this.#context.onAside();
   }
 
   #endWaiting(problem: string | undefined): void {

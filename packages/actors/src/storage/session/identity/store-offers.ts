@@ -6,8 +6,16 @@ import { hashText } from "@rollcall/membership/internal";
  */
 export type Tag = string;
 
-/** What a host advertises. `refused` keeps the tag of the cluster alive after its last user has left. */
-export type Offer = { readonly kind: "asking" } | { readonly kind: "offered" | "used" | "refused"; readonly tag: Tag };
+/**
+ * What a host advertises.
+ *
+ * - `differs`: it has another database than the hosts that have made an offer.
+ * - `refused`: it cannot use the database of the cluster. That keeps the tag alive after its last user has left. With
+ *   `replacedBy`, the host has had that database, and now finds a store of this identity in its place.
+ */
+export type Offer =
+  | { readonly kind: "asking" | "differs" }
+  | { readonly kind: "offered" | "used" | "refused"; readonly tag: Tag; readonly replacedBy?: string | undefined };
 
 function digestOf(text: string): string {
   const { high, low } = hashText(text);
@@ -20,11 +28,33 @@ export const tagOf = (storeId: string, nodeId: string): Tag => `${storeId}.${dig
 
 export const storeIdOf = (tag: Tag): string => tag.slice(0, tag.indexOf("."));
 
-export const formatOffer = (offer: Offer): string => ("tag" in offer ? `${offer.kind}:${offer.tag}` : offer.kind);
+/** The database that a host can use. */
+export const usableTagOf = (offer: Offer): Tag | undefined =>
+  offer.kind === "offered" || offer.kind === "used" ? offer.tag : undefined;
+
+export function formatOffer(offer: Offer): string {
+  return "tag" in offer ? [offer.kind, offer.tag, offer.replacedBy].filter(Boolean).join(":") : offer.kind;
+}
 
 export function parseOffer(text: string): Offer {
-  const [kind, tag] = text.split(":");
-  return (tag === undefined ? { kind } : { kind, tag }) as Offer;
+  const [kind, tag, replacedBy] = text.split(":");
+  return (tag === undefined ? { kind } : { kind, tag, replacedBy }) as Offer;
+}
+
+/**
+ * Lets the offers for a database count for the one that has replaced it. That takes the word of a host that has had the
+ * database, while no host still has it. So neither a new host nor an old one can move the cluster to a wrong address.
+ */
+export function afterReplacements(offers: readonly Offer[]): Offer[] {
+  const successors = new Map<string, string>();
+  for (const offer of offers) {
+    if ("tag" in offer && offer.replacedBy !== undefined) successors.set(storeIdOf(offer.tag), offer.replacedBy);
+  }
+  for (const tag of offers.map(usableTagOf)) if (tag !== undefined) successors.delete(storeIdOf(tag));
+  return offers.map((offer) => {
+    const successor = "tag" in offer ? successors.get(storeIdOf(offer.tag)) : undefined;
+    return successor === undefined ? offer : { kind: "refused", tag: tagOf(successor, "") };
+  });
 }
 
 /**
