@@ -1,8 +1,14 @@
+import { DistributedActor } from "@rollcall/cluster/actors";
+import { entities } from "@rollcall/entities";
 import { describe, expect, it, vi } from "vitest";
 import { WITH_TOKEN } from "./support/ask.js";
 import { ManagedCluster } from "./support/world.js";
 
 const STRANGER = { address: "10.0.0.7" };
+
+class Cart extends DistributedActor.with("add") {
+  add(): void {}
+}
 
 describe("GET /ready", () => {
   it("is 200 when the node is up, and 503 with the reason before", async () => {
@@ -40,6 +46,33 @@ describe("GET /ready", () => {
     expect(await world.ask(b, "/live")).toMatchObject({ status: 503, report: { status: "downed" } });
     await world.clock.settle(b.terminated);
     expect(await world.ask(b, "/live")).toMatchObject({ status: 503, report: { status: "downed" } });
+  });
+
+  it("stays 200 in an outage of the store, and is 503 on an idle node whose data was replaced, unlike /live", async () => {
+    await using world = new ManagedCluster({ backend: true });
+    const [a] = await world.form(3);
+    world.manage([a]);
+    entities(a).host("cart", { actor: Cart, store: true });
+    const secondProbe = async () => {
+      await world.ask(a, "/ready");
+      await world.clock.advance(30_000);
+      return await world.ask(a, "/ready", STRANGER);
+    };
+    expect(await secondProbe()).toMatchObject({ status: 200 });
+    world.store.cutOff([a.cluster.self.host]);
+    expect(await secondProbe()).toMatchObject({ status: 200 });
+    world.store.cutOff([]);
+    const [store, id] = [world.store.connect(), { collection: "simulated/~identity", key: "id" }];
+    await world.clock.advance(30_000);
+    const [record] = await world.clock.settle(store.claim([id]));
+    await world.clock.settle(
+      store.commit([{ ...id, version: record?.version ?? 0, state: '{"id":"other"}', alarms: [], shard: 0 }]),
+    );
+    expect(await secondProbe()).toMatchObject({
+      status: 503,
+      report: { checks: { "rollcall:store": { ready: false } } },
+    });
+    expect(await world.ask(a, "/live")).toMatchObject({ status: 200 });
   });
 
   it("needs all checks of the application, and says which one failed", async () => {

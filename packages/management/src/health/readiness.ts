@@ -4,6 +4,7 @@ import { describeThrown } from "@rollcall/core";
 import { callSafely, withoutSecrets } from "@rollcall/core/internal";
 import type { CheckReport, LiveReport, ReadyReport } from "../reports.js";
 import { FirstPass } from "./first-pass.js";
+import { storeCheck } from "./store-check.js";
 
 /** A condition of the application. It fails if the result is `false`, or the function throws. */
 export type ReadyCheck = (signal: AbortSignal) => unknown;
@@ -43,11 +44,12 @@ export class Readiness {
     this.#running ??= this.#runChecks().finally(() => {
       this.#running = undefined;
     });
-    const checks = await this.#running;
+    const checks = { ...(await this.#running) };
     // The node may have begun to leave in the meantime.
     const now = this.#situation(detailed);
     if (!now.ready) return now;
     this.#firstPass?.checked(checks);
+    Object.assign(checks, storeCheck(this.#system));
     const failed = Object.keys(checks).filter((name) => !checks[name]?.ready);
     const shown = Object.fromEntries(
       Object.entries(checks).map(([name, { ready, message }]) => [

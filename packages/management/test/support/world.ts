@@ -7,8 +7,8 @@ import { ask, type Question, TOKEN } from "./ask.js";
 export class ManagedCluster extends SimulatedCluster {
   readonly #handlers = new Map<ClusterSystem, ManagementHandler>();
 
-  constructor() {
-    super({ discovery: true });
+  constructor({ backend = false } = {}) {
+    super({ discovery: !backend, backend });
   }
 
   /** Starts nodes, and waits until all are up. */
