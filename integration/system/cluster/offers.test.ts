@@ -29,7 +29,7 @@ describe("an unknown peer with a valid offer", () => {
       const node = await startNode();
       const peer = await WirePeer.connect(node);
 
-      expect(await peer.offer({}, { protocol })).toMatchObject({ rollcall: "accept", protocol: "1.9.0" });
+      expect(await peer.offer({}, { protocol })).toMatchObject({ rollcall: "accept", protocol: "1.10.0" });
     },
   );
 

@@ -142,6 +142,7 @@ export class Resident {
       // An instance that was given up has had its `onStop`. Nothing would end what a later hook begins.
       if (this.cell.hasEnded) return;
       if (stored !== undefined) this.cell.attachStorage(stored);
+      states.dropOutdated();
       await this.#run(async () => {
         await onStart?.call(instance);
         if (!this.cell.hasEnded) await instance.onActivate?.(states.get(this.name));

@@ -20,6 +20,7 @@ import type { Resident, ResidentHooks, ResidentHost } from "./resident.js";
 import { residentClass } from "./resident-class.js";
 import { Slot, type SlotHost } from "./slot.js";
 import type { HeldCall } from "./slot-calls.js";
+import type { SlotStatesHost } from "./slot-states.js";
 import { OWNERSHIP_LIMITS, type OwnershipProtocol, type SlotType } from "./slot-type.js";
 import { Takeovers } from "./takeovers.js";
 
@@ -107,6 +108,11 @@ export class SlotGroup implements SlotHost, ResidentHost {
   /** Whether the program has raised the time limit of hooks. */
   get hasSlowHooks(): boolean {
     return this.hookTimeoutMs > OWNERSHIP_LIMITS.hookTimeoutMs;
+  }
+
+  /** @internal */
+  get storeEpoch(): SlotStatesHost["storeEpoch"] {
+    return this.storage?.queue?.store;
   }
 
   /** @internal */

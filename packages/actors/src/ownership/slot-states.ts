@@ -1,5 +1,5 @@
 import { describeThrown } from "@rollcall/core";
-import { lacks } from "@rollcall/membership/internal";
+import { lacks, type ProtocolFeature } from "@rollcall/membership/internal";
 import { Refusal } from "../actor-error.js";
 import { titleOf } from "../actor-title.js";
 import type { ActorServices } from "../lifecycle/actor-services.js";
@@ -12,11 +12,21 @@ const MAX_STATE_BYTES = 64 * 1024 * 1024;
 const AGES = "";
 /** The entry that has the alarms of a shard. The state of a singleton with alarms is an object with this key and `state`. */
 const ALARMS = "$rollcall.alarms";
+/** The entry that has the identity of the store whose records go with the states. */
+const STORE = "$rollcall.store";
+
+/** The database from which actors were loaded, and how often this node had seen it go back in time. */
+interface StoreEpoch {
+  readonly id: string | undefined;
+  readonly rollbacks: number;
+}
 
 export interface SlotStatesHost {
   readonly services: ActorServices;
   readonly protocol: OwnershipProtocol;
   readonly type: SlotType<never>;
+  /** @internal */
+  readonly storeEpoch?: StoreEpoch | undefined;
 }
 
 /** A state that this node cannot decode. It moves on unchanged. */
@@ -40,6 +50,7 @@ export class SlotStates {
   #states = new Map<string, unknown>();
   /** When each state was left, earliest first. Only if states expire. */
   #leftAt: Map<string, number> | undefined;
+  #epoch: StoreEpoch | undefined;
 
   constructor(host: SlotStatesHost) {
     this.#host = host;
@@ -76,7 +87,9 @@ export class SlotStates {
 
   set(name: string, state: unknown): void {
     if (state === undefined) return;
+    this.dropOutdated();
     this.#states.set(name, state);
+    this.#noteEpoch(this.#host.storeEpoch?.id);
     if (this.#host.type.expireMs === undefined) return;
     this.#leftAt ??= new Map();
     this.#leftAt.set(name, this.#host.services.node.clock.now());
@@ -85,6 +98,13 @@ export class SlotStates {
   delete(name: string): void {
     this.#states.delete(name);
     this.#leftAt?.delete(name);
+  }
+
+  /** @internal Deletes the states from before a restore of the store. `onActivate` could write them over the restored records. */
+  dropOutdated(): void {
+    const [then, now] = [this.#epoch, this.#host.storeEpoch];
+    if (then === undefined || now?.id === undefined || this.size === 0) return;
+    if ((then.id ?? now.id) !== now.id || then.rollbacks !== now.rollbacks) this.lose([...this.names]);
   }
 
   /** Deletes the states whose time is up, except for those of actors that are starting. */
@@ -123,6 +143,8 @@ export class SlotStates {
     }
     this.alarms.load(this.#states.get(ALARMS) as PackedAlarms | undefined);
     this.#states.delete(ALARMS);
+    this.#noteEpoch(this.#states.get(STORE) as string | undefined);
+    this.#states.delete(STORE);
     this.#loadAges();
   }
 
@@ -163,12 +185,19 @@ export class SlotStates {
     services.node.logger.error({ ...type.about(names[0] ?? ""), states: names.length }, why);
   }
 
+  #noteEpoch(id: string | undefined): void {
+    const now = this.#host.storeEpoch;
+    this.#epoch = now && { id, rollbacks: now.rollbacks };
+  }
+
   #pack(): Uint8Array {
     const { services, type } = this.#host;
     const alarms = this.alarms.packed;
+    const store = this.#epoch?.id === undefined || this.#hasHostWithout("storeOfStates") ? undefined : this.#epoch.id;
     if (type.single !== undefined) {
       const state = this.#states.get(type.single.name);
       if (state instanceof Unreadable && "bytes" in state.content) return state.content.bytes;
+      if (store !== undefined) return packSingle(services, { [ALARMS]: new Map(), state, [STORE]: store });
       return packSingle(services, alarms === undefined || this.#losesAlarms() ? state : { [ALARMS]: alarms, state });
     }
     const states = new Map(this.#states);
@@ -180,14 +209,20 @@ export class SlotStates {
     }
     // An older node passes them on unchanged, like the state of a key that is never called.
     if (alarms !== undefined) states.set(ALARMS, alarms);
+    if (store !== undefined) states.set(STORE, store);
     return services.pack(states);
+  }
+
+  #hasHostWithout(feature: ProtocolFeature): boolean {
+    const { protocol, services, type } = this.#host;
+    return [...protocol.hosts(type.name)].some((nodeId) => lacks(services.node.minorVersion(nodeId), feature));
   }
 
   /** An older node would pass the alarms of a singleton to `onActivate`. */
   #losesAlarms(): boolean {
-    const { protocol, services, type } = this.#host;
-    const { logger, minorVersion } = services.node;
-    if (![...protocol.hosts(type.name)].some((nodeId) => lacks(minorVersion(nodeId), "storage"))) return false;
+    const { services, type } = this.#host;
+    const { logger } = services.node;
+    if (!this.#hasHostWithout("storage")) return false;
     logger.error({ singleton: type.name }, "the alarms of a singleton are lost: a node of an older release hosts it");
     return true;
   }
@@ -225,11 +260,9 @@ export class SlotStates {
 }
 
 function singleStates(name: string, value: unknown): Map<string, unknown> {
-  const { [ALARMS]: alarms, state } = Object.hasOwn(Object(value), ALARMS)
-    ? (value as Record<string, unknown>)
-    : ({} as Record<string, unknown>);
-  if (alarms === undefined) return new Map([[name, value]]);
-  const states = new Map<string, unknown>([[ALARMS, alarms]]);
+  if (!Object.hasOwn(Object(value), ALARMS)) return new Map([[name, value]]);
+  const { state, ...entries } = value as Record<string, unknown>;
+  const states = new Map(Object.entries(entries));
   return state === undefined ? states : states.set(name, state);
 }
 
@@ -241,7 +274,7 @@ function sendable(state: unknown): unknown {
 export function countStates(services: ActorServices, bytes: Uint8Array): number {
   const states = encodedStates(services, bytes);
   const names = new Set([...states.keys(), ...((states.get(ALARMS) as PackedAlarms | undefined)?.keys() ?? [])]);
-  return names.difference(new Set([AGES, ALARMS])).size;
+  return names.difference(new Set([AGES, ALARMS, STORE])).size;
 }
 
 function encodedStates(services: ActorServices, bytes: Uint8Array): Map<string, unknown> {

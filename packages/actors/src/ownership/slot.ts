@@ -214,6 +214,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   }
 
   packStates(mustMove: boolean): boolean {
+    this.states.dropOutdated();
     const bytes = this.states.isEmpty ? undefined : this.states.pack(mustMove);
     if (bytes !== undefined)
       this.host.states.keep(this.#stateName, { generation: this.machine.nextGeneration(), bytes });

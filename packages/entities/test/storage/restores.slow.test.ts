@@ -3,10 +3,10 @@ import { NodeStorage } from "@rollcall/cluster/internal";
 import { defineBackend } from "@rollcall/core/backend";
 import { schedule } from "@rollcall/schedule";
 import { SimulatedLeases, SimulatedRegistry } from "@rollcall/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { rendezvous } from "../../src/index.js";
 import { Database, storeAt } from "../support/databases.js";
-import { keysUpTo, type StoredNode, StoredWorld, storeOf } from "../support/stored-world.js";
+import { Box, keysUpTo, type StoredNode, StoredWorld, storeOf } from "../support/stored-world.js";
 
 const KEYS = keysUpTo(12);
 const isReady = ({ system }: StoredNode) => NodeStorage.probe(actorsOf(system)) === undefined;
@@ -135,6 +135,28 @@ describe.each([
     await world.clock.advance(ms);
     for (const { system } of old) await world.clock.settle(system.shutdown());
     expect(states()).toEqual(restored);
+  });
+
+  it.each([
+    ["no restore", undefined, "handed over", 3],
+    ["a restore of another database", dumpOfProduction, undefined, 101],
+    ["an older dump that the node has noticed", async (older: Database) => older, undefined, 2],
+  ])("after %s, onActivate gets only a state that goes with the record", async (_, restore, state, count) => {
+    await using world = new Environment(hasBackend);
+    world.onPassivate = () => "handed over";
+    const first = await world.node();
+    await world.addAll(first, 1);
+    const older = world.database.copy();
+    await world.addAll(first, 1);
+    await world.clock.advance(15_000);
+    world.database = (await restore?.(older)) ?? world.database;
+    if (world.database === older) await world.outcome(first.boxes.has("another key"));
+    const activate = vi.spyOn(Box.prototype, "onActivate");
+    onTestFinished(() => activate.mockRestore());
+    const next = await world.node();
+    await world.clock.settle(first.system.shutdown());
+    expect(await world.addAll(next, 1)).toEqual([count]);
+    expect(new Set(activate.mock.calls.flat())).toEqual(new Set([state]));
   });
 
   it("nodes are not ready while their records are missing, and ready again without a call", async () => {

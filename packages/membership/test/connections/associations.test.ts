@@ -219,7 +219,7 @@ describe("dialling", () => {
   });
 
   it.each([
-    ["a newer minor version is used", { major: 1, minor: 9, patch: 9 }, { kind: "associated" }],
+    ["a newer minor version is used", { major: 1, minor: 99, patch: 9 }, { kind: "associated" }],
     [
       "another major version is refused, regardless of the peer's decision",
       { major: 2, minor: 0, patch: 0 },

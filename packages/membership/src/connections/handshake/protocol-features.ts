@@ -39,6 +39,8 @@ const FEATURES = Object.freeze({
   sections: 9,
   /** Errors of methods have their causes, and a node says what a slow call waits for. */
   diagnoses: 9,
+  /** Handed-over states name the store whose records go with them. */
+  storeOfStates: 10,
 });
 
 export type ProtocolFeature = keyof typeof FEATURES;

@@ -8,7 +8,7 @@ export interface ProtocolVersion {
 }
 
 /** The version of this release. `protocol-features.ts` lists what each minor version has added. */
-export const PROTOCOL_VERSION: ProtocolVersion = Object.freeze({ major: 1, minor: 9, patch: 0 });
+export const PROTOCOL_VERSION: ProtocolVersion = Object.freeze({ major: 1, minor: 10, patch: 0 });
 
 /** The version that two nodes use with each other; undefined if they are incompatible. */
 export function negotiateVersion(ours: ProtocolVersion, theirs: ProtocolVersion): ProtocolVersion | undefined {
