@@ -1,4 +1,4 @@
-import { Worker } from "node:worker_threads";
+import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import type { StoreRequest } from "@rollcall/core/store";
 import { toError, warn } from "./errors.js";
 import type { Notice, Problem, Request, Response, Step, ThreadData, Values, Warning } from "./thread/messages.js";
@@ -7,15 +7,20 @@ import { threadText } from "./thread/text.js";
 /** The thread gives up before the request times out, so that its error can name the lock. */
 const SHARE_OF_TIMEOUT = 0.9;
 
+interface Thread {
+  readonly worker: Worker;
+  readonly requests: MessagePort;
+}
+
 /** A SQLite file, which a worker thread has open. The first request starts the thread. */
 export class Database {
   readonly #name: string;
-  readonly #data: ThreadData;
+  readonly #data: Pick<ThreadData, "closing" | "path">;
   readonly #waitSeconds: number;
   /** The requests in flight, oldest first. */
   readonly #waiting: ((response: Response) => void)[] = [];
   readonly #urgent: ((response: Response) => void)[] = [];
-  #worker: Worker | undefined;
+  #thread: Thread | undefined;
   #hasUnreportedTables = false;
 
   constructor(name: string, path: string, timeoutMs: number) {
@@ -27,11 +32,11 @@ export class Database {
   /** Runs the steps. Those of a write are one transaction. Returns the rows of each run of each step. */
   async run(mode: Request["mode"], steps: readonly Step[], maxBytes?: number): Promise<Values[][][]> {
     const response = await new Promise<Response>((resolve) => {
-      this.#worker ??= this.#start();
+      this.#thread ??= this.#start();
       const until = process.uptime() + this.#waitSeconds;
-      this.#worker.postMessage({ mode, steps, maxBytes, until } satisfies Request);
+      this.#thread.requests.postMessage({ mode, steps, maxBytes, until } satisfies Request);
       (mode === "urgent" ? this.#urgent : this.#waiting).push(resolve);
-      this.#worker.ref();
+      this.#thread.worker.ref();
     }).catch((problem: Problem) => ({ problem }));
     if ("problem" in response) throw toError(this.#name, this.#data.path, response.problem);
     return response.rows;
@@ -50,22 +55,24 @@ export class Database {
 
   /** Resolves when the file is closed and the thread has ended. */
   async close(): Promise<void> {
-    const worker = this.#worker;
-    if (worker === undefined) return;
+    if (this.#thread === undefined) return;
+    const { requests, worker } = this.#thread;
     Atomics.store(this.#data.closing, 0, 1);
     Atomics.notify(this.#data.closing, 0);
     // The end of the thread is the response.
     await new Promise((resolve) => {
       this.#waiting.push(resolve);
       worker.ref();
-      worker.postMessage(null);
+      requests.postMessage(null);
     });
   }
 
-  #start(): Worker {
+  #start(): Thread {
     // The thread needs none of the modules that the process preloads. Only Node.js 22.12 needs the flag for SQLite.
     const execArgv = ["--no-warnings", ...(process.version.startsWith("v22.12.") ? ["--experimental-sqlite"] : [])];
-    const worker = new Worker(threadText(), { eval: true, workerData: this.#data, execArgv, env: {} });
+    const { port1: requests, port2 } = new MessageChannel();
+    const workerData: ThreadData = { ...this.#data, requests: port2, startedAt: process.uptime() };
+    const worker = new Worker(threadText(), { eval: true, workerData, transferList: [port2], execArgv, env: {} });
     let problem: Problem = { message: "its thread has ended" };
     worker.on("message", (response: Notice | Response | Warning) => {
       if (response === "CREATED") {
@@ -80,9 +87,10 @@ export class Database {
       problem = error;
     });
     worker.on("exit", () => {
-      this.#worker = undefined;
+      this.#thread = undefined;
+      requests.close();
       for (const respond of [...this.#urgent.splice(0), ...this.#waiting.splice(0)]) respond({ problem });
     });
-    return worker;
+    return { worker, requests };
   }
 }

@@ -16,7 +16,9 @@ import { hasSecondCopy } from "./second-copy.js";
 /** The range of the backoff between two searches for a second copy, in milliseconds. A search reads all descriptors. */
 const SEARCH_MS = { least: 1_000, most: 60_000 };
 
-const { closing, path } = workerData as ThreadData;
+const { closing, path, requests, startedAt } = workerData as ThreadData;
+/** On Bun and Deno, each thread has an uptime of its own. In seconds. */
+const uptimeLag = Math.max(0, startedAt - process.uptime());
 const port = parentPort as MessagePort;
 const file = new DatabaseFile(path, () => port.postMessage("CREATED" satisfies Notice));
 const queue: (Request | null)[] = [];
@@ -24,7 +26,7 @@ let isModeChecked = false;
 let searchAt = 0;
 let searchMs = SEARCH_MS.least;
 
-port.on("message", (request: Request | null) => {
+requests.on("message", (request: Request | null) => {
   accept(request);
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) serve(next);
 });
@@ -35,13 +37,13 @@ function accept(request: Request | null): void {
 }
 
 function acceptArrived(): void {
-  for (let next = receiveMessageOnPort(port); next; next = receiveMessageOnPort(port)) accept(next.message);
+  for (let next = receiveMessageOnPort(requests); next; next = receiveMessageOnPort(requests)) accept(next.message);
 }
 
 function serve(request: Request | null): void {
   if (request === null) {
     file.close();
-    port.close();
+    requests.close();
     return;
   }
   const response = respond(request);
@@ -56,7 +58,7 @@ function serve(request: Request | null): void {
  */
 function respond(request: Request): Response {
   let problem: Problem = { code: "LATE", message: "" };
-  for (let tries = 1; Atomics.load(closing, 0) === 0 && process.uptime() < request.until; tries++) {
+  for (let tries = 1; Atomics.load(closing, 0) === 0 && process.uptime() + uptimeLag < request.until; tries++) {
     if (request.mode !== "urgent") acceptArrived();
     try {
       return { rows: file.run(request) };

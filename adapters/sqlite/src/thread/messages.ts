@@ -1,3 +1,5 @@
+import type { MessagePort } from "node:worker_threads";
+
 export type Values = Readonly<Record<string, string | number | null>>;
 
 /** A statement, and the parameters of each of its runs. */
@@ -7,6 +9,10 @@ export interface ThreadData {
   readonly path: string;
   /** Its only element is not 0 once the store is disposed. */
   readonly closing: Int32Array;
+  /** The port on which requests arrive. Deno cannot read `parentPort` synchronously. */
+  readonly requests: MessagePort;
+  /** `process.uptime()` of the main thread when it has started this thread. */
+  readonly startedAt: number;
 }
 
 /** One transaction. Instead of a request, null ends the thread. */
