@@ -48,7 +48,9 @@ class ServerTraffic {
   }
 
   get responses(): ServerResponse[] {
-    return [...this.sockets.values()].filter((response) => response?.writableFinished === false) as ServerResponse[];
+    return [...this.sockets].flatMap(([socket, response]) =>
+      response && isUnsent(response, socket) ? [response] : [],
+    );
   }
 }
 
@@ -263,7 +265,14 @@ function openSockets(): ServerSocket[] {
 
 /** `close()` of node:http takes a response that has ended for idle, and cuts off what the client has not read yet. */
 function stopAccepting(server: Server): void {
-  Server.prototype.close.call(server);
+  // On Bun, a server of node:http is no server of node:net.
+  const { close }: Server = server instanceof Server ? Server.prototype : server;
+  close.call(server);
+}
+
+/** Deno sets `writableFinished` while it is still sending the body. The response keeps its socket until the body is sent. */
+function isUnsent(response: ServerResponse, socket: ServerSocket): boolean {
+  return !response.writableFinished || socket._httpMessage === response;
 }
 
 function closeAfter(response: ServerResponse): void {
@@ -275,9 +284,13 @@ function isEventStream(response: ServerResponse): boolean {
   return response.req.method === "GET" && /^content-type: *text\/event-stream/im.test(headOf(response));
 }
 
-/** `getHeader` does not know the headers that were given to `writeHead`. */
+/** On Node.js, only `_header` has the headers that were given to `writeHead`. On Bun, only `getHeaders` has them. */
 function headOf(response: ServerResponse): string {
-  return (response as { _header?: string | null })._header ?? "";
+  const head = (response as { _header?: string | null })._header ?? "";
+  if (!response.headersSent || head.startsWith("HTTP/")) return head;
+  return Object.entries(response.getHeaders())
+    .map(([name, value]) => `\n${name}: ${value}`)
+    .join("");
 }
 
 function isHttp2EventStream({ sentHeaders }: ServerHttp2Stream, name: string): boolean {

@@ -1,3 +1,4 @@
+import { Server as HttpServer } from "node:http";
 import { Server } from "node:net";
 
 /** A Fastify instance. */
@@ -45,11 +46,16 @@ export const isServer = (server: unknown): boolean => closingOf(server as Shutdo
 export function closingOf(server: ShutdownServer): Closing | undefined {
   // An application of express is a function, too.
   if (typeof server === "function") return "listen" in server ? undefined : { stop: server };
-  if (server instanceof Server) return "timeout" in server ? { servers: () => [server] } : undefined;
+  if (isNodeServer(server)) return "timeout" in server ? { servers: () => [server] } : undefined;
   if (typeof Object(server).close !== "function") return undefined;
-  if ("server" in server && server.server instanceof Server) return fastify(server);
+  if ("server" in server && isNodeServer(server.server)) return fastify(server);
   if ("sockets" in server && "of" in server) return socketIo(server);
   return "handleUpgrade" in server ? ws(server as WsLike) : undefined;
+}
+
+/** On Bun, a server of node:http is no server of node:net. */
+function isNodeServer(server: unknown): server is Server {
+  return server instanceof Server || server instanceof HttpServer;
 }
 
 function fastify(app: FastifyLike & { readonly websocketServer?: WsLike; readonly io?: SocketIoLike }): Closing {
