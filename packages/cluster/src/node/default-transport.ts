@@ -1,4 +1,4 @@
-import { type Logger, TcpTransport, type Transport } from "@rollcall/membership";
+import { ClusterError, type Logger, TcpTransport, type Transport } from "@rollcall/membership";
 import {
   encodeHandshake,
   isLoopback,
@@ -19,6 +19,13 @@ export function createTransport(
 ): Transport {
   const tcp = new TcpTransport(settings.association, clock, logger);
   if (tls === undefined || settings.tls === undefined) return tcp;
+  if (!tls.HAS_CHANNEL_BINDING && (settings.secret !== undefined || settings.tls.mutual === false)) {
+    throw new ClusterError(
+      "INVALID_SETTING",
+      "On this runtime, settings.tls works only as mutual TLS without a secret, because node:tls lacks " +
+        "exportKeyingMaterial. Remove the secret and settings.tls.mutual on all nodes, or use Node.js or Bun.",
+    );
+  }
   const reminders = new Reminders(clock);
   return new tls.TlsTransport({
     settings: settings.tls,

@@ -9,6 +9,7 @@ import { remoteOf, type TcpConnection, TLS_IS_OPTIONAL } from "../tcp-connection
 import type { TcpTransport } from "../tcp-transport.js";
 import { type TlsExplanation, validateTls } from "../tls-settings.js";
 import type { Connection, Listener, Transport } from "../transport.js";
+import { channelBindingOf } from "./channel-binding.js";
 import { detectTls, preferTls } from "./optional-tls.js";
 import { findObjection, objectionOfClients } from "./peer-checks.js";
 import { RecentPeers } from "./recent-peers.js";
@@ -26,9 +27,7 @@ import {
 } from "./tls-errors.js";
 import { contradiction, nameAt, nameMismatch } from "./tls-identity.js";
 
-/** The label of the TLS exporter for channel bindings (RFC 9266). */
-const BINDING_LABEL = "EXPORTER-Channel-Binding";
-const BINDING_BYTES = 32;
+export { HAS_CHANNEL_BINDING } from "./channel-binding.js";
 
 export interface TlsTransportContext
   extends Omit<TlsCredentialStoreContext, "findObjection" | "onReload" | "wallClock"> {
@@ -254,7 +253,7 @@ export class TlsTransport implements Transport {
     const { settings } = this.#context;
     const certificate = socket.getPeerX509Certificate();
     connection.open(socket, {
-      channelBinding: socket.exportKeyingMaterial(BINDING_BYTES, BINDING_LABEL, Buffer.alloc(0)),
+      channelBinding: channelBindingOf(socket),
       peerCertificate: certificate,
       contradiction: (claimed, isClient) => {
         // Without a certificate, which happens if none is requested, there is nothing to compare.
