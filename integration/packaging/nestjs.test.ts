@@ -31,7 +31,9 @@ const IN_ORDER = "read slow\nsave slow\ndestroy\nshutdown\n";
 describe.each(PROJECTS)("a CommonJS application of NestJS $nest", ({ flags, module, nest, typescript }) => {
   let project: Consumer;
   beforeAll(async () => {
-    const ours = PACKED.filter(({ shortName }) => /^(cluster|entities|topics|socket\.io|nestjs)$/.test(shortName));
+    const ours = PACKED.filter(({ shortName }) =>
+      /^(cluster|entities|topics|socket\.io|nestjs|sqlite|testkit)$/.test(shortName),
+    );
     const framework = Object.fromEntries(
       [...NEST, "microservices", "terminus"].map((name) => [`@nestjs/${name}`, nest]),
     );

@@ -5,3 +5,4 @@
  */
 export * from "@rollcall/actors/internal";
 export { looksLikePath } from "@rollcall/membership/internal";
+export { TEST_ISOLATION, type TestIsolation, testIsolation } from "./testing/test-isolation.js";

@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 export { FrameTrace } from "./frame-trace.js";
+export { isolateTests } from "./isolation/isolate-tests.js";
 export { type Latency, type LatencyOption, longTailedLatency } from "./latency.js";
 export type { Direction, LinkSelection } from "./link-table.js";
 export type { ProcessClock } from "./process-clock.js";

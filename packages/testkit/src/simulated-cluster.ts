@@ -1,4 +1,5 @@
 import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem } from "@rollcall/cluster";
+import { testIsolation } from "@rollcall/cluster/internal";
 import { canonicalHost, type Random } from "@rollcall/core";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { requireSameVersion } from "@rollcall/core/internal";
@@ -107,6 +108,7 @@ export class SimulatedCluster implements AsyncDisposable {
     const nonces = seededRandom(`${options.seed ?? `${seed} node ${this.#started}`} nonces`);
     const process = new SimulatedProcess(this.clock, { ...options, host });
     const started = await ClusterSystem.start(system, (settings) => {
+      testIsolation()?.exempt.add(settings);
       settings.node.host = host;
       settings.actors.copyLocalCalls = true;
       settings.logger = bugLogger;

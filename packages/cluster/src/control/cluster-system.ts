@@ -25,13 +25,14 @@ import type { HeldLease } from "@rollcall/core/lease";
 import type { UniqueNode } from "@rollcall/membership";
 import { namingVariables } from "../access/secret-variable.js";
 import { readPorts } from "../address/own-address.js";
-import { assignedBy } from "../backend/assignments.js";
+import { assignedBy, type Filled } from "../backend/assignments.js";
 import { adaptToClient } from "../node/client-settings.js";
 import type { Termination } from "../node/node-ending.js";
 import { replaceEarlierNode, warnOfEarlierNodes } from "../node/reloads.js";
 import { RunningNode, type Stopping } from "../node/running-node.js";
 import { defaultSettings, isBackend } from "../setting-rules.js";
 import type { ClusterSettings } from "../settings.js";
+import { testIsolation } from "../testing/test-isolation.js";
 import { validateName, validateSettings } from "../validate-settings.js";
 import { ClusterControl } from "./cluster-control.js";
 
@@ -65,13 +66,36 @@ export class ClusterSystem implements AsyncDisposable {
   static async start(name = "rollcall", configure: Configure = () => {}): Promise<ClusterSystem> {
     const settings = defaultSettings();
     const assigned = await assignedBy(configure, settings);
+    const isolation = testIsolation();
+    if (isolation === undefined || isolation.exempt.has(settings))
+      return await ClusterSystem.#start(name, settings, assigned, settings.development === true);
+    validateName(name);
+    const starting = ClusterSystem.#start(isolation.adapt(name, settings), settings, assigned, false);
+    isolation.afterTest(() =>
+      starting.then(
+        // The first call keeps `gracefulShutdown` from ending the process, and the second one ends its drain.
+        (system) => Promise.all([system.stopping.makeWay(), system.shutdown()]),
+        // The caller gets the error.
+        () => {},
+      ),
+    );
+    return await starting;
+  }
+
+  /** @param replaces whether the node replaces the one that this process has started under the same name */
+  static async #start(
+    name: string,
+    settings: ClusterSettings,
+    assigned: ReadonlySet<Filled>,
+    replaces: boolean,
+  ): Promise<ClusterSystem> {
     const backend = settings.backend && isBackend(settings.backend) ? await open(settings.backend) : undefined;
     try {
       readPorts(settings);
       validateSettings(name, settings);
       if (settings.client) adaptToClient(settings);
       const start = () => RunningNode.start(name, settings, backend);
-      const node = await detached(() => (settings.development ? replaceEarlierNode(name, settings, start) : start()));
+      const node = await detached(() => (replaces ? replaceEarlierNode(name, settings, start) : start()));
       warnOfEarlierNodes(node);
       return new ClusterSystem(node);
     } catch (error) {

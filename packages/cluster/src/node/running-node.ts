@@ -22,6 +22,7 @@ import type { UsedBackend } from "../backend/use-backend.js";
 import { noLease } from "../lease/lease.js";
 import type { NodeLeases } from "../lease/node-leases.js";
 import type { ClusterSettings } from "../settings.js";
+import { TestWorkers, testWorker } from "../testing/test-workers.js";
 import { requireRecordToSuspend } from "../validate-settings.js";
 import { ClusterEvents } from "./cluster-events.js";
 import { type Composition, compose } from "./composition.js";
@@ -82,6 +83,7 @@ export class RunningNode {
   /** Whether the listings are those of the backend. No other discovery may waive the generated secret. */
   readonly #listsBackend: boolean;
   readonly #ending: NodeEnding;
+  readonly #testWorkers: TestWorkers | undefined;
   #reminder: Timer | undefined;
 
   /** Resolves when the node listens. */
@@ -213,12 +215,14 @@ export class RunningNode {
       joiner: this.shell,
       membership: this.shell.servers ?? this.shell,
     });
+    const worker = this.backend && testWorker();
+    this.#testWorkers = worker ? new TestWorkers(worker, this.shell, logger) : undefined;
     const announcer = settings.announce ? parts.announcer : undefined;
     const instance = {
       host: self.host,
       port: self.port,
       id: self.id,
-      metadata: { system: self.system, ...protection.access?.metadata },
+      metadata: { system: self.system, ...protection.access?.metadata, ...this.#testWorkers?.metadata },
     };
     this.announcement = new SelfAnnouncement(announcer, instance, parts);
     this.sharedAddress = new SharedAddress(self, this.announcement, parts);
@@ -255,6 +259,7 @@ export class RunningNode {
     this.addressWatch?.start();
     this.scheduler.start((listing) => {
       this.sharedAddress.listed(listing);
+      this.#testWorkers?.listed(listing);
       if (this.#listsBackend) this.protection.access?.listed(listing);
       if (this.settings.formation.stableMs > 0) this.shell.core.listingChanged();
     });
@@ -264,6 +269,7 @@ export class RunningNode {
   #changed(change: ClusterChange): void {
     if (!this.settings.client) this.leases?.fences?.changed(change);
     this.actors.running?.changed(change);
+    this.#testWorkers?.check();
     if (change.kind === "leadership") {
       this.#logger.info({ leader: change.to?.node.toString() }, "leader changed");
       return;

@@ -1,0 +1,44 @@
+import { type ClusterSettings, ClusterSystem } from "@rollcall/cluster";
+import { TEST_ISOLATION, type TestIsolation, testIsolation } from "@rollcall/cluster/internal";
+import { requireSameVersion } from "@rollcall/core/internal";
+import { IsolatedTest } from "./isolated-test.js";
+
+/**
+ * Gives each test a cluster and data of its own, on a real database: `afterEach(isolateTests())`. Applies to every node
+ * that this test worker starts from now on, except simulated nodes. The nodes get a system name of their own and free
+ * ports on loopback. They keep discovery and leases in memory, and use the store of their backend.
+ *
+ * @returns the function that ends a test. It shuts down the test's nodes and deletes their records, and rejects if the
+ * database fails. Nodes that start later form a new cluster without data
+ */
+export function isolateTests(): () => Promise<void> {
+  requireSameVersion("@rollcall/testkit", ClusterSystem.prototype);
+  const isolation = (testIsolation() as Isolation | undefined) ?? new Isolation();
+  Object.assign(globalThis, { [TEST_ISOLATION]: isolation });
+  return () => isolation.endTest();
+}
+
+/** Passes each node to the current test, which begins with its first node. */
+class Isolation implements TestIsolation {
+  readonly exempt = new WeakSet<ClusterSettings>();
+  #test: IsolatedTest | undefined;
+
+  adapt(name: string, settings: ClusterSettings): string {
+    return this.#current.adapt(name, settings);
+  }
+
+  afterTest(end: () => Promise<unknown>): void {
+    this.#current.nodeEndings.push(end);
+  }
+
+  async endTest(): Promise<void> {
+    const test = this.#test;
+    this.#test = undefined;
+    await test?.end();
+  }
+
+  get #current(): IsolatedTest {
+    this.#test ??= new IsolatedTest();
+    return this.#test;
+  }
+}
