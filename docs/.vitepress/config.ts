@@ -78,7 +78,7 @@ export default defineConfig({
         items: [
           { text: "Clients", link: "/guide/clients" },
           { text: "Installing", link: "/guide/installing" },
-          { text: "Jest and bundlers", link: "/guide/projects" },
+          { text: "Jest, bundlers, Bun, Deno", link: "/guide/projects" },
           { text: "Addresses", link: "/guide/addresses" },
           { text: "Docker", link: "/guide/docker" },
           { text: "Kubernetes", link: "/guide/kubernetes" },

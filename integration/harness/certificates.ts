@@ -30,9 +30,9 @@ export class Authority {
   }
 
   /** The files are deleted by `onEnd`. */
-  static async create(onEnd: Cleanup): Promise<Authority> {
+  static async create(onEnd: Cleanup, name = "A test's own authority"): Promise<Authority> {
     const folder = temporaryFolder("authority", onEnd);
-    const authority = new Authority(await TestAuthority.create("A test's own authority", { untilMs: DAY_MS }), folder);
+    const authority = new Authority(await TestAuthority.create(name, { untilMs: DAY_MS }), folder);
     await writeFile(authority.certificateFile, authority.certificate);
     return authority;
   }
