@@ -71,11 +71,11 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
     nondeterminism: ["shutdown/"],
   },
   opentelemetry: { packages: ["cluster"], external: { "@opentelemetry/api": EVERYWHERE }, nondeterminism: [] },
-  // Between two moments of virtual time, the real event loop has to run.
+  // Between two moments of virtual time, the real event loop has to run. Tests on a real database need unique ids.
   testkit: {
     packages: ["core", "conformance", "join", "swim", "membership", "actors", "cluster"],
-    builtins: ["promise-activity.ts"],
-    nondeterminism: ["virtual-clock.ts", "promise-activity.ts"],
+    builtins: ["promise-activity.ts", "isolation/test-records.ts"],
+    nondeterminism: ["virtual-clock.ts", "promise-activity.ts", "isolation/test-records.ts"],
   },
   entities: { packages: ["core", "cluster"], nondeterminism: [] },
   topics: { packages: ["core", "cluster"], nondeterminism: [] },
