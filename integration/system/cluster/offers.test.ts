@@ -23,7 +23,7 @@ describe("an unknown peer with a valid offer", () => {
     await expectUnaffected(pair);
   });
 
-  it.each(["1.9.1", "1.10.0"])(
+  it.each(["1.10.1", "1.11.0"])(
     "of the newer version %s is accepted with the version of this node",
     async (protocol) => {
       const node = await startNode();
