@@ -167,6 +167,7 @@ export default defineConfig({
         items: [
           { text: "Configuration", link: "/reference/configuration" },
           { text: "Error codes", link: "/reference/error-codes" },
+          { text: "Finding codes", link: "/reference/finding-codes" },
           { text: "Limits", link: "/reference/limits" },
           { text: "Packages", link: "/reference/packages" },
           { text: "Stored form", link: "/reference/stored-form" },

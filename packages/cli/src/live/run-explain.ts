@@ -2,6 +2,7 @@ import type { ClusterExplanation } from "@rollcall/cluster";
 import { addressOf, count, indent } from "@rollcall/core/internal";
 import type { MembersReport, NodesReport } from "@rollcall/management";
 import { describeProtection, type Finding, findAll } from "@rollcall/management/findings";
+import { codesOf } from "@rollcall/management/internal";
 import type { OptionValues } from "../command-line/command.js";
 import { formatExplanation } from "../explain/format-explanation.js";
 import type { Palette } from "../terminal/terminal.js";
@@ -56,7 +57,12 @@ function findingsText(
     const [first = "", ...others] = wrap(what, columns - 2);
     // The command stays on one line, so that it can be copied.
     const lines = (text: string | undefined) => (text === undefined ? [] : wrap(text, columns - 4));
-    const details = [...lines(todo), ...(command === undefined ? [] : [`  ${command}`]), ...lines(more)];
+    const details = [
+      ...lines(todo),
+      ...(command === undefined ? [] : [`  ${command}`]),
+      ...lines(more),
+      ...lines(`Code: ${codesOf(finding).join(", ")}`),
+    ];
     return [
       `${mark} ${paint("bold", first)}`,
       ...others.map((line) => `  ${paint("bold", line)}`),

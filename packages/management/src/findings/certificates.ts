@@ -23,7 +23,7 @@ function unusedFiles(nodes: readonly TlsNode[]): Finding[] {
   if (affected.length === 0) return [];
   const what = `${named(affected)} cannot use new TLS files: ${affected[0]?.reloadError?.message}`;
   const todo = "Correct the files before a node restarts with them, and before the certificate in use expires.";
-  return [{ severity: "warning", what, todo }];
+  return [{ code: "TLS_RELOAD_FAILED", severity: "warning", what, todo }];
 }
 
 function flawedFiles(nodes: readonly TlsNode[]): Finding[] {
@@ -31,7 +31,12 @@ function flawedFiles(nodes: readonly TlsNode[]): Finding[] {
   if (affected.length === 0) return [];
   const what = `New connections with ${named(affected)} may fail: ${affected[0]?.problems?.[0]?.message}`;
   return [
-    { severity: "warning", what, todo: "Correct the files in settings.tls. A node reads them without a restart." },
+    {
+      code: "TLS_FILES_FLAWED",
+      severity: "warning",
+      what,
+      todo: "Correct the files in settings.tls. A node reads them without a restart.",
+    },
   ];
 }
 
@@ -55,6 +60,7 @@ function expiries(nodes: readonly TlsNode[]): Finding[] {
     .map(({ authority, hasExpired, dates, of }): Finding => {
       const which = authority === undefined ? "The certificate" : `The CA ${authority}`;
       return {
+        code: hasExpired ? "CERTIFICATE_EXPIRED" : "CERTIFICATE_EXPIRING",
         severity: hasExpired ? "critical" : "warning",
         what: `${which} of ${named(of)} ${hasExpired ? "has expired" : "expires soon"}.`,
         todo: authority === undefined ? "Renew it." : "Replace the CA, and the certificates that it has signed.",
@@ -71,6 +77,7 @@ function distrusted(nodes: readonly TlsNode[]): Finding[] {
   if (first === undefined) return [];
   return [
     {
+      code: "CERTIFICATE_UNTRUSTED",
       severity: "warning",
       what: `Not all members trust the certificate of ${named(affected)}, so new connections will fail.`,
       todo: "Add its CA to settings.tls.ca of every node.",

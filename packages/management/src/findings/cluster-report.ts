@@ -1,4 +1,5 @@
 import type { MembersReport, NodeReport } from "../reports.js";
+import type { FindingCode } from "./codes.js";
 
 /**
  * - `critical`: members do not work together
@@ -10,7 +11,11 @@ export type Severity = "critical" | "warning" | "notice";
 export const SEVERITIES: readonly Severity[] = ["critical", "warning", "notice"];
 
 /** Something that the engineer on call should know. */
-export interface Finding {
+export interface PublicFinding {
+  /** Stays the same in later releases, unlike the sentences. Each finding of `findAll` has a code. */
+  readonly code?: FindingCode;
+  /** The codes of further findings that this one stands for, such as the effects of an outage. */
+  readonly includes?: readonly FindingCode[];
   readonly severity: Severity;
   /** What is wrong, as one sentence. Without figures that change all the time, because screen readers read it aloud. */
   readonly what: string;
@@ -20,6 +25,11 @@ export interface Finding {
   /** The entity that it is about, and the command that shows it. */
   readonly entity?: { readonly type: string; readonly key: string };
   readonly command?: string;
+}
+
+/** A finding of Rollcall itself. Only those that programs make can lack a code. */
+export interface Finding extends PublicFinding {
+  readonly code: FindingCode;
 }
 
 /** The cluster as one node reports it. */

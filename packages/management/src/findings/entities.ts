@@ -49,6 +49,7 @@ export function entityFindings(clusterReport: ClusterReport): Finding[] {
   return findEntities(clusterReport)
     .filter(({ problem, waitingCalls }) => problem !== undefined && waitingCalls > 0)
     .map(({ type, problem, waitingCalls }) => ({
+      code: "ENTITIES_UNAVAILABLE",
       severity: onlyWaits(type) ? "notice" : "warning",
       what: `Some entities of the type ${type} are not available: ${problem}.`,
       todo: hasFailed(type)

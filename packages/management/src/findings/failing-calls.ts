@@ -81,6 +81,7 @@ function failingCalls(same: readonly Failure[], { cluster, reports }: ClusterRep
   // Without an owner, the key cannot be inspected.
   const hasOwner = !/no node hosts /.test(message);
   return {
+    code: "CALLS_FAILING",
     severity: "warning",
     what: `Calls to ${enumerate(names)} fail with ${code}.`,
     todo: (HAS_OWN_CAUSE.test(message) ? undefined : ADVICE[code]) ?? "The error below has the cause.",
@@ -104,7 +105,7 @@ function pastFailures(all: readonly Failure[]): Finding[] {
   if (latest === undefined) return [];
   const what = `Calls to ${enumerate([...new Set(all.map(({ method }) => nameOf(method)))])} have failed, and no longer do.`;
   const more = `${shareOf(all)} The last one ${duration(latest.agoMs)} ago: ${latest.message}`;
-  return [{ severity: "notice", what, todo: "Nothing, if you know the cause.", more }];
+  return [{ code: "CALLS_RECOVERED", severity: "notice", what, todo: "Nothing, if you know the cause.", more }];
 }
 
 function shareOf(failures: readonly Failure[]): string {
@@ -128,7 +129,15 @@ function handledByOlderNodes(clusterReport: ClusterReport): Finding[] {
   const worst = methods.filter((method) => method.errors > 0).map(nameOf);
   const what = `Many calls fail, most of them to ${enumerate(worst.slice(0, 2))}.`;
   const more = `${percent(errors, calls)} of the latest calls: ${grouped(errors)} of ${grouped(calls)}.`;
-  return [{ severity: "warning", what, todo: "Read the log of the nodes that run these actors.", more }];
+  return [
+    {
+      code: "METHODS_THROWING",
+      severity: "warning",
+      what,
+      todo: "Read the log of the nodes that run these actors.",
+      more,
+    },
+  ];
 }
 
 function nameOf({ actorClass, method }: MethodFigures): string {

@@ -1,6 +1,6 @@
 import { addressOf } from "@rollcall/core/internal";
 import { certificateFindings } from "./certificates.js";
-import { type ClusterReport, type Finding, SEVERITIES } from "./cluster-report.js";
+import { type ClusterReport, type Finding, type PublicFinding, SEVERITIES } from "./cluster-report.js";
 import { entityFindings } from "./entities.js";
 import { callFindings } from "./failing-calls.js";
 import { jobFindings } from "./jobs.js";
@@ -23,7 +23,7 @@ import { turnedOffFindings } from "./turned-off.js";
 import { workerFindings } from "./workers.js";
 
 /** Everything that needs attention. The first one is the answer to "what is wrong". */
-export function findAll(clusterReport: ClusterReport): Finding[] {
+export function findAll(clusterReport: ClusterReport): PublicFinding[] {
   const ended = ownEnd(clusterReport);
   if (ended !== undefined) return [ended];
   const found = [
@@ -64,11 +64,13 @@ function addressFindings({ reports }: ClusterReport): Finding[] {
   const shared = addresses.flatMap(({ advertised, shared }): Finding[] => {
     const what = `Another node announces the address of ${advertised}, so they cannot meet.`;
     const todo = 'Set settings.node.host of each node to "auto" or to its own address.';
-    return shared === undefined ? [] : [{ severity: "critical", what, todo, more: shared.message }];
+    return shared === undefined
+      ? []
+      : [{ code: "ADDRESS_SHARED", severity: "critical", what, todo, more: shared.message }];
   });
   const lost = addresses.flatMap(({ advertised, lost }): Finding[] => {
     const what = `The machine of ${advertised} no longer has that address.`;
-    return lost === undefined ? [] : [{ severity: "critical", what, todo: "Restart the node." }];
+    return lost === undefined ? [] : [{ code: "ADDRESS_LOST", severity: "critical", what, todo: "Restart the node." }];
   });
   const unanswered = addresses.flatMap(({ unanswered }) => unanswered);
   const failing = [...new Set(unanswered.map(({ node }) => addressOf(node)))].sort();
@@ -78,5 +80,9 @@ function addressFindings({ reports }: ClusterReport): Finding[] {
   const todo =
     'Set settings.node.host there to "auto" or to an address that all nodes can reach, and check the port. ' +
     "Until then, a broken connection can remove nodes from the cluster.";
-  return [...lost, ...shared, { severity: "warning", what, todo, more: unanswered[0]?.reason }];
+  return [
+    ...lost,
+    ...shared,
+    { code: "ADDRESS_UNREACHABLE", severity: "warning", what, todo, more: unanswered[0]?.reason },
+  ];
 }

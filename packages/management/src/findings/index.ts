@@ -9,8 +9,9 @@ export type {
   ClusterReport,
   /** @deprecated Use `ClusterReport`. */
   ClusterReport as Picture,
-  Finding,
+  PublicFinding as Finding,
   Severity,
 } from "./cluster-report.js";
+export type { FindingCode } from "./codes.js";
 export { findAll } from "./find-all.js";
 export { describeProtection } from "./protection.js";

@@ -42,6 +42,7 @@ export function jobFindings(clusterReport: ClusterReport): Finding[] {
 function withoutStore({ here, name, runsOn }: JobSummary): RelatedFinding {
   return {
     follows: ["the store"],
+    code: "JOB_STORE_FAILING",
     severity: "warning",
     what: `The job ${excerpt(name)} on ${runsOn} cannot use its store.`,
     todo: "Check the database, and the record of the job in it. No run begins until then.",
@@ -52,6 +53,7 @@ function withoutStore({ here, name, runsOn }: JobSummary): RelatedFinding {
 function overdue({ here, name, runsOn }: JobSummary): Finding {
   const skipped = here?.skipped ? ` This node has skipped ${count(here.skipped, "run")} of the job.` : "";
   return {
+    code: "JOB_OVERDUE",
     severity: "warning",
     what: `A run of the job ${excerpt(name)} on ${runsOn} does not end.`,
     todo: "Find what it waits for, or restart that node. If the job needs this long, raise its option overdueMs.",
@@ -61,6 +63,7 @@ function overdue({ here, name, runsOn }: JobSummary): Finding {
 
 function missed({ here, name }: JobSummary): Finding {
   return {
+    code: "JOB_MISSED",
     severity: "warning",
     what: `The job ${excerpt(name)} has missed its run of ${here?.missedSince}.`,
     todo: 'No node could run it in time, or a member is unreachable. runNow() starts a run, and missed: "run-once" does so by itself.',
@@ -74,6 +77,7 @@ function failing({ lastResult, name, nextRun, runsOn }: JobSummary): Finding {
     nextRun === undefined ? "No further run is due." : `The next run is at ${clockTime(Date.parse(nextRun))}.`;
   if (outcome === "lost") {
     return {
+      code: "JOB_INTERRUPTED",
       severity: "warning",
       what: `The last run of the job ${excerpt(name)} was cut short: its node crashed, or left before the run ended.`,
       todo: 'Check how far the run came. runNow() starts another one, and guarantee: "at-least-once" does so by itself.',
@@ -82,6 +86,7 @@ function failing({ lastResult, name, nextRun, runsOn }: JobSummary): Finding {
   }
   const why = error === undefined ? "" : `Error: ${excerpt(error, MAX_MESSAGE).replace(/[^.…。]$/u, "$&.")} `;
   return {
+    code: "JOB_FAILING",
     severity: "warning",
     what: `The job ${excerpt(name)} fails.`,
     todo: `Correct the cause; the log says where the error was thrown.${runsOn ? ` The job is on ${runsOn} now.` : ""}`,

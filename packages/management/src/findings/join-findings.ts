@@ -19,7 +19,7 @@ export function ownEnd(clusterReport: ClusterReport): Finding | undefined {
   if (code !== "DOWN" && code !== "STOPPED" && members.some(({ node }) => node === self)) return undefined;
   const what = causeOf(clusterReport, self) === "left" ? "has left" : "was removed from";
   const todo = "Restart its process: only a new process can join. Ask another node for the state of the cluster.";
-  return { severity: "critical", what: `${addressOf(self)} ${what} the cluster.`, todo };
+  return { code: "NODE_ENDED", severity: "critical", what: `${addressOf(self)} ${what} the cluster.`, todo };
 }
 
 /** Nodes that are not in the cluster, beginning with the one that reports. */
@@ -61,7 +61,7 @@ function notUp({ node, explanation }: NodeReport, severity: Finding["severity"])
     const [why, todo] = JOIN_ADVICE[join.situation.code];
     // The message begins by saying that no cluster exists, which this node cannot know.
     const more = `${join.situation.message} It forms no cluster of its own yet: ${situation.message.replace(/^.*?: /, "")}.`;
-    return [{ severity, what: `${address} has found no other members: ${why}.`, todo, more }];
+    return [{ code: "NO_MEMBERS_FOUND", severity, what: `${address} has found no other members: ${why}.`, todo, more }];
   }
   switch (situation.code) {
     // A member that is down has left, or is reported as a loss.
@@ -69,19 +69,35 @@ function notUp({ node, explanation }: NodeReport, severity: Finding["severity"])
     case "STOPPED":
       return [];
     case "LEAVING":
-      return [{ severity: "notice", what: `${address} is leaving the cluster.`, todo: "Nothing, if this is planned." }];
+      return [
+        {
+          code: "NODE_LEAVING",
+          severity: "notice",
+          what: `${address} is leaving the cluster.`,
+          todo: "Nothing, if this is planned.",
+        },
+      ];
     case "NOBODY_FOUND": {
       const [why, todo] = JOIN_ADVICE[join.situation.code];
-      return [{ severity, what: `${address} has found no other members: ${why}.`, todo, more: join.situation.message }];
+      return [
+        {
+          code: "NO_MEMBERS_FOUND",
+          severity,
+          what: `${address} has found no other members: ${why}.`,
+          todo,
+          more: join.situation.message,
+        },
+      ];
     }
     default: {
       const [cause, advice] = situation.message.split(/\. (?=If that cluster)/);
-      if (advice !== undefined) return [{ severity, what: `${address} is not up yet: ${cause}.`, todo: `${advice}.` }];
+      if (advice !== undefined)
+        return [{ code: "NODE_NOT_UP", severity, what: `${address} is not up yet: ${cause}.`, todo: `${advice}.` }];
       const todo =
         explanation.downing.record?.problem === undefined
           ? "Wait a moment. If it lasts, look for members that cannot be reached."
           : "Check that the registry runs, and the rights of this node.";
-      return [{ severity, what: `${address} is not up yet: ${situation.message}.`, todo }];
+      return [{ code: "NODE_NOT_UP", severity, what: `${address} is not up yet: ${situation.message}.`, todo }];
     }
   }
 }
@@ -96,7 +112,7 @@ function alone(report: NodeReport): Finding[] {
   if (!JOIN_FAILURES.includes(code)) return [];
   const [why, todo] = JOIN_ADVICE[code];
   const what = `${addressOf(node)} has formed a cluster alone, because it found no other members: ${why}.`;
-  return [{ severity: "critical", what, todo, more: message }];
+  return [{ code: "FORMED_ALONE", severity: "critical", what, todo, more: message }];
 }
 
 function leaderless({ cluster: { leader, members, self } }: ClusterReport): Finding[] {
@@ -104,7 +120,7 @@ function leaderless({ cluster: { leader, members, self } }: ClusterReport): Find
   // The finding on unreachable members says that none leads.
   if (leader !== undefined || !isUp || members.some(isMissed)) return [];
   const todo = "Bring back the missing members. Until then, no node can join, and none is removed.";
-  return [{ severity: "critical", what: "No member leads, because too few are reachable.", todo }];
+  return [{ code: "NO_LEADER", severity: "critical", what: "No member leads, because too few are reachable.", todo }];
 }
 
 function isMissed({ reachability, status }: MemberReport): boolean {
@@ -115,7 +131,7 @@ function refused(clusterReport: ClusterReport): Finding[] {
   return [...Map.groupBy(findRefused(clusterReport), ({ why }) => why)].map(([why, outsiders]) => {
     const addresses = enumerate(outsiders.map(({ address }) => address));
     const what = `${outsiders.length === 1 ? "A node" : "Nodes"} at ${addresses} cannot join: ${why}.`;
-    return { severity: "warning", what, todo: outsiders[0]?.todo ?? "" };
+    return { code: "NODE_CANNOT_JOIN", severity: "warning", what, todo: outsiders[0]?.todo ?? "" };
   });
 }
 
@@ -135,6 +151,7 @@ function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
     const what = `Discovery (${discovery.name}) fails on ${namesOf(unlisted)}.`;
     return [
       {
+        code: "DISCOVERY_FAILING",
         severity: "warning",
         what,
         todo,
@@ -147,6 +164,13 @@ function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
   if (more === undefined) return [];
   const outage = { service: "discovery", name: unregistered[0]?.explanation?.join.discovery?.name ?? "" } as const;
   return [
-    { severity: "warning", what: `${namesOf(unregistered)} cannot register in the registry.`, todo, more, outage },
+    {
+      code: "REGISTRATION_FAILING",
+      severity: "warning",
+      what: `${namesOf(unregistered)} cannot register in the registry.`,
+      todo,
+      more,
+      outage,
+    },
   ];
 }

@@ -52,18 +52,21 @@ export function troubleFinding(trouble: TroubledKeys, failures = ""): RelatedFin
     case "laterState":
       return {
         ...common,
+        code: "STATE_TOO_NEW",
         what: `A later release has written states of ${type} that ${enumerate(nodes)} cannot read.`,
         todo: "Deploy that release again, or this one with readsUpToMigration if it reads their shape. The states are unchanged.",
       };
     case "start":
       return {
         ...common,
+        code: "ENTITY_CANNOT_START",
         what: keys > 1 ? `Entities of the type ${type} cannot start.` : `${title} cannot start.`,
         todo: "Correct the program, or what its start needs. If the stored state is to blame, correct it, or add --erase to this command.",
       };
     case "overloaded":
       return {
         ...common,
+        code: "ENTITY_OVERLOADED",
         what: `${title} gets more calls than it can handle.`,
         todo: `Limit its callers, or spread its work over more keys. If ${excerpt(during)} waits for I/O, make the class reentrant. More nodes do not help.`,
       };
@@ -72,6 +75,7 @@ export function troubleFinding(trouble: TroubledKeys, failures = ""): RelatedFin
       if (named.every((each) => each.during === "loading")) {
         return {
           ...common,
+          code: "ENTITY_LOADING_SLOW",
           what: `Calls to ${keys > 1 ? `entities of the type ${type}` : title} time out, because loading takes too long.`,
           todo: "Check the store, and whether members are missing. A node loads a state only when it is sure to be the owner.",
           follows: ["members", "the store"],
@@ -79,6 +83,7 @@ export function troubleFinding(trouble: TroubledKeys, failures = ""): RelatedFin
       }
       return {
         ...common,
+        code: "ENTITY_SLOW",
         what: `Calls to ${title} time out, because ${excerpt(during)} takes too long.`,
         todo: "Find what it waits for, such as another service or an actor that waits for it. If it hangs, add --restart --force to this command.",
         // It may be loading its state, or flushing.
@@ -87,6 +92,7 @@ export function troubleFinding(trouble: TroubledKeys, failures = ""): RelatedFin
     case "alarm":
       return {
         ...common,
+        code: "ALARM_FAILING",
         what: keys > 1 ? `Alarms of ${type} fail.` : `An alarm of ${title} fails.`,
         todo: "Correct onAlarm or the stored state; it is tried again. To try now or to end it, add --fire-alarm NAME or --delete-alarm NAME to this command.",
       };

@@ -58,6 +58,7 @@ export function leaseOutages(clusterReport: ClusterReport): Finding[] {
   return [...Map.groupBy(failing, ({ name }) => name)].map(
     ([name, known]): RelatedFinding => ({
       outage: { service: "leases", name },
+      code: "LEASES_FAILING",
       severity: "warning",
       what: `The registry ${excerpt(name)} gives no leases to ${enumerate(known.map(({ node }) => node).sort())}.`,
       todo: "Check that it runs, and the rights of these nodes. Work that needs a lease or a fence waits until then.",
@@ -72,6 +73,7 @@ export function leaseFindings(clusterReport: ClusterReport): Finding[] {
     const isHeld = heldBy.length > 0;
     return [
       {
+        code: "LEASE_LOST",
         severity: isHeld ? "notice" : "warning",
         follows: ["leases"],
         what: `${loss.node} lost the lease ${excerpt(key)}${isHeld ? `, and ${enumerate(heldBy)} holds it now` : ""}.`,

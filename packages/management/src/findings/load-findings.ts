@@ -14,7 +14,9 @@ function unmanagedMembers({ reports }: ClusterReport): Finding[] {
   const unmanaged = reports.filter(({ error }) => error?.code === "NO_MANAGEMENT");
   if (unmanaged.length === 0) return [];
   const what = `There is no report from ${enumerate(unmanaged.map(({ node }) => addressOf(node)))}.`;
-  return [{ severity: "notice", what, todo: "Use @rollcall/management in the programs of all members." }];
+  return [
+    { code: "NO_REPORT", severity: "notice", what, todo: "Use @rollcall/management in the programs of all members." },
+  ];
 }
 
 function slowMembers({ reports }: ClusterReport): Finding[] {
@@ -25,6 +27,12 @@ function slowMembers({ reports }: ClusterReport): Finding[] {
   const what = `The event loop is blocked on ${enumerate(slow.map(({ node }) => addressOf(node)).sort())}.`;
   const todo = "Look for synchronous work, long garbage collections, or too little processor time.";
   return [
-    { severity: "warning", what, todo, more: `Timers are up to ${latency(slow[0]?.eventLoopDelayMs ?? 0)} late.` },
+    {
+      code: "EVENT_LOOP_SLOW",
+      severity: "warning",
+      what,
+      todo,
+      more: `Timers are up to ${latency(slow[0]?.eventLoopDelayMs ?? 0)} late.`,
+    },
   ];
 }

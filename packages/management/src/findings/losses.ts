@@ -95,6 +95,7 @@ function describe(event: readonly [Loss, ...Loss[]], clusterReport: ClusterRepor
   switch (event[0].cause) {
     case "ended":
       return {
+        code: "MEMBER_CRASHED",
         what: `The ${isOne ? "process" : "processes"} of ${names} ended at ${time} without leaving the cluster.`,
         todo: isOne
           ? "Start it again, and read its last log lines. For a planned stop, call system.shutdown() first."
@@ -102,11 +103,13 @@ function describe(event: readonly [Loss, ...Loss[]], clusterReport: ClusterRepor
       };
     case "downed":
       return {
+        code: "MEMBER_DOWNED",
         what: `${names} ${were} downed at ${time}, although other members reached ${isOne ? "it" : "them"}.`,
         todo: `Restart ${isOne ? "it" : "them"}. The cause is rollcall down, cluster.down() or the downing strategy: see the log.`,
       };
     case "silent":
       return {
+        code: "MEMBER_LOST",
         what: `${names} stopped responding at ${time} and ${were} removed from the cluster.`,
         todo: silenceAdvice(addresses, clusterReport),
       };

@@ -1,5 +1,6 @@
 import { enumerate } from "@rollcall/core/internal";
 import type { Finding } from "./cluster-report.js";
+import { including } from "./codes.js";
 
 /** The most harmful first. */
 const SERVICES = ["members", "the store", "leases", "discovery"] as const;
@@ -56,5 +57,5 @@ function withParts(
     services.length === 0 ? "" : ` So ${services.join() === "discovery" ? "does" : "do"} ${enumerate(services)}.`;
   const effects = parts.filter(({ outage }) => outage === undefined).map(({ effect, what }) => effect ?? what);
   const more = [finding.more?.replace(/[^.…]$/u, "$&."), ...new Set(effects)].filter(Boolean).join(" ");
-  return { ...finding, what: finding.what + too, more };
+  return { ...finding, ...including(finding, parts), what: finding.what + too, more };
 }

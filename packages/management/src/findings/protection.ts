@@ -36,6 +36,7 @@ export function protectionFindings({ reports }: ClusterReport): Finding[] {
       ({ isInsecure, isLocal, requires }) =>
         hasBackend && requires.length === 0 && !isLocal && (!isInsecure || hasClosed),
       (nodes) => ({
+        code: "PORT_OPEN",
         severity: "warning",
         what: `Any process that reaches ${nodes} can join, call all actors and stop the cluster.`,
         todo:
@@ -46,6 +47,7 @@ export function protectionFindings({ reports }: ClusterReport): Finding[] {
     ...where(
       (protection) => protection.exempt.length > 0,
       () => ({
+        code: "SECRET_NOT_REQUIRED",
         severity: "warning",
         what: `Any process can join through ${enumerate([...exempt].sort())}, where the generated secret is not required.`,
         todo: "Upgrade these nodes, and give them the backend. The cluster is closed when the last of them has left.",
@@ -54,6 +56,7 @@ export function protectionFindings({ reports }: ClusterReport): Finding[] {
     ...where(
       ({ hasPlaceholder }) => hasPlaceholder,
       (nodes) => ({
+        code: "SECRET_IS_PLACEHOLDER",
         severity: "warning",
         what: `The secret of ${nodes} is a placeholder that was not expanded, so it is easy to guess.`,
         todo: `Check the file or template that sets it, and change the secret to ${NEW_SECRET}.`,
@@ -63,6 +66,7 @@ export function protectionFindings({ reports }: ClusterReport): Finding[] {
       where(
         ({ transition }) => transition === setting,
         (nodes) => ({
+          code: "SECURITY_IN_TRANSITION",
           severity: "notice",
           what: `${setting === "tls" ? "TLS" : "The secret"} is optional on ${nodes}, because of a transition.`,
           todo: "When all nodes have been restarted, restart them again without ROLLCALL_TRANSITION or settings.transition.",

@@ -44,7 +44,7 @@ function lostMembers(clusterReport: ClusterReport, lost: readonly string[]): Fin
   if (silent.length > 1 && silent.length === members.length - 1) {
     const what = `${addressOf(self)} reaches none of the other members: ${enumerate(silent.map(addressOf))}.`;
     const todo = "Look from another member. If that one is well, this node is cut off from the network.";
-    return [{ severity: "critical", what, todo, more }];
+    return [{ code: "NODE_ISOLATED", severity: "critical", what, todo, more }];
   }
   return [
     ...(silent.length > 0 ? [{ ...silentMembers(silent.map(addressOf), members.length), more }] : []),
@@ -56,22 +56,29 @@ function silentMembers(addresses: readonly string[], members: number): Finding {
   const names = enumerate(addresses);
   if (addresses.length === 1) {
     const todo = "Check whether its process is paused or its machine is off. If it runs, the network to it is broken.";
-    return { severity: "critical", what: `No member reaches ${names}.`, todo };
+    return { code: "MEMBER_UNREACHABLE", severity: "critical", what: `No member reaches ${names}.`, todo };
   }
   const todo =
     "Check whether their machines run. If they do, the network is partitioned: find out what lies between the two sides.";
-  return { severity: "critical", what: `${addresses.length} of ${members} members cannot be reached: ${names}.`, todo };
+  return {
+    code: "MEMBER_UNREACHABLE",
+    severity: "critical",
+    what: `${addresses.length} of ${members} members cannot be reached: ${names}.`,
+    todo,
+  };
 }
 
 function endedProcesses(addresses: readonly string[]): Finding {
   const names = enumerate(addresses);
   return addresses.length === 1
     ? {
+        code: "PROCESS_ENDED",
         severity: "critical",
         what: `The process of ${names} has ended.`,
         todo: "Start it again, and read its last log lines.",
       }
     : {
+        code: "PROCESS_ENDED",
         severity: "critical",
         what: `${addresses.length} processes have ended: ${names}.`,
         todo: "Start them again, and read their last log lines.",
@@ -87,7 +94,13 @@ function partlyReachable(
   const observers = nodes.filter((_, row) => columns.some((column) => rows[row]?.[column] === "unreachable"));
   const verb = observers.length === 1 ? "does" : "do";
   const what = `${enumerate(observers.map(addressOf))} ${verb} not reach ${enumerate(partly.map(addressOf))}, but other members do.`;
-  return { severity: "critical", what, todo: "Check the network between them.", more: nextStep(clusterReport) };
+  return {
+    code: "MEMBER_PARTLY_REACHABLE",
+    severity: "critical",
+    what,
+    todo: "Check the network between them.",
+    more: nextStep(clusterReport),
+  };
 }
 
 /** Links that are broken although both nodes are reachable. The failure detector goes around them, but calls do not. */
@@ -106,13 +119,18 @@ function brokenLinks({ nodes, rows }: ReachabilityMatrix, ignored: readonly stri
       ? `The link between ${pair} is broken.`
       : `${pairs.size} links between members are broken: see ${enumerate(ends)}.`;
   const todo = "Calls between them fail, although other members reach both. Check the network between them.";
-  return [{ severity: "warning", what, todo }];
+  return [{ code: "LINK_BROKEN", severity: "warning", what, todo }];
 }
 
 function suspected(suspects: readonly string[]): Finding {
   const names = enumerate(suspects.map(addressOf));
   const what = `${names} ${suspects.length === 1 ? "has" : "have"} not responded for a moment.`;
-  return { severity: "notice", what, todo: "Wait. The failure detector decides within seconds." };
+  return {
+    code: "MEMBER_SUSPECTED",
+    severity: "notice",
+    what,
+    todo: "Wait. The failure detector decides within seconds.",
+  };
 }
 
 /** What the downing strategy is about to do: the leader decides, so its report counts. */

@@ -46,12 +46,14 @@ function stuck(sends: readonly ReportedSend[]): RelatedFinding {
   if (isRejected) {
     return {
       ...common,
+      code: "SENDS_REJECTED",
       what: `${subject} were rejected, and are not handled.`,
       todo: `Add onSendFailed to the sender, or correct it. The sends stay stored until it succeeds.${repairs}`,
     };
   }
   return {
     ...common,
+    code: "SENDS_STUCK",
     what: `${subject} are stuck.`,
     todo: `Check that the receiver is hosted with a store, can start, and has a method that works. The sends are kept, and tried again.${repairs}`,
     follows: ["members", "the store"],
@@ -81,12 +83,14 @@ function nearLimit(actors: readonly KeyNearLimit[]): Finding {
   if (of === "values") {
     return {
       ...common,
+      code: "STATE_NEAR_LIMIT",
       what: `The values of ${titleOf(nearest)} use more than half of maxStorageBytes.`,
       todo: "Keep data that grows, such as a history, in storage.list. At the limit, writes fail with TOO_LARGE.",
     };
   }
   return {
     ...common,
+    code: "RECEIPTS_NEAR_LIMIT",
     what: `The receipts of ${titleOf(nearest)} use more than half of their limit.`,
     todo: "Lower receiptLifetimeMs, or spread the calls over more keys. At the limit, calls with a new idempotencyKey fail with TOO_LARGE.",
   };

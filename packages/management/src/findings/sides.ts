@@ -17,7 +17,7 @@ function suspended({ reports }: ClusterReport): Finding[] {
   const names = enumerate(nodes.map(({ node }) => addressOf(node)).sort());
   const what = `Singletons, entities and jobs are suspended on ${names}, which may be on the losing side of a partition.`;
   const todo = "Check the network, and the registry of leases. The work goes on here or on the other side.";
-  return [{ severity: "critical", what, todo }];
+  return [{ code: "SUSPENDED_BY_PARTITION", severity: "critical", what, todo }];
 }
 
 function differentSettings({ reports }: ClusterReport): Finding[] {
@@ -32,6 +32,7 @@ function differentSettings({ reports }: ClusterReport): Finding[] {
       return `${excerpt(value, MAX_MESSAGE)} on ${enumerate([...new Set(nodes.map(({ address }) => address))].sort())}`;
     });
     return {
+      code: "SETTINGS_DIFFER",
       severity: "warning",
       what: `Members differ in settings.${excerpt(setting)}, which has to be the same on all of them.`,
       todo: "Finish the rolling change, or restart the nodes that have the wrong value.",

@@ -61,6 +61,12 @@ export function singletonFindings(clusterReport: ClusterReport): Finding[] {
           : adviceFor(hasFailed, problem);
       // The wait follows from a change or a loss, which has its own finding.
       const severity = hosts.length > 0 && !hasFailed && isUnsettled(clusterReport) ? "notice" : "warning";
-      return { severity, what: `The singleton ${name} does not run: ${why}.`, todo, more };
+      return {
+        code: "SINGLETON_NOT_RUNNING",
+        severity,
+        what: `The singleton ${name} does not run: ${why}.`,
+        todo,
+        more,
+      };
     });
 }

@@ -40,6 +40,7 @@ export function spareFindings(clusterReport: ClusterReport): Finding[] {
   const otherwise = last && ` If no host leaves, it takes a share by ${clockTime(last.at)}, in ${duration(last.inMs)}.`;
   return [
     {
+      code: "NODE_IS_SPARE",
       severity: "notice",
       what: `${nodes} ${spares.length === 1 ? "is a spare, and runs" : "are spares, and run"} no keys of ${types}.`,
       todo: "In a rolling update, stop an old node. To give a canary its share at once, host the types with spareMs: 0.",

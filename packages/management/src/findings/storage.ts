@@ -115,6 +115,7 @@ function identityFindings({ reports }: ClusterReport): Finding[] {
   const findings: Finding[] = [];
   if (refused.length > 0) {
     findings.push({
+      code: "STORE_MISMATCH",
       severity: "warning",
       what: `The store of ${enumerate(addresses(refused))} is not the database of the cluster, and is refused.`,
       todo: "Bring the database back, or correct its address there. To change it deliberately, stop all nodes first.",
@@ -123,6 +124,7 @@ function identityFindings({ reports }: ClusterReport): Finding[] {
   }
   if (older.length > 0) {
     findings.push({
+      code: "STORE_WENT_BACK",
       severity: "warning",
       what: `The store ${excerpt(older[0]?.name ?? "")} has gone back in time, so confirmed writes may be lost.`,
       todo: "Look for a restore, or a failover to a replica that lags. This is reported until the nodes restart.",
@@ -137,6 +139,7 @@ function givenUp({ givenUp = 0, type }: AlarmsSummary): Finding[] {
   if (givenUp === 0) return [];
   return [
     {
+      code: "ALARMS_GIVEN_UP",
       severity: "notice",
       what: `Alarms of ${excerpt(type)} have reached maxAlarmAttempts, and were deleted.`,
       todo: "The logs name their keys. Correct onAlarm, and set them again if they are still needed.",
@@ -154,6 +157,7 @@ function tenureFindings({ reports }: ClusterReport): Finding[] {
   if (aside.length > 0) {
     findings.push({
       follows: ["the store"],
+      code: "KEYS_GIVEN_AWAY",
       severity: "warning",
       what: `Other nodes have the stored actors of ${enumerate(aside)}, which cannot use the store.`,
       todo: "Check the network and the credentials there, and look for a blocked event loop. The keys return by themselves when the store works.",
@@ -161,6 +165,7 @@ function tenureFindings({ reports }: ClusterReport): Finding[] {
   }
   if (contested.length > 0) {
     findings.push({
+      code: "KEYS_CONTESTED",
       severity: "warning",
       what: `Another cluster uses the same stored keys as ${enumerate(contested)}.`,
       todo: "Heal the partition, or stop the other cluster of this name. Until then, each key works in only one of them.",
@@ -174,6 +179,7 @@ function failing({ failsOn, name, problem }: StoreSummary): RelatedFinding[] {
   return [
     {
       outage: { service: "the store", name },
+      code: "STORE_FAILING",
       severity: "warning",
       what: `The store ${excerpt(name)} fails for ${enumerate(failsOn)}.`,
       todo: "Check that the database runs, and the rights of these nodes. Until then, calls that load or write fail, and alarms wait.",
@@ -186,6 +192,7 @@ function interrupted({ interrupted = [], type }: AlarmsSummary): Finding[] {
   return interrupted
     .toSorted((one, other) => other.interruptions - one.interruptions)
     .map(({ interruptions, key }) => ({
+      code: "ALARM_INTERRUPTED",
       severity: "warning",
       what: `An alarm of ${keyTitle(type, key)} may be what ends its nodes.`,
       todo: "Correct onAlarm, or add --delete-alarm NAME to this command. Until then it fires again, ever later.",
@@ -199,6 +206,7 @@ function overdue({ failed, overdue, overdueKey, overdueMs, overdueOn, type }: Al
     failed === 0 ? "" : ` ${count(failed, "attempt has", "attempts have")} failed since the nodes started.`;
   const earliest = overdueKey === undefined ? "" : `, the longest of them ${keyTitle(type, overdueKey)}`;
   return {
+    code: "ALARMS_OVERDUE",
     severity: "warning",
     follows: ["the store"],
     what: `Alarms of ${excerpt(type)} are overdue on ${enumerate(overdueOn)}.`,
@@ -213,6 +221,7 @@ function unreadable({ name, refusals }: StoreSummary): Finding[] {
   if (refusals.unreadable === 0) return [];
   return [
     {
+      code: "STATE_UNREADABLE",
       severity: "notice",
       what: `States in the store ${excerpt(name)} could not be read or migrated.`,
       todo: "The errors of the calls name the actors. Correct the migration or the stored state; it has not been overwritten.",

@@ -17,5 +17,13 @@ export function suspensionFindings({ reports }: ClusterReport): Finding[] {
     : "to rule out a replacement of this cluster";
   const what = `Singletons, entities and jobs are suspended on ${names}, because the cluster record cannot be used ${why}.`;
   const todo = "Check that the registry runs, and the rights of these nodes. The work resumes by itself.";
-  return [{ severity: "critical", what, todo, more: excerpt(affected[0].problem, MAX_MESSAGE) }];
+  return [
+    {
+      code: "SUSPENDED_BY_REGISTRY",
+      severity: "critical",
+      what,
+      todo,
+      more: excerpt(affected[0].problem, MAX_MESSAGE),
+    },
+  ];
 }

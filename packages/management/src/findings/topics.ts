@@ -70,7 +70,13 @@ export function topicFindings(clusterReport: ClusterReport): Finding[] {
     const messages = count(sum(drops.map(({ messages }) => messages)), "message");
     const more = `At least ${messages}, the last one ${duration(Math.min(...drops.map(({ agoMs }) => agoMs)))} ago.`;
     return [
-      { severity: "warning", what: `Messages of ${which} were dropped on ${enumerate(nodes)}: ${why}.`, todo, more },
+      {
+        code: "MESSAGES_DROPPED",
+        severity: "warning",
+        what: `Messages of ${which} were dropped on ${enumerate(nodes)}: ${why}.`,
+        todo,
+        more,
+      },
     ];
   });
 }

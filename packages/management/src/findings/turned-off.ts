@@ -22,6 +22,7 @@ export function turnedOffFindings({ reports }: ClusterReport): Finding[] {
     const settings = distinct(cases.map(({ setting }) => `settings.${setting}`));
     const nodes = distinct(cases.map(({ node }) => addressOf(node)));
     return {
+      code: "PROTECTION_TURNED_OFF",
       severity: "notice",
       what: `The ${protection} is turned off on ${nodes}, by ${settings}.`,
       todo: `Unless that is intended, remove ${settings} from the program.`,

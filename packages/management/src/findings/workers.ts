@@ -82,10 +82,17 @@ function findingOf(summary: WorkerSummary, clusterReport: ClusterReport): Relate
   const lacking = wanted - running;
   const what = `${grouped(lacking)} of ${count(wanted, "worker")} of the type ${type} ${lacking === 1 ? "does" : "do"} not run.`;
   if (hosts === 0 && wanted > 0) {
-    return { severity: "warning", what, todo: "No node hosts the type. Start one that does.", follows: ["members"] };
+    return {
+      code: "WORKERS_NOT_HOSTED",
+      severity: "warning",
+      what,
+      todo: "No node hosts the type. Start one that does.",
+      follows: ["members"],
+    };
   }
   if (problem !== undefined) {
     return {
+      code: "WORKER_KEYS_UNAVAILABLE",
       severity: "warning",
       what: `The keys of the workers ${type} cannot be loaded or changed, so some may not run.`,
       todo: "Check the store. They start when it works again.",
@@ -96,6 +103,7 @@ function findingOf(summary: WorkerSummary, clusterReport: ClusterReport): Relate
   if (first !== undefined && (first.failures > 0 || shortForMs >= PATIENCE_MS)) {
     const waitsFor = first.failures > 0 ? "backoff" : first.waitsFor;
     return {
+      code: "WORKERS_MISSING",
       severity: waitsFor === "rate" ? "notice" : "warning",
       what,
       todo: WAITS[waitsFor]?.todo ?? WAITS.owner.todo,
@@ -105,8 +113,9 @@ function findingOf(summary: WorkerSummary, clusterReport: ClusterReport): Relate
     };
   }
   const todo = "They start when their node has responded, has left or is down.";
-  if (shortForMs >= PATIENCE_MS) return { severity: "warning", what, todo, follows: ["members"] };
+  if (shortForMs >= PATIENCE_MS)
+    return { code: "WORKERS_MISSING", severity: "warning", what, todo, follows: ["members"] };
   if (unreported === 0 || !isUnsettled(clusterReport)) return undefined;
   const unknown = `${count(unreported, "worker")} of the type ${type} may not run.`;
-  return { severity: "notice", what: unknown, todo, follows: ["members"] };
+  return { code: "WORKERS_MISSING", severity: "notice", what: unknown, todo, follows: ["members"] };
 }

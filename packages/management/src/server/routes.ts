@@ -2,6 +2,7 @@ import { silentIdsOf } from "../findings/silence.js";
 import type { ManagementRequest } from "../http/exchange.js";
 import { pageAnswer } from "../http/page-answer.js";
 import { ManagementError } from "../management-error.js";
+import { findingMetrics } from "../metrics/finding-metrics.js";
 import { requireMember } from "../nodes/find-member.js";
 import { membersReport } from "../nodes/members-report.js";
 import type { DownReport, LeaveReport, RoutesReport } from "../reports.js";
@@ -81,6 +82,17 @@ const ROUTES: readonly Route[] = [
     answers: "metrics for Prometheus",
     access: "read",
     run: async ({ metrics }) => ({ headers: { "content-type": metrics.contentType }, body: await metrics.text() }),
+  },
+  {
+    method: "GET",
+    path: "/metrics/findings",
+    answers: "the codes of what is wrong in the whole cluster, for Prometheus",
+    access: "read",
+    async run({ nodes, system }) {
+      const { leftOut, nodes: reports } = await nodes.all();
+      const registry = findingMetrics(system.cluster.self.system, { cluster: membersReport(system), reports, leftOut });
+      return { headers: { "content-type": registry.contentType }, body: await registry.metrics() };
+    },
   },
   {
     method: "GET",

@@ -80,6 +80,7 @@ it("many receipts of a singleton are a finding that names receiptLifetimeMs, wit
   const report = { reports: [{ explanation: { actors: { storage: { nearLimit } } } }] };
   expect(limitFindings(report as unknown as ClusterReport)).toEqual([
     {
+      code: "RECEIPTS_NEAR_LIMIT",
       severity: "notice",
       what: expect.stringContaining("the singleton billing"),
       todo: expect.stringContaining("receiptLifetimeMs"),

@@ -68,6 +68,7 @@ function noAnswer(
 ): Finding {
   const others = (clusterReport?.cluster.members ?? []).filter(({ isSelf }) => !isSelf).map(({ address }) => address);
   return {
+    code: "MANAGEMENT_UNREACHABLE",
     severity: "critical",
     what: `This node has not responded since ${clockTime(since)}: ${reason}.`,
     todo: `The page tries again. If it lasts, check the process of this node, and open the page of another one.`,

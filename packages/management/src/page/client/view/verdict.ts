@@ -1,5 +1,6 @@
 import { addressOf, count } from "@rollcall/core/internal";
-import type { ClusterReport, Finding, Severity } from "../../../findings/cluster-report.js";
+import type { ClusterReport, PublicFinding, Severity } from "../../../findings/cluster-report.js";
+import { codesOf } from "../../../findings/codes.js";
 import { clockTime } from "../../../findings/text.js";
 import { type Child, element } from "./dom.js";
 import { entityButton } from "./keys.js";
@@ -15,7 +16,7 @@ const SIGNS: Readonly<Record<Severity | "well", readonly [sign: string, meaning:
 /** Whether the cluster is well; if not, what is wrong and what to do. */
 export function verdictView(
   clusterReport: ClusterReport | undefined,
-  findings: readonly Finding[],
+  findings: readonly PublicFinding[],
   changedAt: number | undefined,
 ): Child[] {
   const serious = findings.filter(({ severity }) => severity !== "notice");
@@ -55,7 +56,8 @@ function well({ cluster }: ClusterReport, changedAt: number | undefined): HTMLEl
   );
 }
 
-function finding({ severity, what, todo, more, command, entity }: Finding, size: "headline" | "line"): HTMLElement {
+function finding(found: PublicFinding, size: "headline" | "line"): HTMLElement {
+  const { severity, what, todo, more, command, entity } = found;
   return element(
     "div",
     { class: `finding ${size} ${severity}` },
@@ -73,6 +75,7 @@ function finding({ severity, what, todo, more, command, entity }: Finding, size:
           entityButton(entity.type, entity.key, "Open it here"),
         ),
       more !== undefined && element("p", { class: "quiet" }, more),
+      element("p", { class: "quiet" }, `Code: ${codesOf(found).join(", ")}`),
     ),
   );
 }
