@@ -151,7 +151,7 @@ describe("a backend with a store and no secret", () => {
     leases.fail();
     const node = await start();
     await clock.advance(120_000);
-    expect(node.cluster.situation.message).toMatch(/waits for the access record.*unavailable/);
+    expect(node.cluster.situation.message).toMatch(/waits for its database.*unavailable/);
     leases.recover();
     await clock.advance(3_000);
     expect(sizeOf(node)).toBe(2);

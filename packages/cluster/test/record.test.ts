@@ -10,7 +10,7 @@ describe("the log", () => {
     const { address, id } = nodes[2].cluster.self;
     await fault(world, nodes[2]);
     await world.clock.advance(20_000);
-    const lines = infos.filter(({ message }) => /accus|from the cluster record/.test(message));
+    const lines = infos.filter(({ message }) => /accus|from the member list/.test(message));
     for (const { members } of lines) expect(members).toEqual([`${address}#${id}`]);
     return lines.map(({ message }) => message);
   }
@@ -21,7 +21,7 @@ describe("the log", () => {
     ).toEqual([
       "accused members that do not respond",
       "objected to the accusation of members that run",
-      "removed accused members from the cluster record",
+      "removed accused members from the member list",
     ]);
   });
 
@@ -35,7 +35,7 @@ describe("the log", () => {
 
   it("names a member that has left, without an accusation", async () => {
     expect(await linesAfter((world, node) => world.clock.settle(node.shutdown()))).toEqual([
-      "removed members that have ended from the cluster record",
+      "removed members that have ended from the member list",
     ]);
   });
 });
@@ -87,7 +87,7 @@ describe("the cluster record", () => {
       expect(await msUntil(() => (hasStore ? isReplaced() : running().length === 1))).toBeLessThan(5_000);
       await world.clock.advance(hasStore ? 2_000 : 0);
       expect(restarted.cluster.situation.message).toContain(
-        hasStore ? "waits for the access record" : "cannot use the cluster record",
+        hasStore ? "waits for its database" : "cannot use the member list in the registry",
       );
       world.leases.recover();
       expect(await msUntil(() => isUp(restarted) && running().length === 1)).toBeLessThan(1_500);

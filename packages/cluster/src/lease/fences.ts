@@ -113,7 +113,7 @@ export class Fences implements FenceSource {
       } catch (err) {
         if (!signal.aborted) this.problem = withoutSecrets(describeThrown(err));
         if (!signal.aborted && failures === 0)
-          logger.warn({ lease: lease.name, err }, "new singletons and entities get no fence");
+          logger.warn({ lease: lease.name, err }, "new singletons and entities get no fencing token");
       }
       await sleep(clock, RETRY.delayMs(++failures, random), signal);
     }

@@ -106,7 +106,7 @@ export class NodeEnding {
     actors.stop();
     const closed = this.#listener.close();
     if (reason === "left" && backend?.record)
-      await this.#bounded("the cluster record", waitMs, () => shell.leaveRecord());
+      await this.#bounded("the member list in the registry", waitMs, () => shell.leaveRecord());
     shell.stop();
     protection.access?.stop();
     events.end();

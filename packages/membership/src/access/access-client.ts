@@ -50,7 +50,8 @@ export class AccessClient {
       const problem = withoutSecrets(describeThrown(error))
         .replace(/[\w-]{43,}/g, "…")
         .replace(/\.$/, "");
-      if (this.problem === undefined) logger.warn({ key, problem }, "cannot use the access record, so new nodes wait");
+      if (this.problem === undefined)
+        logger.warn({ key, code: Object(error).code, problem }, "cannot use the database, so new nodes wait");
       this.problem = problem;
       this.#failures = { since: this.#failingSince ?? clock.now(), lastAt: clock.now() };
       if (this.record === undefined) context.onChange();
@@ -119,7 +120,7 @@ export class AccessClient {
       if (found === undefined && (stored ?? this.record) !== undefined) {
         logger.warn(
           { key },
-          "the access record was missing or damaged, so this node has written it. Look for a restore",
+          "the cluster's credentials in the database were missing or damaged, so this node has written them. Look for a restore",
         );
       }
     }

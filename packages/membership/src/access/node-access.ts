@@ -93,7 +93,7 @@ export class NodeAccess implements Authentication {
   get obstacle(): FormationObstacle | undefined {
     if (this.client === undefined || this.client.record !== undefined) return undefined;
     const { problem } = this.client;
-    const because = `this node waits for the access record in its database${problem === undefined ? "" : `: ${problem}`}`;
+    const because = `this node waits for its database${problem === undefined ? "" : `: ${problem}`}`;
     return { because, isLasting: problem !== undefined };
   }
 

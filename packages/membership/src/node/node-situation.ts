@@ -45,7 +45,7 @@ export function nodeSituation(
     return situation("TOO_FEW_MEMBERS", `: ${eligible} of ${leadership.minimumMembers}`);
   }
   const problem = core.arbiter?.explain().problem;
-  const unrecorded = problem === undefined ? "" : `; this node cannot use the cluster record: ${problem}`;
+  const unrecorded = problem === undefined ? "" : `; this node cannot use the member list in the registry: ${problem}`;
   const unmet = core.arbiter?.unmet.slice(0, 5).map(({ address }) => address) ?? [];
   const unconnected = unmet.length === 0 ? "" : `; this node has no connection to ${unmet.join(", ")} yet`;
   if (!core.isLeader) return situation("AWAITING_LEADER", `: ${core.leader.node}${unconnected}${unrecorded}`);
@@ -54,7 +54,7 @@ export function nodeSituation(
   if (awaited !== undefined && problem === undefined) return situation("AWAITING_FORMATION", `: ${awaited}`);
   if (hold !== undefined) return situation("AWAITING_FORMATION", `: ${hold.because}`);
   if (core.convergence.converged && core.arbiter?.admits(core.selfId) === false) {
-    return situation("AWAITING_FORMATION", `: the cluster record has not admitted it yet${unrecorded}`);
+    return situation("AWAITING_FORMATION", `: the member list in the registry does not have it yet${unrecorded}`);
   }
   const missing = [...core.convergence.missing()].slice(0, 5).map((member) => member.node.address);
   return situation("AWAITING_CONVERGENCE", missing.length === 0 ? "" : `; not heard from yet: ${missing.join(", ")}`);

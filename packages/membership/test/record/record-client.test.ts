@@ -42,7 +42,10 @@ it("a read of the cluster record that has failed is reported, and the next read 
   const { client, warnings } = setUp();
   client.follow(0, 0);
   client.respond({ kind: "failed", request: 1, problem: "registry did not respond" }, 5_000);
-  expect([client.problem, warnings()]).toEqual(["registry did not respond", ["cannot use the cluster record"]]);
+  expect([client.problem, warnings()]).toEqual([
+    "registry did not respond",
+    ["cannot use the member list in the registry"],
+  ]);
   client.follow(0, 5_000);
   client.respond({ kind: "read", request: 2, record: RECORD, version: "7" }, 5_001);
   expect([client.problem, client.record]).toEqual([undefined, RECORD]);

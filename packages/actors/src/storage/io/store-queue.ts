@@ -247,7 +247,7 @@ export class StoreQueue {
     const [first] = verdict.failed;
     if (first === undefined || !verdict.areToBlame) return verdict;
     const { collection, key } = idOf(first);
-    this.#warn({ collection, key, err }, "the store refuses the record of an actor, so its calls fail");
+    this.#warn({ collection, key, err }, "the store refuses the state of an actor, so its calls fail");
     return verdict;
   };
 

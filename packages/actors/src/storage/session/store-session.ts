@@ -100,7 +100,8 @@ export class StoreSession {
       isNeeded: () =>
         this.holds.users > 0 || this.aside.size > 0 || (this.tenure.isUnavailable && this.tenants.size > 0),
       onEnd: (isLost) => {
-        const why = "this node did not renew its tenure in time, so its stored actors restart. Look for a pause";
+        const why =
+          "this node did not renew its locks in the store in time, so its stored actors restart. Look for a pause";
         if (isLost && this.holds.users > 0) logger.warn({ store: requests.name }, why);
         this.holds.ended();
       },

@@ -144,7 +144,7 @@ export class RecordClient {
     // A later request was faster.
     if (isOlder && sentAt <= this.#learntAt) return false;
     const isDamaged = version !== undefined && found === undefined;
-    const what = `the cluster record ${isDamaged ? "is damaged" : found ? "has gone back" : "has vanished"}`;
+    const what = `the member list in the registry ${isDamaged ? "is damaged" : found ? "has gone back" : "has vanished"}`;
     const warning = (message: string) => ({ kind: "log", level: "warn", details: where, message }) as const;
     if (isOlder && restoresRecord()) {
       this.#expected = { version };
@@ -177,7 +177,7 @@ export class RecordClient {
     // Once for each outage, which can last for hours.
     if (this.problem === undefined) {
       const details = { ...where, request: kind, err };
-      emit({ kind: "log", level: "warn", details, message: "cannot use the cluster record" });
+      emit({ kind: "log", level: "warn", details, message: "cannot use the member list in the registry" });
     }
     this.#problems[kind] = problem;
     this.health.failed(sentAt);

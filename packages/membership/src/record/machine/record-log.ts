@@ -22,11 +22,11 @@ export function logWrite(emit: Emit, before: ClusterRecord | undefined, next: Cl
   );
   log("ended the accusation of members", added([...accusedIn(next), ...removed], accusedIn(before)));
   log(
-    "removed accused members from the cluster record",
+    "removed accused members from the member list",
     removed.filter((id) => isAccused(before, id)),
   );
   log(
-    "removed members that have ended from the cluster record",
+    "removed members that have ended from the member list",
     removed.filter((id) => !isAccused(before, id)),
   );
 }

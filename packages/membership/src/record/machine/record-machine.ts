@@ -313,12 +313,12 @@ export class RecordMachine {
       const isForeign = isOutside && record.arbiter === "record" && this.#side.isUp(selfId);
       const wasSuspended = this.#confirmation.needsWitnesses || this.#claim.hasLapsed;
       if (isForeign || wasSuspended || record.tombstones.includes(selfId))
-        return "another cluster has taken the place of this one in the cluster record, because it could not reach this one";
+        return "another cluster has taken the place of this one in the registry, because it could not reach this one";
     }
     // The record keeps only the last tombstones.
     const isDropped = record.id === this.#listedIn && this.#isOurs && isOutside;
     if (!isDropped && !record.tombstones.includes(selfId)) return undefined;
-    return "the other members could not reach this node, and have removed it from the cluster record";
+    return "the other members could not reach this node, and have removed it from the member list";
   }
 
   /** Decides what to write, whom to ask, and when to read the record next. */

@@ -95,7 +95,7 @@ export class RecordWriter {
     if (next.members === before?.members) return;
     const isNew = next.arbiter !== before?.arbiter || next.id !== before.id;
     const details = { arbiter: next.arbiter };
-    if (isNew) emit({ kind: "log", level: "info", details, message: "wrote a new cluster record" });
+    if (isNew) emit({ kind: "log", level: "info", details, message: "wrote a new member list to the registry" });
     const message = { kind: "record", text: formatRecord(next) } as const;
     for (const { node: to } of side.present) {
       const isConcerned = isNew || to.id === view.leaderId || (isListed(next, to.id) && !isListed(before, to.id));
