@@ -18,6 +18,14 @@ describe("workers of node:cluster", () => {
     expect(new Set(lines).size).toBe(3);
   });
 
+  it("keep a shared management port when the first of them ends, and are scraped at their own ports", async () => {
+    const port = String(await freePort());
+    const program = startProgram(`${import.meta.dirname}/programs/shared-management.ts`, { args: [port] });
+    expect((await program.exited).code).toBe(0);
+    const { groups, url } = JSON.parse(program.stdout);
+    expect(groups).toMatchObject([{ targets: [new URL(url).host] }]);
+  });
+
   it("cannot share a port: all but one fail with the reason and the remedy", async () => {
     const lines = await run(await freePort());
     const refused = /^ClusterError: Cannot listen on .* worker of node:cluster.* settings\.node\.port to 0/;
