@@ -52,6 +52,8 @@ export interface MemberReport {
   readonly isSilent?: boolean;
   readonly isLeader: boolean;
   readonly isSelf: boolean;
+  /** Set for the node that responds if it is a client, which lists itself but is no member. */
+  readonly isClient?: boolean;
   /** Its roles, zone and version, if it has any. */
   readonly attributes?: MemberAttributes;
 }

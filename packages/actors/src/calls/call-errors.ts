@@ -190,3 +190,6 @@ function undecodable(why: string, { method, to }: CallDetails): ActorError {
 
 /** Why an actor of a suspended node does not respond. */
 export const SUSPENDED = "Its node may be cut off, and begins no calls.";
+
+/** Codes that mean that the actor did not handle the call. */
+export const NOT_HANDLED: ReadonlySet<string> = new Set(["UNKNOWN_ACTOR", "ACTOR_STOPPED", "SHUT_DOWN"]);

@@ -53,6 +53,8 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
   confirmation: Timer | undefined;
   readonly #context: PeerChannelContext;
   readonly #outbox: Outbox;
+  /** Undefined until the peer has called. */
+  #isClient: boolean | undefined;
   readonly #answers: Answers;
   /** Called when the backlog is empty. */
   readonly #onWritten: (() => void)[] = [];
@@ -169,6 +171,8 @@ export class PeerChannel implements CallSender, InboxListener, OutgoingListener 
       const once = method[0] === ONCE_MARK ? Object(args.pop()) : undefined;
       const name = once === undefined ? method : method.slice(1);
       const call = new RemoteCall(this.#answers, number, actor, name, args, bytes, context, this.#peerTimeoutMs, once);
+      this.#isClient ??= this.#context.client?.(this.peer.id) !== undefined;
+      if (this.#isClient) call.tally = this.#context.handling.counter?.(undefined, name, actor);
       if (!actors.receive(actor, call, this.peer)) this.#hold(actor, call);
       if (call.state === "new") this.#answers.keep(call);
       return;

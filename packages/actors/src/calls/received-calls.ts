@@ -7,13 +7,14 @@ import { isGenerator } from "../definition/stream-part.js";
 import type { WireContext } from "../definition/wire-types.js";
 import type { Follower } from "../diagnosis/call-chains.js";
 import { type CallContext, CallerContext } from "../interception/call-context.js";
+import type { CallTally } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
 import { enterScope, inScope, type Once, type OutputScope } from "../interception/output-scope.js";
 import { CALL_BYTES } from "../values/check-size.js";
 import type { Outbox } from "../wire/outbox.js";
 import type { Outgoing } from "../wire/outgoing.js";
 import { Backpressure } from "./backpressure.js";
-import { toCausedFailure, toFailure, toUnsentFailure, unsentResult } from "./call-errors.js";
+import { NOT_HANDLED, toCausedFailure, toFailure, toUnsentFailure, unsentResult } from "./call-errors.js";
 import { CallSignals } from "./call-signals.js";
 import type { CalledActors, Delivery } from "./delivery.js";
 import { NumberedCalls } from "./numbered-calls.js";
@@ -31,6 +32,8 @@ export class RemoteCall implements Delivery {
   readonly once: Once | undefined;
   waitsSince: number | undefined;
   follower: Follower | undefined;
+  /** Set if a client has made the call, and this node counts such calls. */
+  tally: CallTally | undefined;
   readonly #answers: Answers;
   /** `open`: the answers keep the call, so that its caller can give it up. */
   state: "new" | "open" | "answered" | "given up" = "new";
@@ -110,6 +113,12 @@ export class RemoteCall implements Delivery {
   }
 
   fail(thrown: unknown): void {
+    if (
+      this.tally !== undefined &&
+      this.state !== "given up" &&
+      !(thrown instanceof Refusal && NOT_HANDLED.has(thrown.code))
+    )
+      this.tally.failed(this.actor, thrown, false);
     this.#answers.end(this);
     this.#answers.fail(this.number, thrown);
   }
@@ -170,6 +179,7 @@ export class Answers {
     if (call === undefined) return undefined;
     call.state = "given up";
     if (isAborted) this.signals.abort(number);
+    else call.tally?.failed(call.actor, new Refusal("TIMED_OUT", "The caller gave the call up."), false);
     return call;
   }
 

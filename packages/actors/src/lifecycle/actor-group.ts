@@ -11,6 +11,8 @@ export interface CallObserver {
   readonly method: (actorClass: string, method: string) => ObservedMethod;
   /** Receives the calls that this node makes. */
   readonly made?: CallCounter;
+  /** @internal Receives the calls that clients send to this node, and their failures. */
+  readonly fromClients?: CallCounter;
 }
 
 /** Receives the calls of one method. */

@@ -2,6 +2,7 @@ import { limitWait, type OwnerGuard } from "@rollcall/membership/internal";
 import { ActorError, type ActorErrorCode, isActorError, isUnwritten, notBegun } from "../actor-error.js";
 import { callTitle } from "../actor-title.js";
 import { rejectWithCaller, withCaller } from "../caller-stack.js";
+import { NOT_HANDLED } from "../calls/call-errors.js";
 import type { RepeatedCallOptions } from "../calls/pending-calls.js";
 import { type ActorId, type CallOptions, intercept, type Target } from "../definition/reference.js";
 import type { ActorCall } from "../interception/call-channels.js";
@@ -31,9 +32,6 @@ interface MovingCall extends MadeCall {
   /** The caller's AsyncLocalStorage context, set when the call has to wait. */
   context: CallerContext | undefined;
 }
-
-/** Codes that mean that the actor did not handle the call. */
-const NOT_HANDLED: ReadonlySet<string> = new Set(["UNKNOWN_ACTOR", "ACTOR_STOPPED", "SHUT_DOWN"]);
 
 /** Where the actors are that {@link MovingCalls} calls. */
 export interface MovingPlace {

@@ -87,6 +87,7 @@ export class ActorRuntime extends ActorServices {
   readonly deadLetters: DeadLetters;
   /** Called by the node for each frame of another node. @param frame begins with `frameKind` */
   readonly receive: (from: UniqueNode, frame: Uint8Array) => void;
+  readonly #handling: Interception;
   readonly #actors: LocalActors;
   /** @internal */
   protected readonly peers: Peers;
@@ -114,12 +115,13 @@ export class ActorRuntime extends ActorServices {
       toRef: (id, key) => this.refTo(parseActorId(id, self.system, node.toNode), refShape(key)),
     };
     this.#actors = new LocalActors(this);
+    this.#handling = new Interception("handle", node);
     const shared = {
       ...node,
       wire: this.wire,
       actors: this.#actors,
       chains: this.#actors.chains,
-      handling: new Interception("handle", node),
+      handling: this.#handling,
       totals: this.#outgoing,
     };
     this.#local = new LocalCalls(this.interception, shared);
@@ -274,6 +276,7 @@ export class ActorRuntime extends ActorServices {
   observeCalls(observer: CallObserver): void {
     this.#actors.observer = observer;
     this.interception.counter = observer.made;
+    this.#handling.counter = observer.fromClients;
   }
 
   pack(value: unknown): Uint8Array {

@@ -43,14 +43,15 @@ export function isProblem({ severity }: Finding): boolean {
 }
 
 function findingsText(
-  { members, self, status }: ClusterExplanation,
+  { isClient, members, self, status }: ClusterExplanation,
   findings: readonly Finding[],
   columns: number,
   paint: Palette,
 ): string {
   const problems = findings.filter(isProblem).length;
   const verdict = problems === 0 ? "Nothing is wrong." : `${count(problems, "problem")}:`;
-  const heading = `${addressOf(self)} is ${status} and knows ${count(members.length, "member")}. ${verdict}`;
+  const known = members.filter(({ node }) => !isClient || node !== self);
+  const heading = `${addressOf(self)} is ${isClient ? "a client" : status} and knows ${count(known.length, "member")}. ${verdict}`;
   const blocks = findings.map((finding) => {
     const { command, more, todo, what } = finding;
     const mark = isProblem(finding) ? paint("red", "!") : paint("dim", "-");

@@ -27,10 +27,14 @@ export async function showMembers(session: LiveSession, values: OptionValues): P
   // A deployment that waits for its members must not fail on other problems: it may be their repair.
   const hasFailed = wanted === undefined ? found.length > 0 : view.problems.length > 0;
   const problems = wanted === undefined ? found : [...view.problems, ...found];
-  session.print({ ...report, problems }, (shown) =>
+  session.print({ ...report, members: serversOf(report), problems }, (shown) =>
     membersText(shown, shown.problems, spareNotes({ reports }), session),
   );
   return hasFailed ? EXIT_CODES.wrong : EXIT_CODES.fine;
+}
+
+function serversOf({ members }: MembersReport): MembersReport["members"] {
+  return members.filter(({ isClient }) => !isClient);
 }
 
 interface View {
@@ -42,7 +46,7 @@ interface View {
 async function fetchView(session: LiveSession, atLeast = 0): Promise<View> {
   const client = await session.connect();
   const report = await client.get<MembersReport>("members");
-  const up = report.members.filter(({ status }) => status === "up").length;
+  const up = serversOf(report).filter(({ status }) => status === "up").length;
   const missing = up < atLeast ? [`Only ${up} of ${atLeast} members are up.`] : [];
   return { client, report, problems: [...missing, ...problemsOf(report)] };
 }

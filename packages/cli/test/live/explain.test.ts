@@ -43,6 +43,7 @@ describe("rollcall explain", () => {
       failureDetector: { ...failureDetector, doubts: [DOUBT] },
     }));
     expect(code).toBe(1);
+    expect(out).toContain("\n    Code: PROCESS_ENDED\n");
     expect(out).toMatch(/ is up and knows 3 members\. 1 problem:\n\n! The process of 10\.0\.0\.8:7337 has ended\.\n/);
     expect(out).toContain("    Start it again, and read its last log lines.\n    What the cluster does: ");
   });

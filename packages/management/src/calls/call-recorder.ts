@@ -11,6 +11,8 @@ export class CallRecorder implements CallObserver {
   readonly now: () => number;
   readonly handledCalls: CallLog<MethodRecord>;
   readonly madeCalls: CallLog<MadeRecord>;
+  /** Only for the lists of keys. No member asks a client for its figures, and a script may have ended by then. */
+  readonly clientCalls: CallLog<MadeRecord>;
   readonly #cache = new Map<string, Map<string, MadeRecord>>();
   #last: MadeRecord | undefined;
 
@@ -18,6 +20,7 @@ export class CallRecorder implements CallObserver {
     this.now = clock.now;
     this.handledCalls = new CallLog(clock, MethodRecord);
     this.madeCalls = new CallLog(clock, MadeRecord);
+    this.clientCalls = new CallLog(clock, MadeRecord);
   }
 
   readonly method = (actorClass: string, method: string): MethodRecord => this.handledCalls.of(actorClass, method);
@@ -29,6 +32,9 @@ export class CallRecorder implements CallObserver {
     this.#last = this.#cache.get(actorClass)?.get(method) ?? this.#find(actorClass, method);
     return this.#last.began(actor);
   };
+
+  readonly fromClients: NonNullable<CallObserver["made"]> = (_, method, actor) =>
+    this.clientCalls.of("", method).began(actor);
 
   #find(actorClass: string, method: string): MadeRecord {
     const record = this.madeCalls.of(actorClass, method);

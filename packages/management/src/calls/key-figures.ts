@@ -19,7 +19,7 @@ export function ownKeys(calls: CallRecorder, types: ReadonlyMap<string, Operated
         parts.push({ ...NONE, type: entity.type, [list]: [{ key: entity.key, value, method }] });
     }
   };
-  for (const { busiest, failing } of calls.madeCalls.records) {
+  for (const { busiest, failing } of [...calls.madeCalls.records, ...calls.clientCalls.records]) {
     for (const { entries } of busiest.both) add("busiest", entries);
     for (const { entries } of failing.both) add("failing", entries);
   }

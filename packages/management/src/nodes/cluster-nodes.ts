@@ -151,7 +151,8 @@ export class ClusterNodes {
   async #gatherKeys(): Promise<KeysReport> {
     const missing: string[] = [];
     const ask = async (member: Member) => {
-      if (this.#isSelf(member)) return this.#ownKeys();
+      // The servers count the calls of a client.
+      if (this.#isSelf(member)) return actorsOf(this.#system).node.isClient ? [] : this.#ownKeys();
       // `/nodes` says why.
       const types = await this.#ask(member, "keys").catch(() => void missing.push(member.node.toString()));
       return (types ?? []) as TypeKeys[];

@@ -19,6 +19,7 @@ export function membersReport(
     converged: explanation.converged,
     members: [...membership].map((member) => ({
       ...memberReport(member, cluster.self.id, leader?.node.id),
+      ...(explanation.isClient && member.node.id === cluster.self.id && { isClient: true }),
       ...(member.reachability === "reachable" && silent.has(member.node.id) && { isSilent: true }),
     })),
   };

@@ -74,6 +74,28 @@ async function theatre() {
 const times = <Value>(count: number, make: (at: number) => Value) => Array.from({ length: count }, (_, at) => make(at));
 
 describe("calls", () => {
+  it("of a client count once in the lists of keys, also after the client has ended", async () => {
+    await using play = await theatre();
+    const { all, world } = play;
+    const client = await world.start({ configure: (settings) => void Object.assign(settings, { client: true }) });
+    world.manage([client]);
+    const shows = entities(client).proxy("show", Show);
+    await all([
+      ...times(30, () => shows.get("hot").book()),
+      ...[true, false].map((expected) => shows.get("bad").refuse(expected)),
+    ]);
+    const lists = {
+      busiest: [
+        { key: "hot", value: 30 },
+        { key: "bad", value: 2 },
+      ],
+      failing: [{ key: "bad", value: 1 }],
+    };
+    expect((await world.ask(client, "/keys")).report.types).toMatchObject([lists]);
+    await world.clock.settle(client.shutdown());
+    expect(await play.keys()).toMatchObject(lists);
+  });
+
   it("count once each, by what their callers got", async () => {
     await using play = await theatre();
     const { all, shows } = play;

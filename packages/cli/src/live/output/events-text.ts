@@ -33,7 +33,7 @@ function sentence(event: LiveEvent, paint: Palette): string | undefined {
       const { leader, members, self } = event;
       const unusual = members.filter(({ reachability, status }) => status !== "up" || reachability !== "reachable");
       return [
-        `${systemOf(self)} has ${count(members.length, "member")}`,
+        `${systemOf(self)} has ${count(members.filter(({ isClient }) => !isClient).length, "member")}`,
         leader === undefined ? "no member leads" : `${addressOf(leader)} leads`,
         ...unusual.map(({ address, reachability, status }) =>
           paint(

@@ -84,7 +84,7 @@ const COLUMNS: readonly Column<Row>[] = [
       element("span", { class: "address", title: member.node }, member.address),
       member.isLeader &&
         element("span", { class: "tag" }, leaderSince ? `leader since ${clockTime(leaderSince)}` : "leader"),
-      member.isSelf && element("span", { class: "tag quiet" }, "this node"),
+      member.isSelf && element("span", { class: "tag quiet" }, member.isClient ? "this client" : "this node"),
       ...attributesOf(member).map((text) => element("span", { class: "tag quiet" }, text)),
       spare !== undefined && element("span", { class: "tag" }, spare),
     ],

@@ -30,7 +30,8 @@ export function verdictView(
 }
 
 function well({ cluster }: ClusterReport, changedAt: number | undefined): HTMLElement {
-  const { members, leader } = cluster;
+  const { leader } = cluster;
+  const members = cluster.members.filter(({ isClient }) => !isClient);
   const up = members.filter(({ status }) => status === "up").length;
   const who = up === members.length ? count(up, "member") : `${up} of ${count(members.length, "member")}`;
   const isOne = up === 1;
