@@ -29,9 +29,10 @@ export function mongodbBackend(options: MongodbBackendOptions): Backend {
   const leaseMs = Math.min(options.timeoutMs ?? MONGODB_LEASE_DEFAULTS.timeoutMs, LEASE_MS / 6);
   return defineBackend({
     name: "mongodb",
-    open({ system }) {
+    open(node) {
+      const { system } = node;
       const connection = connectionOf(checked, checked.timeoutMs);
-      const lent = { ...connection, close: async () => {} };
+      const lent = { ...connection, node, close: async () => {} };
       const shared = { ...checked, service: checked.service ?? system };
       const { discovery, nodesOf } = discoveryOn(lent, { ...MONGODB_DEFAULTS, ...shared });
       return {

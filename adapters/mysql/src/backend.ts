@@ -32,14 +32,15 @@ export function mysqlBackend(options: MysqlBackendOptions): Backend {
   requireOption(OWNER, "pool", !checked.pool || createPool().source.limit >= RESERVED + 2, large);
   return defineBackend({
     name: "mysql",
-    open({ system }) {
+    open(node) {
+      const { system } = node;
       const pool = createPool();
-      const named = { ...checked, service: checked.service ?? system };
+      const named = { ...checked, node, service: checked.service ?? system };
       const { discovery, nodesOf } = discoveryOn(pool, named, true);
       return {
         discovery,
         lease: leaseOn(pool, { ...named, timeoutMs: leaseMs }, true),
-        store: storeOn(pool, checked, { isShared: true }),
+        store: storeOn(pool, named, { isShared: true }),
         sharedStore: {
           service: named.service,
           separatedBy: "another database or tablePrefix",

@@ -1,6 +1,6 @@
 import { type Announcer, type DefinedDiscovery, defineDiscovery, type InstanceLike, sleep } from "@rollcall/core";
 import { removed } from "@rollcall/core/adapter";
-import type { ListedNode } from "@rollcall/core/backend";
+import type { BackendContext, ListedNode } from "@rollcall/core/backend";
 import { sessionsOf } from "./connections/borrowed.js";
 import { type Connections, SERVER_FULL } from "./connections/connections.js";
 import { sessionsTo } from "./connections/pool.js";
@@ -24,6 +24,7 @@ export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDis
 export function discoveryOn(
   options: PostgresDiscoveryOptions,
   shared?: Connections,
+  node?: BackendContext,
 ): { discovery: DefinedDiscovery & Announcer; nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> } {
   const checked = checkOptions(options);
   const { name, service, client, channel, ttlMs, timeoutMs } = checked;
@@ -32,7 +33,7 @@ export function discoveryOn(
   const renewMs = ttlMs / 3;
   const sessions = client ? sessionsOf(client, checked) : sessionsTo(checked, 2, shared);
   const listening = client ? sessions : sessionsTo(checked, Number.POSITIVE_INFINITY);
-  const run = statementsOn(sessions, checked);
+  const run = statementsOn(sessions, { ...checked, node });
 
   const discovery = defineDiscovery({
     name,

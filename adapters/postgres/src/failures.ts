@@ -4,6 +4,9 @@ import type { Server } from "./server/server.js";
 /** Errors about data: invalid, against a constraint or a view's check, too large, refused by a trigger, or damaged. */
 export const REJECTED = /^((2[237]|44|54|P0)[0-9A-Z]{3}|XX001)\b/;
 
+/** What a client finds in a database that no server has used. */
+export const NO_TABLES = "The database has no tables of Rollcall";
+
 type Rule = readonly [pattern: RegExp, code: DiscoveryErrorCode, advice: string];
 
 /** For codes of PostgreSQL and Node.js, and for messages of `pg` without a code. The first one that matches counts. */
@@ -47,7 +50,18 @@ const RULES: readonly Rule[] = [
     "The user needs rights in the schema, or this table, created by an administrator: $TABLE",
   ],
   [/^42501/, "FORBIDDEN", "The user needs: $GRANT"],
-  [/^(42P01|3F000)/, "MISCONFIGURED", "An administrator has to create the table: $TABLE"],
+  [
+    new RegExp(`^${NO_TABLES}`),
+    "UNAVAILABLE",
+    "A client creates none. Start a server first, or correct the option url or schema",
+  ],
+  [
+    /^3F000 no schema/,
+    "MISCONFIGURED",
+    "No schema in the search_path exists for this user. Run CREATE SCHEMA, grant USAGE on it, or set the option schema",
+  ],
+  [/^3F000/, "MISCONFIGURED", "Create the schema with CREATE SCHEMA, or correct the option schema"],
+  [/^42P01/, "MISCONFIGURED", "An administrator has to create the table: $TABLE"],
   [
     /^(42|23502|22P02)/,
     "MISCONFIGURED",

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { type OptionRules, requireOption, systemClock, wallTime } from "@rollcall/core";
 import { leaseTimeout, readAliasedOptions } from "@rollcall/core/adapter";
+import type { BackendContext } from "@rollcall/core/backend";
 import { type DefinedLease, defineLease, versionedTake } from "@rollcall/core/lease";
 import { sessionsOf } from "./connections/borrowed.js";
 import type { Connections } from "./connections/connections.js";
@@ -58,7 +59,7 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
 }
 
 /** @internal Its declaration would make users need the types of `pg`. */
-export function leaseOn(options: PostgresLeaseOptions, shared?: Connections): DefinedLease {
+export function leaseOn(options: PostgresLeaseOptions, shared?: Connections, node?: BackendContext): DefinedLease {
   const checked = readAliasedOptions(OWNER, options, LEASE_RULES, POSTGRES_LEASE_DEFAULTS, ALIASES);
   const { ttlMs, clock = systemClock, random } = checked;
   const timeoutMs = leaseTimeout(OWNER, options.timeoutMs, checked);
@@ -73,7 +74,7 @@ export function leaseOn(options: PostgresLeaseOptions, shared?: Connections): De
   // Values have a limit of their own, so that they and the leases do not wait for each other.
   const valueSessions = client ? sessions : sessionsTo(server, 2, shared);
   const known = { hasSeenTable: false };
-  const run = statementsOn(sessions, server, known);
+  const run = statementsOn(sessions, { ...server, node }, known);
   const held = "service = $1 AND key = $2 AND acquisition = $3::uuid";
   // `xmin` is the transaction that has written this version of the row.
   const select = `SELECT owner, token, ttl_ms, held.xmin::text AS version, 1000 * extract(epoch FROM clock_timestamp()) AS time_ms,
@@ -132,7 +133,7 @@ export function leaseOn(options: PostgresLeaseOptions, shared?: Connections): De
         if (error.code !== "FORBIDDEN") throw error;
       });
     },
-    values: valuesOn(statementsOn(valueSessions, server, known), table),
+    values: valuesOn(statementsOn(valueSessions, { ...server, node }, known), table),
     async check({ signal }) {
       // The server checks the rights even if there is nothing to write.
       const text = `INSERT INTO ${table.sql} AS held SELECT * FROM ${table.sql} WHERE service = $1 AND false

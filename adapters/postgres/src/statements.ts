@@ -1,6 +1,6 @@
 import { carrierOf, setting, value } from "./connections/requests.js";
 import { type Ask, type Row, type Sessions, withSession } from "./connections/sessions.js";
-import { toPostgresError } from "./failures.js";
+import { NO_TABLES, toPostgresError } from "./failures.js";
 import { exposedTo, warnIfOpen } from "./server/exposure.js";
 import type { Server } from "./server/server.js";
 import { literal, quoted } from "./server/table.js";
@@ -65,11 +65,13 @@ export function statementsOn(sessions: Sessions, server: Server, known: Known = 
       .catch(async (error) => {
         if (error?.code !== "42P01") throw error;
         if (wasSeen && !table.isListing) throw new Error(`The table has vanished: ${table.sql}`);
+        if (server.node?.isClient) throw new Error(NO_TABLES);
         if (!createTable) throw error;
-        await attempt(signal, (ask) => rowsOf(ask, `${LOCK} ${table.createSql}`, []));
+        const create = `${LOCK} ${table.createSql} SELECT current_database()::text AS database`;
+        const database = (await attempt(signal, (ask) => rowsOf(ask, create, []))).at(-1)?.[0]?.database;
         if (known.creations === creations) {
           known.creations = (creations ?? 0) + 1;
-          warnOfCreation(server);
+          if (wasSeen || !reportToNode(server, String(database))) warnOfCreation(server);
         }
         return attempt(signal, run);
       })
@@ -77,6 +79,12 @@ export function statementsOn(sessions: Sessions, server: Server, known: Known = 
         throw toPostgresError(error, server);
       });
   };
+}
+
+/** Tells the node of a backend that its tables are new. @returns false without such a node */
+export function reportToNode({ address, node }: Server, database: string): boolean {
+  node?.onCreated?.(`the tables in the database "${database}" on ${address}`);
+  return node?.onCreated !== undefined;
 }
 
 function warnOfCreation({ address, name, table }: Server): void {

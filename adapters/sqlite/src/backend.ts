@@ -37,9 +37,9 @@ export function sqliteBackend(options: SqliteBackendOptions): Backend {
   const checked = readSqliteOptions("sqliteBackend", options);
   return defineBackend({
     name: "sqlite",
-    open({ system }) {
-      const database = databaseOf(checked);
-      const run = statementsOn(database, system);
+    open({ isClient = false, system }) {
+      const database = databaseOf(checked, isClient);
+      const run = statementsOn(database, system, isClient);
       return {
         discovery: discoveryOn(run, checked.name, checked.timeoutMs),
         lease: leaseOn(run, checked.name),
@@ -51,8 +51,8 @@ export function sqliteBackend(options: SqliteBackendOptions): Backend {
   });
 }
 
-function statementsOn(database: Database, service: string): Run {
-  let hasTables = false;
+function statementsOn(database: Database, service: string, isClient: boolean): Run {
+  let hasTables = isClient;
   return async (mode, sql, values = {}) => {
     const step: Step = [sql, [{ service, ...values }]];
     // In the same request, so that requests keep their order.

@@ -93,6 +93,11 @@ function explain(path: string, { code, errcode = 0, isRejected, message }: Probl
         "MISCONFIGURED",
         `a table in ${path} was dropped or renamed (${message}). Rename it back, or restore a backup.`,
       ];
+    case "UNUSED":
+      return [
+        "UNAVAILABLE",
+        `${path} has no tables of Rollcall. A client creates none. Start a server first, or correct path.`,
+      ];
     case "NO_WAL":
       return ["MISCONFIGURED", `the file system of ${path} does not support a write-ahead log. Use a local disk.`];
     case "NEWER_SCHEMA":

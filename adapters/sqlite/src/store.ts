@@ -56,8 +56,8 @@ export function readSqliteOptions(owner: string, options: SqliteStoreOptions): C
   return { name: `sqlite(${path})`, path: resolve(path), timeoutMs };
 }
 
-export function databaseOf({ name, path, timeoutMs }: CheckedOptions): Database {
-  return new Database(name, path, timeoutMs);
+export function databaseOf({ name, path, timeoutMs }: CheckedOptions, isClient = false): Database {
+  return new Database(name, path, timeoutMs, isClient);
 }
 
 export function storeOn(

@@ -142,9 +142,7 @@ describe.skipIf(!namespaces || !redis)("the program of the page on platforms", (
       }
       // A slow start is logged, and depends on the machine.
       // A backend also warns of a slow database, and of its new tables.
-      const expected = database
-        ? / rollcall warn: |POSTGRES_CREATED|--trace-warnings/
-        : /is not up yet|own address yet/;
+      const expected = database ? / rollcall warn: / : /is not up yet|own address yet/;
       expect(logged().filter((line) => !expected.test(line))).toEqual([]);
     },
   );

@@ -115,7 +115,11 @@ export class Collection {
       this.#hasWarned = true;
     };
     const prepareFirst = async (requests: Requests) => {
-      await requests.create(tell);
+      const { address, node } = this.#connection;
+      const onCreated = node?.onCreated;
+      const tellNode =
+        onCreated && ((name: string) => onCreated(`the collections in the database "${name}" on ${address}`));
+      await (node?.isClient ? requests.adopt() : requests.create(tell, tellNode));
       this.#isPrepared = true;
       return act(requests);
     };
@@ -197,8 +201,15 @@ export class Requests {
     });
   }
 
-  /** Creates what is missing, and tells of it. */
-  async create(tell: (code: string, what: string) => void): Promise<void> {
+  /** What a client does instead of `create`. */
+  async adopt(): Promise<void> {
+    const uuid = await this.#findUuid();
+    if (uuid === undefined) throw new Error(`No server has created the collection ${this.#fullName}`);
+    this.#seen.uuid = uuid;
+  }
+
+  /** Creates what is missing, and tells of it. @param tellNode replaces `tell` for a new collection */
+  async create(tell: (code: string, what: string) => void, tellNode?: (database: string) => void): Promise<void> {
     const uuid = await this.#findUuid();
     const indexes = uuid === undefined ? this.#options.indexes : await this.#missingIndexes();
     if (uuid === undefined) {
@@ -207,10 +218,12 @@ export class Requests {
           if (error.code !== NAMESPACE_EXISTS) throw error;
         },
       );
-      tell(
-        "CREATED",
-        `created ${this.#fullName}. If this is not the first start, check the database, and what has dropped it`,
-      );
+      if (tellNode) tellNode(this.#database.databaseName);
+      else
+        tell(
+          "CREATED",
+          `created ${this.#fullName}. If this is not the first start, check the database, and what has dropped it`,
+        );
     } else if (indexes.length > 0 && !this.#options.acceptsReplica) {
       // A large collection takes longer than a request may, and works without them.
       await this.write("createIndexes", { indexes, maxTimeMS: Math.ceil(this.#options.timeoutMs / 3) }).then(

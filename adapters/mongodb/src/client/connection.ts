@@ -1,4 +1,5 @@
 import { detached, exponentialBackoff, secretText, secretTexts, sleep, systemClock } from "@rollcall/core";
+import type { BackendContext } from "@rollcall/core/backend";
 import type { Db, MongoClient, MongoClientOptions } from "mongodb";
 import type { MongodbOptions } from "./options.js";
 import { formatUrl, type MongodbUrl, readUrl } from "./url.js";
@@ -8,6 +9,8 @@ export interface Connection {
   /** For messages. */
   readonly address: string;
   readonly hosts: readonly string[];
+  /** Set for the parts of a backend. */
+  readonly node?: BackendContext;
   /** The most connections to one server that the adapter uses for requests. */
   readonly limit: number;
   /** @param act calls `retire` if the server is silent. Later requests then get new connections */

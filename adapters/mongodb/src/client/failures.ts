@@ -11,6 +11,11 @@ const RULES: readonly Rule[] = [
   ],
   [/^13 |not allowed to do action/, "FORBIDDEN", "The user needs the role readWrite in that database"],
   [
+    /No server has created/,
+    "UNAVAILABLE",
+    "A client creates none. Start a server first, or correct the option url or database",
+  ],
+  [
     /has vanished/,
     "MISCONFIGURED",
     "Restore it with its indexes. To begin with an empty one instead, stop all nodes and start them again",

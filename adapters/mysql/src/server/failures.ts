@@ -20,7 +20,18 @@ const RULES: readonly Rule[] = [
     "UNAUTHENTICATED",
     "Check user and password in the option url or password, and whether the account requires TLS",
   ],
-  [/^ER_(DB|TABLE|COLUMN)ACCESS_DENIED/, "FORBIDDEN", "The user needs the tables of createTablesSql(), and: $GRANT"],
+  [
+    /^NO_TABLES/,
+    "UNAVAILABLE",
+    "A client creates no tables. Start a server first, or correct the option url or tablePrefix",
+  ],
+  // The server does not tell an ordinary user whether a database exists.
+  [
+    /^ER_DBACCESS_DENIED/,
+    "FORBIDDEN",
+    "Correct the database in the option url or pool, or GRANT the user SELECT, INSERT, UPDATE, DELETE and CREATE there",
+  ],
+  [/^ER_(TABLE|COLUMN)ACCESS_DENIED/, "FORBIDDEN", "The user needs the tables of createTablesSql(), and: $GRANT"],
   [/^ER_NO_SUCH_TABLE/, "MISCONFIGURED", "Restore the table if it has vanished, or create it: $TABLES"],
   [/^ER_BAD_FIELD/, "MISCONFIGURED", "Another program has a table with this name. Set the option tablePrefix"],
   [/^ER_(BAD|NO)_DB/, "MISCONFIGURED", "Correct the database in the option url or pool"],

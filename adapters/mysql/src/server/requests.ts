@@ -1,5 +1,6 @@
 import { type Clock, sleep, systemClock } from "@rollcall/core";
 import { Turns } from "@rollcall/core/adapter";
+import type { BackendContext } from "@rollcall/core/backend";
 import type { StoreRequest } from "@rollcall/core/store";
 import { isConnectionLost, isReadOnly, needsNewSession, toMysqlError } from "./failures.js";
 import type { Pool } from "./pool.js";
@@ -12,6 +13,8 @@ export interface Part {
   readonly name: string;
   readonly tables: Tables;
   readonly createTable: boolean;
+  /** Set for the parts of a backend. */
+  readonly node?: BackendContext | undefined;
   /** The most connections that it uses at a time. */
   readonly connections: number;
   /** Whether it goes first in the pool. */
@@ -41,17 +44,23 @@ export function requestsOn(
   part: Part,
   known: { hasTables: boolean; hasWarned?: boolean } = { hasTables: false },
 ): Run {
-  const { clock = systemClock, createTable, tables, timeoutMs } = part;
+  const { clock = systemClock, node, tables, timeoutMs } = part;
+  const createTable = part.createTable && !node?.isClient;
+  let hasSucceeded = false;
   const turns = new Turns(part.connections);
   const used = new WeakSet<object>();
   // A table that may be created at any time needs no round trip to look for it.
   known.hasTables ||= !createTable || tables.isExpendable === true;
 
-  const create = async (session: Session, logger: StoreRequest["logger"]) => {
+  const create = async (session: Session, logger: StoreRequest["logger"], isFirst: boolean) => {
     const wereMissing = await createMissing(session, tables);
     known.hasTables = true;
     if (!wereMissing || known.hasWarned) return;
     known.hasWarned = true;
+    if (isFirst && node?.onCreated) {
+      const [row] = await session.rows("SELECT DATABASE()");
+      return node.onCreated(`the tables in the database "${row?.[0]}" on ${pool.source.address}`);
+    }
     const advice = "If this is not the first start, check the database, and whether a schema tool drops tables";
     warn(logger, part.name, "CREATED", `${pool.source.address}: created ${tables.names.join(" and ")}. ${advice}`);
   };
@@ -60,6 +69,7 @@ export function requestsOn(
     const aborted = new Promise<never>((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
     // While no statement runs, the pool reports it.
     aborted.catch(() => {});
+    const isFirst = !hasSucceeded;
     let unresolved: unknown;
     for (let count = 1; ; count++) {
       const connection = await pool.take(signal, part.isUrgent);
@@ -69,7 +79,7 @@ export function requestsOn(
       const perform = async () => {
         await session.begin();
         pool.shareAccount(session.maxUserConnections);
-        if (!known.hasTables) await create(session, logger);
+        if (!known.hasTables) await create(session, logger, isFirst);
         return await work(session);
       };
       const [outcome] = await Promise.allSettled([Promise.race([perform(), aborted])]);
@@ -81,8 +91,10 @@ export function requestsOn(
 
       if (outcome.status === "fulfilled") {
         if (unresolved && isProof?.(outcome.value) === false) throw unresolved;
+        hasSucceeded = true;
         return outcome.value;
       }
+      if (error?.code === "ER_NO_SUCH_TABLE" && node?.isClient) throw coded("NO_TABLES", error.message);
       const needsTables = error?.code === "ER_NO_SUCH_TABLE" && createTable && tables.isExpendable;
       if (needsTables) known.hasTables = known.hasWarned = false;
       if (isConnectionLost(error) && session.mayHaveWritten) unresolved ??= error;

@@ -42,14 +42,19 @@ export function postgresBackend(options: PostgresBackendOptions): Backend {
   const { timeoutMs } = shared;
   return defineBackend({
     name: "postgres",
-    open({ system }) {
+    open(node) {
+      const { system } = node;
       const connections = new Connections();
       const named = { ...shared, service: service ?? system };
-      const { discovery, nodesOf } = discoveryOn(named, connections);
+      const { discovery, nodesOf } = discoveryOn(named, connections, node);
       return {
         discovery,
-        lease: leaseOn(timeoutMs ? { ...named, timeoutMs: Math.min(timeoutMs, LEASE_TIMEOUT_MS) } : named, connections),
-        store: storeOn(shared, connections),
+        lease: leaseOn(
+          timeoutMs ? { ...named, timeoutMs: Math.min(timeoutMs, LEASE_TIMEOUT_MS) } : named,
+          connections,
+          node,
+        ),
+        store: storeOn(shared, connections, false, node),
         sharedStore: {
           service: named.service,
           separatedBy: "another database or schema",

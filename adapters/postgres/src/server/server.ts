@@ -1,5 +1,6 @@
 import { type Clock, checkTlsNames, type Random, secretTexts, systemClock, systemRandom } from "@rollcall/core";
 import { type AdapterOptions, refuseWithClient } from "@rollcall/core/adapter";
+import type { BackendContext } from "@rollcall/core/backend";
 import { type Destination, destinationOf } from "../url/destination.js";
 import type { PostgresTls } from "../url/encryption.js";
 import type { Table } from "./table.js";
@@ -33,6 +34,8 @@ export interface Server extends Omit<Access, "tls" | "url"> {
   /** For each host. */
   readonly connectTimeoutMs: number;
   readonly table: Table;
+  /** Set for the parts of a backend. */
+  readonly node?: BackendContext | undefined;
   readonly clock: Clock;
   readonly random: Random;
 }

@@ -1,5 +1,6 @@
 import { DiscoveryError, type OptionRules, requireOption } from "@rollcall/core";
 import { ADAPTER_RULES, readAliasedOptions } from "@rollcall/core/adapter";
+import type { BackendContext } from "@rollcall/core/backend";
 import {
   type DefinedStore,
   defineStore,
@@ -95,7 +96,12 @@ export function postgresStore(options: PostgresStoreOptions = {}): DefinedStore 
  * @internal Its declaration would make users need the types of `pg`.
  * @param acceptsReplica whether `read` works on a standby. Never for a node, which needs all confirmed writes
  */
-export function storeOn(options: PostgresStoreOptions, shared?: Connections, acceptsReplica = false): DefinedStore {
+export function storeOn(
+  options: PostgresStoreOptions,
+  shared?: Connections,
+  acceptsReplica = false,
+  node?: BackendContext,
+): DefinedStore {
   const checked = readAliasedOptions(OWNER, options, STORE_RULES, POSTGRES_STORE_DEFAULTS, { client: "pool" });
   const { pool, schema, tablePrefix, timeoutMs } = checked;
   for (const name of ["url", "password", "tls"] as const) {
@@ -104,7 +110,7 @@ export function storeOn(options: PostgresStoreOptions, shared?: Connections, acc
   const tables = storeTables(checked);
   const service = `${schema === undefined ? "" : `${schema}.`}${tablePrefix}_states`;
   const found = serverOf(OWNER, options, { ...checked, service, ...(pool && { client: pool }) }, tables);
-  const server = pool ? { ...found, address: "the option pool" } : found;
+  const server = { ...found, node, ...(pool && { address: "the option pool" }) };
   const connections = shared ?? new Connections();
   const ofActors = pool ? sessionsOf(pool, server) : sessionsTo(server, CONNECTIONS.actors, connections);
   const ofNodes = pool ? ofActors : sessionsTo(server, CONNECTIONS.nodes, connections);

@@ -2,11 +2,11 @@ import { DiscoveryError } from "@rollcall/core";
 import type { StoreRequest } from "@rollcall/core/store";
 import { carrierOf, type Request, setting } from "../connections/requests.js";
 import { type Ask, type Result, type Row, type Sessions, withSession } from "../connections/sessions.js";
-import { toPostgresError } from "../failures.js";
+import { NO_TABLES, toPostgresError } from "../failures.js";
 import { exposedTo, warnIfOpen } from "../server/exposure.js";
 import type { Server } from "../server/server.js";
 import { literal } from "../server/table.js";
-import { CONFLICTS, LOCK, settingsOf } from "../statements.js";
+import { CONFLICTS, LOCK, reportToNode, settingsOf } from "../statements.js";
 import { keptPlans } from "./plans.js";
 import type { Query } from "./queries.js";
 import { rejectionOf } from "./rejections.js";
@@ -70,9 +70,12 @@ export function transactionsOn(sessionsFor: (query: Query) => Sessions, server: 
     // Another node may have created both between the two rows.
     if (having(rows, "missing").length === 1) rows = await inspect();
     if (having(rows, "missing").length === 2 && !hadSeenTables) {
+      if (server.node?.isClient) throw new Error(NO_TABLES);
       if (!server.createTable) throw Object.assign(new Error(`${tables.states} does not exist`), { code: "42P01" });
       rows = await inspect(`${LOCK} ${tables.createSql}`);
-      if (!hasSeenTables) logger?.warn({ store: server.name }, creationOf(tables, String(rows[0]?.database)));
+      const database = String(rows[0]?.database);
+      if (!hasSeenTables && !reportToNode(server, database))
+        logger?.warn({ store: server.name }, creationOf(tables, database));
     }
     const missing = having(rows, "missing");
     if (missing.length > 0) {

@@ -24,6 +24,7 @@ export class DatabaseFile {
   /** The path of the write-ahead log. Undefined until the file is completely open. */
   log: string | undefined;
   readonly #path: string;
+  readonly #isClient: boolean;
   readonly #onCreated: () => void;
   readonly #statements = new Map<string, StatementSync>();
   #database: DatabaseSync | undefined;
@@ -32,7 +33,8 @@ export class DatabaseFile {
   #identity: FileIdentity | undefined;
 
   /** @param onCreated is called when the tables of the store have been created */
-  constructor(path: string, onCreated: () => void) {
+  constructor(path: string, onCreated: () => void, isClient = false) {
+    this.#isClient = isClient;
     this.#onCreated = onCreated;
     this.#path = path;
   }
@@ -79,6 +81,7 @@ export class DatabaseFile {
     const path = this.#path;
     const sqlite = process.getBuiltinModule("node:sqlite") ?? fail("NO_SQLITE", process.version);
     const isFirst = this.#identity === undefined;
+    if (this.#isClient && statSync(path, { throwIfNoEntry: false }) === undefined) fail("UNUSED", path);
     if (isFirst) createPrivately(path);
     const database = new sqlite.DatabaseSync(path);
     this.#database = database;
@@ -87,6 +90,7 @@ export class DatabaseFile {
     const [schema] = hasTables ? this.#all("SELECT value FROM rollcall_meta WHERE name = 'schema'") : [];
     if (Number(schema?.value) > SCHEMA_VERSION) fail("NEWER_SCHEMA", String(schema?.value));
     if (!isFirst) this.#checkTables();
+    if (this.#isClient && schema === undefined) fail("UNUSED", path);
     const mode = this.#all("PRAGMA journal_mode = WAL")[0]?.journal_mode;
     if (mode !== "wal") fail("NO_WAL", String(mode));
     if (isFirst && schema === undefined) {

@@ -16,11 +16,11 @@ import { hasSecondCopy } from "./second-copy.js";
 /** The range of the backoff between two searches for a second copy, in milliseconds. A search reads all descriptors. */
 const SEARCH_MS = { least: 1_000, most: 60_000 };
 
-const { closing, path, requests, startedAt } = workerData as ThreadData;
+const { closing, isClient, path, requests, startedAt } = workerData as ThreadData;
 /** On Bun and Deno, each thread has an uptime of its own. In seconds. */
 const uptimeLag = Math.max(0, startedAt - process.uptime());
 const port = parentPort as MessagePort;
-const file = new DatabaseFile(path, () => port.postMessage("CREATED" satisfies Notice));
+const file = new DatabaseFile(path, () => port.postMessage("CREATED" satisfies Notice), isClient);
 const queue: (Request | null)[] = [];
 let isModeChecked = false;
 let searchAt = 0;

@@ -7,6 +7,8 @@ export type Step = readonly [sql: string, runs: readonly Values[]];
 
 export interface ThreadData {
   readonly path: string;
+  /** A client creates neither the file nor tables. */
+  readonly isClient: boolean;
   /** Its only element is not 0 once the store is disposed. */
   readonly closing: Int32Array;
   /** The port on which requests arrive. Deno cannot read `parentPort` synchronously. */

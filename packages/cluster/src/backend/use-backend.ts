@@ -3,11 +3,12 @@ import type { Backend, OpenBackend } from "@rollcall/core/backend";
 import type { VersionedValues } from "@rollcall/core/lease";
 import type { Store } from "@rollcall/core/store";
 import { leaseMajority } from "@rollcall/membership";
-import { isLoopback, requiredProtection } from "@rollcall/membership/internal";
+import { guardedLogger, isLoopback, requiredProtection } from "@rollcall/membership/internal";
 import { SWIM_PRESETS, type SwimOptions } from "@rollcall/swim";
 import { hostIn } from "../address/gather-clues.js";
 import type { ClusterSettings } from "../settings.js";
 import { type Filled, placeOf } from "./assignments.js";
+import { StartLog } from "./start-log.js";
 import { type TurnedOff, turnedOffBy } from "./turned-off.js";
 
 /**
@@ -44,6 +45,8 @@ export interface UsedBackend extends AsyncDisposable {
   readonly settings: readonly string[];
   /** @internal */
   readonly turnedOff?: readonly TurnedOff[];
+  /** @internal */
+  readonly startLog?: StartLog;
   readonly store: Store | undefined;
   /** @internal */
   readonly sharedStore?: OpenBackend["sharedStore"];
@@ -71,7 +74,12 @@ export async function useBackend(
   settings: ClusterSettings,
   assigned: ReadonlySet<Filled>,
 ): Promise<UsedBackend> {
-  const open = backend.open({ system });
+  const startLog = new StartLog(backend.name, guardedLogger(settings.logger));
+  const open = backend.open({
+    system,
+    isClient: settings.client === true,
+    onCreated: (what) => startLog.created(what),
+  });
   const filled: string[] = [];
   const fill = (path: Filled, value: unknown) => {
     if (assigned.has(path) || value === undefined) return false;
@@ -137,6 +145,7 @@ export async function useBackend(
       ...(canGenerateSecret ? againstSecret : []),
       ...turnedOffBy("suspension on one machine", { withoutRegistry: withoutRegistry === "continue" }),
     ],
+    startLog,
     store: open.store,
     sharedStore: filled.includes("discovery") ? open.sharedStore : undefined,
     record: values && { values, leaseDetector, leastPatienceMs, holdMs: DOWNING.holdMs, withoutRegistry },

@@ -59,7 +59,10 @@ export async function compose(settings: ClusterSettings, backend?: UsedBackend):
     container.registerInstance(token, part);
     return part;
   };
-  const resolveLogger = () => guardedLogger(resolve(CLUSTER_TOKENS.logger));
+  const resolveLogger = () => {
+    const logger = guardedLogger(resolve(CLUSTER_TOKENS.logger));
+    return backend?.startLog?.around(logger) ?? logger;
+  };
   let id: string | undefined;
   const nodeId = () => (id ??= resolve(CLUSTER_TOKENS.nodeId)());
   let node: NodeParts | undefined;

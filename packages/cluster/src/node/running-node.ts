@@ -279,6 +279,7 @@ export class RunningNode {
       this.#logger.info({ node, reachability: change.member.reachability }, "reachability changed");
     else this.#logger.info({ node, from: change.from, to: change.to }, "member changed");
     const isSelf = change.member.node.id === this.self.id;
+    if (isSelf && change.member.status === "up") this.backend?.startLog?.up();
     if (isSelf && change.member.upNumber === 1 && change.member.status === "up")
       this.protection.access?.client?.founded();
     if (isSelf && change.kind === "membership" && change.to === "down") this.#ending.expel("this node has been downed");

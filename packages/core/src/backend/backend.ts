@@ -14,6 +14,13 @@ export interface Backend {
 export interface BackendContext {
   /** The name of the system, which is the default name of its service in the registry. */
   readonly system: string;
+  /** Whether the node is a client. The parts then create no tables, and fail until a server has. Default false. */
+  readonly isClient?: boolean | undefined;
+  /**
+   * @internal Replaces the warning of each part that has created its tables at its first request.
+   * @param what such as `the tables in the database "shop" on 10.0.0.4`
+   */
+  readonly onCreated?: ((what: string) => void) | undefined;
 }
 
 export interface BackendParts {
