@@ -231,7 +231,7 @@ describe("the cluster record", () => {
       await world.clock.advance(10_000);
       expect([recorded(), warnings]).toEqual([
         idsOf(world.systems),
-        [expect.stringContaining(`the cluster record ${what}`)],
+        [expect.stringContaining(`the member list in the registry ${what}`)],
       ]);
     },
   );

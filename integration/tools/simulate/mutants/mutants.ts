@@ -171,7 +171,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     invariant: "a call is handled once",
     fault: "a call to a singleton is repeated after its node is down",
-    file: "packages/actors/src/ownership/moving-calls.ts",
+    file: "packages/actors/src/calls/call-errors.ts",
     edits: [['new Set(["UNKNOWN_ACTOR",', 'new Set(["NODE_DOWN", "UNKNOWN_ACTOR",']],
   },
   {
@@ -196,7 +196,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     invariant: "in planned moves, no call to a singleton fails",
     fault: "a call that an instance has refused is not repeated",
-    file: "packages/actors/src/ownership/moving-calls.ts",
+    file: "packages/actors/src/calls/call-errors.ts",
     edits: [['new Set(["UNKNOWN_ACTOR", "ACTOR_STOPPED", "SHUT_DOWN"])', "new Set()"]],
     plannedMoves: true,
   },
