@@ -150,7 +150,7 @@ describe.each([
     await world.addAll(first, 1);
     await world.clock.advance(15_000);
     world.database = (await restore?.(older)) ?? world.database;
-    if (world.database === older) await world.outcome(first.boxes.has("another key"));
+    if (world.database === older) await world.outcome(first.boxes.get("another key").add());
     const activate = vi.spyOn(Box.prototype, "onActivate");
     onTestFinished(() => activate.mockRestore());
     const next = await world.node();
