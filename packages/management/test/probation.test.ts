@@ -106,6 +106,8 @@ describe("a node whose readiness checks have never passed", () => {
     expect(broken.map((node) => node.takeKinds())).toEqual([[], []]);
     expect(old.takeKinds()).toEqual(KINDS);
     expect(broken[0]?.system.cluster.explain().actors?.extensions?.probation).toEqual({ failedChecks: ["payments"] });
+    const findings = await world.clock.settle(ask(managementHandler(old.system), "/metrics/findings"));
+    expect(JSON.stringify(findings)).toContain("NODE_NEVER_READY");
   });
 
   it("takes its share when they pass, without a probe, and keeps it when they fail again", async () => {

@@ -18,7 +18,7 @@ const RULES: readonly Rule[] = [
   [
     /has vanished/,
     "MISCONFIGURED",
-    "Restore it with its indexes. To begin with an empty one instead, stop all nodes and start them again",
+    "Restore it with its indexes. To begin with an empty one instead, restart the nodes",
   ],
   [
     /default collation/,

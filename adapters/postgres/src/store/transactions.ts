@@ -80,7 +80,7 @@ export function transactionsOn(sessionsFor: (query: Query) => Sessions, server: 
     const missing = having(rows, "missing");
     if (missing.length > 0) {
       const what = `${missing.join(" and ")} ${missing.length > 1 ? "have" : "has"} vanished`;
-      const message = `${server.name}: ${server.address}: ${what}. Restore the data, or correct the database, the search_path or the option schema. To start without the data, stop all nodes and drop both tables.`;
+      const message = `${server.name}: ${server.address}: ${what}. Restore the data, or correct the database, the search_path or the option schema. To start without the data, drop both tables and restart the nodes.`;
       throw new DiscoveryError("MISCONFIGURED", message, { adapter: server.name, retryable: true });
     }
     if (!hasSeenTables) {

@@ -31,7 +31,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   NOT_CONFIRMED: CHECK_STORE,
   TOO_MANY_CALLS: SEND_LESS,
   CONGESTED: SEND_LESS,
-  UNKNOWN_METHOD: SAME_RELEASE,
+  UNKNOWN_METHOD: "Finish the deploy, or roll it back. Add a method in one release, and call it in the next.",
   UNDECODABLE: SAME_RELEASE,
 };
 

@@ -9,6 +9,7 @@ import { leaseFindings, leaseOutages } from "./leases.js";
 import { loadFindings } from "./load-findings.js";
 import { lossFindings } from "./losses.js";
 import { mergeOutages, ofMembers } from "./outages.js";
+import { probationFindings } from "./probation.js";
 import { protectionFindings } from "./protection.js";
 import { reachabilityFindings } from "./reachability-findings.js";
 import { limitFindings, sendFindings } from "./sections.js";
@@ -50,6 +51,7 @@ export function findAll(clusterReport: ClusterReport): PublicFinding[] {
     ...loadFindings(clusterReport),
     ...certificateFindings(clusterReport),
     ...registryFindings(clusterReport),
+    ...probationFindings(clusterReport),
     ...spareFindings(clusterReport),
     ...protectionFindings(clusterReport),
     ...turnedOffFindings(clusterReport),

@@ -118,7 +118,7 @@ function identityFindings({ reports }: ClusterReport): Finding[] {
       code: "STORE_MISMATCH",
       severity: "warning",
       what: `The store of ${enumerate(addresses(refused))} is not the database of the cluster, and is refused.`,
-      todo: "Bring the database back, or correct its address there. To change it deliberately, stop all nodes first.",
+      todo: "Bring the database back, or correct its address there. If the change is deliberate, restart the nodes in any order.",
       more: excerpt(refused[0]?.mismatch ?? "", MAX_MESSAGE),
     });
   }
