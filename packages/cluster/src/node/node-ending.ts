@@ -68,7 +68,9 @@ export class NodeEnding {
     this.#expelled = true;
     const { action } = this.#node.settings.onDown;
     const delayMs = isAtOnce ? 0 : this.#node.settings.onDown.delayMs;
-    this.#logger.warn({ reason, action: typeof action === "function" ? "function" : action, delayMs }, "expelled");
+    const details = { reason, action: typeof action === "function" ? "function" : action, delayMs };
+    const cause = this.#node.shell.guard.loop?.describeLongBlock();
+    this.#logger.warn({ ...details, ...(cause && { cause }) }, "expelled");
     this.#node.shell.core.moveTo(this.#node.self.id, "down");
     void this.#node.scheduler.stop();
     if (action === "none") return;

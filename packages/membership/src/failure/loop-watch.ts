@@ -25,6 +25,7 @@ export class LoopWatch {
   #since = 0;
   /** When the last few blocks have ended. */
   #ends: number[] = [];
+  #longest = { ms: 0, endedAt: -Infinity };
   #warnedAt = -Infinity;
 
   constructor(clock: Clock, logger: Logger) {
@@ -56,6 +57,13 @@ export class LoopWatch {
     return this.#state;
   }
 
+  /** For the log line of a node that was removed. Undefined unless a recent block can be the reason. */
+  describeLongBlock(): string | undefined {
+    const ms = Math.round(this.#longestRecentMs(this.#clock.now()));
+    const advice = "Do synchronous work, such as migrations, before ClusterSystem.start or in a worker thread";
+    return ms < STARVED_MS ? undefined : `this process was blocked or paused for ${ms} ms. ${advice}`;
+  }
+
   /** Calls `listener` after each block. */
   onBlock(listener: (blockedMs: number) => void): void {
     this.#listeners.push(listener);
@@ -63,6 +71,10 @@ export class LoopWatch {
 
   stop(): void {
     this.#gap.stop();
+  }
+
+  #longestRecentMs(now: number): number {
+    return now < this.#longest.endedAt + WARNING.withinMs ? this.#longest.ms : 0;
   }
 
   /** @returns whether a block has ended that was not known yet */
@@ -74,6 +86,7 @@ export class LoopWatch {
     if (isFirst) this.#since = now - blockedMs;
     this.#state = isFirst || now < this.#since + STARVED_MS ? "blocked" : "starved";
     this.#gap.ringAt(now + GAP_MS);
+    if (blockedMs > this.#longestRecentMs(now)) this.#longest = { ms: blockedMs, endedAt: now };
     this.#warnIfRepeated(now, blockedMs);
     for (const listener of this.#listeners) listener(blockedMs);
     return true;
