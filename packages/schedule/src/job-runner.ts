@@ -61,6 +61,8 @@ export interface JobRunnerContext extends Omit<Definition, "expression"> {
   readonly onWait: () => void;
   /** Called for a run that has not ended in time. */
   readonly onCut?: () => void;
+  /** A run has thrown. */
+  readonly onFailed?: () => void;
 }
 
 /** The wall clock can be set, so it is read again at least this often, in milliseconds. */
@@ -374,6 +376,7 @@ export class JobRunner {
       if (!signal.aborted) {
         record("failed", err);
         logger.error(details, "a scheduled job failed");
+        this.#context.onFailed?.();
       } else {
         this.#again.push(at);
         logger.info(details, "a scheduled job was interrupted. The next node runs it again");

@@ -7,6 +7,7 @@ import type { ActorServices } from "../lifecycle/actor-services.js";
 import { Candidacy } from "../ownership/candidacy.js";
 import { whyGuarded } from "../ownership/guard.js";
 import type { Ownership } from "../ownership/ownership.js";
+import { PROBATION_KEY } from "../ownership/probation.js";
 import type { Slot } from "../ownership/slot.js";
 import type { SlotGroup } from "../ownership/slot-group.js";
 import { storageOptionsOf, storeOf } from "../ownership/slot-type.js";
@@ -43,6 +44,8 @@ export class SingletonHost {
   #isWithdrawn = false;
   #isCordoned = false;
   #isYielding = false;
+  /** Whether this node leaves the instance to hosts of other versions, for as long as there are any. */
+  #avoidsOwnVersion = false;
   /** Why the allocation failed. */
   #problem: string | undefined;
 
@@ -107,6 +110,12 @@ export class SingletonHost {
     if (isAside) this.#failedStarts.clear();
   }
 
+  /** The instance has failed at its work. That may be a bug of this release, so a host of another version gets it. */
+  failedAtWork(): void {
+    this.#avoidsOwnVersion = true;
+    this.review();
+  }
+
   get slot(): Slot {
     return this.group.slots[0] as Slot;
   }
@@ -114,7 +123,8 @@ export class SingletonHost {
   /** Must be called when the members or the hosts may have changed. */
   review(): void {
     if (this.group.isStopped) return;
-    if (this.#isYielding !== this.#shouldYield()) {
+    this.#avoidsOwnVersion &&= this.#accepts(this.#hostsOfOtherVersions());
+    if (this.#isYielding !== (this.#avoidsOwnVersion || this.#shouldYield())) {
       this.#isYielding = !this.#isYielding;
       // Hosts of older releases know nothing of failed starts, but agree on the candidates.
       this.#candidacy.standAside(this.#isCordoned || this.#isYielding);
@@ -175,6 +185,14 @@ export class SingletonHost {
     const hosts = [...receptionist.origins(hostsKey(this.#name)), ...(this.#isYielding ? failed.keys() : [])];
     // Unreachable hosts count: no instance could start here before they are down.
     return this.#accepts(hosts.filter((id) => (failed.get(id)?.position ?? 0) < own.position));
+  }
+
+  #hostsOfOtherVersions(): string[] {
+    const { member, self } = this.#context.runtime.node;
+    const own = member(self.id)?.attributes?.version;
+    const differs = (nodeId: string) => own !== undefined && (member(nodeId)?.attributes?.version ?? own) !== own;
+    const onProbation = this.#context.runtime.advertised(PROBATION_KEY);
+    return this.#context.receptionist.origins(hostsKey(this.#name)).filter((id) => differs(id) && !onProbation.has(id));
   }
 
   /** Whether the allocation would choose one of these hosts. */

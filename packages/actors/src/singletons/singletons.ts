@@ -211,6 +211,11 @@ export class NodeSingletons {
     return new JobLock(session, this.#runtime.node.clock, { ...context, standAside });
   }
 
+  /** @internal Other packages call the function {@link failedAtWork}. */
+  failedAtWork(name: string): void {
+    this.#known.get(name)?.host?.failedAtWork();
+  }
+
   /** Whether another node hosts the singleton, as far as this node knows. */
   isHostedElsewhere(name: string): boolean {
     return this.#receptionist.origins(hostsKey(name)).some((nodeId) => nodeId !== this.#runtime.node.self.id);
@@ -305,4 +310,9 @@ export class NodeSingletons {
     this.#runtime.handover.lose(1);
     this.#sendWire(to, toWire({ name, message }));
   }
+}
+
+/** Leaves a singleton to the hosts of other versions, for as long as there are any. */
+export function failedAtWork(singletons: NodeSingletons, name: string): void {
+  singletons.failedAtWork(name);
 }
