@@ -46,6 +46,11 @@ describe.skipIf(postgresWithClients === undefined)("the page on environments", {
     const { otherUrl, production, start, step } = await prepare(signal);
     await step("Dump production");
     await step("Fill the preview");
+    const copy = new pg.Client(otherUrl);
+    await copy.connect();
+    const tables = "SELECT relname FROM pg_stat_user_tables ORDER BY 1";
+    const { rows } = await copy.query(tables).finally(() => copy.end());
+    expect(rows).toEqual([{ relname: "rollcall_alarms" }, { relname: "rollcall_states" }]);
     const preview = await start(otherUrl);
     expect([await hold(preview, "A1", "bob"), await hold(preview, "A2", "bob")]).toEqual([[409], [200]]);
     expect(await hold(production, "A2", "eve")).toEqual([200]);
