@@ -50,7 +50,7 @@ export type { TroubledKey } from "./repairs/actor-troubles.js";
 export * from "./repairs/entity-operations.js";
 export { afterFailure, afterInterruption } from "./retries/retry-policy.js";
 export { WorkLimit } from "./retries/work-limit.js";
-export { failedAtWork } from "./singletons/singletons.js";
+export { hostedSingleton } from "./singletons/singletons.js";
 export type { JobLock, JobLock as LoneTenant, RecordChange } from "./storage/index.js";
 export {
   alarmOf,

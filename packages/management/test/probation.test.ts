@@ -4,7 +4,8 @@ import { entities, workers } from "@rollcall/entities";
 import { managementHandler } from "@rollcall/management";
 import { schedule } from "@rollcall/schedule";
 import { SimulatedCluster } from "@rollcall/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { Replication } from "../../actors/src/receptionist/replication.js";
 import { ask } from "./support/ask.js";
 
 const KINDS = ["entity", "job", "pool", "singleton", "worker"];
@@ -143,7 +144,7 @@ describe("a node whose readiness checks have never passed", () => {
     await world.work(old);
     if (end === "crashes") world.kill(old.system);
     else await world.clock.settle(Promise.all([old.system.shutdown(), broken.callAll()]));
-    await world.work(broken, 30_000);
+    await world.work(broken, 45_000);
     expect(broken.takeKinds()).toEqual(KINDS);
     const restored = await world.add();
     await world.work(restored);
@@ -163,6 +164,33 @@ describe("a node whose readiness checks have never passed", () => {
     const next = await world.add({ check, checksAfterMs: 12_000 });
     await world.work(old);
     expect(next.takeKinds()).toEqual(passes ? ["entity", "pool"] : []);
+  });
+
+  it("leaves the occurrences of a job to the only other host while that restarts", async () => {
+    await using world = new Service();
+    const old = await world.add();
+    await world.work(old);
+    const broken = await world.add({ check: () => false });
+    await world.work(old);
+    world.kill(old.system);
+    await world.clock.advance(20_000);
+    const restarted = await world.add();
+    await world.work(restarted, 5_000);
+    expect(broken.runs).not.toContain("job");
+    expect(restarted.runs.filter((kind) => kind === "job").length).toBeGreaterThanOrEqual(4);
+  });
+
+  it("does not take itself for the only host while the other one is slow", async () => {
+    await using world = new Service();
+    const old = await world.add();
+    await world.work(old);
+    const { system } = await world.add({ check: () => false });
+    // So the node is up before it has heard of any host.
+    const deaf = vi.spyOn(Replication.prototype, "receive").mockReturnValue();
+    onTestFinished(() => deaf.mockRestore());
+    await world.clock.advance(4_000);
+    const { actors, status } = system.cluster.explain();
+    expect([status, actors?.extensions?.entities]).toMatchObject(["up", { order: { hostedBy: [] } }]);
   });
 
   it("runs a singleton whose allocation accepts no other host", async () => {

@@ -1,7 +1,7 @@
 import type { ActorRuntime } from "@rollcall/cluster/actors";
 import { ActorError, DistributedActor } from "@rollcall/cluster/extension";
 import type { JobLock, ScheduleExplanation } from "@rollcall/cluster/internal";
-import { failedAtWork } from "@rollcall/cluster/internal";
+import { hostedSingleton } from "@rollcall/cluster/internal";
 import { wallTime } from "@rollcall/core";
 import { type Definition, JobRunner } from "./job-runner.js";
 import { fromText, MAX_AHEAD_MS, type Progress, type RunResult, toNote, toText } from "./progress.js";
@@ -86,7 +86,7 @@ export class NodeSchedule {
         return this.#services.singletons.confirm(this.singleton, toNote(progress), needsFence);
       },
       onWait: () => this.#services.progressed(),
-      onFailed: () => failedAtWork(this.#services.singletons, this.singleton),
+      onFailed: () => hostedSingleton(this.#services.singletons, this.singleton)?.failedAtWork(),
       onCut: () => this.#services.cutWork(),
     });
     const first = { after: lastRun?.getTime() ?? wallTime(clock), ...(lastRun && { last: lastRun.getTime() }) };

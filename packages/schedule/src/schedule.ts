@@ -1,12 +1,15 @@
 import { type ActorRuntime, onOldest, type Singletons } from "@rollcall/cluster/actors";
 import { ActorError, type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
-import { OWNERSHIP_LIMITS, requireServer, type ScheduleExplanation } from "@rollcall/cluster/internal";
+import { hostedSingleton, OWNERSHIP_LIMITS, requireServer, type ScheduleExplanation } from "@rollcall/cluster/internal";
 import { describeValue, wallTime } from "@rollcall/core";
 import { requireSameVersion } from "@rollcall/core/internal";
 import { CronTimes } from "./cron-times.js";
 import type { ScheduledRun } from "./job-runner.js";
 import { NodeSchedule, progressKey, ScheduleActor } from "./node-schedule.js";
 import { resolveOptions, type ScheduleOptions } from "./schedule-options.js";
+
+/** How long a node that has never been ready leaves a job to a host that may return, in milliseconds. */
+const LONGEST_WAIT_MS = 300_000;
 
 /** A schedule as this node sees it. */
 export interface Schedule {
@@ -77,6 +80,8 @@ export function schedule(
     { actor: ScheduleActor, allocation: onOldest(), hookTimeoutMs },
     entry,
   );
+  // An occurrence that fails on a broken release is lost, and one that waits for a healthy host only runs late.
+  hostedSingleton(services.singletons, entry.singleton)?.canWait(Math.min(resolved.lateMs / 2, LONGEST_WAIT_MS));
   services.singletons.onNote(entry.singleton, (note) => entry.read([note]));
   if (!schedules.has(name)) services.onAdvertised(progressKey(name), () => schedules.get(name)?.read());
   schedules.set(name, entry);

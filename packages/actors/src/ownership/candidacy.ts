@@ -1,3 +1,4 @@
+import { Alarm } from "@rollcall/core";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 import { Probation } from "./probation.js";
 
@@ -12,10 +13,15 @@ export interface CandidacyOptions {
 
 /** The offer of a node to own slots of a type. The node can suspend the offer, and so can its {@link Probation}. */
 export class Candidacy {
+  /** On probation, how long this node waits for the last other host to be replaced, in milliseconds. */
+  patienceMs = 0;
   readonly #services: ActorServices;
   readonly #options: CandidacyOptions;
   readonly #probation: Probation;
   readonly #unwatch: () => void;
+  readonly #alarm: Alarm;
+  /** When this node noticed that the last other host had gone. Infinite while there is one. */
+  #aloneSince = -Infinity;
   #end: (() => void) | undefined;
   #isAside = false;
   #isWithdrawn = false;
@@ -24,6 +30,7 @@ export class Candidacy {
     this.#services = services;
     this.#options = options;
     this.#probation = Probation.of(services);
+    this.#alarm = new Alarm(services.node.clock, () => this.#review());
     this.#unwatch = this.#probation.onChange(options.hostsKey, () => this.#review());
     this.#review();
   }
@@ -36,6 +43,7 @@ export class Candidacy {
   withdraw(): void {
     this.#isWithdrawn = true;
     this.#unwatch();
+    this.#alarm.stop();
     this.#review();
   }
 
@@ -49,13 +57,18 @@ export class Candidacy {
 
   #isHeldBack(): boolean {
     if (!this.#probation.isOn) return false;
-    const { member, self } = this.#services.node;
+    const { clock, member, self } = this.#services.node;
     const { accepts = () => true, hostsKey } = this.#options;
     const hosts = this.#probation.provenHosts(hostsKey);
     // A program can add its checks when the node already owns slots. They move only once it is clear that they have to.
     const mayOwn = this.#end !== undefined && member(self.id)?.status === "up";
     if (hosts === undefined) return !mayOwn;
     if (mayOwn && this.#probation.failedChecks.length === 0) return false;
-    return hosts.length > 0 && accepts(hosts);
+    this.#aloneSince = hosts.length > 0 && accepts(hosts) ? Infinity : Math.min(this.#aloneSince, clock.now());
+    const until = this.#aloneSince + this.patienceMs;
+    if (until <= clock.now()) return false;
+    if (until < this.#alarm.at) this.#services.onStop(() => this.#alarm.stop());
+    this.#alarm.ringAt(until);
+    return true;
   }
 }

@@ -38,7 +38,10 @@ export class NodeReceptionist implements Receptionist {
     const send = runtime.connect(RECEPTIONIST_TOPIC, {
       receive: (from, message) => this.#receive(from, message),
       connected: (nodeId) => this.connected(nodeId),
-      gone: (nodeId) => this.#replication.gone(nodeId),
+      gone: (nodeId) => {
+        this.#replication.gone(nodeId);
+        this.#waits.check();
+      },
     });
     this.#replication = new Replication(
       {
@@ -129,8 +132,10 @@ export class NodeReceptionist implements Receptionist {
    * @internal Resolves when this node knows the actors that were registered when the call began, or after
    * {@link CATCH_UP_MS}. The oldest member knows nearly all. Members of which it knew nothing may be new, so they are asked
    * themselves.
+   *
+   * @param patienceMs how much longer to wait for the oldest member
    */
-  async caughtUp(): Promise<void> {
+  async caughtUp(patienceMs = 0): Promise<void> {
     const { clock, members, self } = this.#runtime.node;
     const others = [...members()].filter(
       ({ node, reachability, status }) => node.id !== self.id && status === "up" && reachability === "reachable",
@@ -142,7 +147,10 @@ export class NodeReceptionist implements Receptionist {
       for (const { node } of members) this.#replication.catchUp(node.id);
       return this.#waits.holds(() => !this.#replication.isCatchingUp(), giveUpAt - clock.now());
     };
-    if (!(await catchUp([oldest]))) return;
+    if (!(await catchUp([oldest]))) {
+      if (patienceMs > 0) await this.#waits.holds(() => !this.#replication.isCatchingUp(oldest.node.id), patienceMs);
+      return;
+    }
     await catchUp(others.filter(({ node }) => !this.#replication.directory.logs.has(node.id)));
   }
 

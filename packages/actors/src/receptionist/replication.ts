@@ -111,14 +111,14 @@ export class Replication {
     this.#send(peer, { kind: "pull", logs: [] });
   }
 
-  /** Also forgets the comparisons that are complete. */
-  isCatchingUp(): boolean {
+  /** Also forgets the comparisons that are complete. @param withPeer default: with any */
+  isCatchingUp(withPeer?: string): boolean {
     const { isMember } = this.#context;
     const isMissing = ([origin, progress]: KnownLog) => isMember(origin) && this.#lacks(origin, progress);
     for (const [peer, { isAnswered, logs }] of this.#catchUps) {
       if (!isMember(peer) || (isAnswered && ![...logs].some(isMissing))) this.#catchUps.delete(peer);
     }
-    return this.#catchUps.size > 0;
+    return withPeer === undefined ? this.#catchUps.size > 0 : this.#catchUps.has(withPeer);
   }
 
   /** Removes the registrations of a node that has left or is down, and accepts no more of them. */

@@ -49,6 +49,12 @@ import { BatchReader, BatchWriter } from "../values/value-batch.js";
 import { packValue, unpackValue } from "../values/value-codec.js";
 import { Drain, finishLastCalls } from "./drain.js";
 
+/**
+ * How long a node waits for a slow member before it offers to host, in milliseconds. A node that does not know the other
+ * hosts would take a share, even as a spare or on probation. The wait costs little, because a claim needs that member too.
+ */
+const HOST_PATIENCE_MS = 15_000;
+
 /** The part `actors` of `explain()`. */
 export interface ActorsExplanation {
   /** Number of actors that run on this node. */
@@ -231,7 +237,7 @@ export class ActorRuntime extends ActorServices {
 
   /** @internal */
   protected catchUp(): Promise<void> {
-    return this.receptionist.caughtUp();
+    return this.receptionist.caughtUp(HOST_PATIENCE_MS);
   }
 
   /** @internal */

@@ -116,6 +116,11 @@ export class SingletonHost {
     this.review();
   }
 
+  /** See {@link Candidacy.patienceMs}. */
+  canWait(ms: number): void {
+    this.#candidacy.patienceMs = ms;
+  }
+
   get slot(): Slot {
     return this.group.slots[0] as Slot;
   }

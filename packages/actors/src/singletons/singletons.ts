@@ -211,9 +211,9 @@ export class NodeSingletons {
     return new JobLock(session, this.#runtime.node.clock, { ...context, standAside });
   }
 
-  /** @internal Other packages call the function {@link failedAtWork}. */
-  failedAtWork(name: string): void {
-    this.#known.get(name)?.host?.failedAtWork();
+  /** @internal Other packages call the function {@link hostedSingleton}. */
+  hostOf(name: string): SingletonHost | undefined {
+    return this.#known.get(name)?.host;
   }
 
   /** Whether another node hosts the singleton, as far as this node knows. */
@@ -312,7 +312,10 @@ export class NodeSingletons {
   }
 }
 
-/** Leaves a singleton to the hosts of other versions, for as long as there are any. */
-export function failedAtWork(singletons: NodeSingletons, name: string): void {
-  singletons.failedAtWork(name);
+/** Lets a scheduled job influence where it runs. Undefined unless this node hosts the singleton. */
+export function hostedSingleton(
+  singletons: NodeSingletons,
+  name: string,
+): Pick<SingletonHost, "canWait" | "failedAtWork"> | undefined {
+  return singletons.hostOf(name);
 }
