@@ -13,6 +13,9 @@ const REST_MS = 10_000;
  * Chooses the slots to lock before an actor needs them. A lock takes two requests, which would double the time of a key's
  * first call, and many locks take the same two. When slots move, calls wait until their locks are given back. So the node
  * keeps the locks only if the store writes all of them quickly.
+ *
+ * The more types a store has, the more misses a type needs, and it has to have most of them. Otherwise thirty types with a
+ * few keys each would write thirty thousand locks.
  */
 export class LocksAhead {
   readonly #misses = new Map<string, number>();
@@ -32,12 +35,13 @@ export class LocksAhead {
     return (this.#misses.get(type) ?? 0) >= MISSES;
   }
 
-  /** An actor has to wait for a lock. */
-  missed(owner: LockOwner, now: number): void {
+  /** An actor has to wait for a lock. @param types the number of types that use the store */
+  missed(owner: LockOwner, now: number, types = 1): void {
     const misses = (this.#misses.get(owner.name) ?? 0) + 1;
     if (now < this.#restUntil || owner.openSlots === undefined) return;
     this.#misses.set(owner.name, misses);
-    if (misses % MISSES !== 0 || this.#tried.has(owner)) return;
+    if (misses < MISSES * types || misses % MISSES !== 0 || this.#tried.has(owner)) return;
+    if (2 * misses <= [...this.#misses.values()].reduce((sum, each) => sum + each)) return;
     if (!this.isDue) [this.#atOnce, this.#spentMs] = [AT_ONCE.least, 0];
     this.#tried.set(owner, new Set());
   }

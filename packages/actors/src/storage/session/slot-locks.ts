@@ -22,6 +22,8 @@ export interface SlotLocksContext {
   readonly others: OtherTenures;
   /** Whether another cluster may want the slots that this node does not use. */
   readonly mayHaveRival: () => boolean;
+  /** @internal The number of types, singletons and jobs that use the store. */
+  readonly types: () => number;
 }
 
 /** A lock that this node has taken directly from a node that is down. The slot stays locked until `close`. */
@@ -70,7 +72,7 @@ export class SlotLocks {
     const lock = this.#lockOf(owner, slot);
     const isMiss = lock.phase === "free";
     const entering = lock.enter(owner);
-    if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(owner, this.#now());
+    if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(owner, this.#now(), this.#context.types());
     this.users++;
     try {
       return await entering;

@@ -120,6 +120,7 @@ export class StoreSession {
       records: slots,
       tenure: this.tenure,
       others: this.#others,
+      types: () => this.tenants.size,
       mayHaveRival: () => this.#mayHaveRival(),
     });
     node.guard?.().onChange(() => this.#watchAbsent());
