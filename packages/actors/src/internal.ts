@@ -35,7 +35,7 @@ export { Probation, type ProbationChecks } from "./ownership/probation.js";
 export { noteUse, type Resident } from "./ownership/resident.js";
 export { ResidentTask, type TaskEnd } from "./ownership/resident-task.js";
 export type { Slot } from "./ownership/slot.js";
-export type { SlotGroup } from "./ownership/slot-group.js";
+export { claimSingly, type SlotGroup, slotAt } from "./ownership/slot-group.js";
 export { countStates } from "./ownership/slot-states.js";
 export {
   LIMIT_RULES,

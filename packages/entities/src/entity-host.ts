@@ -74,7 +74,10 @@ export class EntityHost {
       onStart: (resident) => idle.starts(resident),
       onKept: nodes.keep,
       mayKeep,
-      workers: supervise && { settled: (shard) => this.#supervisor?.settled(shard) },
+      workers: supervise && {
+        settled: (shard) => this.#supervisor?.settled(shard),
+        isInUse: (shard) => this.#supervisor?.owns(shard) === true,
+      },
     });
     this.#supervisor = supervise?.(this.group);
     const idle = new IdleEntities(this.group, idleMs, maxLive);
@@ -127,6 +130,7 @@ export class EntityHost {
 
   /** Undefined if the entity has moved to another node. */
   #ownKey(name: string): string | undefined {
-    return this.group.slotOf(name).runs ? keyOf(this.group.type.name, name) : undefined;
+    const { slots, type } = this.group;
+    return slots[type.slotOf(name)]?.runs ? keyOf(type.name, name) : undefined;
   }
 }

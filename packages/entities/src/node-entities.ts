@@ -9,6 +9,7 @@ import {
 } from "@rollcall/cluster/extension";
 import type { EntityTypeExplanation, ExtensionExplanations } from "@rollcall/cluster/internal";
 import {
+  claimSingly,
   countStates,
   type Delivery,
   hostsKey,
@@ -20,6 +21,7 @@ import {
   requireServer,
   type SlotGroup,
   STREAM_SUFFIX,
+  slotAt,
 } from "@rollcall/cluster/internal";
 import { checkOptionNames, detached } from "@rollcall/core";
 import { requireSameVersion } from "@rollcall/core/internal";
@@ -38,7 +40,7 @@ import { nameOf, prefixOf, SHARDS, shardOf, shardOfWorker } from "./shards/entit
 import { HostDirectory } from "./shards/host-directory.js";
 import { type Placement, rendezvous } from "./shards/placement.js";
 import { type AskShard, listKeys, shardPrefixOf } from "./shards/shard-keys.js";
-import { ShardRoute } from "./shards/shard-route.js";
+import { type RoutedType, ShardRoute } from "./shards/shard-route.js";
 import { CrashCounts } from "./workers/crash-counts.js";
 import { Supervisor, type WorkerLimits } from "./workers/supervisor.js";
 import { WORKER_PLACEMENT, WorkerPlan } from "./workers/worker-plan.js";
@@ -50,9 +52,7 @@ const STATES_TOPIC = "$entities.states";
 const REMOVE_MS = 30_000;
 
 /** A type of entities on one node. */
-interface KnownType {
-  readonly type: string;
-  readonly nodes: HostDirectory;
+interface KnownType extends RoutedType {
   /** By shard, with holes. Each call looks one up, which misses the processor's cache more often in a map. */
   readonly routes: ShardRoute[];
   readonly shardOf: (name: string) => number;
@@ -91,7 +91,8 @@ export class NodeEntities {
     this.#services = services;
     this.#peers = new EntityPeers(services, {
       receive: (from, type, messages) => this.#ownership.receive(from, type, messages),
-      resume: (from, type, shard) => this.#ownership.group(type)?.slots[shard]?.calls.resume(from),
+      resume: (from, type, shard) => slotAt(this.#ownership.group(type), shard)?.calls.resume(from),
+      claimSingly: (from, type, shards) => claimSingly(this.#ownership.group(type), from, shards),
       changed: () => this.#ownership.review(),
     });
     // Before the hook of the ownership, which gives up the slots.
@@ -102,6 +103,8 @@ export class NodeEntities {
       noun: "an entity",
       statesTopic: STATES_TOPIC,
       send: this.#peers.send,
+      askSingly: this.#peers.askSingly,
+      allAskSingly: this.#peers.allAskSingly,
       stateName: (type, shard) => `${type}/${shard}`,
       slotOf: (name) => [name.slice(0, name.indexOf("/")), Number(name.slice(name.indexOf("/") + 1))],
       precedes: (one, other) => one.address < other.address,
@@ -247,8 +250,17 @@ export class NodeEntities {
     });
     const plans = () => [...this.#types.values()].flatMap((each) => each.plan ?? []);
     const plan = placement === WORKER_PLACEMENT ? new WorkerPlan(services, type, nodes, plans) : undefined;
-    const routes = new Array(SHARDS);
-    const known: KnownType = { type, nodes, routes, plan, shardOf: plan ? shardOfWorker : shardOf, host: undefined };
+    const known: KnownType = {
+      services,
+      type,
+      nodes,
+      routes: [],
+      plan,
+      shardOf: plan ? shardOfWorker : shardOf,
+      host: undefined,
+      isHere: (shard) => group()?.slots[shard]?.runs === true,
+      resume: (nodeId, shard) => this.#peers.resume(nodeId, type, shard),
+    };
     this.#types.set(type, known);
     const refuse = (name: string, call: Delivery) =>
       call.fail(new Refusal("UNKNOWN_ACTOR", `${self} does not host ${type}.`, { actor: name }));
@@ -270,7 +282,7 @@ export class NodeEntities {
     services.provide({
       prefix: shardPrefixOf(type),
       deliver: (name, call, from) => {
-        const slot = group()?.slots[Number(name.slice(shardPrefixOf(type).length))];
+        const slot = slotAt(group(), Number(name.slice(shardPrefixOf(type).length)));
         if (slot === undefined || known.host === undefined) refuse(name, call);
         else known.host.answer(slot, name, call, from);
       },
@@ -314,13 +326,12 @@ export class NodeEntities {
     return await target.call(method, [name], undefined, undefined, tally);
   }
 
-  #target({ nodes, routes, shardOf, type }: KnownType, name: string, shard = shardOf(name)): MovingTarget {
+  #target(known: KnownType, name: string, shard = known.shardOf(name)): MovingTarget {
+    const { routes } = known;
     let route = routes[shard];
     if (route === undefined) {
-      route = new ShardRoute(this.#services, type, shard, nodes, {
-        isHere: () => this.#ownership.group(type)?.slots[shard]?.runs === true,
-        resume: (nodeId) => this.#peers.resume(nodeId, type, shard),
-      });
+      route = new ShardRoute(known, shard);
+      routes.length = SHARDS;
       routes[shard] = route;
       if (this.#isStopped) route.stop();
     }

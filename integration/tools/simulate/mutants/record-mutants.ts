@@ -135,11 +135,11 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: SIDE_RULES.oneInstance,
     fault: "a slot starts without the grant of a silent member, and without the lock",
-    file: "packages/actors/src/ownership/slot.ts",
+    file: "packages/actors/src/ownership/slot-context.ts",
     edits: [
       [
-        "inheritance && ((missing) => inheritance.replaces(missing))",
-        "(missing) => missing.every((nodeId) => host.guard.mayPassOver?.(nodeId))",
+        "this.#slot.inheritance?.replaces(missing) === true",
+        "missing.every((nodeId) => this.#slot.host.guard.mayPassOver?.(nodeId))",
       ],
     ],
   },

@@ -11,6 +11,8 @@ export interface ClaimMessage {
   readonly active: boolean;
   /** Digest of the members that the sender knows. */
   readonly view: string;
+  /** Set if the message is about several slots. */
+  readonly slots?: readonly number[] | undefined;
 }
 
 /** Confirms that the sender runs no instance. */
@@ -24,6 +26,8 @@ export interface GrantMessage {
   readonly moves: number;
   /** What the next fence has to exceed, if the sender knows that. Since protocol 1.7. */
   readonly floor?: number | undefined;
+  /** Set if the message is about several slots. */
+  readonly slots?: readonly number[] | undefined;
 }
 
 /** A request to all members to confirm that they run no instance, and their answers. */
@@ -55,8 +59,11 @@ export function newClaim(number: number, ownMoves: number, hasFloor = false): Cl
   };
 }
 
+export function copyOfClaim(claim: Claim, number = claim.number): Claim {
+  return { ...claim, number, asked: new Set(claim.asked), granted: new Map(claim.granted) };
+}
+
 export function keepOnly(known: Set<string> | Map<string, unknown> | undefined, nodes: ReadonlySet<string>): void {
-  // A thousand shards are reviewed with each change of the members, and most of them are idle.
   if (known === undefined || known.size === 0) return;
   for (const nodeId of known.keys()) if (!nodes.has(nodeId)) known.delete(nodeId);
 }

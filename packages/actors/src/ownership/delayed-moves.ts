@@ -67,8 +67,13 @@ export class DelayedMoves {
     move.delayFor(isDelayed ? state : undefined);
   }
 
+  copied(copy: Slot, original: Slot): void {
+    if (this.#outgoing.has(original)) this.#outgoing.add(copy);
+  }
+
   /** Applies a new clearance to the moves of the slots. */
   review(): void {
+    for (const slot of this.#outgoing) if (slot.numbers.length === 0) this.#outgoing.delete(slot);
     if (this.#outgoing.size > 0) this.#group.reviewSlots([...this.#outgoing]);
   }
 

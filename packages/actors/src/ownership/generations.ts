@@ -46,6 +46,19 @@ export class Generations {
     this.highest = generation;
   }
 
+  /** @internal */
+  get hasValidFloor(): boolean {
+    return this.#validFloor() !== undefined;
+  }
+
+  /** @internal Also counts for the slot of `other`. Higher numbers are always safe. Both must agree on {@link hasValidFloor}. */
+  absorb(other: Generations): void {
+    this.highest = Math.max(this.highest, other.highest);
+    this.#unreported = Math.max(this.#unreported, other.#unreported);
+    this.#lastFloor = Math.max(this.#lastFloor, other.#lastFloor);
+    this.#lastFloorAt = other.#lastFloorAt;
+  }
+
   inherit(floor: number): void {
     this.#lastFloor = Math.max(this.#lastFloor, floor);
     this.#lastFloorAt = this.#context.downs?.();

@@ -21,6 +21,8 @@ export interface HandoverStatesContext {
   readonly onProgress: () => void;
   /** A fetch has ended: the state is on this node, or the other node did not hold it any more. */
   readonly onPulled: (name: string, isHere: boolean) => void;
+  /** @internal Called before a fetched state counts as being on this node. */
+  readonly onArriving?: (name: string) => void;
 }
 
 interface Pull {
@@ -99,6 +101,16 @@ export class HandoverStates {
     return this.#given.get(name)?.moves ?? 0;
   }
 
+  /** @internal Whether this node has a state of this name, or has passed one on. */
+  knows(name: string): boolean {
+    return this.#held.has(name) || this.#arriving.has(name) || this.#given.has(name);
+  }
+
+  /** @internal All names of which {@link knows} holds. */
+  get knownNames(): readonly string[] {
+    return [...this.names, ...this.#given.keys()];
+  }
+
   /** Keeps a state, unless this node holds a newer one. */
   keep(name: string, state: HandoverState): void {
     if (state.generation >= (this.#held.get(name)?.generation ?? 0)) this.#held.set(name, state);
@@ -167,6 +179,7 @@ export class HandoverStates {
         pull.size = message.size;
         pull.parts.push(message.bytes);
         pull.received += message.bytes.length;
+        if (isComplete(pull)) this.#context.onArriving?.(name);
         if (isComplete(pull) && !this.#arriving.has(name)) this.#arriving.set(name, pull);
         this.#ask(pull);
       }

@@ -13,10 +13,12 @@ const STEADY_MS = 10_000;
 
 export interface InheritingSlot {
   readonly number: number;
+  readonly numbers: readonly number[];
   readonly host: {
     readonly services: { readonly node: Pick<ActorRuntimeContext, "clock" | "hasLeft" | "singletons" | "standing"> };
     readonly guard: Pick<OwnerGuard, "mayPassOver">;
     readonly mayStart: () => boolean;
+    separateSoon(numbers: readonly number[]): void;
     inheritLock(slot: number, isFrom: (nodeId: string) => boolean): Promise<InheritedLock | undefined>;
   };
   update(change: (machine: OwnershipMachine, now: number) => void): void;
@@ -48,6 +50,8 @@ export class LockInheritance {
   readonly #slot: InheritingSlot;
   /** The nodes that this node has chosen or granted the slot to, in order. Only the first and the last time count. */
   #claimants: string[] = [];
+  /** Set if shards with different claimants were merged. Their locks show nothing until the claimants are forgotten. */
+  #isBlurred = false;
   #chosen: string | undefined;
   /** Since when that node has been chosen, has responded, and has been the only claimant. */
   #steadySince = Infinity;
@@ -64,7 +68,10 @@ export class LockInheritance {
 
   /** Must be called with the choice of the placement, whenever that changes or a member goes missing. */
   chosen(nodeId: string | undefined, now: number): void {
-    if (this.#chosen !== undefined && now >= this.#steadySince + STEADY_MS) this.#claimants = [this.#chosen];
+    if (this.#chosen !== undefined && now >= this.#steadySince + STEADY_MS) {
+      this.#claimants = [this.#chosen];
+      this.#isBlurred = false;
+    }
     if (nodeId === undefined || this.#slot.host.guard.mayPassOver?.(nodeId)) this.#steadySince = Infinity;
     else if (nodeId !== this.#chosen || this.#steadySince === Infinity) this.#steadySince = now;
     this.#chosen = nodeId;
@@ -82,12 +89,16 @@ export class LockInheritance {
   /** Whether the lock stands in for the grants of these members. If it may, this asks for it, and updates the slot later. */
   replaces(missing: readonly string[]): boolean {
     const { guard, mayStart, services } = this.#slot.host;
+    if (this.#isBlurred) return false;
     if (!missing.every((nodeId) => guard.mayPassOver?.(nodeId)) || !mayStart()) return false;
     const from = this.#lostAfter(missing);
     const attempt = this.#attempt;
     if (attempt?.lock !== undefined) return from.includes(attempt.lock.from);
     const isTried = (nodeId: string) => attempt?.from.includes(nodeId) && services.node.clock.now() < attempt.againAt;
-    if (attempt?.isPending !== true && !from.every(isTried)) void this.#inherit(from);
+    if (attempt?.isPending === true || from.every(isTried)) return false;
+    // Each shard has a lock of its own.
+    if (this.#slot.numbers.length > 1) this.#slot.host.separateSoon(this.#slot.numbers);
+    else void this.#inherit(from);
     return false;
   }
 
@@ -95,6 +106,23 @@ export class LockInheritance {
   end(): void {
     this.#attempt?.lock?.close();
     this.#attempt = undefined;
+  }
+
+  /** Whether earlier claimants are forgotten. */
+  get isSteady(): boolean {
+    return this.#claimants.length <= 1 && !this.#isBlurred;
+  }
+
+  continueFrom(other: LockInheritance): void {
+    this.#claimants = [...other.#claimants];
+    this.#isBlurred = other.#isBlurred;
+    this.#chosen = other.#chosen;
+    this.#steadySince = other.#steadySince;
+  }
+
+  absorb(other: LockInheritance): void {
+    this.#isBlurred ||= other.#isBlurred || String(this.#claimants) !== String(other.#claimants);
+    this.#steadySince = Math.max(this.#steadySince, other.#steadySince);
   }
 
   #note(nodeId: string): void {

@@ -208,19 +208,19 @@ export class MovingCalls {
 
   /** @param isNew false if the call returns from an owner. It had room there, and a move must not fail it for its size */
   #wait(call: MovingCall, isNew = false): void {
-    const { describe, limit } = this.place;
+    const { place } = this;
     const { number, options, to, until } = call;
-    const [calls, setting] = limit;
+    const [calls, setting] = place.limit;
     if (this.#waiting.length === 0) this.#underWay = this.#inFlight;
     if (this.#waiting.length >= calls + this.#underWay) {
-      const waiting = `${this.#waiting.length} calls wait for an instance of ${describe(to.name)}`;
+      const waiting = `${this.#waiting.length} calls wait for an instance of ${place.describe(to.name)}`;
       fail(call, "MAILBOX_FULL", `${waiting}, and ${setting} allows no more.`);
       return;
     }
     const { node, waitingBytes, wire } = this.runtime;
     const bytes = sizeOfCall(wire, call.args, node.settings.maxMessageBytes);
     if (isNew && !waitingBytes.hasRoom(this.#memory, bytes)) {
-      fail(call, "MAILBOX_FULL", waitingBytes.whyFull(describe(to.name)));
+      fail(call, "MAILBOX_FULL", waitingBytes.whyFull(place.describe(to.name)));
       return;
     }
     // Refused calls return roughly in the order in which they were made, and go before later ones.
@@ -245,12 +245,12 @@ export class MovingCalls {
   }
 
   #timeOut(call: MovingCall): void {
-    const { describe, whyNone } = this.place;
-    const why = whyGuarded(this.#guard) ?? whyNone();
+    const { place } = this;
+    const why = whyGuarded(this.#guard) ?? place.whyNone();
     fail(
       call,
       "TIMED_OUT",
-      `No instance of ${describe(call.to.name)} handled ${callTitle(call.to.name, call.method)} in time: ${why}.`,
+      `No instance of ${place.describe(call.to.name)} handled ${callTitle(call.to.name, call.method)} in time: ${why}.`,
     );
   }
 

@@ -1,4 +1,12 @@
-import { type ClaimMessage, type GrantMessage, keepOnly, newClaim, type OwnershipMessage, viewOf } from "./claim.js";
+import {
+  type ClaimMessage,
+  copyOfClaim,
+  type GrantMessage,
+  keepOnly,
+  newClaim,
+  type OwnershipMessage,
+  viewOf,
+} from "./claim.js";
 import { Generations } from "./generations.js";
 import type { OwnershipMachineContext, OwnershipPhase } from "./machine-context.js";
 
@@ -197,6 +205,12 @@ export class OwnershipMachine {
     if (this.#claim.asked.delete(nodeId)) this.proceed(now);
   }
 
+  /** @internal A member runs the instance, and has to be asked again, after all others. */
+  runsOn(nodeId: string, now: number): void {
+    this.#former = nodeId;
+    this.connected(nodeId, now);
+  }
+
   /** Does what has become possible. An early call is harmless. */
   proceed(now: number): void {
     if (this.#chosen !== this.#context.selfId) {
@@ -215,8 +229,47 @@ export class OwnershipMachine {
     }
     if (this.phase === "claiming" && this.#isPermitted()) this.#allGranted(now);
     if (this.phase === "active") this.#renew();
+    if (this.isConfirmed) this.nextAt = Number.POSITIVE_INFINITY;
     // A member that joined after the start may run an instance too, if two clusters have merged.
     if (this.phase === "claiming" || this.phase === "active") this.#ask(now);
+  }
+
+  /** @internal Makes a new machine a copy of another one. */
+  continueFrom(other: OwnershipMachine): void {
+    this.phase = other.phase;
+    this.fence = other.fence;
+    this.nextAt = other.nextAt;
+    this.#generations.absorb(other.#generations);
+    this.#chosen = other.#chosen;
+    this.#former = other.#former;
+    this.#others = other.#others;
+    this.#claim = copyOfClaim(other.#claim);
+    this.#pending = other.#pending && new Map(other.#pending);
+    this.#moves = other.#moves && new Map(other.#moves);
+    this.#view = other.#view;
+    this.#notBefore = other.#notBefore;
+    this.#hasAskedAgain = other.#hasAskedAgain;
+    this.#isPinned = other.#isPinned;
+    this.#hasToEnd = other.#hasToEnd;
+    this.#isClaimDue = other.#isClaimDue;
+    this.#isFenceDue = other.#isFenceDue;
+    this.#grantedBefore = other.#grantedBefore;
+  }
+
+  /** @internal Machines with the same result can {@link absorb} each other. Undefined while anything is under way. */
+  restingState(): string | undefined {
+    if (this.#pending?.size || this.#moves?.size || this.#isPinned || this.#isFenceDue) return undefined;
+    const common = `${this.#chosen} ${this.#view} ${this.#generations.hasValidFloor}`;
+    if (this.#chosen !== this.#context.selfId) return this.phase === "idle" ? common : undefined;
+    return this.isConfirmed && !this.#hasToEnd ? `${common} ${this.fence} ${this.#claim.hasFloor}` : undefined;
+  }
+
+  /** @internal Also decides for the slot of `other`. No late grant for that slot can have the number of a later claim. */
+  absorb(other: OwnershipMachine): void {
+    this.#generations.absorb(other.#generations);
+    this.#notBefore = Math.max(this.#notBefore, other.#notBefore);
+    this.#grantedBefore = undefined;
+    if (other.#claim.number > this.#claim.number) this.#claim = copyOfClaim(this.#claim, other.#claim.number);
   }
 
   #isGranted(): boolean {
@@ -242,7 +295,7 @@ export class OwnershipMachine {
   }
 
   #allGranted(now: number): void {
-    const { mayHideState, name, retryMs, start, states } = this.#context;
+    const { name, retryMs, states } = this.#context;
     const { granted, isUncertain, ownMoves, pullingFrom } = this.#claim;
     if (isUncertain || states.moves(name) !== ownMoves) {
       this.#claimAnew();
@@ -256,7 +309,7 @@ export class OwnershipMachine {
       newest = generation;
       holder = nodeId;
     }
-    if (newest === 0 && !this.#hasAskedAgain && mayHideState?.()) {
+    if (newest === 0 && !this.#hasAskedAgain && this.#context.mayHideState?.()) {
       this.#hasAskedAgain = true;
       this.#claimAnew();
       // The new claim is first sent with the retry, so that the holder has time to choose this node.
@@ -276,7 +329,7 @@ export class OwnershipMachine {
       this.phase = "starting";
       this.#hasToEnd = false;
       this.#grantedBefore = this.#isGranted() ? undefined : new Set(this.#missing());
-      start();
+      this.#context.start();
       return;
     }
     this.#claim.pullingFrom = holder;
@@ -313,8 +366,8 @@ export class OwnershipMachine {
 
   #ask(now: number): void {
     if (this.#isGranted()) return;
-    const { mayStart, mayTakeOver, retryMs, send } = this.#context;
-    const last = mayTakeOver !== undefined && this.phase === "claiming" ? this.#former : undefined;
+    const context = this.#context;
+    const last = context.mayTakeOver !== undefined && this.phase === "claiming" ? this.#former : undefined;
     let missing = this.#missing();
     if (this.#claim.isUncertain && missing.length === 1 && missing[0] === last) {
       // All have to be asked again, better while the owner still runs the instance.
@@ -323,11 +376,15 @@ export class OwnershipMachine {
     }
     const { asked, number: claim } = this.#claim;
     for (const nodeId of missing) {
-      this.#wakeAt(now + retryMs);
+      this.#wakeAt(now + context.retryMs);
       if (asked.has(nodeId)) continue;
-      if (nodeId === last && (missing.length > 1 || mayStart?.() === false || mayTakeOver?.() === false)) continue;
+      if (
+        nodeId === last &&
+        (missing.length > 1 || context.mayStart?.() === false || context.mayTakeOver?.() === false)
+      )
+        continue;
       asked.add(nodeId);
-      send(nodeId, {
+      context.send(nodeId, {
         kind: "claim",
         claim,
         generation: this.generation,
@@ -395,10 +452,11 @@ export class OwnershipMachine {
   }
 
   #grant(nodeId: string, { claim }: ClaimMessage): void {
-    const { name, send, states } = this.#context;
+    const { name, states } = this.#context;
     const holds = states.generation(name);
     const floor = this.#generations.floorForOthers();
-    send(nodeId, { kind: "grant", claim, generation: this.generation, holds, moves: states.moves(name), floor });
+    const moves = states.moves(name);
+    this.#context.send(nodeId, { kind: "grant", claim, generation: this.generation, holds, moves, floor });
   }
 
   #wakeAt(at: number): void {

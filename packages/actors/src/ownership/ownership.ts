@@ -7,7 +7,7 @@ import { type Grantors, grantorsOf } from "./grantors.js";
 import { guardOf } from "./guard.js";
 import { HandoverStates, type Recipients } from "./handover-states.js";
 import type { Resident } from "./resident.js";
-import { SlotGroup } from "./slot-group.js";
+import { SlotGroup, slotAt } from "./slot-group.js";
 import type { OwnershipProtocol, SlotType } from "./slot-type.js";
 
 /** Maximum size of a state's part in one message, in bytes. */
@@ -62,9 +62,13 @@ export class Ownership {
         clientGone: (nodeId) => this.#resume(nodeId),
       }),
       onProgress: () => services.progressed(),
+      onArriving: (name) => {
+        const [type, slot] = protocol.slotOf(name);
+        slotAt(this.#groups.get(type), slot);
+      },
       onPulled: (name, isHere) => {
         const [type, slot] = protocol.slotOf(name);
-        this.#groups.get(type)?.slots[slot]?.update((machine, now) => machine.pulled(isHere, now));
+        slotAt(this.#groups.get(type), slot)?.update((machine, now) => machine.pulled(isHere, now));
       },
     });
     fences?.onChange(() => {
@@ -138,16 +142,23 @@ export class Ownership {
       if (this.#guard.keepsOneSide && !message.active) {
         view ??= this.#grantors().view;
         const isDeferred = !this.#guard.mayTakeOver || message.view !== view;
-        if (isDeferred) this.#deferred.set(`${from} ${slot} ${type}`, [from, type, slot, message]);
-        else this.#deferred.delete(`${from} ${slot} ${type}`);
+        const key = `${from} ${slot} ${message.slots?.length} ${type}`;
+        if (isDeferred) this.#deferred.set(key, [from, type, slot, message]);
+        else this.#deferred.delete(key);
         if (isDeferred) continue;
       }
-      // This node runs nothing of the type, but it may hold states.
-      const name = this.#protocol.stateName(type, slot);
-      const holds = this.states.generation(name);
-      const moves = this.states.moves(name);
-      const { claim } = message;
-      this.#protocol.send(from, type, slot, { kind: "grant", claim, generation: holds ?? 0, holds, moves });
+      this.#grantUnhosted(from, type, message.slots ?? [slot], message.claim);
+    }
+  }
+
+  /** This node runs nothing of the type, but it may hold states. */
+  #grantUnhosted(to: string, type: string, slots: readonly number[], claim: number): void {
+    const nameOf = (slot: number) => this.#protocol.stateName(type, slot);
+    for (const alike of Map.groupBy(slots, (slot) => this.states.knows(nameOf(slot)) && slot).values()) {
+      const slot = alike[0] as number;
+      const [holds, moves] = [this.states.generation(nameOf(slot)), this.states.moves(nameOf(slot))];
+      const several = alike.length > 1 && { slots: alike };
+      this.#protocol.send(to, type, slot, { kind: "grant", claim, generation: holds ?? 0, holds, moves, ...several });
     }
   }
 
@@ -233,6 +244,6 @@ export class Ownership {
   }
 
   #resume(nodeId: string): void {
-    for (const { slots } of this.#groups.values()) for (const slot of slots) slot.calls.resume(nodeId);
+    for (const { table } of this.#groups.values()) for (const slot of table.distinct) slot.calls.resume(nodeId);
   }
 }

@@ -38,9 +38,25 @@ export class SlotCalls {
   readonly #lines = new Map<string, Line>();
   /** Nodes whose calls are refused, because an earlier one was: they would overtake it. */
   #behind: Set<string> | undefined;
+  #runningQueries = 0;
 
   constructor(slot: CalledSlot) {
     this.#slot = slot;
+  }
+
+  /** @internal */
+  get isBlank(): boolean {
+    return this.size === 0 && this.#runningQueries === 0;
+  }
+
+  /** @internal Equal for slots that refuse the calls of the same nodes. */
+  restingState(): string {
+    return this.#behind === undefined ? "" : [...this.#behind].sort().join();
+  }
+
+  /** @internal */
+  continueFrom(other: SlotCalls): void {
+    this.#behind = other.#behind?.size ? new Set(other.#behind) : undefined;
   }
 
   take(name: string, held: HeldCall): void {
@@ -115,10 +131,13 @@ export class SlotCalls {
   }
 
   #answer({ call, query }: HeldCall): void {
-    new Promise((resolve) => resolve(query?.())).then(
-      (result) => call.succeed(result),
-      (error: unknown) => call.fail(error),
-    );
+    this.#runningQueries++;
+    void new Promise((resolve) => resolve(query?.()))
+      .then(
+        (result) => call.succeed(result),
+        (error: unknown) => call.fail(error),
+      )
+      .finally(() => this.#runningQueries--);
   }
 
   readonly #dropGivenUp = (): void => {

@@ -33,6 +33,11 @@ export class SlotFence {
     this.#slot = slot;
   }
 
+  /** @internal */
+  get isBlank(): boolean {
+    return (this.#doubted ?? this.#renewing ?? this.#waiting) === undefined;
+  }
+
   /** Resolves with true when all members have granted a new claim, and with false if the slot stops before. */
   confirm(needsFence: boolean): Promise<boolean> {
     return new Promise((resolve) => {

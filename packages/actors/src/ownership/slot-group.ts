@@ -1,4 +1,5 @@
 import { Alarm } from "@rollcall/core";
+import { queueMicrotask } from "@rollcall/core/internal";
 import type { OwnerGuard } from "@rollcall/membership/internal";
 import type { ActorClass } from "../definition/actor-class.js";
 import type { ActorCell } from "../lifecycle/actor-cell.js";
@@ -18,9 +19,10 @@ import { HungCalls } from "./hung-calls.js";
 import type { OwnershipMachine } from "./ownership-machine.js";
 import type { Resident, ResidentHooks, ResidentHost } from "./resident.js";
 import { residentClass } from "./resident-class.js";
-import { Slot, type SlotHost } from "./slot.js";
+import type { Slot, SlotHost } from "./slot.js";
 import type { HeldCall } from "./slot-calls.js";
 import type { SlotStatesHost } from "./slot-states.js";
+import { SlotTable } from "./slot-table.js";
 import { OWNERSHIP_LIMITS, type OwnershipProtocol, type SlotType } from "./slot-type.js";
 import { Takeovers } from "./takeovers.js";
 
@@ -30,6 +32,8 @@ const RETRIES_OF_LEAVING = 4;
 const SHARE_OF_LEAVING = 0.15;
 /** The share of that time for which it serves slots that cannot move. Hooks have to begin before `Drain` times them. */
 const SHARE_OF_STAYING = 0.3;
+/** Slots whose times are closer than this wake together, because each wake-up looks at all slots. In milliseconds. */
+const WAKE_SPACING_MS = 20;
 
 /** The slots of one type on a node that hosts it. */
 export class SlotGroup implements SlotHost, ResidentHost {
@@ -40,7 +44,10 @@ export class SlotGroup implements SlotHost, ResidentHost {
   readonly protocol: OwnershipProtocol;
   readonly states: HandoverStates;
   readonly type: SlotType<Resident>;
+  /** By number, and only for reading: see `SlotTable`. */
   readonly slots: readonly Slot[];
+  /** @internal */
+  readonly table: SlotTable;
   readonly actor: ActorClass;
   readonly hookTimeoutMs: number;
   readonly hooks: SlowHooks<Resident>;
@@ -56,6 +63,8 @@ export class SlotGroup implements SlotHost, ResidentHost {
   /** Undefined until the type needs it. */
   storage: TypeStorage | undefined;
   readonly #alarm: Alarm;
+  /** Copies that were made after their originals had changed may not have passed that change on yet. */
+  readonly #copies: Slot[] = [];
   readonly #timers = new Set<Alarm>();
   readonly #kept = new Set<number>();
   /** What the slots were last reviewed with. Most changes of the cluster do not matter here. */
@@ -89,18 +98,20 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.delays = clearance && new DelayedMoves(this, clearance);
     this.hookTimeoutMs = type.hookTimeoutMs ?? OWNERSHIP_LIMITS.hookTimeoutMs;
     this.hooks = new SlowHooks(clock, (resident) => resident.abandon(), this.hookTimeoutMs);
-    const residentOf = (name: string) => this.slotOf(name).residents.get(name);
+    const residentOf = (name: string) => this.slots[type.slotOf(name)]?.residents.get(name);
     const hasStore = type.storage?.store !== undefined;
     const hungCalls = new HungCalls(this);
     this.troubles = new ActorTroubles(clock, hasStore, (name) => hungCalls.watch(residentOf(name)));
     const needsHooks = type.single !== undefined || type.workers !== undefined || hasStore;
     this.actor = residentClass(type.actor, needsHooks, residentOf, turns);
-    this.slots = Array.from({ length: type.slots }, (_, number) => new Slot(this, number));
-    this.#alarm = new Alarm(clock, () => {
-      // A member that has not answered a claim may be a straggler by now.
-      this.review();
-      this.updateAll((machine, now) => machine.wake(now));
+    this.table = new SlotTable(this, (copy, original) => {
+      this.delays?.copied(copy, original);
+      if (this.takeovers.isWaiting(original)) this.takeovers.enqueue(copy);
+      this.#copies.push(copy);
     });
+    this.slots = this.table.byNumber;
+    for (const [name, number] of states.knownNames.map(protocol.slotOf)) if (name === type.name) slotAt(this, number);
+    this.#alarm = new Alarm(clock, (now) => this.#wake(now));
     if (hasStore) this.storage = new TypeStorage(this);
     else warnOfStoredHosts(services, collectionOf(type), () => !this.isStopped);
   }
@@ -121,7 +132,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
   }
 
   slotOf(name: string): Slot {
-    return this.slots[this.type.slotOf(name)] as Slot;
+    return this.table.alone(this.type.slotOf(name));
   }
 
   /** Reviews all slots if the members or the choices of owners have changed. */
@@ -140,14 +151,14 @@ export class SlotGroup implements SlotHost, ResidentHost {
     for (const nodeId of this.newcomers) if (!others.has(nodeId)) this.newcomers.delete(nodeId);
     this.#view = view;
     this.#choices = choices;
-    this.reviewSlots(this.slots);
+    this.#reviewAll();
   }
 
   /** Releases, passivates or halts the instances, as the guard demands. */
   obey(): void {
     if (this.isStopped) return;
     const { isDown, stopMs, work } = this.guard;
-    const residents = () => this.slots.flatMap((slot) => [...slot.residents.values()]);
+    const residents = () => [...this.table.distinct].flatMap((slot) => [...slot.residents.values()]);
     for (const resident of work === "holding" ? [] : residents()) {
       if (work === "running") resident.cell.release();
       else if (resident.cell.isIdle && !resident.cell.isStopping) resident.passivate();
@@ -159,48 +170,65 @@ export class SlotGroup implements SlotHost, ResidentHost {
         for (const resident of residents()) resident.halt();
       });
     }
-    this.reviewSlots(this.slots);
+    this.#reviewAll();
   }
 
   reviewSlots(slots: readonly Slot[]): void {
     const { clock, self } = this.services.node;
     const now = clock.now();
     const clearance = this.delays?.state;
-    for (const slot of slots) {
-      const chosen = this.#isUnclaimed ? undefined : this.type.choose(slot.number);
+    const choose = (number: number) => (this.#isUnclaimed ? undefined : this.type.choose(number));
+    const parts = slots.flatMap((slot) => this.table.divide(slot, choose));
+    this.#step(parts, (slot) => {
+      const chosen = choose(slot.number);
       const next = this.isLeaving && chosen === self.id ? undefined : chosen;
       slot.inheritance?.chosen(chosen, now);
       slot.move.choose(next);
       this.delays?.decide(slot, next, clearance);
       slot.machine.review(slot.move.owner, this.#others, now, this.#view);
-    }
-    this.#settled(slots);
+    });
+    this.#settled(parts);
   }
 
   update(slots: readonly Slot[], change: (machine: OwnershipMachine, now: number) => void): void {
     this.type.choices();
     if (this.isStopped) return;
     const now = this.services.node.clock.now();
-    for (const { machine } of slots) change(machine, now);
+    this.#step(slots, ({ machine }) => change(machine, now));
     this.#settled(slots);
   }
 
   updateAll(change: (machine: OwnershipMachine, now: number) => void): void {
-    this.update(this.slots, change);
+    this.type.choices();
+    this.update([...this.table.distinct], change);
   }
 
   receive(from: string, messages: readonly (readonly [slot: number, OwnershipMessage])[]): void {
     this.type.choices();
     if (this.isStopped) return;
     const now = this.services.node.clock.now();
-    const slots: Slot[] = [];
+    const changed: Slot[] = [];
+    const inUse: number[] = [];
     for (const [number, message] of messages) {
-      const slot = this.slots[number];
-      if (slot === undefined) continue;
-      slot.machine.receive(from, message, now);
-      slots.push(slot);
+      // Actors stop only for the claim of a single shard. Their next owner limits how many of those it makes at once.
+      const isBulk = message.kind === "claim" && !message.active && message.slots !== undefined;
+      this.#step(this.table.covering(message.slots ?? [number]), (slot) => {
+        if (isBulk && slot.runs && !slot.isBlank) inUse.push(slot.number);
+        else slot.machine.receive(from, message, now);
+        changed.push(slot);
+      });
     }
-    this.#settled(slots);
+    if (inUse.length > 0) this.protocol.askSingly?.(from, this.type.name, inUse);
+    this.#settled(changed);
+  }
+
+  /** @internal Lets these shards continue their claim one by one, when the present step of their machine has ended. */
+  separateSoon(numbers: readonly number[]): void {
+    const all = [...numbers];
+    queueMicrotask(() => {
+      const slots = this.table.claiming(all).map((number) => this.table.alone(number));
+      this.update(slots, (machine, now) => machine.proceed(now));
+    });
   }
 
   /** The fence for an actor that runs on this node. */
@@ -262,12 +290,43 @@ export class SlotGroup implements SlotHost, ResidentHost {
   stop(): number {
     this.isStopped = true;
     this.#alarm.stop();
+    this.table.stop();
     this.delays?.stop();
     this.hooks.stop();
     this.storage?.stop();
     for (const alarm of this.#timers) alarm.stop();
     this.#onSettled?.([]);
-    return this.slots.reduce((sum, slot) => sum + slot.stop(), 0);
+    return [...this.table.distinct].reduce((sum, slot) => sum + slot.stop(), 0);
+  }
+
+  #wake(now: number): void {
+    // A member that has not answered a claim may be a straggler by now.
+    this.review();
+    const due: Slot[] = [];
+    let next = Infinity;
+    for (const slot of this.table.distinct) {
+      if (slot.machine.nextAt <= now) due.push(slot);
+      else next = Math.min(next, slot.machine.nextAt);
+    }
+    this.#alarm.ringBy(Math.max(next, now + WAKE_SPACING_MS));
+    this.update(due, (machine, at) => machine.wake(at));
+  }
+
+  #reviewAll(): void {
+    this.reviewSlots([...this.table.distinct]);
+  }
+
+  /**
+   * Shared slots come first. The step of another slot can run a hook that calls a blank shard, and the copy for that shard
+   * must not miss the step. A slot that has been merged gets no step.
+   */
+  #step(slots: readonly Slot[], step: (slot: Slot) => void): void {
+    const singles: Slot[] = [];
+    for (const slot of slots) {
+      if (slot.numbers.length > 1) step(slot);
+      else if (slot.numbers.length === 1) singles.push(slot);
+    }
+    for (const slot of singles) step(slot);
   }
 
   async #leave(): Promise<void> {
@@ -276,11 +335,11 @@ export class SlotGroup implements SlotHost, ResidentHost {
     const stayMs = Math.min(LONGEST_STAY_MS, SHARE_OF_STAYING * (this.services.handover.deadline - clock.now()));
     this.delays?.giveUpAt(Math.min(clock.now() + stayMs, Departure.of(this.services).givesUpAt));
     this.type.choices();
-    this.reviewSlots(this.slots);
-    for (const { move } of this.slots) move.check();
+    this.#reviewAll();
+    for (const { move } of this.table.distinct) move.check();
     const alarm = new Alarm(clock, () => {
       this.#isUnclaimed = true;
-      this.reviewSlots(this.slots);
+      this.#reviewAll();
     });
     const shareMs = SHARE_OF_LEAVING * (this.services.handover.deadline - clock.now());
     const latest = clock.now() + Math.min(RETRIES_OF_LEAVING * singletons.claimRetryMs, shareMs);
@@ -307,16 +366,36 @@ export class SlotGroup implements SlotHost, ResidentHost {
     const now = this.services.node.clock.now();
     let next = Number.POSITIVE_INFINITY;
     for (const { machine } of slots) if (machine.nextAt < next) next = machine.nextAt;
-    const roomAt = this.takeovers.admit(now, ({ machine }) => {
-      machine.proceed(now);
-      next = Math.min(next, machine.nextAt);
+    const roomAt = this.takeovers.admit(now, (slot) => {
+      if (slot.machine.phase !== "claiming") return;
+      // One shard leaves a shared slot, and the others wait again.
+      for (const { machine } of new Set([this.table.alone(slot.number), slot])) {
+        machine.proceed(now);
+        next = Math.min(next, machine.nextAt);
+      }
     });
     this.#alarm.ringBy(Math.min(next, roomAt));
-    for (const slot of slots) {
-      slot.settled();
-      if (slot.states.alarms.packed !== undefined && !this.isStopped) this.storage ??= new TypeStorage(this);
-      this.storage?.settled(slot);
-      this.type.workers?.settled(slot.number);
-    }
+    for (const slot of slots) this.#passOn(slot);
+    for (let copy = this.#copies.pop(); copy !== undefined; copy = this.#copies.pop()) this.#passOn(copy);
   }
+
+  #passOn(slot: Slot): void {
+    if (slot.numbers.length === 0) return;
+    slot.settled();
+    if (slot.states.alarms.packed !== undefined && !this.isStopped) this.storage ??= new TypeStorage(this);
+    if (slot.hasChanged() || slot.numbers.length === 1) this.storage?.settled(slot);
+    const { workers } = this.type;
+    if (workers !== undefined) for (const number of [...slot.numbers]) workers.settled(number);
+  }
+}
+
+/** The slot of one shard alone. Undefined if the type has no such shard, or is not hosted. */
+export function slotAt(group: SlotGroup | undefined, number: number): Slot | undefined {
+  return group?.slots[number] && group.table.alone(number);
+}
+
+/** The response to `OwnershipProtocol.askSingly`. */
+export function claimSingly(group: SlotGroup | undefined, from: string, numbers: readonly number[]): void {
+  group?.type.choices();
+  for (const slot of group?.table.covering(group.table.claiming(numbers)) ?? []) slot.claimSingly(from);
 }

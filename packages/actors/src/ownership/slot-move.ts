@@ -101,6 +101,12 @@ export class SlotMove {
     else if (mayTryAgain || (this.#keptFor !== undefined && this.isFinal)) this.#release();
   }
 
+  /** @internal Makes a new move a copy of one that is not pending. */
+  continueFrom(other: SlotMove): void {
+    this.delay = other.delay;
+    this.#chosen = other.#chosen;
+  }
+
   delayFor(delay: SlotMove["delay"]): void {
     const hasChanged = (delay === "blocked") !== (this.delay === "blocked");
     this.delay = delay;

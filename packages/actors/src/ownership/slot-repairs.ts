@@ -22,6 +22,10 @@ export class SlotRepairs {
     this.#slot = slot;
   }
 
+  get isBlank(): boolean {
+    return this.#ends.size === 0;
+  }
+
   has(name: string): boolean {
     return this.#ends.has(name);
   }

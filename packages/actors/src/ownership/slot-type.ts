@@ -72,6 +72,13 @@ export interface OwnershipProtocol {
   readonly noun: "a singleton" | "an entity";
   readonly statesTopic: string;
   readonly send: (to: string, type: string, slot: number, message: OwnershipMessage) => void;
+  /**
+   * Tells a node that has claimed several slots at once to claim these one by one, because actors have to stop
+   * for them. Blank shards share a slot only if this is set.
+   */
+  readonly askSingly?: (to: string, type: string, slots: readonly number[]) => void;
+  /** False while a member is too old for that, and would stop the actors of all claimed slots at once. */
+  readonly allAskSingly?: () => boolean;
   /** The name of a slot's state, and the inverse. */
   readonly stateName: (type: string, slot: number) => string;
   readonly slotOf: (stateName: string) => readonly [type: string, slot: number];
@@ -122,6 +129,8 @@ export interface SlotType<Resident> extends OwnershipLimits {
 export interface SlotWorkers {
   /** A slot may have opened or closed, or have another owner. */
   readonly settled: (slot: number) => void;
+  /** Whether the supervisor refers to the slot. */
+  readonly isInUse?: (slot: number) => boolean;
 }
 
 export interface SingleActor {

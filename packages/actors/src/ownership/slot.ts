@@ -9,14 +9,13 @@ import { LockInheritance } from "./lock-inheritance.js";
 import { OwnershipMachine } from "./ownership-machine.js";
 import { type Residence, Resident, type ResidentHost } from "./resident.js";
 import { type CalledSlot, SlotCalls } from "./slot-calls.js";
+import { SlotContext } from "./slot-context.js";
 import { SlotFence } from "./slot-fence.js";
 import { type MovingSlot, SlotMove } from "./slot-move.js";
 import { SlotRepairs } from "./slot-repairs.js";
 import { SlotStates } from "./slot-states.js";
 import type { Takeovers } from "./takeovers.js";
 
-/** When nodes start together, each first claims shards that it will not own once it knows the others. In milliseconds. */
-const YIELD_MS = 20;
 /** After an entity could not start, its calls fail with the error for so long, in milliseconds. */
 const RESTART_AFTER_MS = 1_000;
 
@@ -43,13 +42,20 @@ export interface SlotHost extends Required<Omit<GivenHost, "storage">> {
   /** @internal */
   countRunning(change: 1 | -1): void;
   /** @internal */
+  separateSoon(numbers: readonly number[]): void;
+  /** @internal */
   inheritLock(slot: number, isFrom: (nodeId: string) => boolean): Promise<InheritedLock | undefined>;
 }
 
-/** A singleton, or one shard of entities, on a node that hosts it. Runs actors while its machine allows that. */
+/**
+ * A singleton, or one shard of entities, on a node that hosts it. Runs actors while its machine allows that. While it is
+ * blank, it can stand for several shards: see `SlotTable`.
+ */
 export class Slot implements CalledSlot, MovingSlot, Residence {
   readonly host: SlotHost;
   readonly number: number;
+  /** @internal The shards for which it stands. {@link number} is the first one. Empty once it has been merged. */
+  numbers: number[];
   readonly machine: OwnershipMachine;
   readonly residents = new Map<string, Resident>();
   readonly states: SlotStates;
@@ -58,57 +64,72 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   readonly fence = new SlotFence(this);
   /** @internal Undefined if the type has no store. */
   readonly inheritance: LockInheritance | undefined;
-  readonly #stateName: string;
+  readonly #context: SlotContext;
+  /** What {@link hasChanged} has last seen. */
+  #seen: "open" | "closed" | "elsewhere" | undefined;
   #repairs: SlotRepairs | undefined;
   /** Why actors could not start a short time ago. */
   #failures: Map<string, unknown> | undefined;
 
-  /** Whether its owner has been asked to stop workers. No call makes a repeated claim urgent, so this does. */
-  #hasStoppedWorkers = false;
-
   constructor(given: GivenHost, number: number) {
     // Only `SlotGroup` creates slots. The wider type of the parameter is that of earlier releases.
     const host = given as SlotHost;
-    const { protocol, services, type } = host;
-    const { clock, fences, member, self, singletons } = services.node;
     this.host = host;
     this.number = number;
+    this.numbers = [number];
     this.states = new SlotStates(host);
-    this.#stateName = protocol.stateName(type.name, number);
-    const inheritance = type.storage?.store && new LockInheritance(this);
-    this.inheritance = inheritance;
-    // Many slots move at once, so each pauses only when its next owner is ready.
-    const mayTakeOver = () => {
-      const mayBegin = host.takeovers.mayBegin(this, this.calls.size > 0 || this.#hasStoppedWorkers, clock.now());
-      this.#hasStoppedWorkers = mayBegin && type.workers !== undefined;
-      return mayBegin;
-    };
-    this.machine = new OwnershipMachine({
-      selfId: self.id,
-      name: this.#stateName,
-      states: host.states,
-      retryMs: singletons.claimRetryMs,
-      floor: fences?.floor,
-      downs: fences?.downs,
-      mayStart: host.mayStart,
-      mayGrant: host.mayGrant,
-      mayStartWithout: inheritance && ((missing) => inheritance.replaces(missing)),
-      ...(type.single === undefined
-        ? { restartMs: 0, yieldMs: YIELD_MS, mayTakeOver }
-        : { restartMs: singletons.restartDelayMs, mayHideState: type.single.mayHideState }),
-      precedes: (nodeId) => {
-        const other = member(nodeId)?.node;
-        return other !== undefined && protocol.precedes(other, self);
-      },
-      send: (to, message) => {
-        // A singleton that has stopped itself may have left a state that cannot be sent.
-        if (message.kind === "grant" && this.states.size > 0) this.states.lose([...this.states.names]);
-        if (message.kind === "grant") inheritance?.granted(to);
-        protocol.send(to, type.name, number, message);
-      },
-      start: () => this.#start(),
-      stop: () => this.move.begin(),
-    });
+    this.inheritance = host.type.storage?.store && new LockInheritance(this);
+    this.#context = new SlotContext(this);
+    this.machine = new OwnershipMachine(this.#context);
+  }
+
+  /** @internal Whether nothing but its ownership distinguishes it from other shards. */
+  get isBlank(): boolean {
+    const { calls, fence, host, move, residents, states } = this;
+    if (residents.size > 0 || !states.isEmpty || !calls.isBlank || !fence.isBlank || move.isPending) return false;
+    if (this.#failures?.size || this.#repairs?.isBlank === false || states.problem !== undefined) return false;
+    return !host.states.knows(this.#context.name) && host.type.workers?.isInUse?.(this.number) !== true;
+  }
+
+  /** @internal */
+  standFor(numbers: number[]): this {
+    return Object.assign(this, { numbers, number: numbers[0] });
+  }
+
+  /** @internal Makes a new slot a copy of a blank one. */
+  continueFrom(other: Slot): void {
+    this.machine.continueFrom(other.machine);
+    this.calls.continueFrom(other.calls);
+    this.move.continueFrom(other.move);
+    if (other.inheritance !== undefined) this.inheritance?.continueFrom(other.inheritance);
+    this.#seen = other.#seen;
+    this.#context.isClaimedSingly = other.#context.isClaimedSingly;
+  }
+
+  /** @internal A node has actors in these shards, and has not taken the claim for all of them. */
+  claimSingly(owner: string): void {
+    this.#context.isClaimedSingly = true;
+    this.update((machine, now) => machine.runsOn(owner, now));
+  }
+
+  /** @internal Slots with the same result can {@link absorb} each other. Undefined if this one cannot be shared now. */
+  restingState(): string | undefined {
+    if (!this.isBlank || this.move.delay !== undefined) return undefined;
+    const state = this.machine.restingState();
+    return state && `${state} ${this.inheritance?.isSteady} ${this.calls.restingState()}`;
+  }
+
+  /** @internal */
+  absorb(other: Slot): void {
+    this.machine.absorb(other.machine);
+    if (other.inheritance !== undefined) this.inheritance?.absorb(other.inheritance);
+  }
+
+  /** @internal Whether {@link runs} or {@link isOpen} has changed since the last call. */
+  hasChanged(): boolean {
+    const before = this.#seen;
+    this.#seen = this.isOpen ? "open" : this.runs ? "closed" : "elsewhere";
+    return this.#seen !== before;
   }
 
   /** Whether actors of the slot may run on this node. */
@@ -166,7 +187,8 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
 
   /** Releases the confirmations and calls that the present phase of the machine allows. */
   settled(): void {
-    this.#hasStoppedWorkers &&= this.machine.phase === "claiming";
+    this.#context.hasStoppedWorkers &&= this.machine.phase === "claiming";
+    this.#context.isClaimedSingly &&= this.machine.phase === "claiming";
     if (this.machine.phase !== "claiming") this.inheritance?.end();
     this.fence.settled();
     this.calls.releaseAll();
@@ -217,7 +239,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     this.states.dropOutdated();
     const bytes = this.states.isEmpty ? undefined : this.states.pack(mustMove);
     if (bytes !== undefined)
-      this.host.states.keep(this.#stateName, { generation: this.machine.nextGeneration(), bytes });
+      this.host.states.keep(this.#context.name, { generation: this.machine.nextGeneration(), bytes });
     return this.states.isEmpty;
   }
 
@@ -227,7 +249,7 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
   }
 
   kept(isKept: boolean): void {
-    this.host.keep(this.number, isKept);
+    for (const number of this.numbers) this.host.keep(number, isKept);
   }
 
   /** The system stops. @returns the number of states that are still here */
@@ -245,9 +267,10 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     return this.machine.isMissing(this.host.newcomers);
   }
 
-  #start(): void {
+  /** @internal Called by the machine. */
+  start(): void {
     const { services, states, type } = this.host;
-    const state = states.consume(this.#stateName);
+    const state = states.consume(this.#context.name);
     if (state !== undefined) this.states.load(state.bytes);
     const started = (machine: OwnershipMachine, now: number) => machine.started(now);
     if (type.single !== undefined && this.residents.size === 0) this.#startSingle(type.single.name);

@@ -13,6 +13,11 @@ export class Takeovers<Slot extends { readonly machine: { readonly phase: string
     return this.#waiting.has(slot);
   }
 
+  /** @internal Lets a slot wait for {@link admit}. */
+  enqueue(slot: Slot): void {
+    this.#waiting.add(slot);
+  }
+
   /** Whether a takeover may begin now. If not, {@link admit} continues it. @param isUrgent whether calls wait for it */
   mayBegin(slot: Slot, isUrgent: boolean, now: number): boolean {
     if (this.#counted.has(slot)) return true;

@@ -18,7 +18,7 @@ export class TypeLocks implements LockOwner {
     this.#group = group;
     this.#isWaking = isWaking;
     this.#halting = new Alarm(group.services.node.clock, () => {
-      const actors = group.slots.flatMap(({ number }) => this.#actorsOf(number));
+      const actors = group.slots.flatMap((_, number) => this.#actorsOf(number));
       for (const actor of actors) if (actor.stored?.failure !== undefined) actor.halt();
     });
   }
@@ -30,7 +30,7 @@ export class TypeLocks implements LockOwner {
   }
 
   openSlots(): number[] {
-    return this.#group.slots.filter(({ isOpen }) => isOpen).map(({ number }) => number);
+    return this.#group.slots.flatMap(({ isOpen }, number) => (isOpen ? number : []));
   }
 
   lost(slot: number): void {
@@ -49,13 +49,13 @@ export class TypeLocks implements LockOwner {
     type.storage?.standAside?.(isAside);
     if (!isAside) return;
     // Streams and slow methods would delay the move, and their results are lost anyway.
-    for (const { number } of slots) this.lost(number);
+    for (const number of slots.keys()) this.lost(number);
     this.#halting.ringAt(services.node.clock.now() + HALT_AFTER_MS);
   }
 
   /** @internal */
   haltLoads(): void {
-    const actors = this.#group.slots.flatMap(({ number }) => this.#actorsOf(number));
+    const actors = this.#group.slots.flatMap((_, number) => this.#actorsOf(number));
     for (const actor of actors) if (actor.stored === undefined) actor.halt();
   }
 

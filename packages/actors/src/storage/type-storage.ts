@@ -178,7 +178,8 @@ export class TypeStorage implements StoredType {
   /** A slot may have started or stopped. */
   settled(slot: HostedSlot): void {
     this.alarms.settled(slot);
-    if (!slot.runs && slot.inheritance?.needsLock !== true) this.#records.release(slot.number);
+    if (slot.runs || slot.inheritance?.needsLock === true) return;
+    for (const number of slot.numbers) this.#records.release(number);
   }
 
   /** Resolves when the next owners of the slots that have stopped need not wait for this node. */

@@ -17,11 +17,13 @@ function slotWith(holder: string | undefined, ...chosen: string[]) {
   };
   const inheritance = new LockInheritance({
     number: 0,
+    numbers: [0],
     update() {},
     host: {
       services: { node } as unknown as InheritingSlot["host"]["services"],
       guard: { mayPassOver: (id) => silent.has(id) },
       mayStart: () => true,
+      separateSoon() {},
       async inheritLock(_, isFrom) {
         store.requests++;
         await undefined;

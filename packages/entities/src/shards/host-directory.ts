@@ -7,6 +7,7 @@ import { HASH_VERSION, SHARDS } from "./entity-name.js";
 import { HostAdvert, readClaim } from "./host-advert.js";
 import { type EntityNode, type Placement, rendezvous } from "./placement.js";
 import { type Host, type PlacedNode, Seating } from "./seating.js";
+import { fromBits, toBits } from "./shard-set.js";
 
 const DEFAULT = rendezvous();
 const RESOLVED = Promise.resolve();
@@ -31,7 +32,8 @@ export class HostDirectory {
   readonly placement: Placement;
   /** Whether the placement has failed, which is reported once. */
   #hasFailed = false;
-  #owners: (EntityNode | undefined)[] = [];
+  /** By shard, the position of its node in {@link nodes}, or -1 until the placement has been asked. */
+  readonly #owners = new Int16Array(SHARDS);
   readonly #onChange: () => void;
   #isStale = false;
   /** Changes whenever shards may have other owners. */
@@ -111,8 +113,7 @@ export class HostDirectory {
     this.#ownKept = shards;
     if (isDue) return;
     void RESOLVED.then(() => {
-      const bits = Buffer.alloc(Math.ceil(SHARDS / 8));
-      for (const shard of this.#ownKept ?? []) bits[shard >> 3] = bits.readUInt8(shard >> 3) | (1 << (shard & 7));
+      const bits = toBits(this.#ownKept ?? []);
       this.#withdrawKept();
       this.#withdrawKept = this.#ownKept?.size
         ? this.#services.advertise(this.#keptKey, bits.toString("base64url"))
@@ -164,8 +165,8 @@ export class HostDirectory {
   #placedOn(shard: number): UniqueNode | undefined {
     if (this.nodes.length === 0) return undefined;
     if (this.plan?.has(shard)) return this.plan.nodeOf(shard);
-    this.#owners[shard] ??= this.#choose(shard);
-    return this.#owners[shard].node;
+    if (this.#owners[shard] === -1) this.#owners[shard] = this.nodes.indexOf(this.#choose(shard) as PlacedNode);
+    return this.nodes[this.#owners[shard] as number]?.node;
   }
 
   /** Asks the placement. If it fails, the node is chosen as by default, which is the same on all nodes. */
@@ -192,11 +193,11 @@ export class HostDirectory {
     this.#version++;
     for (const [nodeId, text] of texts) {
       const node = member(nodeId)?.node;
-      const bits = Buffer.from(text, "base64url");
-      for (let shard = 0; shard < SHARDS && node !== undefined; shard++) {
+      if (node === undefined) continue;
+      for (const shard of fromBits(Buffer.from(text, "base64url"))) {
         // After a merge, two nodes may keep a shard. What this node says must not change where it has to move.
         const yields = nodeId === self.id && this.#keepers.has(shard);
-        if (!yields && (bits[shard >> 3] ?? 0) & (1 << (shard & 7))) this.#keepers.set(shard, node);
+        if (!yields) this.#keepers.set(shard, node);
       }
     }
   }
@@ -235,7 +236,7 @@ export class HostDirectory {
     if (this.#advert !== undefined) void RESOLVED.then(() => this.#advertiseSeat());
     if (nodes.length === this.nodes.length && nodes.every((each, at) => isSame(each, this.nodes[at]))) return;
     this.nodes = nodes;
-    this.#owners = [];
+    this.#owners.fill(-1);
     this.#version++;
   }
 

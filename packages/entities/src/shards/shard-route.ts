@@ -14,11 +14,15 @@ interface Place {
   readonly node: UniqueNode;
 }
 
-export interface RouteHost {
+/** What the routes of a type share. A node can have a thousand routes for each type, so they are small. */
+export interface RoutedType {
+  readonly services: ActorServices;
+  readonly type: string;
+  readonly nodes: HostDirectory;
   /** Whether this node runs the shard, perhaps for a short time only. */
-  readonly isHere: () => boolean;
+  readonly isHere: (shard: number) => boolean;
   /** Tells a node that refused calls are repeated now, before later ones. */
-  readonly resume: (nodeId: string) => void;
+  readonly resume: (nodeId: string, shard: number) => void;
 }
 
 /**
@@ -27,26 +31,28 @@ export interface RouteHost {
  */
 export class ShardRoute implements MovingPlace {
   readonly calls: MovingCalls;
-  readonly limit: readonly [number, string];
   readonly #services: ActorServices;
   readonly #type: string;
   readonly #shard: number;
   readonly #nodes: HostDirectory;
-  readonly #host: RouteHost;
+  readonly #host: RoutedType;
   /** Nodes that have refused a call. They refuse later ones, too, until they hear that this node has noticed. */
-  readonly #refusedBy = new Set<string>();
+  #refusedBy: Set<string> | undefined;
   #place: Place | undefined;
   #pause: Timer | undefined;
   #absence: Timer | undefined;
 
-  constructor(services: ActorServices, type: string, shard: number, nodes: HostDirectory, host: RouteHost) {
+  constructor(host: RoutedType, shard: number) {
     this.#host = host;
-    this.#services = services;
-    this.#type = type;
+    this.#services = host.services;
+    this.#type = host.type;
     this.#shard = shard;
-    this.#nodes = nodes;
-    this.limit = [services.node.singletons.bufferSize, "settings.singletons.bufferSize"];
-    this.calls = new MovingCalls(services, this);
+    this.#nodes = host.nodes;
+    this.calls = new MovingCalls(host.services, this);
+  }
+
+  get limit(): readonly [number, string] {
+    return [this.#services.node.singletons.bufferSize, "settings.singletons.bufferSize"];
   }
 
   /** Must be called when other nodes may own the shards. */
@@ -65,7 +71,7 @@ export class ShardRoute implements MovingPlace {
 
   current(): Place | undefined {
     if (this.#place === undefined) {
-      const node = this.#host.isHere() ? this.#services.node.self : this.#nodes.ownerOf(this.#shard);
+      const node = this.#host.isHere(this.#shard) ? this.#services.node.self : this.#nodes.ownerOf(this.#shard);
       if (node !== undefined && this.#isAbsent(node)) this.#flushLater();
       else if (node !== undefined) this.#place = { node };
     }
@@ -76,14 +82,16 @@ export class ShardRoute implements MovingPlace {
     return this.#services.targetAt(new ActorId((place as Place).node, name));
   }
 
-  readonly onEntered = (place: object): void => {
+  onEntered(place: object): void {
+    if (this.#refusedBy === undefined) return;
     const { id } = (place as Place).node;
-    if (this.#refusedBy.delete(id)) this.#host.resume(id);
+    if (this.#refusedBy.delete(id)) this.#host.resume(id, this.#shard);
     const { member } = this.#services.node;
     for (const nodeId of this.#refusedBy) if (member(nodeId) === undefined) this.#refusedBy.delete(nodeId);
-  };
+  }
 
-  readonly onRefused = (place: object): void => {
+  onRefused(place: object): void {
+    this.#refusedBy ??= new Set();
     this.#refusedBy.add((place as Place).node.id);
     if (place !== this.#place || this.#pause !== undefined) return;
     const next = this.#nodes.ownerOf(this.#shard);
@@ -97,20 +105,24 @@ export class ShardRoute implements MovingPlace {
       this.#place = undefined;
       this.calls.flush();
     });
-  };
+  }
 
-  readonly describe = (name: string): string => (name.startsWith(prefixOf(this.#type)) ? titleOf(name) : this.#type);
+  describe(name: string): string {
+    return name.startsWith(prefixOf(this.#type)) ? titleOf(name) : this.#type;
+  }
 
-  readonly idWithout = (name: string): ActorId => new ActorId(this.#services.node.self, name);
+  idWithout(name: string): ActorId {
+    return new ActorId(this.#services.node.self, name);
+  }
 
-  readonly whyNone = (): string => {
+  whyNone(): string {
     const { code, message } = this.#services.node.situation();
     if (code !== "UP") return `this node is not up: ${message}`;
     if (this.#nodes.problem !== undefined) return this.#nodes.problem;
     const owner = this.#nodes.ownerOf(this.#shard);
     if (owner === undefined) return `no node hosts ${this.#type}`;
     return `${owner.address} is to own it, and rollcall explain says what it waits for`;
-  };
+  }
 
   /** A call that is sent to a silent node fails. One that waits here reaches the next owner. */
   #isAbsent({ id }: UniqueNode): boolean {

@@ -1,4 +1,10 @@
-import type { MissingWorker, Slot, SlotGroup, WorkersExplanation } from "@rollcall/cluster/internal";
+import {
+  type MissingWorker,
+  type Slot,
+  type SlotGroup,
+  slotAt,
+  type WorkersExplanation,
+} from "@rollcall/cluster/internal";
 import { keyOf, nameOf, SHARDS } from "../shards/entity-name.js";
 import type { CrashCounts } from "./crash-counts.js";
 import { Roster } from "./roster.js";
@@ -64,8 +70,10 @@ export class Supervisor implements Supervision, WorkerCensus {
 
   /** Must be called when a slot may have opened or closed, or the plan has changed. */
   settled(number: number): void {
-    const slot = this.group.slots[number] as Slot;
-    const shard = slot.isOpen ? this.#own(slot) : this.#shards.get(number);
+    const mayHaveWorkers = this.count === undefined || this.#plan.has(number);
+    const begins = mayHaveWorkers && this.group.slots[number]?.isOpen === true;
+    const slot = (begins ? slotAt(this.group, number) : this.group.slots[number]) as Slot;
+    const shard = begins ? this.#own(slot) : this.#shards.get(number);
     if (shard !== undefined && !slot.runs) {
       this.#shards.delete(number);
       shard.roster?.end();
@@ -74,7 +82,11 @@ export class Supervisor implements Supervision, WorkerCensus {
     } else if (shard !== undefined) {
       if (shard.mayStart !== this.mayStartIn(slot) || shard.weight !== this.#plan.weightOf(number)) this.#compare(slot);
     }
-    this.#recount(slot);
+    this.#recount(number);
+  }
+
+  owns(shard: number): boolean {
+    return this.#shards.has(shard);
   }
 
   sizeOf(shard: number): number | undefined {
@@ -163,7 +175,7 @@ export class Supervisor implements Supervision, WorkerCensus {
     const loaded = () => {
       if (this.#shards.get(slot.number) !== shard) return;
       this.#compare(slot);
-      this.#recount(slot);
+      this.#recount(slot.number);
       this.#plan.review();
     };
     const roster = this.count === undefined ? new Roster(this.group, slot.number, loaded) : undefined;
@@ -198,10 +210,10 @@ export class Supervisor implements Supervision, WorkerCensus {
     }
   }
 
-  #recount({ move, number }: Slot): void {
+  #recount(number: number): void {
     const shard = this.#shards.get(number);
     const isKnown = shard !== undefined && (shard.roster === undefined || shard.roster.names !== undefined);
-    const isComing = move.owner === this.group.services.node.self.id;
+    const isComing = this.group.slots[number]?.move.owner === this.group.services.node.self.id;
     const due = isKnown ? shard.workers.size : isComing ? this.#plan.weightOf(number) : 0;
     this.#wanted += due - (this.#due[number] as number);
     this.#due[number] = due;

@@ -8,11 +8,14 @@ const FULL_MS = 100;
 /** A commit whose outcome is unknown has arrived within this time, as a rule. In milliseconds. */
 const LATE_COMMIT_MS = 10_000;
 
+/** The types of a store take turns. After a move, their listings would otherwise take all connections from the calls. */
+const LAST_PAGES = new WeakMap<StoreQueue, Promise<unknown>>();
+
 export interface AlarmListingContext {
   readonly clock: Clock;
   readonly queue: StoreQueue;
   readonly collection: string;
-  readonly shards: ReadonlySet<number>;
+  readonly shards: Iterable<number> & { readonly size: number };
   readonly signal: AbortSignal;
   /** Whether it is time to look for alarms that no node of this cluster has set. */
   readonly isPollDue: (askedAt: number) => boolean;
@@ -77,8 +80,13 @@ export class AlarmListing {
   }
 
   #page(until: number, after: DueAlarm | undefined, limit: number): Promise<readonly DueAlarm[]> {
-    const { collection, queue, shards } = this.#context;
+    const { collection, queue, shards, signal } = this.#context;
     const query = { collection, shards: [...shards], until, after, limit };
-    return queue.ask((store, request) => store.due(query, request));
+    const page = Promise.allSettled([LAST_PAGES.get(queue)]).then(() => {
+      signal.throwIfAborted();
+      return queue.ask((store, request) => store.due(query, request));
+    });
+    LAST_PAGES.set(queue, page);
+    return page;
   }
 }

@@ -32,6 +32,8 @@ export interface AlarmedType {
 
 export interface AlarmedSlot {
   readonly number: number;
+  /** @internal All shards for which it stands. */
+  readonly numbers: readonly number[];
   readonly isOpen: boolean;
   readonly states: { readonly alarms: SlotAlarms };
   readonly calls: { resume(nodeId: string): void };

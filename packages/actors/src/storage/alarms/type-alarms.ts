@@ -18,6 +18,7 @@ import { AlarmListing } from "./alarm-listing.js";
 import { AlarmTimers, HORIZON_MS, type Woken } from "./alarm-timers.js";
 import type { AlarmedInstance, AlarmedNode, AlarmedSlot, AlarmedType, StrayAlarm } from "./alarmed-type.js";
 import type { AlarmHook } from "./instance-alarms.js";
+import { OpenSlots } from "./open-slots.js";
 
 /** Pauses before the next listing: as a rule, after this node has got slots, and after a failure. In milliseconds. */
 const LIST_EVERY_MS = HORIZON_MS / 2;
@@ -51,7 +52,7 @@ export class TypeAlarms {
   /** Undefined without a store. */
   readonly #stored: AlarmListing | undefined;
   readonly #stopping = new AbortController();
-  readonly #open = new Set<number>();
+  readonly #open: OpenSlots;
   /** Without a store: by actor, the alarms whose handlers have thrown. The instance may stop between two attempts. */
   readonly #failing = new Map<string, readonly (readonly [name: string, SetAlarm])[]>();
   readonly #slow: SlowHooks<string>;
@@ -66,6 +67,7 @@ export class TypeAlarms {
   constructor(context: TypeAlarmsContext) {
     const { clock } = context.services.node;
     this.#context = context;
+    this.#open = new OpenSlots(context.slots.length);
     this.#isUsed = "onAlarm" in context.type.actor.prototype;
     const quietMs = () => context.node.quietMs();
     const isCrowded = () => context.node.live.isCrowded;
@@ -123,17 +125,18 @@ export class TypeAlarms {
         "a hook of an actor has not ended, and its calls wait",
       );
     this.#slow = new SlowHooks(clock, warn, type.hookTimeoutMs);
-    for (const slot of context.slots) this.settled(slot);
+    for (const slot of new Set(context.slots)) this.settled(slot);
   }
 
   /** A slot may have opened or closed. */
-  settled({ isOpen, number }: AlarmedSlot): void {
-    if (!isOpen) this.#open.delete(number);
-    else if (!this.#open.has(number)) {
-      this.#open.add(number);
+  settled(slot: AlarmedSlot): void {
+    const { isOpen, numbers } = slot;
+    const before = this.#open.size;
+    for (const number of numbers) this.#open.set(number, isOpen);
+    if (this.#open.size > before) {
       this.#hasNewSlots = true;
       this.#stored?.expect();
-      if (!this.#isListing) this.#listing.ringBy(this.#context.services.node.clock.now() + LIST_SOON_MS);
+      if (!this.#isListing) this.#listSoon();
     }
   }
 
@@ -231,6 +234,13 @@ export class TypeAlarms {
     else this.#failing.set(name, failing);
   }
 
+  /** A node gets its slots a few at a time. The more types do that at once, the longer each waits for further slots. */
+  #listSoon(): void {
+    const { services, session } = this.#context;
+    const pauseMs = Math.min(LIST_SOON_MS * (session?.tenants.size ?? 1), LIST_AGAIN_MS);
+    this.#listing.ringBy(services.node.clock.now() + pauseMs);
+  }
+
   async #list(): Promise<void> {
     const { services, slots } = this.#context;
     const { clock } = services.node;
@@ -250,7 +260,7 @@ export class TypeAlarms {
       });
     }
     this.#isListing = false;
-    if (this.#hasNewSlots) this.#listing.ringBy(clock.now() + LIST_SOON_MS);
+    if (this.#hasNewSlots) this.#listSoon();
     else if (this.#open.size > 0) this.#listing.ringBy(nextAt);
   }
 
@@ -293,11 +303,11 @@ export class TypeAlarms {
       return;
     }
     slot.calls.resume(SENDER.id);
-    if (!services.deliver(name, this.#delivery(name, slot, done), SENDER)) done({ retryWithinMs: LIST_SOON_MS });
+    if (!services.deliver(name, this.#delivery(name, done), SENDER)) done({ retryWithinMs: LIST_SOON_MS });
   }
 
-  #delivery(name: string, slot: AlarmedSlot, onDone: (woken: Woken) => void): Delivery {
-    const { services, troubles, type } = this.#context;
+  #delivery(name: string, onDone: (woken: Woken) => void): Delivery {
+    const { services, slots, troubles, type } = this.#context;
     let instance: AlarmedInstance | undefined;
     let hasThrown = false;
     let isDone = false;
@@ -320,7 +330,7 @@ export class TypeAlarms {
       isPersonal: true,
       bytes: 0,
       invoke: async (actor, _table, _name, scope) => {
-        instance = slot.residents.get(name)?.stored;
+        instance = slots[type.slotOf(name)]?.residents.get(name)?.stored;
         if (instance === undefined) throw new Error(`${titleOf(name)} has an alarm, but no method onAlarm(name).`);
         const running = instance;
         running.wakeUpkeep();

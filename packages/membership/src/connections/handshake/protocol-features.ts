@@ -41,6 +41,8 @@ const FEATURES = Object.freeze({
   diagnoses: 9,
   /** Handed-over states name the store whose records go with them. */
   storeOfStates: 10,
+  /** One claim or grant can be about many shards. */
+  shardSets: 10,
 });
 
 export type ProtocolFeature = keyof typeof FEATURES;

@@ -1,0 +1,82 @@
+import { integer, list, type OwnershipMessage, text } from "@rollcall/cluster/internal";
+import { fromBits, toBits } from "./shard-set.js";
+
+/** Numbers that stand for one claim, one grant, and the floor of one grant. */
+const CLAIM = 4;
+const GRANT = 5;
+const FLOOR = 2;
+/** Fewer equal messages are no longer than their set. */
+const SMALLEST_SET = 8;
+
+export type ShardMessages = [shard: number, message: OwnershipMessage][];
+
+type Rows = [claims: number[], grants: number[], floors: number[]];
+
+/**
+ * The messages about one type to one node, in lists of numbers. All claims of one turn have the same view. A message about
+ * several shards is in the last list, which nodes before protocol 1.10 ignore.
+ */
+type Batch = [type: string, view: string, ...Rows, sets: [shards: Uint8Array, ...Rows][]];
+
+/** @param hasSets false for an older node. Before the first connection, sets are sent, and the connection repeats them */
+export function writeBatch(type: string, messages: ShardMessages, hasSets: boolean): Batch {
+  const batch: Batch = [type, "", [], [], [], []];
+  for (const [, message] of messages) if (message.kind === "claim") batch[1] = message.view;
+  for (const [key, alike] of Map.groupBy(messages, ([, message]) => (hasSets ? keyOf(message) : undefined))) {
+    const [first] = alike as [ShardMessages[0]];
+    if (key === undefined || alike.length < SMALLEST_SET) for (const each of alike) addTo(batch, ...each);
+    else addTo(batch, first[0], { ...first[1], slots: alike.flatMap(([shard, { slots }]) => slots ?? shard) });
+  }
+  return batch;
+}
+
+/** Messages with the same key can become one. Undefined for a message that stops actors, or that names a state. */
+function keyOf(message: OwnershipMessage): string | undefined {
+  const { claim, generation } = message;
+  if (message.kind === "claim") return message.active ? `${claim} ${generation}` : undefined;
+  return message.holds === undefined ? `${claim} ${generation} ${message.moves} ${message.floor}` : undefined;
+}
+
+function addTo(batch: Batch, shard: number, message: OwnershipMessage): void {
+  const [claims, grants, floors]: Rows = message.slots === undefined ? [batch[2], batch[3], batch[4]] : [[], [], []];
+  if (message.slots !== undefined) batch[5].push([toBits(message.slots), claims, grants, floors]);
+  if (message.kind === "claim") {
+    claims.push(shard, message.claim, message.generation, Number(message.active));
+    return;
+  }
+  grants.push(shard, message.claim, message.generation, message.holds ?? -1, message.moves);
+  if (message.floor !== undefined) floors.push(shard, message.floor);
+}
+
+/** @param fields a batch without its type @throws Error if they are not valid */
+export function readBatch([view, claims, grants, floors = [], sets = []]: readonly unknown[]): ShardMessages {
+  const ofSets = list(sets).flatMap((set): ShardMessages => {
+    const [bits, ...own] = list(set);
+    return readRows(view, own).map(([shard, message]) => [shard, { ...message, slots: fromBits(bits) }]);
+  });
+  // A shard leaves its set, so its own message is the later one.
+  const messages = [...ofSets, ...readRows(view, [claims, grants, floors])];
+  return ["claim", "grant"].flatMap((kind) => messages.filter(([, message]) => message.kind === kind));
+}
+
+function readRows(view: unknown, [claims, grants, floors]: readonly unknown[]): ShardMessages {
+  const messages: ShardMessages = [];
+  for (const [shard, claim, generation, active] of rows(claims, CLAIM)) {
+    messages.push([shard, { kind: "claim", claim, generation, active: active === 1, view: text(view) }]);
+  }
+  const floorOf = new Map([...rows(floors, FLOOR)].map(([shard, floor]) => [shard, floor]));
+  for (const [shard, claim, generation, held, moves] of rows(grants, GRANT)) {
+    const holds = held < 0 ? undefined : held;
+    messages.push([shard, { kind: "grant", claim, generation, holds, moves, floor: floorOf.get(shard) }]);
+  }
+  return messages;
+}
+
+type Row = [number, number, number, number, number];
+
+function* rows(wire: unknown, size: number): IterableIterator<Row> {
+  const numbers = list(wire);
+  for (let at = 0; at + size <= numbers.length; at += size) {
+    yield numbers.slice(at, at + size).map((number) => integer(number, -1)) as Row;
+  }
+}
