@@ -69,7 +69,7 @@ export function storeOn(
     name,
     timeoutMs,
     // A node writes nothing before it has claimed a record.
-    claim: (ids, request) => claim(database, ids, request.maxBytes).finally(() => database.reportNewTables(request)),
+    claim: (ids, request) => claim(database, ids, request).finally(() => database.reportNewTables(request)),
     commit: (writes) => commit(database, writes),
     due: (query) => due(database, query),
     keys: (query) => keys(database, query),

@@ -1,6 +1,7 @@
 import { systemClock } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { STORE_CONFORMANCE_GROUPS, type StoreHarness, storeConformance } from "../src/index.js";
+import { brokenGuards } from "./broken/store-guards.js";
 import { brokenOperations } from "./broken/store-operations.js";
 import { brokenPeeks } from "./broken/store-peeks.js";
 import { brokenRecords } from "./broken/store-records.js";
@@ -10,7 +11,7 @@ import { MapStore, mapHarness } from "./support/map-store.js";
 import { inVirtualTime } from "./support/virtual-time.js";
 
 const HANDLES = "a disposed store leaves no handles open";
-const broken = [...brokenRecords, ...brokenRequests, ...brokenPeeks, ...brokenOperations];
+const broken = [...brokenRecords, ...brokenRequests, ...brokenPeeks, ...brokenOperations, ...brokenGuards];
 const names = STORE_CONFORMANCE_GROUPS.flatMap(({ cases }) => cases.map(({ name }) => name));
 
 describe("the suite for stores", () => {

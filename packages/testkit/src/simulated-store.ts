@@ -1,11 +1,14 @@
 import { type Clock, DiscoveryError, type Random, sleep } from "@rollcall/core";
 import {
+  type ClaimRequest,
   type DefinedStore,
   type DueAlarm,
   type DueQuery,
   defineStore,
+  isPeeked,
   type KeysQuery,
-  type LoadRequest,
+  missingRecord,
+  peekedRecord,
   type RecordId,
   type RecordWrite,
   type StoredRecord,
@@ -122,8 +125,8 @@ export class SimulatedStore {
    */
   connect(clock: Clock = this.#clock, host = ""): DefinedStore {
     const served =
-      <Input, Result>(operation: Method, serve: (input: Input, request: LoadRequest) => Result) =>
-      async (input: Input, request: LoadRequest = {}): Promise<Result> => {
+      <Input, Result>(operation: Method, serve: (input: Input, request: ClaimRequest) => Result) =>
+      async (input: Input, request: ClaimRequest = {}): Promise<Result> => {
         await sleep(this.#clock, this.#lag(this.#random) / 2);
         if (this.#cutOff.has(host)) await new Promise(() => {});
         this.requests[operation]++;
@@ -137,7 +140,9 @@ export class SimulatedStore {
     return defineStore({
       name: NAME,
       clock,
-      claim: served("claim", (ids: readonly RecordId[], { maxBytes }) => load(ids, maxBytes, (id) => this.#claim(id))),
+      claim: served("claim", (ids: readonly RecordId[], request) =>
+        load(ids, request.maxBytes, (id) => this.#claim(id, request)),
+      ),
       commit: served("commit", (writes: readonly RecordWrite[]) => writes.map((write) => this.#write(write))),
       due: served("due", (query: DueQuery) => this.#due(query)),
       keys: served("keys", (query: KeysQuery) => this.#keys(query)),
@@ -156,8 +161,13 @@ export class SimulatedStore {
     return this.#collections.get(collection) as Map<string, Row>;
   }
 
-  #claim({ collection, key }: RecordId): StoredRecord {
-    const row = this.#rows(collection).get(key) ?? { version: 0, state: null, shard: 0, alarms: new Map() };
+  #claim(id: RecordId, request: ClaimRequest): StoredRecord {
+    const { collection, key } = id;
+    const found = this.#rows(collection).get(key);
+    if (isPeeked(id, request)) return peekedRecord(found?.state ?? null);
+    const guard = found ? undefined : request.guardOf?.(id);
+    if (guard !== undefined) return missingRecord(++this.#version, guard, this.read(guard)?.version ?? 0);
+    const row = found ?? emptyRow(0);
     row.version = ++this.#version;
     this.#rows(collection).set(key, row);
     return recordOf(row);
@@ -165,6 +175,10 @@ export class SimulatedStore {
 
   #write(write: RecordWrite): WriteResult {
     const rows = this.#rows(write.collection);
+    if (write.guard !== undefined) {
+      if (rows.has(write.key) || this.read(write.guard)?.version !== write.guard.version) return "fenced";
+      rows.set(write.key, emptyRow(write.version));
+    }
     const row = rows.get(write.key);
     if (row?.version !== write.version) return "fenced";
     this.#version = Math.max(this.#version, ++row.version);
@@ -213,6 +227,10 @@ function load<Loaded extends StoredRecord | null>(
     if (bytes >= maxBytes) break;
   }
   return records;
+}
+
+function emptyRow(version: number): Row {
+  return { version, state: null, shard: 0, alarms: new Map() };
 }
 
 function recordOf({ alarms, state, version }: Row): StoredRecord {

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { RecordWrite, WriteResult } from "@rollcall/core/store";
 import type { Document } from "mongodb";
 import { isAboutContent, type Requests } from "../client/collection.js";
-import { idOf, nameOf } from "./documents.js";
+import { idOf, NOW_IF_EMPTY, nameOf } from "./documents.js";
 
 const MIB = 1_048_576;
 /** A document has up to 16 MiB, and its alarms can take 0.8 MiB. */
@@ -94,8 +94,6 @@ const MERGED_ALARMS = {
   ],
 };
 
-const IS_EMPTY = { $and: [{ $not: "$due" }, { $not: "$state" }] };
-
 function updateOf(write: RecordWrite, mark: string): Document {
   const { alarms, isLast, shard, state, version } = write;
   const q = { _id: idOf(write), version };
@@ -108,6 +106,6 @@ function updateOf(write: RecordWrite, mark: string): Document {
     alarms: { $let: { vars: { changes }, in: MERGED_ALARMS } },
     shard,
   };
-  const emptySince = isLast ? { $cond: [IS_EMPTY, "$$NOW", "$$REMOVE"] } : "$$REMOVE";
+  const emptySince = isLast ? NOW_IF_EMPTY : "$$REMOVE";
   return { q, u: [{ $set: { ...changed, ...content } }, SUMMARY, { $set: { emptySince } }] };
 }

@@ -13,6 +13,9 @@ export const INDEXES: readonly Document[] = [
   { name: "empty", key: { emptySince: 1 }, sparse: true, expireAfterSeconds: 3_600 },
 ];
 
+/** The value of `emptySince` for a record that may expire. */
+export const NOW_IF_EMPTY = { $cond: [{ $and: [{ $not: "$due" }, { $not: "$state" }] }, "$$NOW", "$$REMOVE"] };
+
 export const idOf = ({ collection, key }: RecordId) => ({ collection, key });
 
 /** For maps. */

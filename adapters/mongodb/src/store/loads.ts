@@ -1,9 +1,16 @@
 import { randomUUID } from "node:crypto";
-import type { RecordId, StoredRecord } from "@rollcall/core/store";
+import {
+  type ClaimRequest,
+  isPeeked,
+  missingRecord,
+  peekedRecord,
+  type RecordId,
+  type StoredRecord,
+} from "@rollcall/core/store";
 import type { Document } from "mongodb";
 import { DUPLICATE_KEY, type ReadOptions, type Requests } from "../client/collection.js";
 import { updatesPerCommand } from "./commits.js";
-import { idOf, nameOf, recordOf } from "./documents.js";
+import { idOf, NOW_IF_EMPTY, nameOf, recordOf } from "./documents.js";
 
 /** How many records are claimed one by one at the same time. */
 const AT_ONCE = 4;
@@ -51,14 +58,40 @@ export async function load(
 }
 
 /**
- * No command changes several documents and returns them. So a claim marks its documents, and then reads them. One that
- * still has the mark is as the claim has left it.
+ * No write can depend on another document. So a record with a guard is created like any other, and expires unless it is
+ * written.
  */
 export async function claim(
   requests: Requests,
   ids: readonly RecordId[],
-  maxBytes: number | undefined,
+  request: ClaimRequest,
 ): Promise<StoredRecord[]> {
+  const peeked = ids.find((id) => isPeeked(id, request));
+  const claimed = ids.filter((id) => id !== peeked);
+  const guards = claimed.map((id) => request.guardOf?.(id));
+  const unchanged = [peeked, ...guards].flatMap((id) => (id ? idOf(id) : []));
+  const [documents, others] = await Promise.all([
+    claimAll(requests, claimed, request),
+    unchanged.length === 0 ? [] : requests.aggregate([{ $match: { _id: { $in: unchanged } } }]),
+  ]);
+  const found = new Map(others.map((document) => [nameOf(document._id), document]));
+  const records = documents.map((document, at) => {
+    const guard = document.emptySince ? guards[at] : undefined;
+    return guard ? missingRecord(document.version, guard, found.get(nameOf(guard))?.version ?? 0) : recordOf(document);
+  });
+  if (peeked === undefined || ids.indexOf(peeked) > records.length) return records;
+  return records.toSpliced(ids.indexOf(peeked), 0, peekedRecord(found.get(nameOf(peeked))?.state ?? null));
+}
+
+/**
+ * No command changes several documents and returns them. So a claim marks its documents, and then reads them. One that
+ * still has the mark is as the claim has left it.
+ */
+async function claimAll(
+  requests: Requests,
+  ids: readonly RecordId[],
+  { guardOf, maxBytes }: ClaimRequest,
+): Promise<Document[]> {
   const [missing] = await Promise.all([
     ids.length < MANY ? undefined : findMissing(requests, ids),
     requests.requireCollection(),
@@ -66,13 +99,18 @@ export async function claim(
   const mark = randomUUID();
   const microseconds = { $multiply: [{ $toDouble: "$$NOW" }, 1_000] };
   const version = { $max: [{ $add: ["$version", 1] }, microseconds] };
-  const u = [{ $set: { version, claim: mark, emptySince: "$$REMOVE" } }];
+  const updateOf = (id: RecordId) => [
+    { $set: { version, claim: mark, emptySince: guardOf?.(id) ? NOW_IF_EMPTY : "$$REMOVE" } },
+  ];
   const claimOne = async (id: RecordId): Promise<Document> =>
-    (await requests.write("findAndModify", { query: { _id: idOf(id) }, update: u, upsert: true, new: true })).value;
-  if (ids.length <= FEW) return (await Promise.all(ids.map(claimOne))).map(recordOf);
+    (await requests.write("findAndModify", { query: { _id: idOf(id) }, update: updateOf(id), upsert: true, new: true }))
+      .value;
+  if (ids.length <= FEW) return await Promise.all(ids.map(claimOne));
 
-  const updates = ids.filter((id) => !missing?.ids.has(id)).map((id) => ({ q: { _id: idOf(id) }, u, upsert: true }));
-  const commands: Promise<unknown>[] = missing?.ids.size ? [insert(requests, missing, mark)] : [];
+  const updates = ids
+    .filter((id) => !missing?.ids.has(id))
+    .map((id) => ({ q: { _id: idOf(id) }, u: updateOf(id), upsert: true }));
+  const commands: Promise<unknown>[] = missing?.ids.size ? [insert(requests, missing, mark, guardOf)] : [];
   const most = updatesPerCommand(updates.length);
   while (updates.length > 0) commands.push(requests.update(...updates.splice(0, most)));
   await Promise.all(commands);
@@ -84,7 +122,7 @@ export async function claim(
     }
   };
   await Promise.all(Array.from({ length: AT_ONCE }, claimOvertaken));
-  return (documents as Document[]).map(recordOf);
+  return documents as Document[];
 }
 
 interface Missing {
@@ -103,8 +141,14 @@ async function findMissing(requests: Requests, ids: readonly RecordId[]): Promis
 }
 
 /** A record that another node has created meanwhile stays without the mark. */
-async function insert(requests: Requests, { ids, version }: Missing, mark: string): Promise<void> {
-  const documents = [...ids].map((id) => ({ _id: idOf(id), version, claim: mark }));
+async function insert(
+  requests: Requests,
+  { ids, version }: Missing,
+  mark: string,
+  guardOf: ClaimRequest["guardOf"],
+): Promise<void> {
+  const expiring = { emptySince: new Date(version / 1_000) };
+  const documents = [...ids].map((id) => ({ _id: idOf(id), version, claim: mark, ...(guardOf?.(id) && expiring) }));
   await requests.write("insert", { documents, ordered: false }).catch((error) => {
     if (error.code !== DUPLICATE_KEY) throw error;
   });

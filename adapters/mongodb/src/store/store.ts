@@ -100,7 +100,7 @@ export function storeOn(
     name,
     clock,
     timeoutMs: states.outerTimeoutMs,
-    claim: (ids, request) => (ids.length === 0 ? [] : ask(request, ids, (each) => claim(each, ids, request.maxBytes))),
+    claim: (ids, request) => (ids.length === 0 ? [] : ask(request, ids, (each) => claim(each, ids, request))),
     commit: (writes, request) =>
       ask(request, writes, (requests) => commit(requests, writes, latest?.level === "linearizable")),
     read: (ids, request) =>

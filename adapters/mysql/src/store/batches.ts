@@ -1,6 +1,8 @@
 import type { RecordId } from "@rollcall/core/store";
 import type { Row, Value } from "../server/session.js";
 
+/** A scan would wait for the locks of other records. The optimizer prefers one in a small table. */
+export const BY_ID = "FORCE INDEX (PRIMARY)";
 /** The server limits the number of prepared statements, so a statement has one of a few sizes. */
 const SIZES = [1, 4, 8, 16, 32, 48, 64, 128, 256, 512, 1_024];
 /** More rows share a statement only if each is short, because the filling and repeated keys add to its bytes. */

@@ -1,10 +1,9 @@
-import type { RecordId, RecordWrite, StoredAlarm, StoredRecord, WriteResult } from "@rollcall/core/store";
+import type { ClaimRequest, RecordId, RecordWrite, StoredAlarm, StoredRecord, WriteResult } from "@rollcall/core/store";
 import { coded, IS_PRIMARY, type Session } from "../server/session.js";
 import { MICROSECONDS, type Tables } from "../server/tables.js";
-import { batches, conditions, type Entry, entriesOf, labelOf, sorted } from "./batches.js";
+import { BY_ID, batches, conditions, type Entry, entriesOf, labelOf, sorted } from "./batches.js";
+import { createRows, findUnclaimed, neededVersion } from "./missing-records.js";
 
-/** A scan would wait for the locks of other records. The optimizer prefers one in a small table. */
-const BY_ID = "FORCE INDEX (PRIMARY)";
 /** What a packet contains besides a state, at most. */
 const OVERHEAD_BYTES = 4_096;
 /** With so many alarms in one statement, a load first asks for the sizes of its records. */
@@ -23,8 +22,17 @@ export class Records {
     [this.#alarms, this.#states] = names as [string, string];
   }
 
-  claim(session: Session, ids: readonly RecordId[], maxBytes: number | undefined): Promise<StoredRecord[]> {
+  async claim(session: Session, ids: readonly RecordId[], request: ClaimRequest): Promise<StoredRecord[]> {
     const entries = entriesOf(ids);
+    const found = await findUnclaimed(session, this.#states, entries, request);
+    const rest = entries.filter((entry) => !found.has(entry));
+    const claimed = found.size > 0 && rest.length === 0 ? [] : await this.#claimAll(session, rest, request.maxBytes);
+    for (const [at, record] of claimed.entries()) found.set(rest[at] as Entry, record);
+    const end = entries.findIndex((entry) => !found.has(entry));
+    return entries.slice(0, end < 0 ? undefined : end).map((entry) => found.get(entry) as StoredRecord);
+  }
+
+  #claimAll(session: Session, entries: readonly Entry[], maxBytes: number | undefined): Promise<StoredRecord[]> {
     const rows = sorted(entries).map(({ id }) => id);
     return session.transaction(async () => {
       // Otherwise, the load checks it.
@@ -53,8 +61,8 @@ export class Records {
       throw coded("ER_NET_PACKET_TOO_LARGE", `A state does not fit into a packet of ${limit} bytes`);
     }
     const [first] = writes;
-    const isPlain = writes.every(({ alarms, collection, isLast, state }) => {
-      return state !== undefined && alarms.length === 0 && !isLast && collection === first?.collection;
+    const isPlain = writes.every(({ alarms, collection, guard, isLast, state }) => {
+      return state !== undefined && alarms.length === 0 && !isLast && !guard && collection === first?.collection;
     });
     if (isPlain && first !== undefined && writes.length === 1) return [await this.#commitLone(session, first)];
 
@@ -63,6 +71,7 @@ export class Records {
     if (results !== undefined) return results;
     const ordered = sorted(entries);
     return await session.transaction(async () => {
+      await createRows(session, this.#states, ordered);
       const versions = new Map<string, number>();
       for (const { sql, values } of conditions(ordered)) {
         const select = `SELECT collection, \`key\`, version FROM ${this.#states} ${BY_ID}`;
@@ -70,7 +79,7 @@ export class Records {
         for (const row of rows) versions.set(labelOf(row), Number(row[2]));
       }
       if (versions.size < writes.length) await session.requirePrimary();
-      const isCurrent = ({ given, label }: Entry<RecordWrite>) => versions.get(label) === given.version;
+      const isCurrent = ({ given, label }: Entry<RecordWrite>) => versions.get(label) === neededVersion(given);
       const current = ordered.filter(isCurrent);
       await this.#writeStates(session, current);
       await this.#writeAlarms(session, current);

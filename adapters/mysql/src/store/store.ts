@@ -1,6 +1,6 @@
 import { DiscoveryError, type OptionRules, readOptions } from "@rollcall/core";
 import { millisecondsRule, Turns } from "@rollcall/core/adapter";
-import { type DefinedStore, defineStore, type RecordId, type StoreRequest } from "@rollcall/core/store";
+import { type DefinedStore, defineStore, isCreation, type RecordId, type StoreRequest } from "@rollcall/core/store";
 import { type MysqlServerOptions, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "../server/options.js";
 import type { Pool } from "../server/pool.js";
 import { requestsOn } from "../server/requests.js";
@@ -112,7 +112,7 @@ export function storeOn(
     // Longer than that of the request, whose error names the server.
     timeoutMs: Math.floor((4 * checked.timeoutMs) / 3),
     claim: (ids, asked) =>
-      run(asked, ids, (session) => records.claim(session, ids, asked.maxBytes)).catch(blameLocked(ids, asked)),
+      run(asked, ids, (session) => records.claim(session, ids, asked)).catch(blameLocked(ids, asked)),
     read: (ids, asked) => run(asked, ids, (session) => records.read(session, ids, asked.maxBytes)),
     commit: (writes, asked) =>
       run(
@@ -120,7 +120,8 @@ export function storeOn(
         writes,
         (session) => records.commit(session, writes),
         // A commit is one transaction. So if a repeated one applies a write, the interrupted one has applied none.
-        (results) => results.includes("ok"),
+        // But it could still create a record that has been removed by then.
+        (results) => results.includes("ok") && !writes.some(isCreation),
       ).catch(blameLocked(writes, asked)),
     async due({ after, collection, limit, shards, until }, asked) {
       const isWanted = Buffer.alloc(SHARDS);

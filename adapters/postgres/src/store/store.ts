@@ -4,28 +4,29 @@ import type { BackendContext } from "@rollcall/core/backend";
 import {
   type DefinedStore,
   defineStore,
+  isCreation,
   type RecordId,
   type RecordWrite,
-  type StoredRecord,
   type WriteResult,
 } from "@rollcall/core/store";
 import { sessionsOf } from "../connections/borrowed.js";
 import { Connections } from "../connections/connections.js";
 import { sessionsTo } from "../connections/pool.js";
-import { endSessions, type Result, type Row } from "../connections/sessions.js";
+import { endSessions, type Result } from "../connections/sessions.js";
 import { toPostgresError } from "../failures.js";
 import { type PostgresDiscoveryOptions, RULES } from "../options.js";
 import { type PostgresClient, serverOf } from "../server/server.js";
+import { claim, recordOf } from "./claims.js";
+import { commitQuery } from "./commit-queries.js";
+import { readQuery } from "./load-queries.js";
 import {
   alarmsLockedQuery,
-  claimQuery,
   collectionsQuery,
-  commitQuery,
   dueQuery,
   keysQuery,
   lockedQuery,
   peekQuery,
-  readQuery,
+  type Query,
 } from "./queries.js";
 import { type PostgresStoreTables, storeTables } from "./tables.js";
 import { LOCK_TIMEOUT, type Transact, transactionsOn } from "./transactions.js";
@@ -83,7 +84,7 @@ const STORE_RULES: OptionRules<Omit<PostgresStoreOptions, "client">> = {
 };
 
 /**
- * Keeps the states and alarms of entities and singletons in two tables. Each request is one transaction in one round
+ * Keeps the states and alarms of entities and singletons in two tables. Each query is one transaction in one round
  * trip, so it works through PgBouncer in transaction mode and with the pool of the application.
  *
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
@@ -156,7 +157,8 @@ export function storeOn(
     // Longer than that of the client, whose error names the server.
     timeoutMs: Math.max(timeoutMs, server.connectTimeoutMs * (server.destination?.hosts.length ?? 1)) + timeoutMs / 3,
     async claim(ids, request) {
-      const records = (await change(ids, request, claimQuery(tables, ids, request.maxBytes))).rows.map(recordOf);
+      const run = async (query: Query) => (await change(ids, request, query)).rows;
+      const records = await claim(run, tables, ids, request);
       if (records.every((record) => record !== null)) return records;
       // A claim can be repeated, although it has changed the other records.
       const skipped = new Error("A record was rejected without an error");
@@ -166,7 +168,9 @@ export function storeOn(
       (await transact(request, readQuery(tables, ids, request.maxBytes, !acceptsReplica))).rows.map(recordOf),
     async commit(writes, request) {
       // A commit is one transaction. So if a repeated one applies a write, the interrupted one has applied none.
-      const applied = await change(writes, request, commitQuery(tables, writes), (again) => placesIn(again).length > 0);
+      // But it could still create a record that has been removed by then.
+      const isProof = (again: Result) => placesIn(again).length > 0 && !writes.some(isCreation);
+      const applied = await change(writes, request, commitQuery(tables, writes), isProof);
       const results = writes.map((): WriteResult => "fenced");
       for (const place of placesIn(applied)) results[place] = "ok";
       return results;
@@ -193,12 +197,6 @@ export function storeOn(
 /** Tenures, locks and the identity of the store. */
 function isOfNodes({ collection }: RecordId): boolean {
   return collection.endsWith("/~identity") || collection.includes("/$/");
-}
-
-/** All columns are text, because the application may have replaced the parsers of `pg` for other types. */
-function recordOf({ alarms, state, version }: Row): StoredRecord | null {
-  if (version === null) return null;
-  return { version: Number(version), state: state as string | null, alarms: JSON.parse(String(alarms ?? "[]")) };
 }
 
 function placesIn({ rowCount, rows: [row] }: Result): number[] {

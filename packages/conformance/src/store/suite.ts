@@ -3,6 +3,7 @@ import { within } from "../verdict.js";
 import { batches, races } from "./cases/batches.js";
 import { contents } from "./cases/contents.js";
 import { durability, failures } from "./cases/failures.js";
+import { guards } from "./cases/guards.js";
 import { due, keys } from "./cases/listings.js";
 import { loads } from "./cases/loads.js";
 import { operations } from "./cases/operations.js";
@@ -21,6 +22,7 @@ export const STORE_CONFORMANCE_GROUPS: readonly StoreGroup[] = Object.freeze([
   peek,
   loads,
   races,
+  guards,
   durability,
   failures,
   operations,

@@ -1,11 +1,11 @@
 import { failure, requireOption, timedOut, toDiscoveryError } from "../contract/discovery-error.js";
 import { after, type Clock, systemClock } from "../runtime/clock.js";
 import { detached, onAbort } from "../runtime/detached.js";
-import type { DueAlarm, LoadRequest, RecordId, Store, StoredRecord, StoreRequest } from "./store.js";
+import type { ClaimRequest, DueAlarm, LoadRequest, RecordId, Store, StoredRecord, StoreRequest } from "./store.js";
 
 type Method = "claim" | "commit" | "due" | "keys";
 type AnyMethod = Method | "peek" | "read" | "collections";
-type Request = LoadRequest & { readonly signal: AbortSignal };
+type Request = ClaimRequest & { readonly signal: AbortSignal };
 type Listed<Entry> = readonly Entry[] | Promise<readonly Entry[]>;
 
 /** What {@link defineStore} needs from a database. The methods are those of {@link Store}, and always get a signal. */
@@ -87,7 +87,7 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
     throw failure(name, "INVALID_RESPONSE", `${method} has to return an array of ${what}.`);
   };
 
-  const guarded = (method: AnyMethod) => (input: unknown, request?: LoadRequest) =>
+  const guarded = (method: AnyMethod) => (input: unknown, request?: ClaimRequest) =>
     new Promise<never>((resolve, reject) => {
       const parent = request?.signal;
       if (disposed) throw isDisposed();
@@ -110,8 +110,15 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
       const { signal } = controller;
       const maxBytes = method === "claim" || method === "read" ? request?.maxBytes : undefined;
       const logger = request?.logger;
+      const { guardOf, peeked }: ClaimRequest = (method === "claim" && request) || {};
+      const savings = { ...(guardOf && { guardOf }), ...(peeked && { peeked }) };
       detached(() =>
-        ask(method, input, { signal, ...(maxBytes !== undefined && { maxBytes }), ...(logger && { logger }) }),
+        ask(method, input, {
+          signal,
+          ...(maxBytes !== undefined && { maxBytes }),
+          ...(logger && { logger }),
+          ...savings,
+        }),
       )
         .then(resolve, (error) => reject(toDiscoveryError(error, name)))
         .then(end);

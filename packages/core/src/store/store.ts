@@ -14,9 +14,10 @@ export interface Store extends Partial<AsyncDisposable> {
   /**
    * Gives each record a version that it never had, and reads it in the same atomic step. Creates missing records,
    * without a state. From then on, writes with an earlier version are fenced. Results are in the order of `ids`, which
-   * are distinct. See {@link LoadRequest.maxBytes} for a result that ends early.
+   * are distinct. See {@link LoadRequest.maxBytes} for a result that ends early, and {@link ClaimRequest} for writes that
+   * a store may save.
    */
-  claim(ids: readonly RecordId[], request?: LoadRequest): Promise<readonly StoredRecord[]>;
+  claim(ids: readonly RecordId[], request?: ClaimRequest): Promise<readonly StoredRecord[]>;
   /**
    * Applies each write whole if its record has exactly its version, and adds 1 to that version. Otherwise the write is
    * `fenced` and changes nothing. Resolves only when the writes are durable. Results are in the order of `writes`, whose
@@ -58,6 +59,23 @@ export interface LoadRequest extends StoreRequest {
   readonly maxBytes?: number | undefined;
 }
 
+/** A store may ignore both members. They save the writes that a load does not need. */
+export interface ClaimRequest extends LoadRequest {
+  /** Of this one of the ids, only the state is needed. A store that leaves the record unchanged returns the version 0. */
+  readonly peeked?: RecordId | undefined;
+  /**
+   * Names the *guard* of an id: another record, whose version changes before the id gets another writer. A missing record
+   * that has a guard need not be created. See {@link StoredRecord.guard}.
+   */
+  readonly guardOf?: ((id: RecordId) => RecordId | undefined) | undefined;
+}
+
+/** A record whose version fences the creation of another record. */
+export interface RecordGuard extends RecordId {
+  /** 0 if the record is missing. */
+  readonly version: number;
+}
+
 export interface RecordId {
   /** The name of the system and the type, such as `shop/cart`. Up to 400 ASCII characters. */
   readonly collection: string;
@@ -77,6 +95,12 @@ export interface StoredRecord {
   readonly state: string | null;
   /** In any order. */
   readonly alarms: readonly StoredAlarm[];
+  /**
+   * Set if a claim has left the record missing: its guard, with the present version. `version` is then the one that the
+   * claim would have given. A store without transactions can instead create a record that expires unless it is written,
+   * and ignore {@link RecordWrite.guard}.
+   */
+  readonly guard?: RecordGuard | undefined;
 }
 
 export interface RecordWrite extends RecordId {
@@ -87,8 +111,14 @@ export interface RecordWrite extends RecordId {
   readonly alarms: readonly { readonly name: string; readonly at: number | null }[];
   /** Stored with each alarm, for {@link DueQuery.shards}. From 0 to 1,023, and always the same for one id. */
   readonly shard: number;
-  /** The record has neither a state nor alarms, and its owner stops. The store may remove it. */
+  /** The record has neither a state nor alarms, and its owner stops or has a `guard`. The store may remove it. */
   readonly isLast?: boolean | undefined;
+  /**
+   * From {@link StoredRecord.guard}. The write creates its record with `version` + 1. It is `fenced` unless the record is
+   * missing, and the guard has this version until the write is visible. It may be `fenced` while the guard is locked. A
+   * store that has sent such a commit twice has to reject, because the first attempt may still arrive.
+   */
+  readonly guard?: RecordGuard | undefined;
 }
 
 export type WriteResult = "ok" | "fenced";
