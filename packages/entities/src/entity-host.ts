@@ -47,7 +47,7 @@ export class EntityHost {
   constructor(context: EntityHostContext, spec: EntitySpec<ActorClass>, args: readonly unknown[]) {
     const { mayKeep, nodes, ownership, services, shardOf, supervise, type } = context;
     const { member, self } = services.node;
-    const { capacity = 1, idleMs = 120_000, maxLive = 100_000, zone = member(self.id)?.attributes?.zone } = spec;
+    const { capacity = 1, idleMs = 120_000, maxLive, zone = member(self.id)?.attributes?.zone } = spec;
     this.#services = services;
     this.#exposesValues = spec.exposeValues === true;
     this.group = ownership.host({

@@ -66,7 +66,8 @@ export interface EntitySpec<Class extends ActorClass>
   readonly expireMs?: number | undefined;
   /**
    * The maximum number of entities that run on this node at the same time. At the limit, the node passivates an idle
-   * entity for each entity that it starts. Default 100,000.
+   * entity for each entity that it starts. Default 100,000. Types with neither a store nor this option also share 1/8 of
+   * the heap limit, at about 1 kB for each entity.
    */
   readonly maxLive?: number | undefined;
   /**

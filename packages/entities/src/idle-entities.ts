@@ -1,5 +1,8 @@
 import { noteUse, type Resident, type SlotGroup } from "@rollcall/cluster/internal";
+import { HeapShare } from "./heap-share.js";
 
+/** Default of `maxLive`. */
+const MAX_LIVE = 100_000;
 /** How often entities are checked in the time after which they are passivated. */
 const CHECKS = 4;
 /** Entities among which the one that has been idle longest is passivated when there are too many. */
@@ -12,22 +15,31 @@ export class IdleEntities {
   readonly #group: SlotGroup;
   readonly #idleMs: number;
   readonly #maxLive: number;
+  /** Undefined if `maxLive` is given, or `maxLiveBytes` covers the type. */
+  readonly #share: HeapShare | undefined;
   /** Number of the last check. */
   #check = 0;
   #isTrimDue = false;
 
-  constructor(group: SlotGroup, idleMs: number, maxLive: number) {
+  constructor(group: SlotGroup, idleMs: number, maxLive: number | undefined) {
     this.#group = group;
     this.#idleMs = idleMs;
-    this.#maxLive = maxLive;
+    this.#maxLive = maxLive ?? MAX_LIVE;
+    if (maxLive === undefined && group.type.storage?.store === undefined) this.#share = HeapShare.of(group.services);
+    this.#share?.add(group, () => this.#makeRoom());
     this.#checkLater();
   }
 
   /** An entity starts. */
   starts(resident: Resident): void {
     noteUse(resident, this.#check, 0);
+    if (this.#group.running >= this.#maxLive) this.#makeRoom();
+    else this.#share?.starts(this.#group);
+  }
+
+  #makeRoom(): void {
     // A search that finds no idle entity reads all of them, so it is not repeated for each start.
-    if (this.#group.running >= this.#maxLive && !this.#isTrimDue && !this.#passivateOldest()) this.#trimLater();
+    if (!this.#isTrimDue && !this.#passivateOldest()) this.#trimLater();
   }
 
   /** Passivates an entity that has been idle for long, of a few. @returns false if all are busy */
@@ -54,7 +66,8 @@ export class IdleEntities {
     this.#group.later(TRIM_MS, () => {
       this.#isTrimDue = false;
       const running = this.#group.slots.flatMap(({ residents }) => [...residents.values()]);
-      const excess = running.filter(({ cell }) => !cell.isStopping).length - this.#maxLive;
+      const room = Math.min(this.#maxLive, this.#share?.roomOf(this.#group) ?? Infinity);
+      const excess = running.filter(({ cell }) => !cell.isStopping).length - room;
       if (excess <= 0) return;
       const idle = running.filter(({ isIdle }) => isIdle).sort((a, b) => a.seenAt - b.seenAt);
       for (const resident of idle.slice(0, excess)) resident.passivate();

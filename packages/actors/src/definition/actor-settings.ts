@@ -22,9 +22,9 @@ export interface ActorSettings {
   /** Maximum depth of nested arrays, maps and objects in a message. Default 256. */
   maxDepth: number;
   /**
-   * Maximum size of the stored values of all entities that run on this node, as JSON. Near the limit, the node
-   * passivates idle entities. At the limit, new entities and alarms wait. Calls between entities can use twice the
-   * limit. Default: 1/16 of the heap limit.
+   * Maximum memory of the stored entities that run on this node, without the fields of their classes. Near the limit,
+   * the node passivates idle entities. If stored data alone reaches the limit, new entities and alarms wait. Calls
+   * between entities can use twice the limit. Default: 1/8 of the heap limit.
    */
   maxLiveBytes?: number | undefined;
   /**

@@ -132,7 +132,7 @@ export interface StorageExplanation {
   readonly stores: readonly StoreExplanation[];
   /** One entry for each hosted type with `onAlarm`. */
   readonly alarms: readonly AlarmsExplanation[];
-  /** The size of the values of the entities that run, and `settings.actors.maxLiveBytes`. */
+  /** The estimated memory of the stored entities that run, and `settings.actors.maxLiveBytes`. */
   readonly live?: { readonly bytes: number; readonly maxBytes: number };
   /** For each type, the oldest sends that have failed for more than 5 s. Absent if there are none. */
   readonly stuckSends?: readonly StuckSend[];

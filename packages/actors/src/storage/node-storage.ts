@@ -12,8 +12,8 @@ import { IdentityProbes } from "./session/identity/identity-probes.js";
 import { StoreSession } from "./session/store-session.js";
 import { Witnesses } from "./session/witnesses.js";
 
-/** Default of `maxLiveBytes`. Objects take several times the size of their JSON, and a commit copies them. */
-const SHARE_OF_HEAP = 1 / 16;
+/** Default of `maxLiveBytes`. The reserve can take as much again, and a commit copies the states. */
+const SHARE_OF_HEAP = 1 / 8;
 
 const TOPIC = "$alarms";
 

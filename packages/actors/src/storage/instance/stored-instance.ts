@@ -16,6 +16,7 @@ import type { OpenRecord } from "../gate/open-record.js";
 import { OutputGate, Turn } from "../gate/output-gate.js";
 import type { LiveBytes } from "../io/live-bytes.js";
 import { DurableHandle } from "./durable-handle.js";
+import { Footprint, overheadOf } from "./footprint.js";
 import { type Migration, migrate } from "./migrations.js";
 import type { StorageHandle, StorageRules } from "./storage-handle.js";
 import { type SectionRules, Upkeep } from "./upkeep.js";
@@ -51,6 +52,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
   readonly cell: ActorCell;
   /** @internal The longest timeout of the calls whose writes wait. */
   timeoutMs: number | undefined;
+  readonly #footprint = new Footprint();
   #attempts: AlarmAttempts | undefined;
   #upkeep: Upkeep | undefined;
 
@@ -65,6 +67,16 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   get name(): string {
     return this.cell.name;
+  }
+
+  /** @internal */
+  get heapBytes(): number {
+    return this.#footprint.of(this.contents);
+  }
+
+  /** @internal */
+  get overheadBytes(): number {
+    return overheadOf(this.name, this.contents);
   }
 
   get clock(): Clock {

@@ -5,6 +5,8 @@ import type { ActorRuntimeContext } from "../../definition/actor-runtime-context
 const EVICT = { from: 7 / 8, to: 3 / 4 };
 /** Over the limit, calls wait for commits after states have grown by this share of it, and for how long at most. */
 const GROWTH = { share: 1 / 4, holdMs: 2_000 };
+/** The number of entities that one turn of the event loop passivates. */
+const EVICT_AT_ONCE = 2_000;
 /** So many entities can always start for the calls of others, whatever their size. */
 const MIN_BORROWERS = 8;
 /** The range of the backoff while there is no room, in milliseconds. */
@@ -16,12 +18,13 @@ const WARN_EVERY_MS = 60_000;
 /** The stored instance of an entity. */
 export interface SizedInstance {
   readonly contents: { readonly bytes: number; readonly sectionBytes?: number };
+  /** The memory that its contents take, and that the instance takes beside them. */
+  readonly heapBytes?: number;
+  readonly overheadBytes?: number;
   /** Number of outputs that wait for the store. */
   readonly waiting: number;
   readonly cell: { readonly handled: number; readonly isStopping: boolean; release(): void };
 }
-
-const sizeOf = ({ bytes, sectionBytes = 0 }: SizedInstance["contents"]) => bytes + sectionBytes;
 
 export interface Evictable {
   readonly isIdle: boolean;
@@ -54,15 +57,18 @@ interface Entry {
   readonly sequence: number;
   /** Whether it was loaded from the reserve. */
   readonly isBorrower: boolean;
+  /** With the overhead. */
   bytes: number;
+  overhead: number;
   /** Its number of calls at the last sweep that saw it change, and that sweep. */
   handled: number;
   usedAt: number;
 }
 
 /**
- * Bounds the size of the states of the entities that run on one node. Idle entities make room, loads wait for it, and
- * calls wait for the commits of states that have grown.
+ * Bounds the memory of the stored entities that run on one node. Idle entities make room, loads wait for it, and
+ * calls wait for the commits of states that have grown. Nothing waits because of the overhead of busy instances: a load that
+ * waits has much of that overhead already, and workers and streams would keep it waiting for good.
  *
  * Busy entities may wait for one that has to load. So there is a *reserve* of the size of the limit, for the loads that
  * they can have caused.
@@ -77,6 +83,9 @@ export class LiveBytes {
   readonly #sweeping: Alarm;
   /** The instances whose calls wait, and until when. Undefined while calls may begin. */
   #hold: { readonly instances: Set<SizedInstance>; readonly until: number } | undefined;
+  #overhead = 0;
+  /** The entities that the last sweep has chosen and not yet passivated. */
+  #evicting: [SizedInstance, Entry][] = [];
   #growth = 0;
   /** Orders demands and loads. */
   #sequence = 0;
@@ -90,7 +99,7 @@ export class LiveBytes {
   constructor(node: Pick<ActorRuntimeContext, "clock" | "logger">, limit: number) {
     this.#node = node;
     this.limit = limit;
-    this.#sweeping = new Alarm(node.clock, (now) => this.#sweep(now));
+    this.#sweeping = new Alarm(node.clock, (now) => (this.#evicting.length > 0 ? this.#evict(now) : this.#sweep(now)));
   }
 
   /** Whether loads have had to wait lately. */
@@ -100,19 +109,26 @@ export class LiveBytes {
 
   add(instance: SizedInstance, entity: Evictable): void {
     const isBorrower = this.#isBorrowing;
-    const entry = { entity, sequence: ++this.#sequence, isBorrower, bytes: 0, handled: -1, usedAt: this.#sweeps };
+    const entry = {
+      entity,
+      sequence: ++this.#sequence,
+      isBorrower,
+      bytes: 0,
+      overhead: 0,
+      handled: -1,
+      usedAt: this.#sweeps,
+    };
     this.#entries.set(instance, entry);
     if (isBorrower) this.#borrowed.count++;
-    this.#resize(entry, sizeOf(instance.contents));
+    this.#measure(entry, instance);
   }
 
   /** An instance has written. */
   written(instance: SizedInstance): void {
     const entry = this.#entries.get(instance);
-    if (entry === undefined || entry.bytes === sizeOf(instance.contents)) return;
-    const growth = sizeOf(instance.contents) - entry.bytes;
-    this.#resize(entry, sizeOf(instance.contents));
-    this.#growth = this.bytes > this.limit ? this.#growth + growth : 0;
+    const growth = entry === undefined ? 0 : this.#measure(entry, instance);
+    if (growth === 0) return;
+    this.#growth = this.#contentBytes > this.limit ? this.#growth + growth : 0;
     if (this.#growth <= GROWTH.share * this.limit) return;
     this.#hold ??= { instances: new Set(), until: this.#node.clock.now() + GROWTH.holdMs };
   }
@@ -121,7 +137,7 @@ export class LiveBytes {
     const entry = this.#entries.get(instance);
     if (entry === undefined) return;
     this.#entries.delete(instance);
-    this.#resize(entry, 0);
+    this.#resize(entry, 0, 0);
     if (entry.isBorrower) this.#borrowed.count--;
   }
 
@@ -138,8 +154,8 @@ export class LiveBytes {
 
   /** Whether the next request has to be admitted. If not, its records are not from the reserve. */
   isFull(): boolean {
-    this.#isBorrowing &&= this.bytes >= this.limit;
-    return this.bytes >= this.limit;
+    this.#isBorrowing &&= this.#contentBytes >= this.limit;
+    return this.#contentBytes >= this.limit;
   }
 
   /**
@@ -201,9 +217,22 @@ export class LiveBytes {
     return waitedMs >= POLL_MS.most && (bytes < this.limit || count < MIN_BORROWERS);
   }
 
-  #resize(entry: Entry, bytes: number): void {
+  get #contentBytes(): number {
+    return this.bytes - this.#overhead;
+  }
+
+  /** @returns by how much the contents have grown */
+  #measure(entry: Entry, { contents, heapBytes = contents.bytes, overheadBytes = 0 }: SizedInstance): number {
+    const before = this.#contentBytes;
+    this.#resize(entry, heapBytes + overheadBytes, overheadBytes);
+    return this.#contentBytes - before;
+  }
+
+  #resize(entry: Entry, bytes: number, overhead: number): void {
     this.bytes += bytes - entry.bytes;
-    if (entry.isBorrower) this.#borrowed.bytes += bytes - entry.bytes;
+    this.#overhead += overhead - entry.overhead;
+    if (entry.isBorrower) this.#borrowed.bytes += bytes - overhead - (entry.bytes - entry.overhead);
+    entry.overhead = overhead;
     const hasGrown = bytes > entry.bytes;
     entry.bytes = bytes;
     if (!hasGrown || this.bytes <= EVICT.from * this.limit) return;
@@ -213,33 +242,42 @@ export class LiveBytes {
 
   #sweep(now: number): void {
     const sweep = ++this.#sweeps;
-    const idle: Entry[] = [];
+    const idle: [SizedInstance, Entry][] = [];
     let excess = this.bytes - EVICT.to * this.limit;
     let isCommitting = false;
-    for (const [{ cell, contents, waiting }, entry] of this.#entries) {
+    for (const [instance, entry] of this.#entries) {
+      const { cell, waiting } = instance;
       // A call that has thrown has taken back its writes.
-      this.#resize(entry, sizeOf(contents));
+      this.#measure(entry, instance);
       isCommitting ||= waiting > 0;
       if (cell.handled !== entry.handled) entry.usedAt = sweep;
       entry.handled = cell.handled;
       // Small states that are in use would only be loaded again.
-      const isWorthIt = entry.usedAt < sweep ? entry.bytes > 0 : entry.bytes > this.limit / 1_000;
+      const isWorthIt = entry.usedAt < sweep || entry.bytes - entry.overhead > this.limit / 1_000;
       if (cell.isStopping) excess -= entry.bytes;
-      else if (isWorthIt && entry.entity.isIdle) idle.push(entry);
+      else if (isWorthIt && entry.entity.isIdle) idle.push([instance, entry]);
     }
     const waste = ({ bytes, usedAt }: Entry) => bytes * (1 + sweep - usedAt);
-    for (const { bytes, entity } of idle.sort((one, other) => waste(other) - waste(one))) {
+    for (const chosen of idle.sort((one, other) => waste(other[1]) - waste(one[1]))) {
       if (excess <= 0) break;
-      excess -= bytes;
-      entity.passivate();
+      excess -= chosen[1].bytes;
+      this.#evicting.push(chosen);
     }
-    if (this.#hold !== undefined && (this.bytes <= this.limit || !isCommitting || now >= this.#hold.until))
+    if (this.#hold !== undefined && (this.#contentBytes <= this.limit || !isCommitting || now >= this.#hold.until))
       this.#release();
     // A sweep reads all entries, so many of them make it rare.
     this.#nextSweepAt = now + POLL_MS.least + this.#entries.size / 200;
     this.#sweepMs = Math.min(this.#sweepMs * 1.25, POLL_MS.most);
-    const isOver = this.bytes > EVICT.from * this.limit;
-    this.#sweeping.ringAt(isOver ? Math.max(this.#nextSweepAt, now + this.#sweepMs) : Infinity);
+    this.#evict(now);
+  }
+
+  #evict(now: number): void {
+    for (const [instance, { entity, handled }] of this.#evicting.splice(0, EVICT_AT_ONCE)) {
+      if (this.#entries.has(instance) && instance.cell.handled === handled && entity.isIdle) entity.passivate();
+    }
+    const isOver = this.bytes > EVICT.from * this.limit || this.#hold !== undefined;
+    if (this.#evicting.length > 0) this.#sweeping.ringAt(now + 1);
+    else this.#sweeping.ringAt(isOver ? Math.max(this.#nextSweepAt, now + this.#sweepMs) : Infinity);
   }
 
   #release(): void {

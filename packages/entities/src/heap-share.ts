@@ -1,0 +1,52 @@
+import type { ActorServices } from "@rollcall/cluster/extension";
+import type { SlotGroup } from "@rollcall/cluster/internal";
+
+const SHARE_OF_HEAP = 1 / 8;
+/** What an instance with a few small fields takes. */
+const INSTANCE_BYTES = { plain: 1_000, withAlarms: 2_000 };
+
+const known = new WeakMap<ActorServices, HeapShare>();
+
+const bytesOf = ({ storage }: SlotGroup) => (storage === undefined ? INSTANCE_BYTES.plain : INSTANCE_BYTES.withAlarms);
+
+/**
+ * The memory that the types without a store share on one node. Their entities lose their fields when they stop. So they
+ * never make room for stored entities, and only the largest types make room for others.
+ */
+export class HeapShare {
+  readonly #limit: number;
+  /** Each with the function that passivates one of its entities. */
+  readonly #groups = new Map<SlotGroup, () => void>();
+
+  static of(services: ActorServices): HeapShare {
+    if (!known.has(services)) known.set(services, new HeapShare(services));
+    return known.get(services) as HeapShare;
+  }
+
+  private constructor({ node }: ActorServices) {
+    this.#limit = (node.heapBytes?.() ?? Infinity) * SHARE_OF_HEAP;
+  }
+
+  add(group: SlotGroup, makeRoom: () => void): void {
+    this.#groups.set(group, makeRoom);
+  }
+
+  /** An entity of a type starts. */
+  starts(starting: SlotGroup): void {
+    let [bytes, largest] = [0, starting];
+    for (const group of this.#groups.keys()) {
+      if (group.isStopped) this.#groups.delete(group);
+      bytes += group.running * bytesOf(group);
+      if (group.running * bytesOf(group) > largest.running * bytesOf(largest)) largest = group;
+    }
+    if (bytes < this.#limit) return;
+    for (let freed = 0; freed < bytesOf(starting); freed += bytesOf(largest)) this.#groups.get(largest)?.();
+  }
+
+  /** How many entities of a type may run: in what the other types leave, and at least in an equal part. */
+  roomOf(group: SlotGroup): number {
+    let left = this.#limit;
+    for (const other of this.#groups.keys()) if (other !== group) left -= other.running * bytesOf(other);
+    return Math.floor(Math.max(left, this.#limit / this.#groups.size) / bytesOf(group));
+  }
+}
