@@ -225,7 +225,7 @@ export class TypeStorage implements StoredType {
   readonly standAside: TypeLocks["standAside"] = (isAside) => this.#locks.standAside(isAside);
 
   async #rewrite(name: string, key: string, shard: number, what: string, change: Rewrite) {
-    const record = await this.#loader.open({ name, waiting: 1, hasEnded: false }, key, shard);
+    const record = await this.#loader.open({ name, waiting: 1, hasEnded: false, needsRecord: true }, key, shard);
     try {
       const changed = change(record);
       if (changed === undefined) return undefined;

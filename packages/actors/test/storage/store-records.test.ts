@@ -9,6 +9,7 @@ it("a record that was kept during an outage is loaded again if its permit is los
   const session = {
     requests: queue,
     add() {},
+    lockIdOf() {},
     open: async (_owner: unknown, _slot: number, load: () => Promise<unknown>) => ({ permit, record: await load() }),
     close: vi.fn(),
   };

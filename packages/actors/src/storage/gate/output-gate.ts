@@ -1,5 +1,5 @@
 import { disown } from "@rollcall/core/internal";
-import type { RecordId, RecordWrite } from "@rollcall/core/store";
+import type { RecordGuard, RecordId, RecordWrite } from "@rollcall/core/store";
 import { committed, Refusal } from "../../actor-error.js";
 import { titleOf } from "../../actor-title.js";
 import type { CallEnd } from "../../calls/delivery.js";
@@ -170,6 +170,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   readonly #commits: Commits;
   #phase: Phase = "running";
   #version: number;
+  /** Set while the record is missing, and no write that creates it has been taken. */
+  #guard: RecordGuard | undefined;
   /** Whether the record in the store has neither a state nor alarms. */
   #isStoredEmpty: boolean;
   /** The errors for an instance that was dropped, and for one that has stopped in good order. */
@@ -199,6 +201,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.contents = contents;
     this.#commits = record.commits;
     this.#version = record.version;
+    this.#guard = record.guard;
     this.#isStoredEmpty = isEmpty(record);
   }
 
@@ -418,7 +421,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const unlessTold = (error: unknown) => (error === this.failure ? undefined : Promise.reject(error));
     await this.run(hook).catch((error) => (this.#changes > changes ? Promise.reject(error) : unlessTold(error)));
     // While the store is unavailable, the removal would only delay a move.
-    const isBare = contents.isBare && !contents.isDeferred;
+    const isBare = contents.isBare && !contents.isDeferred && this.#guard === undefined;
     if (isBare && this.#commits.problem === undefined) this.#commitSoon("removal");
     if (contents.hasAmendments && this.#commits.problem === undefined) this.#commitSoon("write");
     const flushed = this.flush();
@@ -446,6 +449,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const knowsState = state === undefined ? this.contents.rememberValues() : undefined;
     this.#inFlight = { outputs, hasAlarms: alarms.length > 0, state, knowsState };
     this.#confirmed = undefined;
+    const guard = this.#guard;
+    // A record with alarms has a state, too.
+    if (typeof state === "string") this.#guard = undefined;
     return {
       collection: id.collection,
       key: id.key,
@@ -453,7 +459,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
       state,
       alarms,
       shard,
-      isLast: due === "removal",
+      isLast: due === "removal" || this.#guard !== undefined,
+      ...(guard && { guard }),
     };
   }
 
@@ -553,7 +560,15 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   #rememberRecord(): void {
     const { contents, id, permit, shard } = this;
     if (!this.isOpen() || contents.isDeferred) return;
-    this.#confirmed ??= { ...contents.toRecord(), id, shard, version: this.#version, permit, commits: this.#commits };
+    this.#confirmed ??= {
+      ...contents.toRecord(),
+      id,
+      shard,
+      version: this.#version,
+      guard: this.#guard,
+      permit,
+      commits: this.#commits,
+    };
   }
 
   #mayCommit(): boolean {

@@ -88,7 +88,8 @@ export class CommitQueue {
       const again = afterFailure(each, error, begunAt);
       const { unknown, write, writer } = again;
       // No caller waits for the removal of an empty record, and a move would.
-      const isWorthIt = writer.fenced === undefined && !(write.isLast && write.state === undefined);
+      const isRemoval = write.isLast && write.state === undefined && write.guard === undefined && !each.isReclaimed;
+      const isWorthIt = writer.fenced === undefined && !isRemoval;
       if (isWorthIt && mayPass(error) && (await this.#wait(writer, unknown.since, unknown.failures))) return [again];
       writer.notWritten(unknownOutcome(error), error);
       return [];

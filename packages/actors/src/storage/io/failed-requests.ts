@@ -2,6 +2,7 @@ import { isDiscoveryError } from "@rollcall/core";
 import { blameOf, isInterruption } from "@rollcall/core/internal";
 import type { RecordId } from "@rollcall/core/store";
 import { WrongStore } from "./identity/identified-store.js";
+import { nameOf } from "./record-names.js";
 
 /** Limits of one request. A single state can be larger, and a load has one more entry for the identity of the store. */
 export const BATCH_ENTRIES = 999;
@@ -50,10 +51,6 @@ export async function judge<Entry>(
   if (entries.length === 1 || !(verdict.areToBlame || (await works()))) return verdict;
   const half = entries.length >> 1;
   return { ...verdict, failed: [], again: [entries.slice(0, half), entries.slice(half)] };
-}
-
-export function nameOf({ collection, key }: RecordId): string {
-  return `${collection} ${key}`;
 }
 
 export function isTimeout(error: unknown): boolean {

@@ -51,7 +51,9 @@ export async function resolveFenced(
 
 /** Undefined unless the store is another one, or has gone back in time. */
 async function faultOfStore({ clock, request, store }: FencedWritesContext, { confirms, write }: TakenWrite) {
-  const { collection, key, version } = confirms ?? write;
+  const original = confirms ?? write;
+  // The store has confirmed no version of a record that was missing.
+  const { collection, key, version } = original.guard ?? original;
   let { refusal } = store;
   await store.compare(request, { collection, key, version }).catch((error: unknown) => {
     if (error === store.refusal) refusal = store.refusal;
@@ -67,9 +69,14 @@ async function nextAttempt({ claim, read }: FencedWritesContext, taken: TakenWri
   const found = unknown && (await read(id));
   if (writer.hasGivenUp) return undefined;
   if (found != null) return settle(taken, found);
-  // An empty record may have been deleted as litter. The write goes on if the new record is empty, too.
-  if (isReclaimed || confirms !== undefined || !writer.ownsEmptyRecord) return undefined;
+  const isOwner = async () => {
+    if (write.guard !== undefined && !writer.ownsEmptyRecord) await writer.owned?.();
+    return writer.ownsEmptyRecord;
+  };
+  // An empty record may have been deleted as litter, and a node that wants the slot changes the guard of a missing one.
+  // The write goes on if the new record is empty, too.
+  if (isReclaimed || confirms !== undefined || !(await isOwner())) return undefined;
   const record = await claim(id);
-  if (!isEmpty(record) || !writer.ownsEmptyRecord) return undefined;
-  return { ...taken, write: { ...write, version: record.version }, isReclaimed: true };
+  if (!isEmpty(record) || !(await isOwner())) return undefined;
+  return { ...taken, write: { ...write, version: record.version, guard: undefined }, isReclaimed: true };
 }

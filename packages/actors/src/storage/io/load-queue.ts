@@ -1,7 +1,8 @@
 import type { Clock, Timer } from "@rollcall/core";
-import type { RecordId, StoredRecord } from "@rollcall/core/store";
-import { BATCH_BYTES, BATCH_ENTRIES, isTimeout, type Judge, nameOf } from "./failed-requests.js";
+import type { ClaimRequest, RecordId, StoredRecord } from "@rollcall/core/store";
+import { BATCH_BYTES, BATCH_ENTRIES, isTimeout, type Judge } from "./failed-requests.js";
 import type { Demand, LiveBytes, Starter } from "./live-bytes.js";
+import { nameOf } from "./record-names.js";
 
 /** The sizes of states are unknown before they are loaded, so a collection begins with so many, and follows its sizes. */
 const FIRST_LOADS = 32;
@@ -14,11 +15,16 @@ export interface LoadQueueContext<Found> {
   /** Set if the records become running actors. */
   readonly live?: LiveBytes | undefined;
   /** The result may end early. */
-  readonly load: (ids: readonly RecordId[], maxBytes: number) => Promise<readonly Found[]>;
+  readonly load: (
+    ids: readonly RecordId[],
+    maxBytes: number,
+    guardOf?: ClaimRequest["guardOf"],
+  ) => Promise<readonly Found[]>;
 }
 
 interface Load<Found> extends PromiseWithResolvers<Found> {
   readonly id: RecordId;
+  readonly guard: RecordId | undefined;
   readonly demand: Demand | undefined;
   hasTimedOut?: boolean;
 }
@@ -43,9 +49,9 @@ export class LoadQueue<Found extends StoredRecord | null> {
     this.#context = context;
   }
 
-  load(id: RecordId, starter?: Starter): Promise<Found> {
+  load(id: RecordId, starter?: Starter, guard?: RecordId): Promise<Found> {
     if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
-    const load = { ...Promise.withResolvers<Found>(), id, demand: this.#context.live?.demand(starter) };
+    const load = { ...Promise.withResolvers<Found>(), id, guard, demand: this.#context.live?.demand(starter) };
     this.#laneOf(id).waiting.add(load);
     this.#loadSoon();
     return load.promise;
@@ -104,8 +110,10 @@ export class LoadQueue<Found extends StoredRecord | null> {
     const { clock, judge, live, load } = this.#context;
     const begunAt = clock.now();
     const ids = loads.map(({ id }) => id);
+    const guards = new Map(loads.flatMap(({ guard, id }) => (guard ? [[nameOf(id), guard]] : [])));
+    const guardOf = guards.size === 0 ? undefined : (id: RecordId) => guards.get(nameOf(id));
     try {
-      const records = await load(ids, Math.min(this.#maxBytes, Math.ceil((live?.limit ?? Infinity) / 2)));
+      const records = await load(ids, Math.min(this.#maxBytes, Math.ceil((live?.limit ?? Infinity) / 2)), guardOf);
       if (records.length === 0) throw new Error("the store has ended its result before maxBytes");
       this.#maxBytes = Math.min(this.#maxBytes + LEAST_BYTES, BATCH_BYTES);
       this.#follow(ids, records);

@@ -1,7 +1,8 @@
 import { type Clock, DiscoveryError, sleep } from "@rollcall/core";
-import type { RecordId, Store, WriteResult } from "@rollcall/core/store";
+import type { RecordId, RecordWrite, Store, WriteResult } from "@rollcall/core/store";
 import { isTimeout } from "./failed-requests.js";
 import { LostRequests } from "./lost-requests.js";
+import { isInternal } from "./record-names.js";
 
 /** How long the response to a commit may take after its repetition was fenced, in milliseconds. */
 const FIRST_RESPONSE_MS = 500;
@@ -14,19 +15,20 @@ export interface RepeatingStoreContext {
   /** The small record that probes read. */
   readonly probed: RecordId;
   readonly stopped: AbortSignal;
+  /** A commit is sent twice, so one attempt may arrive after the response to the other. */
+  readonly onRepeated: (writes: readonly RecordWrite[]) => void;
 }
 
 /**
  * Sends a request once more if an outage has swallowed it and the store responds again, so that nothing waits for its
  * timeout. The first attempt goes on, and the request still fails when that attempt times out.
  */
-export function repeatingStore(store: Store, { clock, probed, stopped }: RepeatingStoreContext): Store {
+export function repeatingStore(store: Store, { clock, onRepeated, probed, stopped }: RepeatingStoreContext): Store {
   const { name } = store;
   const [peek, read] = [store.peek?.bind(store), store.read?.bind(store)];
   const listing = { collection: probed.collection, from: probed.key, limit: 1 };
   const lost = new LostRequests(clock, (signal) => peek?.([probed], { signal }) ?? store.keys(listing, { signal }));
   stopped.addEventListener("abort", () => lost.stop());
-  const isInternal = ({ collection }: RecordId) => collection === probed.collection || collection.includes("/$/");
 
   const send = <Result>(attempt: () => Promise<Result>, join: Join<Result>, ids?: readonly RecordId[]) =>
     new Promise<Result>((resolve, reject) => {
@@ -70,7 +72,13 @@ export function repeatingStore(store: Store, { clock, probed, stopped }: Repeati
   return {
     name,
     claim: (ids, request) => send(() => store.claim(ids, request), joinClaims, ids),
-    commit: (writes, request) => send(() => store.commit(writes, request), joinCommits, writes),
+    commit(writes, request) {
+      const join: typeof joinCommits = (first, second) => {
+        onRepeated(writes);
+        return joinCommits(first, second);
+      };
+      return send(() => store.commit(writes, request), join, writes);
+    },
     due: (query, request) => send(() => store.due(query, request), joinReads),
     keys: (query, request) => send(() => store.keys(query, request), joinReads),
     ...(peek && { peek: (ids, request) => send(() => peek(ids, request), joinReads, ids) }),

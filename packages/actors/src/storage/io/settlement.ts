@@ -15,7 +15,7 @@ export function settle(taken: TakenWrite, record: StoredRecord | null): TakenWri
   return {
     ...taken,
     confirms: original,
-    write: { ...original, version: record.version, state: undefined, alarms: [] },
+    write: { ...original, version: record.version, state: undefined, alarms: [], guard: undefined },
   };
 }
 

@@ -1,5 +1,6 @@
 import { describeThrown, detached, isDiscoveryError } from "@rollcall/core";
 import {
+  type ClaimRequest,
   defineStore,
   type KeysQuery,
   type RecordId,
@@ -19,6 +20,7 @@ import { originalOf } from "./identity/identity-record.js";
 import { forOneService } from "./identity/one-service.js";
 import type { LiveBytes, Starter } from "./live-bytes.js";
 import { LoadQueue } from "./load-queue.js";
+import { OpenCreations } from "./open-creations.js";
 import { Outage, patienceOf } from "./outage.js";
 import { repeatingStore } from "./repeating-store.js";
 import type { Writer } from "./writer.js";
@@ -52,6 +54,10 @@ export class StoreQueue {
   readonly #reads: LoadQueue<StoredRecord | null> | undefined;
   readonly #commits: Readonly<Record<"small" | "large", CommitQueue>>;
   readonly #outage: Outage;
+  /** Each guard stands in as its own guard, so that a missing one is not created. */
+  readonly #creations = new OpenCreations((guards) =>
+    this.store.claim(guards, { ...this.#request, guardOf: (id) => id }),
+  );
   readonly #listings: Promise<unknown>[] = [];
   readonly #warnedAt = new Map<string, number>();
   #hasWarned = false;
@@ -68,7 +74,8 @@ export class StoreQueue {
     const judge = this.#judge;
     this.#node = node;
     this.#request = { signal: this.#stopping.signal, logger };
-    const repeating = { clock, probed: originalOf(node.self.system), stopped: this.stopped };
+    const onRepeated = (writes: readonly RecordWrite[]) => void this.#creations.sent(writes);
+    const repeating = { clock, onRepeated, probed: originalOf(node.self.system), stopped: this.stopped };
     const repeated = repeatingStore(guarded(store, node), repeating);
     const shared = store === node.backend?.store ? node.backend.sharedStore : undefined;
     this.store = new IdentifiedStore(
@@ -77,8 +84,10 @@ export class StoreQueue {
       hooks,
     );
     const { read } = this.store;
-    const claim = async (ids: readonly RecordId[], maxBytes: number) => {
-      const records = await this.ask((store, request) => store.claim(ids, { ...request, maxBytes }));
+    const claim = async (ids: readonly RecordId[], maxBytes: number, guardOf?: ClaimRequest["guardOf"]) => {
+      const fencing = guardOf && this.#creations.fence(ids);
+      if (fencing !== undefined) await this.ask(() => fencing);
+      const records = await this.ask((store, request) => store.claim(ids, { ...request, maxBytes, guardOf }));
       this.#totals.loads += records.length;
       return records;
     };
@@ -105,8 +114,9 @@ export class StoreQueue {
     return this.#stopping.signal;
   }
 
-  claim(id: RecordId, starter?: Starter): Promise<StoredRecord> {
-    return this.#claims.load(id, starter);
+  /** @param guard with it, a missing record may stay missing until its first write */
+  claim(id: RecordId, starter?: Starter, guard?: RecordId): Promise<StoredRecord> {
+    return this.#claims.load(id, starter, guard);
   }
 
   /** Changes nothing. Undefined if the store cannot do that. */
@@ -225,7 +235,11 @@ export class StoreQueue {
 
   async #commit(writes: readonly RecordWrite[], bytes: number): Promise<readonly WriteResult[]> {
     const begunAt = this.#node.clock.now();
+    const fencing = this.#creations.fence(writes.filter(({ isLast }) => isLast));
+    const onResponse = this.#creations.sent(writes);
+    if (fencing !== undefined) await this.ask(() => fencing);
     const results = await this.ask((store, request) => store.commit(writes, request));
+    onResponse?.();
     const totals = this.#totals;
     totals.commits++;
     totals.writes += writes.length;

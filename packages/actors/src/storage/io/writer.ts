@@ -19,6 +19,8 @@ export interface Writer {
   fenced?(): void;
   /** Whether its record has neither a state nor alarms, and no other node can have loaded it. */
   readonly ownsEmptyRecord?: boolean;
+  /** @internal Resolves when its permit is valid. */
+  owned?(): Promise<void>;
   /** About what the next write will cost; see {@link costOf}. */
   readonly nextCost?: number;
   /** The timeout of the call that has written last. */

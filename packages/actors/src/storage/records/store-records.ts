@@ -34,11 +34,12 @@ export class StoreRecords implements TypeRecords {
     const kept = this.#kept.get(shard)?.get(key);
     if (kept !== undefined) {
       this.#kept.get(shard)?.delete(key);
-      if (kept.permit.state() === "valid") return kept;
+      if (kept.permit.state() === "valid" && !(opener.needsRecord && kept.guard)) return kept;
       this.close(shard);
     }
     const id = this.#idOf(key);
-    const claim = (place: RecordId) => this.#queue.claim(place, opener);
+    const guard = opener.needsRecord ? undefined : this.#session.lockIdOf(this.#owner, shard);
+    const claim = (place: RecordId) => this.#queue.claim(place, opener, guard);
     const load = this.#isShared
       ? async () => await claimShared(id, await placeOf(this.#queue, id, "entity"), "entity", claim)
       : () => claim(id);

@@ -7,6 +7,8 @@ export type RecordChange = Pick<RecordWrite, "alarms" | "isLast" | "state">;
 /** An actor whose record is wanted. */
 export interface Opener extends Starter {
   readonly name: string;
+  /** Whether a missing record has to be created, because the writer knows no guards. */
+  readonly needsRecord?: boolean;
 }
 
 /** The records of one type: in a store, or in the memory of their slots. Keys are in their stored form. */

@@ -1,4 +1,4 @@
-import type { Store } from "@rollcall/core/store";
+import type { RecordId, Store } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../../definition/actor-runtime-context.js";
 import type { StoreExplanation } from "../../definition/actor-storage.js";
 import type { LiveBytes } from "../io/live-bytes.js";
@@ -7,10 +7,10 @@ import { AbsentTenures } from "./absent-tenures.js";
 import { StoreAgreement, type StoreAgreementContext } from "./identity/store-agreement.js";
 import { OtherTenures } from "./other-tenures.js";
 import type { Permit } from "./permit.js";
-import type { LockOwner } from "./slot-lock.js";
+import { keyOf, type LockOwner } from "./slot-lock.js";
 import { type InheritedLock, SlotLocks } from "./slot-locks.js";
 import { RENEW_MS, Tenure } from "./tenure.js";
-import { type EndedTerm, Records } from "./tenure-records.js";
+import { type EndedTerm, Records, type SlotRecord } from "./tenure-records.js";
 import type { Term } from "./term.js";
 
 /** A cluster that was seen in the store counts as running for this long, in milliseconds. */
@@ -59,6 +59,7 @@ export class StoreSession {
   readonly #absent: AbsentTenures;
   readonly #agreements = new Map<LockOwner, StoreAgreement>();
   readonly #context: StoreSessionContext;
+  readonly #slots: Records<SlotRecord>;
   readonly #suffix: string;
   readonly #hasAccessRecord: boolean;
   #warnedAt = -Infinity;
@@ -114,10 +115,10 @@ export class StoreSession {
         witnesses.begin();
       },
     });
-    const slots = Records.slots(requests, self.system);
+    this.#slots = Records.slots(requests, self.system);
     this.holds = new SlotLocks({
       node,
-      records: slots,
+      records: this.#slots,
       tenure: this.tenure,
       others: this.#others,
       types: () => this.tenants.size,
@@ -235,6 +236,11 @@ export class StoreSession {
     if (permit.isTrusted() || (await permit.settled())) return true;
     if (!permit.isOver || this.requests.stopped.aborted) throw new Error(permit.reason);
     return false;
+  }
+
+  /** @internal The record of the lock of a slot. Each later owner of the slot changes its version before it loads. */
+  lockIdOf(owner: LockOwner, slot: number): RecordId {
+    return this.#slots.idOf(keyOf(owner, slot));
   }
 
   /** @internal The writer of a record can send nothing any more. */

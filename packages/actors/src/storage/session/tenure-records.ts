@@ -79,18 +79,18 @@ export class Records<Content extends TenureRecord | SlotRecord> {
 
   /** A record is older than the store has confirmed. */
   wentBack(key: string): void {
-    this.#requests.store.wentBack(this.#idOf(key));
+    this.#requests.store.wentBack(this.idOf(key));
   }
 
   claim(keys: readonly string[]): Promise<readonly StoredRecord[]> {
-    return this.#requests.ask((store, request) => store.claim(keys.map(this.#idOf), request));
+    return this.#requests.ask((store, request) => store.claim(keys.map(this.idOf), request));
   }
 
   /** @returns for each change, whether it was applied */
   async commit(changes: readonly Change[]): Promise<boolean[]> {
     if (changes.length === 0) return [];
     const writes = changes.map(({ key, state, version }) => {
-      return { ...this.#idOf(key), version, state, alarms: [], shard: 0, isLast: state === null };
+      return { ...this.idOf(key), version, state, alarms: [], shard: 0, isLast: state === null };
     });
     const results: readonly WriteResult[] = await this.#requests.ask((store, request) => store.commit(writes, request));
     return results.map((result) => result === "ok");
@@ -98,7 +98,7 @@ export class Records<Content extends TenureRecord | SlotRecord> {
 
   /** Without `peek`, this fences the next commit of each record, whose writer then claims it again. */
   async read(keys: readonly string[]): Promise<readonly (string | null)[]> {
-    const ids = keys.map(this.#idOf);
+    const ids = keys.map(this.idOf);
     return await this.#requests.ask(async (store, request) => {
       if (store.peek !== undefined) return await store.peek(ids, request);
       const records = await store.claim(ids, request);
@@ -128,7 +128,8 @@ export class Records<Content extends TenureRecord | SlotRecord> {
     throw new Error(`${what}. Upgrade Rollcall on this node, or delete the record if it is damaged`);
   }
 
-  readonly #idOf = (key: string): RecordId => ({ collection: this.#collection, key });
+  /** @internal */
+  readonly idOf = (key: string): RecordId => ({ collection: this.#collection, key });
 }
 
 /** The id of the node whose tenure has a key. Its second store object adds a number. */

@@ -1,10 +1,10 @@
 import { DiscoveryError, sleep } from "@rollcall/core";
 import { backoffMs } from "@rollcall/core/internal";
 import type {
+  ClaimRequest,
   DueAlarm,
   DueQuery,
   KeysQuery,
-  LoadRequest,
   RecordId,
   RecordWrite,
   Store,
@@ -13,7 +13,9 @@ import type {
   WriteResult,
 } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../../../definition/actor-runtime-context.js";
+import { idOf, isInternal, nameOf } from "../record-names.js";
 import { anyCopy, copyOf, formatIdentity, newId, originalOf, parseIdentity } from "./identity-record.js";
+import { type NewRecord, NewRecords } from "./new-records.js";
 
 /** Attempts to write the identity while other nodes claim it, and the longest pause after the first. In milliseconds. */
 const ATTEMPTS = 10;
@@ -22,8 +24,8 @@ const RETRY_MS = 10;
 const FRESH_MS = 2_000;
 /** A failover holds up commits for at least so long, in milliseconds. */
 const FAILOVER_MS = 50;
-/** While checks fail, only so many writes wait for the next one. */
-const MAX_UNCHECKED = 500;
+/** While checks fail, only so many writes wait for the next one. With their guards, they fit into a request. */
+const MAX_UNCHECKED = 490;
 
 /** A record that had at least this version. */
 interface Mark extends RecordId {
@@ -42,7 +44,8 @@ export interface IdentityHooks {
   readonly onRefusal?: () => void;
 }
 
-const idOf = ({ collection, key }: RecordId): RecordId => ({ collection, key });
+const highest = (marks: readonly Mark[]): Mark =>
+  marks.reduce((one, other) => (other.version > one.version ? other : one));
 
 /**
  * One store, as long as it is the database that this node has found at first. Each claim includes a copy of the identity,
@@ -68,8 +71,9 @@ export class IdentifiedStore implements Store {
   readonly #node: Pick<ActorRuntimeContext, "clock" | "logger" | "random" | "self">;
   /** The copy that this node uses, and its version after the last claim. */
   #copy: Mark | undefined;
-  /** The last confirmed writes, for actors and for the tenure. */
-  #written: { actor?: Mark; own?: Mark } = {};
+  /** The last confirmed writes, for actors and for the tenure, and the last claim of an actor. */
+  #written: { actor?: Mark; own?: Mark; loaded?: Mark } = {};
+  readonly #created = new NewRecords();
   /** Of the writes of actors since the last renewal of the tenure: those that a failover may have followed. */
   #unchecked: Mark[] = [];
   #actorWrittenAt = -Infinity;
@@ -95,14 +99,22 @@ export class IdentifiedStore implements Store {
     this.read = (ids, request) => this.#withCopy(request, (copy) => read.call(store, [idOf(copy), ...ids], request));
   }
 
-  async claim(ids: readonly RecordId[], request?: LoadRequest): Promise<readonly StoredRecord[]> {
+  async claim(ids: readonly RecordId[], request?: ClaimRequest): Promise<readonly StoredRecord[]> {
     const { rollbacks } = this;
     return await this.#withCopy(request, async (copy) => {
-      const records = await this.#store.claim([idOf(copy), ...ids], request);
+      const { actor, loaded } = this.#written;
+      const newest = (actor && this.#created.get(actor)?.version) ?? 0;
+      const created = ids.map((id) => this.#created.get(id));
+      // Loads are frequent. Each update of one row would make the next one slower while a long transaction is open.
+      const peeked = ids.every(isInternal) ? undefined : idOf(copy);
+      const records = await this.#store.claim([idOf(copy), ...ids], { ...request, peeked });
       const { state, version } = records[0] as StoredRecord;
       if (rollbacks !== this.rollbacks || parseIdentity(state)?.id !== this.id) return records;
-      if (version <= copy.version) this.wentBack(copy);
+      if (peeked !== undefined && version === 0) this.#noteLoads(ids, records.slice(1), loaded, created);
+      else if (version <= copy.version) this.wentBack(copy);
       if (this.#copy?.key === copy.key && version > this.#copy.version) this.#copy = { ...copy, version };
+      // New records take their versions from one clock or counter. A clock can also step back without a loss.
+      if (records.some((record) => record.guard !== undefined && record.version < newest)) await this.compare(request);
       return records;
     });
   }
@@ -112,13 +124,16 @@ export class IdentifiedStore implements Store {
     const { rollbacks } = this;
     const isRenewal = writes[0]?.collection.endsWith("/$/tenures") === true;
     const unchecked = isRenewal ? [...this.#unchecked] : [];
+    const created = isRenewal ? this.#created.all : [];
+    this.#created.sending(writes);
     const results = await this.#watched(this.#store.commit(writes, request));
-    const write = writes[results.lastIndexOf("ok")];
+    const write = writes.findLast(({ guard, isLast }, at) => results[at] === "ok" && !(guard && isLast));
     if (results.includes("fenced")) this.#isSuspect = true;
     if (write === undefined || rollbacks !== this.rollbacks) return results;
     const { collection, key, version } = write;
     this.#note({ collection, key, version: version + 1 });
-    if (unchecked.length > 0) void this.#check(unchecked, request);
+    if (this.#store.read !== undefined) this.#created.written(writes, results);
+    if (unchecked.length + created.length > 0) void this.#check(unchecked, created, request);
     return results;
   }
 
@@ -158,14 +173,21 @@ export class IdentifiedStore implements Store {
     const { rollbacks } = this;
     const copy = this.#copy;
     if (copy === undefined || this.#store.read === undefined) return;
-    const all = [copy, ...further, ...Object.values(this.#written)];
-    const marks = [...new Map(all.map((mark) => [`${mark.collection} ${mark.key}`, mark])).values()];
+    const confirmed = [copy, ...further, ...Object.values(this.#written), ...this.#created.all.slice(-1)];
+    const created = confirmed.flatMap((mark) => this.#created.get(mark) ?? []);
+    const marks = [...Map.groupBy([...confirmed, ...created.map(({ guard }) => guard)], nameOf).values()].map(highest);
     const ids = [originalOf(this.#node.self.system), ...marks.map(idOf)];
     this.#isSuspect = false;
     const [original, ...records] = await this.#watched(this.#store.read(ids, request));
     this.#accept(original?.state ?? null);
+    const versions = new Map(marks.map((mark, at) => [nameOf(mark), records[at]?.version]));
+    const versionOf = (id: RecordId) => versions.get(nameOf(id));
     // Other records may have been removed in good order.
-    const lost = marks.find((mark, at) => (records[at]?.version ?? (at === 0 ? 0 : Infinity)) < mark.version);
+    const lost =
+      marks.find((mark, at) => (versionOf(mark) ?? (at === 0 ? 0 : Infinity)) < mark.version) ??
+      created.find(
+        (record) => versionOf(record) === undefined && this.#created.isLost(record, versionOf(record.guard)),
+      );
     if (lost !== undefined && rollbacks === this.rollbacks && this.#copy !== undefined) this.wentBack(lost);
   }
 
@@ -177,8 +199,7 @@ export class IdentifiedStore implements Store {
     this.rollbacks++;
     this.wentBackAt = this.#node.clock.now();
     this.#copy &&= { ...this.#copy, version: 0 };
-    this.#written = {};
-    this.#unchecked = [];
+    this.#forgetMarks();
     this.onDoubt(true);
   }
 
@@ -186,11 +207,37 @@ export class IdentifiedStore implements Store {
     return this.refusal === undefined && this.#node.clock.now() < this.#shownAt + FRESH_MS;
   }
 
+  #forgetMarks(): void {
+    this.#written = {};
+    this.#unchecked = [];
+    this.#created.forget();
+  }
+
+  /** For a claim that has left the copy unchanged. `loaded` and `created` are from before its request. */
+  #noteLoads(
+    ids: readonly RecordId[],
+    records: readonly StoredRecord[],
+    loaded: Mark | undefined,
+    created: readonly (NewRecord | undefined)[],
+  ): void {
+    const lost = records.findIndex(({ guard, version }, at) => {
+      const [id, record] = [ids[at] as RecordId, created[at]];
+      if (guard !== undefined) return record !== undefined && this.#created.isLost(record, guard.version);
+      return id.key === loaded?.key && id.collection === loaded.collection && version <= loaded.version;
+    });
+    const last = records.findLastIndex(({ guard }) => guard === undefined);
+    if (lost >= 0) this.wentBack(ids[lost] as RecordId);
+    else if (last >= 0)
+      this.#written.loaded = { ...(ids[last] as RecordId), version: (records[last] as StoredRecord).version };
+  }
+
   #note(mark: Mark): void {
     const now = this.#node.clock.now();
     this.#shownAt = now;
     if (mark.collection.includes("/$/")) {
       this.#written.own = mark;
+      // Otherwise each check would read that state, however large it is.
+      delete this.#written.loaded;
       return;
     }
     this.#written.actor = mark;
@@ -200,10 +247,15 @@ export class IdentifiedStore implements Store {
   }
 
   /** A loss that includes a renewal fences the next one. This finds the loss of writes between two renewals. */
-  async #check(marks: readonly Mark[], request: StoreRequest | undefined): Promise<void> {
+  async #check(
+    marks: readonly Mark[],
+    created: readonly NewRecord[],
+    request: StoreRequest | undefined,
+  ): Promise<void> {
     try {
       await this.compare(request, ...marks);
       this.#unchecked = this.#unchecked.filter((mark) => !marks.includes(mark));
+      this.#created.forget(created);
     } catch {
       // The marks stay for the next renewal. The next load compares, too, and reports the error.
     }
@@ -273,8 +325,7 @@ export class IdentifiedStore implements Store {
     if (found !== undefined && found !== this.id && (this.id === undefined || this.isAwaited(found))) {
       this.id = found;
       this.#copy = undefined;
-      this.#written = {};
-      this.#unchecked = [];
+      this.#forgetMarks();
     }
     const wasRefused = this.refusal !== undefined;
     if (found === undefined || found !== this.id) {
