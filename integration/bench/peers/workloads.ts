@@ -32,7 +32,7 @@ export const WORKLOADS: readonly Workload[] = [
     rate: callers(64, runningKey),
   },
   { name: "new", title: "new keys, 64 callers", least: 1, rate: callers(64, newKey) },
-  { name: "first", title: "new keys, one caller", least: 0.4, rate: callers(1, newKey) },
+  { name: "first", title: "new keys, one caller", least: 0.45, rate: callers(1, newKey) },
 ];
 
 /** The rate of one caller alone, and while another one keeps writing the key `large`. */

@@ -1,0 +1,69 @@
+/** One node with default settings and a type for each kind of content, in a child process. */
+import type { ClusterSystem } from "@rollcall/cluster";
+import { DistributedActor, type DurableStorage } from "@rollcall/cluster/actors";
+import { type EntityRefs, entities } from "@rollcall/entities";
+import { postgresStore } from "@rollcall/postgres";
+import { startNode } from "./documents.ts";
+
+export { heapBytes } from "../lib/heap.ts";
+
+const CALLERS = 256;
+const WITHOUT_STORE = ["session", "limiter"];
+const CONTENTS: Record<string, (storage: DurableStorage, at: number) => unknown> = {
+  missing: (storage) => storage.get("count"),
+  number: (storage, at) => storage.set("count", at),
+  list: (storage) => storage.list("notices").append("New terms"),
+  alarm: (storage) => storage.setAlarm("expire", Date.now() + 86_400_000),
+  japanese: (storage, at) => storage.set("text", `${"利用規約。".repeat(100)}${at}`),
+  objects: (storage, at) =>
+    storage.set(
+      "items",
+      Array.from({ length: 20 }, (_, id) => ({ id, tags: [at] })),
+    ),
+};
+
+class InField extends DistributedActor.with("visit") {
+  last = 0;
+
+  visit(_type: string, at: number): void {
+    this.last = at;
+  }
+}
+
+class Stored extends InField {
+  override visit(type: string, at: number): void {
+    CONTENTS[type]?.(this.context.storage, at);
+  }
+
+  onAlarm(): void {}
+}
+
+let system: ClusterSystem;
+const hosted = new Map<string, EntityRefs<InField>>();
+let next = 0;
+
+/** @returns the types */
+export async function start(url: string, tablePrefix: string): Promise<Record<"stored" | "all", string[]>> {
+  system = await startNode();
+  const [store, stored] = [postgresStore({ url, tablePrefix }), Object.keys(CONTENTS)];
+  for (const type of stored) hosted.set(type, entities(system).host(type, { actor: Stored, store }));
+  for (const type of WITHOUT_STORE) hosted.set(type, entities(system).host(type, { actor: InField }));
+  await system.cluster.joined();
+  return { stored, all: [...hosted.keys()] };
+}
+
+/** Calls so many new keys. The types take turns. */
+export async function visit(types: readonly string[], keys: number): Promise<void> {
+  const end = next + keys;
+  const caller = async () => {
+    while (next < end) {
+      const type = types[next % types.length] as string;
+      await hosted.get(type)?.get(`user-${next}`).visit(type, next++);
+    }
+  };
+  await Promise.all(Array.from({ length: CALLERS }, caller));
+}
+
+export function countedBytes(): number {
+  return system.cluster.explain().actors?.storage?.live?.bytes ?? 0;
+}
