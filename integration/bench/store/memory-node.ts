@@ -1,9 +1,9 @@
-/** One node with default settings and a type for each kind of content, in a child process. */
+/** One node with the default limits of memory and a type for each kind of content, in a child process. */
 import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor, type DurableStorage } from "@rollcall/cluster/actors";
 import { type EntityRefs, entities } from "@rollcall/entities";
 import { postgresStore } from "@rollcall/postgres";
-import { startNode } from "./documents.ts";
+import { startNode } from "../lib/start-node.ts";
 
 export { heapBytes } from "../lib/heap.ts";
 
@@ -44,7 +44,11 @@ let next = 0;
 
 /** @returns the types */
 export async function start(url: string, tablePrefix: string): Promise<Record<"stored" | "all", string[]>> {
-  system = await startNode();
+  system = await startNode([], (settings) => {
+    settings.leadership.minimumMembers = 1;
+    // The verdicts rest on memory, also on a busy machine.
+    settings.actors.callTimeoutMs = 60_000;
+  });
   const [store, stored] = [postgresStore({ url, tablePrefix }), Object.keys(CONTENTS)];
   for (const type of stored) hosted.set(type, entities(system).host(type, { actor: Stored, store }));
   for (const type of WITHOUT_STORE) hosted.set(type, entities(system).host(type, { actor: InField }));

@@ -9,7 +9,7 @@ const SMALL_HEAP = ["--max-old-space-size=256", "--max-semi-space-size=4"];
 /** Leaves 100 MB for the shards of further types. */
 const MOST_MB = 156;
 const SAMPLE = 4_000;
-const STEP = 50_000;
+const STEP = 10_000;
 
 /** Compares what `maxLiveBytes` counts for an entity with the growth of the heap. */
 export async function measureFootprints(url: string): Promise<void> {
@@ -30,7 +30,7 @@ export async function measureFootprints(url: string): Promise<void> {
   table.print();
 }
 
-/** Calls each of many keys once, with default settings and a small heap. */
+/** Calls each of many keys once, with the default limits and a small heap. */
 export async function measureScan(url: string, keys: number): Promise<void> {
   await using processes = new Processes();
   const { call } = processes.fork<typeof Node>(NODE, { flags: ["--expose-gc", ...SMALL_HEAP] });
@@ -39,6 +39,6 @@ export async function measureScan(url: string, keys: number): Promise<void> {
   verdicts.report(`heap with ${all.length} unused types`, await heapMb(), " MB");
   for (let done = STEP; done <= keys; done += STEP) {
     await call.visit(all, STEP);
-    if (done % (keys / 4) === 0) verdicts.atMost(`heap after ${done} keys`, await heapMb(), MOST_MB, " MB");
+    if (done % (keys / 10) === 0) verdicts.atMost(`heap after ${done} keys`, await heapMb(), MOST_MB, " MB");
   }
 }
