@@ -2,7 +2,7 @@ import { isDiscoveryError } from "@rollcall/core";
 import { blameOf, isInterruption } from "@rollcall/core/internal";
 import type { RecordId } from "@rollcall/core/store";
 import { WrongStore } from "./identity/identified-store.js";
-import { nameOf } from "./record-names.js";
+import { nameOf } from "./identity/record-names.js";
 
 /** Limits of one request. A single state can be larger, and a load has one more entry for the identity of the store. */
 export const BATCH_ENTRIES = 999;

@@ -1,8 +1,8 @@
 import type { Clock, Timer } from "@rollcall/core";
 import type { ClaimRequest, RecordId, StoredRecord } from "@rollcall/core/store";
 import { BATCH_BYTES, BATCH_ENTRIES, isTimeout, type Judge } from "./failed-requests.js";
+import { nameOf } from "./identity/record-names.js";
 import type { Demand, LiveBytes, Starter } from "./live-bytes.js";
-import { nameOf } from "./record-names.js";
 
 /** The sizes of states are unknown before they are loaded, so a collection begins with so many, and follows its sizes. */
 const FIRST_LOADS = 32;

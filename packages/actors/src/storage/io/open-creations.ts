@@ -1,5 +1,5 @@
 import { isCreation, type RecordGuard, type RecordId, type RecordWrite } from "@rollcall/core/store";
-import { idOf, nameOf } from "./record-names.js";
+import { idOf, nameOf } from "./identity/record-names.js";
 
 /** Beyond so many commits without a response, the oldest are fenced, so that they can be forgotten. */
 const MAX_OPEN = 64;

@@ -1,8 +1,8 @@
 import { type Clock, DiscoveryError, sleep } from "@rollcall/core";
 import type { RecordId, RecordWrite, Store, WriteResult } from "@rollcall/core/store";
 import { isTimeout } from "./failed-requests.js";
+import { isInternal } from "./identity/record-names.js";
 import { LostRequests } from "./lost-requests.js";
-import { isInternal } from "./record-names.js";
 
 /** How long the response to a commit may take after its repetition was fenced, in milliseconds. */
 const FIRST_RESPONSE_MS = 500;

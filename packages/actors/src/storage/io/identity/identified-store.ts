@@ -13,9 +13,9 @@ import type {
   WriteResult,
 } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../../../definition/actor-runtime-context.js";
-import { idOf, isInternal, nameOf } from "../record-names.js";
 import { anyCopy, copyOf, formatIdentity, newId, originalOf, parseIdentity } from "./identity-record.js";
 import { type NewRecord, NewRecords } from "./new-records.js";
+import { idOf, isInternal, nameOf } from "./record-names.js";
 
 /** Attempts to write the identity while other nodes claim it, and the longest pause after the first. In milliseconds. */
 const ATTEMPTS = 10;

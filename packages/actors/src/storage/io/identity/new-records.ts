@@ -1,5 +1,5 @@
 import { isCreation, type RecordGuard, type RecordId, type RecordWrite, type WriteResult } from "@rollcall/core/store";
-import { idOf, nameOf } from "../record-names.js";
+import { idOf, nameOf } from "./record-names.js";
 
 /** While checks fail, only so many records wait for the next one. */
 const MAX_RECORDS = 50_000;
