@@ -56,7 +56,10 @@ describe("a key that never had a value", () => {
 describe("a first write that arrives late", () => {
   it.each(["the same node", "the next owner"])("is fenced after %s has found the key missing", async (reader) => {
     await using world = new DelayingWorld();
-    const box = (await world.add()).boxes.get("a");
+    const { boxes } = await world.add();
+    const box = boxes.get("a");
+    // Without a running entity, the tenure would end, and the node would lock the shard anew.
+    await world.outcome(boxes.get("other").add(0));
     world.faults = Array(1_000).fill("reset");
     expect(await world.outcome(box.add())).toBe("NOT_CONFIRMED");
     await (reader === "the next owner" ? world.add() : world.clock.advance(2_000));
