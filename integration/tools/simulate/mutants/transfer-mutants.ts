@@ -26,7 +26,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: TRANSFER_RULES.callOnce,
     fault: "a call does not wait for the index of the receipts",
     file: `${STORAGE}/once/receipts.ts`,
-    edits: [["this.#index.then(take, refuse)", "(this.#index.catch(() => {}), take())"]],
+    edits: [["this.#loading.then(take, refuse)", "(this.#loading.catch(() => {}), take())"]],
   },
   {
     invariant: TRANSFER_RULES.inOrder,
@@ -84,8 +84,8 @@ const FAULTS: readonly Mutant[] = [
     file: `${STORAGE}/lists/pager.ts`,
     edits: [
       [
-        "await pages.write(gate.id.key, list, () => gate.owned());",
-        "pages.write(gate.id.key, list, () => gate.owned()).catch(() => {});",
+        "await this.#writer.write(list);",
+        "(await gate.durable(), this.#writer.write(list).catch(() => {}), { bytes: 0, count: list.full.length });",
       ],
     ],
   },
@@ -98,14 +98,14 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: TRANSFER_RULES.noOrphan,
     fault: "a page is written before the commit of its entries",
-    file: `${STORAGE}/lists/pager.ts`,
-    edits: [["await gate.durable();\n    await pages.write", "await pages.write"]],
+    file: `${STORAGE}/lists/page-writer.ts`,
+    edits: [["await (sent > 0 ? this.#sent?.durable : this.#gate.durable());", ""]],
   },
   {
     invariant: TRANSFER_RULES.noOrphan,
     fault: "an instance that was replaced writes a page",
-    file: `${STORAGE}/lists/pages.ts`,
-    edits: [["await confirm();\n    await this.#commit(claimed", "await this.#commit(claimed"]],
+    file: `${STORAGE}/lists/page-writer.ts`,
+    edits: [["await this.#gate.owned();", ""]],
   },
   {
     invariant: TRANSFER_RULES.noOrphan,

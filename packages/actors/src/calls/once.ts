@@ -1,5 +1,5 @@
 /** How calls that count once travel. Storage decides whether their methods run. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { ActorError, isActorError, notBegun, Refusal } from "../actor-error.js";
 import { titleOf } from "../actor-title.js";
 import type { CallOptions } from "../definition/reference.js";
@@ -36,11 +36,7 @@ export function onceOf(
   return { key: digest(JSON.stringify(idempotencyKey), 16), call: digest(call, 8) };
 }
 
-const digest = (text: string, length: number) =>
-  createHash("sha256")
-    .update(text)
-    .digest()
-    .toString("base64url", 0, length * 0.75);
+const digest = (text: string, length: number) => hash("sha256", text, "base64url").slice(0, length);
 
 /** Ignores the order of fields, fields that are undefined, and the node that a reference names. Receipts rest on it. */
 function canonical(stored: Stored | undefined): string {

@@ -88,9 +88,8 @@ export interface ListsAndSends {
    * committed with the current call, and is delivered afterwards. The send takes effect once, after this actor's
    * earlier sends to the same receiver. If the receiver rejects it, the node calls this actor's `onSendFailed`.
    *
-   * The returned methods throw `NOT_SENDABLE` if an argument cannot be sent. They throw `TOO_LARGE` if the undelivered
-   * sends to one receiver would exceed `maxStorageBytes`, or if the undelivered sends to all receivers would exceed
-   * four times that limit.
+   * The returned methods throw `NOT_SENDABLE` if an argument cannot be sent. They throw `TOO_LARGE` if the arguments
+   * exceed `maxStorageBytes`, if one commit would have 8 MiB more than that, or if a million earlier sends wait.
    */
   send<Ref extends AnyActorRef>(receiver: Ref): Sender<Ref>;
 }

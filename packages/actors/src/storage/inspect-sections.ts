@@ -1,8 +1,11 @@
+import { titleOf } from "../actor-title.js";
 import type { SectionsInspection } from "../definition/actor-storage.js";
+import { addressOf, backlogOf, isBacklog } from "./gate/backlog-names.js";
 import { Contents } from "./gate/contents.js";
 import type { Channel, ListHead } from "./gate/section-forms.js";
 import { Sections } from "./gate/sections.js";
 import type { StoredState } from "./gate/stored-state.js";
+import { lengthOfBacklog } from "./sends/send-places.js";
 import { pendingSends } from "./sends/stuck-sends.js";
 import type { TypeStorage } from "./type-storage.js";
 
@@ -20,9 +23,12 @@ export function inspectSections(
   const sections = from instanceof Contents ? from.sections : Sections.of(from);
   if (sections === undefined) return {};
   const { receipts } = sections;
-  const lists = sections.listNames.sort().map((name) => {
+  // The other backlogs count as part of their channels.
+  const backlogs = sections.backlogs.filter((address) => !sections.sends.sealedOf(address)).slice(0, MAX_RECEIVERS);
+  const lists = [...sections.listNames.sort(), ...backlogs.map(backlogOf)].map((name) => {
     const { end, firstPage, nextPage, start } = sections.lists.now.get(name) as ListHead;
-    return { name, length: end - start, pages: nextPage - firstPage };
+    const title = isBacklog(name) ? `sends to ${titleOf(addressOf(name))}` : name;
+    return { name: title, length: end - start, pages: nextPage - firstPage };
   });
   const rejected = Map.groupBy(
     Array.from(sections.rejected.now, ([id, send]) => ({ ...send, id })),
@@ -31,7 +37,7 @@ export function inspectSections(
   const sends = [
     ...Array.from(sections.sends.sealed, ([to, channel]) => ({
       id: idOfHead(channel),
-      ...pendingSends(to, channel.queue, false),
+      ...pendingSends(to, channel.queue, false, lengthOfBacklog(sections, to)),
     })),
     ...Array.from(rejected, ([to, queue]) => ({ id: queue[0]?.id as string, ...pendingSends(to, queue, true) })),
   ]

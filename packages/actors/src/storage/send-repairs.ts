@@ -110,5 +110,11 @@ function read(actor: string, record: StoredRecord) {
 
 function format({ attempts, migrations, values }: StoredState, sections: Sections): string {
   const ofAlarms = attempts === undefined ? "" : `,"attempts":${JSON.stringify(attempts)}`;
-  return formatState(migrations, JSON.stringify(values).slice(1, -1), ofAlarms, sections.format());
+  return formatState(
+    migrations,
+    JSON.stringify(values).slice(1, -1),
+    ofAlarms,
+    sections.format(),
+    sections.hasBacklogs,
+  );
 }

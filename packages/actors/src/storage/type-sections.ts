@@ -17,7 +17,9 @@ import type { StorageRules } from "./instance/storage-handle.js";
 import type { SectionRules } from "./instance/upkeep.js";
 import type { StoreQueue } from "./io/store-queue.js";
 import { Pages } from "./lists/pages.js";
+import { BucketCache } from "./once/bucket-cache.js";
 import { MAX_RECEIPTS } from "./once/receipts.js";
+import { MailboxShares } from "./sends/mailbox-shares.js";
 import { StuckSends } from "./sends/stuck-sends.js";
 
 /** Default of `receiptLifetimeMs`. */
@@ -42,6 +44,8 @@ export class TypeSections implements SectionRules {
   readonly retrySends: boolean;
   readonly random: Random;
   readonly pages: Pages;
+  readonly buckets: BucketCache;
+  readonly mailboxes: MailboxShares;
   readonly stuck: StuckSends;
   readonly #group: HostedGroup;
   readonly #shared: Shared;
@@ -60,6 +64,8 @@ export class TypeSections implements SectionRules {
     this.random = group.services.node.random;
     // An actor without a store is refused before it gets here.
     this.pages = new Pages(shared.queue as StoreQueue, collection);
+    this.buckets = BucketCache.of(group.services);
+    this.mailboxes = new MailboxShares(group.services.node.settings.mailboxSize);
     this.stuck = new StuckSends(shared.clock, (sender, { isRejected, ...sends }) => {
       if (!isRejected) this.warn(sender, "a send cannot be delivered, and is tried again", sends);
     });
@@ -84,11 +90,14 @@ export class TypeSections implements SectionRules {
 
   requireFormat(actor: string, sections: Sections | undefined): void {
     if (sections !== undefined && (sections.hasDraft || !sections.isEmpty)) return;
-    const { protocol, services, type } = this.#group;
-    const { member, minorVersion } = services.node;
-    const old = [...protocol.hosts(type.name)].find((nodeId) => lacks(minorVersion(nodeId), "sections"));
+    const { member } = this.#group.services.node;
+    const old = this.#hostWithout("sections");
     if (old !== undefined)
       throw new Refusal("INVALID_OPTION", needsUpgrade(member(old)?.node.address ?? old), { actor });
+  }
+
+  allowsBacklogs(): boolean {
+    return this.#hostWithout("backlogs") === undefined;
   }
 
   targetOf(receiver: string): Target {
@@ -140,6 +149,11 @@ export class TypeSections implements SectionRules {
       ...near("values", this.maxBytes, this.#shared.largest.entries),
       ...near("receipts", MAX_RECEIPTS, this.#manyReceipts),
     ];
+  }
+
+  #hostWithout(feature: "backlogs" | "sections"): string | undefined {
+    const { protocol, services, type } = this.#group;
+    return [...protocol.hosts(type.name)].find((nodeId) => lacks(services.node.minorVersion(nodeId), feature));
   }
 
   #about(actor: string): Pick<StuckSend, "key" | "type"> {

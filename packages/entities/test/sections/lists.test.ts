@@ -1,7 +1,8 @@
 import type { DurableStorage } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
+import type { RecordId } from "@rollcall/core/store";
 import { describe, expect, it } from "vitest";
-import { addMany, type Script, type StoredNode, StoredWorld } from "../support/stored-world.js";
+import { addMany, type Script, type StoredNode, StoredWorld, storeOf } from "../support/stored-world.js";
 
 const numbers = (from: number, to: number) => Array.from({ length: to - from }, (_, at) => from + at);
 const fill =
@@ -63,7 +64,7 @@ describe("a list", () => {
     expect([await world.pages(), world.recordOf("a")]).toMatchObject([[], { state: null, alarms: [] }]);
   });
 
-  it("writes less than 12 kB for an entry of 1 kB, and starts from a small record", async () => {
+  it("writes less than 5 kB for an entry of 1 kB, and starts from a small record", async () => {
     await using world = new StoredWorld();
     const { boxes } = await world.add();
     const append = () => world.call(boxes.get("a"), (storage) => storage.list("log").append("x".repeat(1_000)));
@@ -74,7 +75,7 @@ describe("a list", () => {
       bytes += state?.length ?? 0;
     };
     for (let at = 0; at < 200; at++) await world.outcome(append());
-    expect(bytes / 200).toBeLessThan(12_000);
+    expect(bytes / 200).toBeLessThan(5_000);
     await world.clock.advance(100);
     await world.outcome(boxes.restart("a"));
     expect(world.recordOf("a")?.state?.length).toBeLessThan(13_000);
@@ -82,6 +83,32 @@ describe("a list", () => {
       lists: [{ name: "log", length: 1_100 }],
       alarms: [],
     });
+  });
+
+  it("needs hardly any request for the pages of a busy writer, and deletes those that it has only claimed", async () => {
+    await using world = new StoredWorld();
+    const claimed: RecordId[] = [];
+    let claims = 0;
+    world.wrap = (store) => ({
+      ...store,
+      claim(ids, request) {
+        const pages = ids.filter(({ collection }) => collection.endsWith("~pages"));
+        claimed.push(...pages);
+        claims += Math.sign(pages.length);
+        return store.claim(ids, request);
+      },
+    });
+    const node = await world.add();
+    const append = () => world.call(node.boxes.get("a"), (storage) => storage.list("log").append("x".repeat(1_000)));
+    await world.outcome(numbers(0, 200).reduce((last) => last.then(append), Promise.resolve(0)));
+    expect(storeOf(node).commits + claims).toBeLessThan(215);
+    // This makes a claim of the owner invalid.
+    await world.outcome(world.store.connect().claim(claimed.slice(-1)));
+    for (let at = 0; at < 60; at++) await world.outcome(append());
+    expect(await world.run(node.boxes.get("a"), all)).toHaveLength(260);
+    expect(world.logged.filter(({ message }) => /pages/.test(`${message}`))).toEqual([]);
+    await world.outcome(node.boxes.erase("a"));
+    expect(claimed.filter((id) => world.store.read(id) !== undefined)).toEqual([]);
   });
 
   it("takes a burst that is larger than its record may be", async () => {

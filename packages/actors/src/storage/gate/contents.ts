@@ -216,6 +216,7 @@ export class Contents {
   /** What was sealed since the last call. */
   takeChanges(): Pick<RecordWrite, "alarms" | "state"> {
     if (this.isDeferred || !(this.#areValuesChanged || this.#changedAlarms)) return { state: undefined, alarms: [] };
+    if (this.#areValuesChanged) this.sections?.writer?.beforeWrite();
     const sealed = this.#alarms.sealed;
     const attempts = this.#attempts();
     const state = this.#areValuesChanged || attempts !== this.#storedAttempts ? this.#state(attempts) : undefined;
@@ -242,6 +243,6 @@ export class Contents {
       values += `${values === "" ? "" : ","}${JSON.stringify(name)}:${value.json ?? JSON.stringify(value.stored)}`;
       value.json = undefined;
     }
-    return formatState(this.migrations, values, attempts, this.sections?.format());
+    return formatState(this.migrations, values, attempts, this.sections?.format(), this.sections?.hasBacklogs);
   }
 }

@@ -1,4 +1,4 @@
-/** What a state of format 2 has besides values; see docs/reference/stored-form.md. All of it is replaced, never changed. */
+/** What a state of format 2 or 3 has besides values; see docs/reference/stored-form.md. All of it is replaced, never changed. */
 import type { CallContext } from "../../interception/call-context.js";
 import type { Attempts } from "../../retries/retry-policy.js";
 import type { Stored } from "../../values/stored-values.js";
@@ -49,6 +49,11 @@ export interface Send {
   readonly attempts?: (Attempts & { readonly timedOutAt?: string | undefined }) | undefined;
 }
 
+/** An entry of a backlog. In the backlog of a type, `key` is the end of the receiver's name. */
+export interface WaitingSend extends Send {
+  readonly key?: string;
+}
+
 /** The sends to one receiver. The first of the queue has the number `done + 1`. */
 export interface Channel {
   readonly id: string;
@@ -94,6 +99,7 @@ const fields =
 export const isAttempts: Check = (value) =>
   value === undefined || fields({ failures: whole, interruptions: whole, nextAt: whole })(value);
 const SEND = { method: text, args: list, at: whole, attempts: isAttempts };
+export const isSend: Check = fields(SEND);
 const POSITIONS = { start: whole, paged: whole, end: whole, firstPage: whole, nextPage: whole, swept: whole };
 const replaced: Check = (value = []) => listOf(fields({ 0: whole }))(value);
 const isHead = fields({ generation: text, replaced, ...POSITIONS, full: listOf(list), tail: list, tailBytes: whole });
@@ -104,7 +110,7 @@ export const FORMS = {
   lists: (value) => isHead(value) && isComplete(value as ListHead),
   dead: fields({ generation: text, from: whole, to: whole }),
   periods: fields({ since: whole, lastAt: whole, receipts: whole, results: whole }),
-  sends: fields({ id: text, done: whole, queue: listOf(fields(SEND)) }),
+  sends: fields({ id: text, done: whole, queue: listOf(isSend) }),
   rejected: fields({ ...SEND, to: text, error: list }),
   closing: text,
   received: fields({ last: whole, rejected: fields({}) }),

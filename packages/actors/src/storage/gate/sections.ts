@@ -1,4 +1,5 @@
 import type { RecordWrite, StoredAlarm } from "@rollcall/core/store";
+import { addressOf, isBacklog } from "./backlog-names.js";
 import { DraftMap } from "./draft-map.js";
 import {
   type Channel,
@@ -16,8 +17,13 @@ export const RESERVED = "\uffff";
 /** Starts an actor that has sends to deliver, pages to delete or receipts to forget. */
 export const UPKEEP_ALARM: string = `${RESERVED}upkeep`;
 export const RECEIPTS = `${RESERVED}receipts`;
-/** The memory that the index of the receipts takes for each one. */
-const RECEIPT_BYTES = 64;
+
+/** A single U+FFFF would make V8 keep the state, and each request that contains it, with two bytes for each character. */
+function formatName(name: string): string {
+  if (name === RECEIPTS) return '"\\uffffreceipts"';
+  const json = JSON.stringify(name);
+  return name.startsWith(RESERVED) ? Buffer.from(json.replace(RESERVED, "\\uffff")).toString() : json;
+}
 
 /** One member of a state. Its size is measured with each commit, and estimated between two. */
 class Section<Value> extends DraftMap<Value> {
@@ -67,7 +73,11 @@ class Section<Value> extends DraftMap<Value> {
   /** The sealed members as JSON, after a comma. Empty if there are none. */
   format(): string {
     const { sealed } = this;
-    const json = sealed.size === 0 ? "" : `,"${this.#name}":${JSON.stringify(Object.fromEntries(sealed))}`;
+    this.#sealedBytes = 0;
+    if (sealed.size === 0) return "";
+    let members = "";
+    for (const [name, value] of sealed) members += `${members && ","}${formatName(name)}:${JSON.stringify(value)}`;
+    const json = `,"${this.#name}":{${members}}`;
     this.#sealedBytes = Buffer.byteLength(json);
     return json;
   }
@@ -93,13 +103,17 @@ export class Sections {
   /** By channel. */
   readonly received = new Section<Cursor>("received");
   readonly #all = [this.lists, this.dead, this.periods, this.sends, this.rejected, this.closing, this.received];
+  /** The memory that the index of the receipts takes. */
+  indexBytes = 0;
+  /** Can amend the sections at the last moment before a commit takes them. */
+  writer: { beforeWrite(): void } | undefined;
   #wakeAt: number | undefined;
   #storedAt: number | undefined;
 
   /** Undefined for a state without sections. @throws Error if they are damaged */
   static of(state: StoredState, alarms: readonly StoredAlarm[] = []): Sections | undefined {
     const at = alarms.find(({ name }) => name === UPKEEP_ALARM)?.at;
-    if (state.format !== SECTIONS_FORMAT && at === undefined) return undefined;
+    if ((state.format ?? 0) < SECTIONS_FORMAT && at === undefined) return undefined;
     const sections = new Sections();
     for (const section of sections.#all) section.read(state);
     sections.#wakeAt = sections.#storedAt = at;
@@ -120,7 +134,7 @@ export class Sections {
   }
 
   get heldBytes(): number {
-    return this.bytes + this.receipts * RECEIPT_BYTES;
+    return this.bytes + this.indexBytes;
   }
 
   get receipts(): number {
@@ -133,8 +147,18 @@ export class Sections {
     return [...this.lists.now.keys()].filter((name) => !name.startsWith(RESERVED));
   }
 
+  /** The addresses of the sealed backlogs. */
+  get backlogs(): string[] {
+    return [...this.lists.sealed.keys()].filter(isBacklog).map(addressOf);
+  }
+
+  get hasBacklogs(): boolean {
+    for (const name of this.lists.now.keys()) if (isBacklog(name) && this.lists.sealedOf(name)) return true;
+    return false;
+  }
+
   get hasSends(): boolean {
-    return this.sends.sealed.size + this.rejected.now.size + this.closing.now.size > 0;
+    return this.sends.sealed.size + this.rejected.now.size + this.closing.now.size > 0 || this.hasBacklogs;
   }
 
   get hasGarbage(): boolean {

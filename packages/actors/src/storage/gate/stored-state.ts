@@ -5,6 +5,8 @@ import type { Stored } from "../../values/stored-values.js";
 const FORMAT = 1;
 /** Only for states with lists, receipts or sends, which earlier releases would drop. They refuse this format instead. */
 export const SECTIONS_FORMAT = 2;
+/** Only for states with a backlog of sends, which the nodes of format 2 would overtake and never deliver. */
+export const BACKLOG_FORMAT = 3;
 
 /** An alarm. Setting it again creates another object. */
 export interface SetAlarm {
@@ -42,11 +44,11 @@ export function parseState(state: string): StoredState {
     throw new Error("it is not valid JSON");
   }
   const { format, migrations, values } = parsed;
-  if (typeof format === "number" && format > SECTIONS_FORMAT) {
+  if (typeof format === "number" && format > BACKLOG_FORMAT) {
     throw new LaterState(`it has the format ${format} of a later release. Upgrade Rollcall on this node`);
   }
   const isObject = typeof values === "object" && values !== null && !Array.isArray(values);
-  const isKnown = format === FORMAT || format === SECTIONS_FORMAT;
+  const isKnown = format === FORMAT || format === SECTIONS_FORMAT || format === BACKLOG_FORMAT;
   if (!isKnown || !isObject || !Number.isSafeInteger(migrations) || (migrations as number) < 0) {
     throw new Error('it is not of the form {"format":1,"migrations":0,"values":{…}}');
   }
@@ -54,8 +56,14 @@ export function parseState(state: string): StoredState {
 }
 
 /** @param values the members of the object, as JSON. @param attempts from {@link formatAttempts} */
-export function formatState(migrations: number, values: string, attempts: string, sections = ""): string {
-  const format = sections === "" ? FORMAT : SECTIONS_FORMAT;
+export function formatState(
+  migrations: number,
+  values: string,
+  attempts: string,
+  sections = "",
+  hasBacklogs = false,
+): string {
+  const format = sections === "" ? FORMAT : hasBacklogs ? BACKLOG_FORMAT : SECTIONS_FORMAT;
   return `{"format":${format},"migrations":${migrations},"values":{${values}}${attempts}${sections}}`;
 }
 

@@ -7,6 +7,7 @@ import type { Sections } from "../gate/sections.js";
 import { SWEEP_MS } from "../lists/list-head.js";
 import { Pager } from "../lists/pager.js";
 import { type ReceiptRules, Receipts } from "../once/receipts.js";
+import { Backlogs } from "../sends/backlogs.js";
 import { ChannelDelivery, channelClosing, type SendRules } from "../sends/channel-delivery.js";
 import { Compensation } from "../sends/compensation.js";
 import { Receiver, type ReceiverRules } from "../sends/receiver.js";
@@ -36,6 +37,7 @@ export class Upkeep {
   readonly #pager: Pager;
   readonly #receipts: Receipts;
   #receiver: Receiver | undefined;
+  #backlogs: Backlogs | undefined;
   #areSendsChanged = false;
   #sendsChangedAt = 0;
 
@@ -52,8 +54,9 @@ export class Upkeep {
     this.#sections = gate.contents.useSections();
     this.#chores = { own: chores(), sends: chores(), compensations: chores(COMPENSATIONS_AT_ONCE) };
     this.#attempts = new SendAttempts(gate, rules);
-    this.#pager = new Pager({ gate, pages: rules.pages, release: () => cell.release(), onError });
-    this.#receipts = new Receipts(gate, rules, () => this.#reviewPages());
+    this.#pager = new Pager({ gate, pages: rules.pages, clock: rules.clock, release: () => cell.release(), onError });
+    this.#receipts = new Receipts(gate, rules, () => this.#changed());
+    this.#sections.writer = this;
   }
 
   handle(turn: Turn, once: Once, method: string, run: () => unknown): unknown {
@@ -75,6 +78,7 @@ export class Upkeep {
 
   loaded(): void {
     this.#attempts.loaded();
+    this.#receipts.loaded();
     this.review();
   }
 
@@ -85,7 +89,22 @@ export class Upkeep {
 
   /** The sealed sections have changed. */
   review(): void {
+    this.#changed();
+    this.#reviewSendsSoon();
+  }
+
+  /** A commit is taking the sections, so chores can begin only afterwards. Each commit may make room for a backlog. */
+  beforeWrite(): void {
+    if (this.#pager.beforeWrite()) queueMicrotask(() => this.#reviewPages());
+    if (this.#sections.hasBacklogs) queueMicrotask(() => this.#reviewBacklogs());
+  }
+
+  #changed(): void {
+    this.#pager.writeIsDue();
     this.#reviewPages();
+  }
+
+  #reviewSendsSoon(): void {
     if (!this.#sections.hasSends) return;
     this.#areSendsChanged = true;
     this.#sendsChangedAt = wallTime(this.#rules.clock);
@@ -120,10 +139,25 @@ export class Upkeep {
 
   stop(): void {
     this.#stopping.abort();
+    this.#receipts.stop();
   }
 
   #reviewPages(): void {
     if (this.#pager.isDue()) this.#chores.own.start("pages", () => this.#pager);
+  }
+
+  #useBacklogs(): Backlogs {
+    this.#backlogs ??= new Backlogs(this.#gate, this.#rules, (hasGarbage) => {
+      // A busy sender ends many backlogs, whose dead pages would fill the record.
+      if (hasGarbage) this.#pager.beginSweep();
+      this.review();
+    });
+    return this.#backlogs;
+  }
+
+  #reviewBacklogs(): void {
+    for (const address of this.#sections.backlogs)
+      this.#chores.own.start(address, () => this.#useBacklogs().choreOf(address));
   }
 
   /** Once for each commit, because it reads all channels. */
@@ -134,9 +168,10 @@ export class Upkeep {
     const rejections = [...rejected.now.keys()];
     this.#areSendsChanged = false;
     await gate.durable();
+    this.#reviewBacklogs();
     for (const to of receivers)
       this.#chores.sends.start(to, () =>
-        this.#attempts.choreOf(new ChannelDelivery(gate, rules, to, () => this.review())),
+        this.#attempts.choreOf(new ChannelDelivery(gate, rules, to, this.#useBacklogs(), () => this.review())),
       );
     for (const [id, to] of closing.now) this.#chores.sends.start(id, () => channelClosing(gate, rules, id, to));
     for (const id of rejections)

@@ -5,16 +5,22 @@ import type { Stored } from "../../values/stored-values.js";
 import type { ListHead } from "../gate/section-forms.js";
 import { decode, encode } from "../gate/section-values.js";
 import { needsSweep, RESERVED, type Sections } from "../gate/sections.js";
-import { appended, emptyList, nameOfRange, pagesOf, replacedAt, SWEEP_MS, trimmed } from "./list-head.js";
+import {
+  appended,
+  emptyList,
+  MAX_UNPAGED_BYTES,
+  NO_LIST,
+  nameOfRange,
+  pagesOf,
+  replacedAt,
+  SWEEP_MS,
+  trimmed,
+} from "./list-head.js";
 import { readList, type Span } from "./list-reader.js";
 import type { ListRules, Page } from "./pages.js";
 
 const MAX_LISTS = 1_000;
 const MAX_NAME = 256;
-/** Entries pass through the record, which can hold this much of them besides one of the largest size. */
-const MAX_UNPAGED_BYTES = 8 * 1024 * 1024;
-
-const NO_LIST = emptyList("");
 
 /** The storage of an actor, as its lists and sends use it. */
 export interface SectionAccess {

@@ -2,35 +2,54 @@
 import type { ListHead, PageRange, Replacement } from "../gate/section-forms.js";
 import { type Sized, sized } from "../gate/section-values.js";
 
-/** A tail becomes a page at one of these sizes. Each commit writes the tail, and each page takes two requests. */
+/** A tail becomes a page at one of these sizes, so many entries in one commit get large pages. */
 const PAGE = { bytes: 12 * 1024, entries: 64 };
+/**
+ * Each commit writes the tail again, so a commit closes a tail of this size. PostgreSQL compresses a row above 2 kB, and
+ * moves it to another table. Small entries stay below that, and large entries still share a page.
+ */
+const LONG_TAIL = { bytes: 3_000, bytesTimesEntries: 16_000 };
+/** The most pages that are claimed together ahead of their entries. It is part of the stored form. */
+const CLAIM_BLOCK = 16;
+/** Entries pass through the record, which can hold this much of them besides one of the largest size. */
+export const MAX_UNPAGED_BYTES: number = 8 * 1024 * 1024;
 /** The lists of one actor share the bytes of a tail, down to this fraction for each. */
 const SHARES = 8;
 /** Pages without a live entry are deleted after this time, so that one sweep serves many trims. In milliseconds. */
 export const SWEEP_MS = 10_000;
 
-export function emptyList(generation: string): ListHead {
+export function emptyList(generation: string, start = 0): ListHead {
   return {
     generation,
-    start: 0,
-    paged: 0,
-    end: 0,
+    start,
+    paged: start,
+    end: start,
     firstPage: 0,
     nextPage: 0,
-    swept: 0,
+    swept: start,
     full: [],
     tail: [],
     tailBytes: 0,
   };
 }
 
+export const NO_LIST: ListHead = emptyList("");
+
 /** @param lists the number of lists that the actor has */
 export function appended(list: ListHead, { bytes, stored }: Sized, lists: number): ListHead {
-  const [end, tail, tailBytes] = [list.end + 1, [...list.tail, stored], list.tailBytes + bytes];
+  const [end, tail, tailBytes] = [list.end + 1, list.tail.concat([stored]), list.tailBytes + bytes];
   const isFull = tail.length >= PAGE.entries || tailBytes * Math.min(Math.max(lists - 1, 1), SHARES) >= PAGE.bytes;
-  return isFull
-    ? { ...list, end, full: [...list.full, tail], tail: [], tailBytes: 0 }
-    : { ...list, end, tail, tailBytes };
+  const longer = { ...list, end, tail, tailBytes };
+  return isFull ? closed(longer) : longer;
+}
+
+export function hasLongTail({ tail, tailBytes }: ListHead): boolean {
+  return tailBytes >= LONG_TAIL.bytes || tailBytes * tail.length >= LONG_TAIL.bytesTimesEntries;
+}
+
+/** The tail becomes a full page. */
+export function closed(list: ListHead): ListHead {
+  return list.tail.length === 0 ? list : { ...list, full: [...list.full, list.tail], tail: [], tailBytes: 0 };
 }
 
 /** Only the tail changes in place, because an owner may be writing the full pages. */
@@ -61,9 +80,15 @@ export function pagedOut(list: ListHead, pages: number): ListHead {
   return trimmed({ ...list, paged, nextPage: list.nextPage + pages, full: list.full.slice(pages) }, 0);
 }
 
-/** All pages that any owner may have written. Undefined if there are none. */
+/** The end of the pages that an owner may claim when the list has so many. A short list has smaller blocks. */
+export function claimableUntil(pages: number): number {
+  const block = pages <= 1 ? 1 : pages <= 4 ? 4 : CLAIM_BLOCK;
+  return Math.ceil(pages / block) * block;
+}
+
+/** All pages that any owner may have claimed. Undefined if there are none. */
 export function pagesOf({ firstPage, full, generation, nextPage }: ListHead): PageRange | undefined {
-  const to = nextPage + full.length;
+  const to = claimableUntil(nextPage + full.length);
   return firstPage < to ? { generation, from: firstPage, to } : undefined;
 }
 

@@ -4,7 +4,7 @@ import type { ListHead } from "../gate/section-forms.js";
 import { type Page, type Pages, withReplaced } from "./pages.js";
 
 /** Number of pages that a reader loads at once: at first, because a loop may end early, and at most. */
-const AHEAD = { first: 16, most: 256 };
+const AHEAD = { first: 32, most: 256 };
 
 /** The positions from `from` and before `to`. */
 export interface Span {
@@ -70,7 +70,7 @@ export class ListReader {
     let number = await this.find(first, last - first);
     for (let position = first, perPage = 1; (last - position) * direction >= 0; number += direction) {
       // A page with few entries has large ones.
-      if (perPage < 4) this.#ahead = AHEAD.first;
+      if (perPage < 3) this.#ahead = AHEAD.first;
       const page = await this.#load(number, (last - position) / perPage);
       const [near, far] = direction > 0 ? [page.from, endOf(page)] : [endOf(page) - 1, page.from - 1];
       if (position !== first && position !== near) throw this.#pages.unreadable(this.#list.generation, number);

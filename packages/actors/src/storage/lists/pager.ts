@@ -1,10 +1,11 @@
+import type { Clock } from "@rollcall/core";
 import type { Chore } from "../gate/chores.js";
 import type { OutputGate } from "../gate/output-gate.js";
 import type { ListHead, PageRange } from "../gate/section-forms.js";
-import { sized } from "../gate/section-values.js";
 import { needsSweep, type Sections } from "../gate/sections.js";
-import { nameOfRange, pagedOut, rewritten } from "./list-head.js";
+import { closed, hasLongTail, nameOfRange, pagedOut, rewritten } from "./list-head.js";
 import { ListReader } from "./list-reader.js";
+import { PageWriter } from "./page-writer.js";
 import type { Pages } from "./pages.js";
 
 /** Above this size of the lists in the record, calls wait until the full pages have left it. */
@@ -15,6 +16,7 @@ const REWRITTEN_AT_ONCE = 32;
 export interface PagerContext {
   readonly gate: OutputGate;
   readonly pages: Pages;
+  readonly clock: Clock;
   /** Calls that were held may go on. */
   readonly release: () => void;
   readonly onError: (error: unknown) => void;
@@ -27,6 +29,7 @@ export class Pager implements Chore {
   /** The lists that the present sweep has still to look at. Undefined between two sweeps. */
   #unswept: string[] | undefined;
   #isFailing = false;
+  #writer: PageWriter | undefined;
 
   constructor(context: PagerContext) {
     this.#context = context;
@@ -38,13 +41,33 @@ export class Pager implements Chore {
     return this.#sections.lists.bytes > HOLD_BYTES && !this.#isFailing && this.#withFullPages().length > 0;
   }
 
+  /** The record has changes that its next write will take. */
+  writeIsDue(): void {
+    this.#writer?.writeIsDue();
+  }
+
+  /** Closes the long tails in the write that is being taken. @returns whether that write has full pages */
+  beforeWrite(): boolean {
+    const { lists } = this.#sections;
+    const withPages: ListHead[] = [];
+    for (const [name, before] of lists.sealed) {
+      // A draft may have put other boundaries around the same entries.
+      const list = hasLongTail(before) && !lists.before?.has(name) ? closed(before) : before;
+      if (list !== before) lists.load(name, list);
+      if (list.full.length > 0) withPages.push(list);
+    }
+    this.#writer?.writing(withPages);
+    return withPages.length > 0;
+  }
+
   beginSweep(): void {
     if (this.#sections.hasGarbage) this.#unswept ??= [...this.#sections.lists.sealed.keys()];
   }
 
   isDue(): boolean {
-    const lists = [...this.#sections.lists.sealed.values()];
-    return this.#unswept !== undefined || lists.some(({ full, replaced }) => full.length > 0 || replaced !== undefined);
+    for (const { full, replaced } of this.#sections.lists.sealed.values())
+      if (full.length > 0 || replaced !== undefined) return true;
+    return this.#unswept !== undefined;
   }
 
   async step(): Promise<void> {
@@ -71,12 +94,12 @@ export class Pager implements Chore {
   }
 
   async #pageOut(name: string, list: ListHead): Promise<void> {
-    const { gate, pages } = this.#context;
-    await gate.durable();
-    await pages.write(gate.id.key, list, () => gate.owned());
-    const change = ifSame(list, (now) => pagedOut(now, list.full.length));
+    const { clock, gate, pages } = this.#context;
+    this.#writer ??= new PageWriter(gate, pages, clock);
+    const { bytes, count } = await this.#writer.write(list);
+    const change = ifSame(list, (now) => pagedOut(now, count));
     const { lists } = this.#sections;
-    gate.amend(() => lists.amend(name, change, -Math.min(sized(list.full).bytes, lists.bytes)), false);
+    gate.amend(() => lists.amend(name, change, -Math.min(bytes, lists.bytes)), false);
   }
 
   async #rewrite(name: string, list: ListHead): Promise<void> {
@@ -133,6 +156,7 @@ export class Pager implements Chore {
     // Until the record has the range, the next owner would need these pages.
     await gate.durable();
     const rest = await pages.deleteSome(range);
+    this.#writer?.keep(this.#sections.lists.sealed.values());
     gate.amend(({ dead }) => dead.amend(nameOfRange(range), () => rest));
   }
 }

@@ -11,6 +11,11 @@ import { writeOnce } from "../io/write-once.js";
 /** Number of pages that one step deletes. A claim loads them. */
 const DELETED_AT_ONCE = 256;
 
+/** Up to this size, pages cost no more than the write of a record. */
+const SMALL_BYTES = 16 * 1024;
+
+export type ClaimedPage = RecordId & { readonly version: number };
+
 /** Consecutive entries, and the position of the first one. */
 export interface Page {
   readonly from: number;
@@ -61,27 +66,30 @@ export class Pages {
   }
 
   /**
-   * Makes the full pages of a committed head durable.
+   * Writes the first full pages of a committed head.
    *
-   * @param confirm awaited between the claims and the commit, and resolves only while the instance owns its record. A
-   * later owner claims the pages before it deletes them, and so fences this commit, however late that arrives
+   * @param mayShare whether small pages join the commits of records
+   * @returns the length of their states. Undefined if a claim is out of date
    */
-  async write(key: string, list: ListHead, confirm: () => Promise<void>): Promise<void> {
-    const { full, generation, nextPage } = list;
-    const claimed = await this.#claim({ generation, from: nextPage, to: nextPage + full.length });
+  async write(
+    key: string,
+    list: ListHead,
+    claimed: readonly ClaimedPage[],
+    mayShare: boolean,
+  ): Promise<number | undefined> {
     let end = list.paged;
-    const states = full.map((entries) => {
+    const states = list.full.slice(0, claimed.length).map((entries) => {
       end += entries.length;
       return JSON.stringify({ format: SECTIONS_FORMAT, key, from: end - entries.length, entries });
     });
-    await confirm();
-    await this.#commit(claimed, states);
+    const bytes = states.reduce((sum, state) => sum + Buffer.byteLength(state), 0);
+    return (await this.#tryCommit(claimed, states, mayShare && bytes <= SMALL_BYTES)) ? bytes : undefined;
   }
 
   /**
    * Replaces entries of a durable page. The claim fences each earlier write of the page that is still under way.
    *
-   * @param confirm as for {@link write}
+   * @param confirm awaited between the claim and the commit, and resolves only while the instance owns its record
    * @returns the position after the page
    */
   async rewrite(
@@ -101,7 +109,7 @@ export class Pages {
   /** Deletes the first pages of a range. @returns the rest */
   async deleteSome(range: PageRange): Promise<PageRange | undefined> {
     const to = Math.min(range.to, range.from + DELETED_AT_ONCE);
-    await this.#commit(await this.#claim({ ...range, to }), []);
+    await this.#commit(await this.claim({ ...range, to }), []);
     return to < range.to ? { ...range, from: to } : undefined;
   }
 
@@ -111,26 +119,28 @@ export class Pages {
     return page;
   }
 
-  #claim({ from, generation, to }: PageRange) {
+  claim({ from, generation, to }: PageRange): Promise<ClaimedPage[]> {
     const ids = Array.from({ length: to - from }, (_, at) => this.#idOf(generation, from + at));
     return all(ids.map(async (id) => ({ ...id, version: (await this.#queue.pages.claims.load(id)).version })));
   }
 
-  /** Deletes the pages that get no state. */
-  async #commit(
-    claimed: readonly (RecordId & { readonly version: number })[],
-    states: readonly string[],
-  ): Promise<void> {
+  async #commit(claimed: readonly ClaimedPage[], states: readonly string[]): Promise<void> {
+    if (!(await this.#tryCommit(claimed, states, false)))
+      throw new Error("another request has claimed a page meanwhile");
+  }
+
+  /** Deletes the pages that get no state. @returns false if a write was fenced */
+  async #tryCommit(claimed: readonly ClaimedPage[], states: readonly string[], isShared: boolean): Promise<boolean> {
     const writes = claimed.map((page, at) => {
       const state = states[at] ?? null;
       const write = { ...page, state, alarms: [], shard: 0, isLast: state === null };
-      return writeOnce(this.#queue.pages.commits, {
+      return writeOnce(isShared ? this.#queue : this.#queue.pages.commits, {
         write,
         expectsConflicts: true,
         failure: (why, cause) => cause ?? new Error(why),
       });
     });
-    if ((await all(writes)).includes(false)) throw new Error("another request has claimed a page meanwhile");
+    return !(await all(writes)).includes(false);
   }
 
   #idOf(generation: string, number: number): RecordId {

@@ -4,19 +4,22 @@ import { titleOf } from "../../actor-title.js";
 import type { KeyedCall } from "../../interception/output-scope.js";
 import type { Stored } from "../../values/stored-values.js";
 import type { OutputGate, Turn } from "../gate/output-gate.js";
-import type { ListHead, Period } from "../gate/section-forms.js";
+import type { Period } from "../gate/section-forms.js";
 import { decode, encode, type Sized, sized } from "../gate/section-values.js";
 import { RECEIPTS, RESERVED, type Sections } from "../gate/sections.js";
-import { appended, emptyList, nameOfRange, pagesOf, trimmed } from "../lists/list-head.js";
-import { readList } from "../lists/list-reader.js";
-import type { ListRules } from "../lists/pages.js";
+import { appended, emptyList, SWEEP_MS } from "../lists/list-head.js";
+import { discardList, headOf, readEntry, trimList } from "../lists/own-lists.js";
+import { staleIndexLists, trimIndex } from "./index-lists.js";
+import { type IndexRules, ReceiptIndex } from "./receipt-index.js";
 import { runOnce, Turns } from "./run-once.js";
 import { interrupted, reviveError, storeError } from "./stored-errors.js";
 
-/** The keys of all receipts are in memory while their actor runs. */
-export const MAX_RECEIPTS = 1_000_000;
+/** Bounds the pages that one lookup can need. */
+export const MAX_RECEIPTS = 5_000_000;
 /** Larger outcomes have a list of their own, so that loading the keys does not load them. */
 const INLINE_BYTES = 96;
+/** The JSON of a receipt around its outcome. */
+const FRAME_BYTES = 37;
 const RESULTS = `${RESERVED}results`;
 /** Receipts expire in so many periods of their lifetime. */
 const PERIODS = 4;
@@ -24,7 +27,7 @@ const PERIODS = 4;
 /** With `isApart`, the outcome is a position in the list of results. A later receipt of a key replaces an earlier one. */
 type Receipt = readonly [key: string, call: string, kind: "ok" | "error" | "begun", outcome: Stored, isApart?: true];
 
-export interface ReceiptRules extends ListRules {
+export interface ReceiptRules extends IndexRules {
   readonly receiptLifetimeMs: number;
   countReceipts(actor: string, count: number): void;
 }
@@ -36,16 +39,15 @@ export class Receipts {
   readonly #sections: Sections;
   readonly #onAppended: () => void;
   readonly #turns = new Turns();
-  /** The position of each key, the earliest first. */
-  readonly #positions = new Map<string, number>();
-  #index: "missing" | Promise<void> | "loaded";
+  /** Undefined without receipts, and until a call needs it. */
+  #index: ReceiptIndex | undefined;
+  #loading: Promise<void> | undefined;
 
   constructor(gate: OutputGate, rules: ReceiptRules, onAppended: () => void) {
     this.#gate = gate;
     this.#rules = rules;
     this.#sections = gate.contents.useSections();
     this.#onAppended = onAppended;
-    this.#index = this.#sections.receipts === 0 ? "loaded" : "missing";
   }
 
   /** When the oldest receipts expire, in milliseconds since 1970. */
@@ -56,35 +58,51 @@ export class Receipts {
 
   handle(turn: Turn, keyed: KeyedCall, method: string, run: () => unknown): unknown {
     const decide = () => {
-      const position = this.#positions.get(keyed.key);
-      if (position === undefined) return this.#run(turn, keyed, method, run);
-      return this.#find(position).then(
+      const positions = this.#index?.candidates(keyed.key) ?? [];
+      if (Array.isArray(positions) && positions.length === 0) return this.#run(turn, keyed, method, run);
+      return this.#find(keyed.key, positions).then(
         (receipt) => (receipt ? this.#replay(receipt, keyed, method) : this.#run(turn, keyed, method, run)),
         refuse,
       );
     };
-    if (this.#index === "missing") this.#index = detached(() => this.#load());
+    if (this.#index === undefined && this.#sections.lists.now.has(RECEIPTS)) {
+      this.#loading ??= detached(() => this.#load()).finally(() => {
+        this.#loading = undefined;
+      });
+    }
     const take = () => this.#turns.take(keyed.key, decide);
-    return this.#index === "loaded" ? take() : this.#index.then(take, refuse);
+    return this.#loading === undefined ? take() : this.#loading.then(take, refuse);
+  }
+
+  /** The record has just been loaded. An older node may have let receipts expire, and does not know their index. */
+  loaded(): void {
+    if (this.#gate.failure === undefined && staleIndexLists(this.#sections).length > 0) this.#tidy();
+  }
+
+  stop(): void {
+    this.#index?.releaseBefore(Infinity);
   }
 
   /** Only inside an amendment. */
   forgetExpired(): void {
-    const { dead, lists, periods } = this.#sections;
+    const sections = this.#sections;
+    const { periods } = sections;
+    // The index that is being loaded counts the receipts that it reads.
+    if (this.#loading !== undefined) return;
     for (const [name, period] of periods.now) {
-      // The index that is being loaded would keep the positions of a deleted list.
-      if (this.#expiryOf(period) > wallTime(this.#rules.clock) || this.#index instanceof Promise) break;
+      if (this.#expiryOf(period) > wallTime(this.#rules.clock)) break;
       periods.amend(name, () => undefined);
-      lists.amend(RECEIPTS, (list) => list && trimmed(list, period.receipts));
-      lists.amend(RESULTS, (list) => list && trimmed(list, period.results));
-      for (const [key, position] of this.#positions)
-        if (position >= period.receipts || !this.#positions.delete(key)) break;
+      trimList(sections, RECEIPTS, period.receipts);
+      trimList(sections, RESULTS, period.results);
+      this.#index?.releaseBefore(period.receipts);
     }
-    for (const name of periods.now.size === 0 ? [RECEIPTS, RESULTS] : []) {
-      const pages = pagesOf(this.#head(name));
-      lists.amend(name, () => undefined);
-      if (pages !== undefined) dead.amend(nameOfRange(pages), () => pages);
+    if (periods.now.size === 0) {
+      for (const name of [RECEIPTS, RESULTS]) discardList(sections, name);
+      this.stop();
+      this.#index = undefined;
+      sections.indexBytes = 0;
     }
+    trimIndex(sections);
     this.#rules.countReceipts(this.#gate.name, this.#sections.receipts);
   }
 
@@ -125,64 +143,62 @@ export class Receipts {
 
   #store({ call, key }: KeyedCall, kind: Receipt[2], outcome: Sized): void {
     const now = Math.ceil(wallTime(this.#rules.clock));
-    this.#gate.amend((sections) => {
-      const rest = outcome.bytes > INLINE_BYTES ? [this.#append(RESULTS, outcome), true] : [outcome.stored];
-      const position = this.#append(RECEIPTS, sized([key, call, kind, ...rest]));
-      this.#note(key, position);
-      const last = [...sections.periods.now.values()].at(-1);
-      const since = last !== undefined && now < last.since + this.#rules.receiptLifetimeMs / PERIODS ? last.since : now;
-      const period = {
-        since,
-        lastAt: Math.max(now, last?.lastAt ?? 0),
-        receipts: position + 1,
-        results: this.#head(RESULTS).end,
-      };
-      sections.periods.amend(`@${since}`, () => period);
-      sections.wakeBy(this.nextExpiry);
+    this.#gate.amend(() => {
+      const isApart = outcome.bytes > INLINE_BYTES;
+      const stored: Stored = isApart
+        ? [key, call, kind, this.#append(RESULTS, outcome), true]
+        : [key, call, kind, outcome.stored];
+      const position = this.#append(RECEIPTS, isApart ? sized(stored) : { stored, bytes: FRAME_BYTES + outcome.bytes });
+      this.#index ??= new ReceiptIndex(this.#gate, this.#rules);
+      this.#index.add(key);
+      this.#notePeriod(now, position + 1);
     });
     this.#rules.countReceipts(this.#gate.name, this.#sections.receipts);
     this.#onAppended();
   }
 
+  #notePeriod(now: number, receipts: number): void {
+    const sections = this.#sections;
+    let latest: readonly [name: string, period: Period] | undefined;
+    for (const entry of sections.periods.now) latest = entry;
+    const open = latest && now < latest[1].since + this.#rules.receiptLifetimeMs / PERIODS ? latest : undefined;
+    const lastAt = Math.max(now, latest?.[1].lastAt ?? 0);
+    const period = { since: open?.[1].since ?? now, lastAt, receipts, results: headOf(sections, RESULTS).end };
+    sections.periods.amend(open?.[0] ?? `@${now}`, () => period);
+    sections.wakeBy(this.nextExpiry);
+  }
+
   #append(name: string, entry: Sized): number {
     const { lists } = this.#sections;
     lists.amend(name, (list = emptyList(this.#rules.newId())) => appended(list, entry, 1), entry.bytes);
-    return this.#head(name).end - 1;
+    return headOf(this.#sections, name).end - 1;
   }
 
-  #note(key: string, position: number): void {
-    this.#positions.delete(key);
-    this.#positions.set(key, position);
+  #tidy(): void {
+    this.#gate.amend((sections) => {
+      this.forgetExpired();
+      sections.wakeBy(wallTime(this.#rules.clock) + SWEEP_MS);
+    });
   }
 
   async #load(): Promise<void> {
-    try {
-      if (this.nextExpiry <= wallTime(this.#rules.clock)) this.#gate.amend(() => this.forgetExpired());
-      for await (const { entries, from } of this.#read(RECEIPTS, 0, Infinity)) {
-        for (const [at, receipt] of entries.entries()) this.#note((receipt as Receipt)[0], from + at);
-      }
-      this.#index = "loaded";
-    } catch (error) {
-      this.#index = "missing";
-      throw error;
+    if (this.nextExpiry <= wallTime(this.#rules.clock)) this.#tidy();
+    if (!this.#sections.lists.now.has(RECEIPTS)) return;
+    const index = new ReceiptIndex(this.#gate, this.#rules);
+    await index.load();
+    this.#index = index;
+  }
+
+  /** The latest receipt of a key, with its outcome in place. Undefined if there is none, or it has expired meanwhile. */
+  async #find(key: string, candidates: number[] | Promise<number[]>): Promise<Receipt | undefined> {
+    const entry = (name: string, at: number) => readEntry(this.#rules.pages, this.#sections, name, at);
+    for (const position of (await candidates).sort((one, other) => other - one)) {
+      const receipt = (await entry(RECEIPTS, position)) as Receipt | undefined;
+      if (receipt?.[0] !== key) continue;
+      const outcome = receipt[4] ? await entry(RESULTS, receipt[3] as number) : receipt[3];
+      return outcome === undefined ? undefined : [key, receipt[1], receipt[2], outcome];
     }
-  }
-
-  /** With its outcome in place. Undefined if it has expired meanwhile. */
-  async #find(position: number): Promise<Receipt | undefined> {
-    const entry = async (name: string, at: number) => (await this.#read(name, at, at + 1).next()).value?.entries[0];
-    const receipt: Receipt | undefined = await entry(RECEIPTS, position);
-    if (!receipt?.[4]) return receipt;
-    const outcome: Stored | undefined = await entry(RESULTS, receipt[3] as number);
-    return outcome === undefined ? undefined : [receipt[0], receipt[1], receipt[2], outcome];
-  }
-
-  #read(name: string, from: number, to: number) {
-    return readList(this.#rules.pages, this.#head(name), { from, to }, () => this.#head(name));
-  }
-
-  #head(name: string): ListHead {
-    return this.#sections.lists.now.get(name) ?? emptyList("");
+    return undefined;
   }
 
   /** It stays the same while the period fills, so that the alarm does. */

@@ -11,8 +11,11 @@ import type { OutputGate } from "../gate/output-gate.js";
 import type { Channel, Rejection, Send } from "../gate/section-forms.js";
 import { decode } from "../gate/section-values.js";
 import { reviveError, storeError } from "../once/stored-errors.js";
+import type { Backlogs } from "./backlogs.js";
+import type { MailboxShares } from "./mailbox-shares.js";
 import type { SendResponse } from "./receiver.js";
 import type { RetryRules, SendWork } from "./send-attempts.js";
+import { lengthOfBacklog } from "./send-places.js";
 import { pendingSends, type StuckSends } from "./stuck-sends.js";
 
 /** Number of sends to one receiver that are under way together: at first, and at most. */
@@ -22,6 +25,7 @@ const WINDOW_MS = 100;
 
 export interface SendRules extends RetryRules {
   readonly stuck: StuckSends;
+  readonly mailboxes: MailboxShares;
   readonly callTimeoutMs: number;
   /** @throws ActorError if this node cannot call the type */
   targetOf(receiver: string): Target;
@@ -40,13 +44,15 @@ export class ChannelDelivery implements SendWork {
   readonly target: string;
   readonly #gate: OutputGate;
   readonly #rules: SendRules;
+  readonly #backlogs: Backlogs;
   readonly #onAmended: () => void;
   #ticket: Ticket | undefined;
   /** The instance of the receiver at which the next send has timed out. */
   #timedOutAt: string | undefined;
   #window = WINDOW.first;
 
-  constructor(gate: OutputGate, rules: SendRules, to: string, onAmended: () => void) {
+  constructor(gate: OutputGate, rules: SendRules, to: string, backlogs: Backlogs, onAmended: () => void) {
+    this.#backlogs = backlogs;
     this.#gate = gate;
     this.#rules = rules;
     this.target = to;
@@ -68,11 +74,19 @@ export class ChannelDelivery implements SendWork {
       .sends.amend(this.target, (channel) => channel && { ...channel, queue: noted(channel) });
   }
 
-  async attempt(): Promise<void> {
+  attempt(): Promise<void> {
+    return this.#rules.mailboxes.during(this.target, () => this.#deliver());
+  }
+
+  async #deliver(): Promise<void> {
     const target = this.#rules.targetOf(this.target);
     const hadTicket = this.#ticket !== undefined;
     this.#ticket ??= (await control(target, null, this.#timedOutAt && REPEATED_SEND)) as Ticket;
+    this.#window = Math.min(this.#window, this.#rules.mailboxes.shareOf(this.target));
+    if (this.#backlog > 0) await this.#backlogs.fill(this.target, this.#window + 1);
     const channel = this.#channel() as Channel;
+    // A channel that runs empty ends, and the next one begins slowly.
+    if (this.#backlog > 0) this.#window = Math.max(1, Math.min(this.#window, channel.queue.length - 1));
     // After the ticket: see `Receiver`.
     await this.#gate.durable();
     const results = await this.#send(target, channel, this.#ticket);
@@ -87,7 +101,7 @@ export class ChannelDelivery implements SendWork {
     if (!hadTicket) throw new Error("the receiver has restarted");
     // The receiver has moved since the last delivery, which is no failure.
     this.#ticket = undefined;
-    return this.attempt();
+    return this.#deliver();
   }
 
   /** A crash that is noticed late looks like a timeout. Without a ticket, no send was under way. */
@@ -109,8 +123,12 @@ export class ChannelDelivery implements SendWork {
     this.#ticket = undefined;
     this.#window = 1;
     if (queue === undefined) return;
-    const pending = pendingSends(this.target, queue, false);
+    const pending = pendingSends(this.target, queue, false, this.#backlog);
     this.#rules.stuck.failed(this.#gate.name, pending, explainOldReceiver(error), queue[0]?.attempts?.nextAt);
+  }
+
+  get #backlog(): number {
+    return lengthOfBacklog(this.#gate.contents.sections, this.target);
   }
 
   #channel(): Channel | undefined {

@@ -59,7 +59,9 @@ export class SendAttempts {
   /** When the first pause ends, in milliseconds since 1970. 0 if a send does not pause. */
   pausedUntil(): number {
     const endOf = ({ attempts }: Send) => (attempts === undefined || this.#running.has(attempts) ? 0 : attempts.nextAt);
-    return this.#sends().reduce((first, send) => Math.min(first, endOf(send)), Infinity);
+    const sends = this.#sends();
+    // Without a channel, a backlog is about to begin one.
+    return sends.length === 0 ? 0 : sends.reduce((first, send) => Math.min(first, endOf(send)), Infinity);
   }
 
   /** The instance stops in good order, so the next instance must not take the running attempts for crashes. */

@@ -3,23 +3,26 @@ import { ActorError } from "../../actor-error.js";
 import { titleOf } from "../../actor-title.js";
 import { type AnyActorRef, POOL_SHAPE, STREAM_SUFFIX, shapeOf, targetOf } from "../../definition/reference.js";
 import type { CallContext } from "../../interception/call-context.js";
+import type { Stored } from "../../values/stored-values.js";
+import { backlogOf } from "../gate/backlog-names.js";
 import { encode, type SharedRules, sized } from "../gate/section-values.js";
 import type { Sections } from "../gate/sections.js";
 import type { SectionAccess } from "../lists/list-handle.js";
+import { appended, emptyList, MAX_UNPAGED_BYTES } from "../lists/list-head.js";
+import { bytesOfQueue, enqueued, lengthOfBacklog, placeOf, SHARES } from "./send-places.js";
 
 /** If the instance ends with a send, the next one starts after this time, in milliseconds. */
 export const RESUME_MS = 1_000;
-/** The JSON around a send, and around a channel. */
-const FRAME_BYTES = { send: 40, channel: 56 };
-/** One receiver gets only one of so many shares of the room, so that it cannot stop the sends to the others. */
-const SHARES = 4;
-
-/** Saves measuring a long queue for each send. */
-const queueBytes = new WeakMap<object, number>();
+/** The JSON around a send, around a channel, and around the key in the backlog of a type. */
+const FRAME_BYTES = { send: 40, channel: 56, key: 9 };
+/** Number of sends in one backlog. */
+const MAX_BACKLOG = 1_000_000;
 
 export interface SenderRules extends SharedRules {
   /** See `contextOfSend`. */
   context(): CallContext | undefined;
+  /** Whether all hosts of the type can read a record with a backlog. */
+  allowsBacklogs(): boolean;
 }
 
 /** The result of `storage.send`. @throws ActorError `INVALID_OPTION` */
@@ -34,19 +37,28 @@ export function senderOf(receiver: AnyActorRef, access: SectionAccess, rules: Se
   const { actor } = access;
   const send = (method: string, given: readonly unknown[]): void => {
     const args = encode(rules, actor, `the arguments of ${method}`, given);
-    const queue = access.read()?.sends.now.get(to)?.queue;
-    const context = rules.context();
-    const ownBytes = args.bytes + (context ? sized({ context }).bytes : 0);
-    const bytes = ownBytes + method.length + FRAME_BYTES.send + (queue ? 0 : to.length + FRAME_BYTES.channel);
-    const queued = bytes + (queue ? (queueBytes.get(queue) ?? Buffer.byteLength(JSON.stringify(queue))) : 0);
-    const why = whyFull(access.read(), bytes, queued, rules.maxBytes);
+    const [before, context] = [access.read(), rules.context()];
+    const ownBytes = args.bytes + (context ? sized({ context }).bytes : 0) + method.length + FRAME_BYTES.send;
+    const address = before && placeOf(before, to, ownBytes, () => rules.allowsBacklogs());
+    const key = address === undefined || address === to ? undefined : to.slice(address.length - 1);
+    const channel = before?.sends.now.get(to);
+    const placeBytes = key ? key.length + FRAME_BYTES.key : address || channel ? 0 : to.length + FRAME_BYTES.channel;
+    const bytes = ownBytes + placeBytes;
+    const why =
+      address === undefined
+        ? whyFull(before, bytes, bytes + bytesOfQueue(channel), rules.maxBytes)
+        : whyBacklogFull(before as Sections, [address, to], bytes, rules.maxBytes);
     if (why !== undefined) throw rules.tooLarge(actor, `cannot send ${method} to ${titleOf(to)}: ${why}`);
     const at = Math.floor(wallTime(rules.clock));
+    const stored = { method, args: args.stored, at, ...(context && { context }), ...(key && { key }) };
     access.write((sections) => {
-      const channel = sections.sends.now.get(to) ?? { id: rules.newId(), done: 0, queue: [] };
-      const longer = channel.queue.concat({ method, args: args.stored, at, ...(context && { context }) });
-      queueBytes.set(longer, queued);
-      sections.sends.put(to, { ...channel, queue: longer }, bytes);
+      const { lists, sends } = sections;
+      if (address === undefined) {
+        sends.put(to, enqueued(channel ?? { id: rules.newId(), done: 0, queue: [] }, [stored], bytes), bytes);
+      } else {
+        const list = lists.now.get(backlogOf(address)) ?? emptyList(rules.newId());
+        lists.put(backlogOf(address), appended(list, { stored: stored as Stored, bytes }, 1), bytes);
+      }
       sections.wakeBy(at + RESUME_MS);
     }, true);
   };
@@ -56,7 +68,21 @@ export function senderOf(receiver: AnyActorRef, access: SectionAccess, rules: Se
   return Object.fromEntries(methods.map((method) => [method, (...args: unknown[]) => send(method, args)]));
 }
 
-/** Undefined if there is room for a send. @param queued the size of its receiver's queue, with the send */
+/** Undefined if there is room for a send in the backlogs that it passes. */
+function whyBacklogFull(
+  sections: Sections,
+  addresses: readonly string[],
+  bytes: number,
+  maxBytes: number,
+): string | undefined {
+  if (addresses.some((address) => lengthOfBacklog(sections, address) >= MAX_BACKLOG))
+    return `${MAX_BACKLOG} earlier sends wait. If they are stuck, rollcall explain shows why`;
+  const limit = Math.max(MAX_UNPAGED_BYTES + maxBytes, SHARES * maxBytes);
+  if (sections.lists.bytes + bytes <= limit) return undefined;
+  return `it would send more than ${limit} bytes at once. Send the rest in another call, or from an alarm`;
+}
+
+/** Undefined if there is room for a send in its channel. @param queued the size of its receiver's queue, with the send */
 function whyFull(sections: Sections | undefined, bytes: number, queued: number, maxBytes: number): string | undefined {
   const all = bytes + (sections?.sends.bytes ?? 0) + (sections?.rejected.bytes ?? 0);
   if (queued <= maxBytes && all <= SHARES * maxBytes) return undefined;

@@ -16,10 +16,10 @@ interface Report {
   readonly at: number;
 }
 
-/** @param queue not empty */
-export function pendingSends(to: string, queue: readonly Send[], isRejected: boolean): PendingSends {
+/** @param queue not empty @param backlog the number of further sends */
+export function pendingSends(to: string, queue: readonly Send[], isRejected: boolean, backlog = 0): PendingSends {
   const { at: since, method } = queue[0] as Send;
-  return { to: titleOf(to), method, since, count: queue.length, isRejected };
+  return { to: titleOf(to), method, since, count: queue.length + backlog, isRejected };
 }
 
 const keyOf = (sender: string, { isRejected, to }: PendingSends) => `${sender} ${isRejected} ${to}`;

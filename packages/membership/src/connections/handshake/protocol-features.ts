@@ -39,6 +39,8 @@ const FEATURES = Object.freeze({
   sections: 9,
   /** Errors of methods have their causes, and a node says what a slow call waits for. */
   diagnoses: 9,
+  /** Stored actors keep long backlogs of sends in pages. */
+  backlogs: 10,
   /** Handed-over states name the store whose records go with them. */
   storeOfStates: 10,
   /** One claim or grant can be about many shards. */

@@ -1,0 +1,41 @@
+/** The lists in which Rollcall keeps receipts and sends. Changes are allowed only inside an amendment. */
+import type { Stored } from "../../values/stored-values.js";
+import type { ListHead } from "../gate/section-forms.js";
+import type { Sections } from "../gate/sections.js";
+import { NO_LIST, nameOfRange, pagesOf, trimmed } from "./list-head.js";
+import { readList } from "./list-reader.js";
+import type { Page, Pages } from "./pages.js";
+
+/** Without the draft. */
+export const headOf = ({ lists }: Sections, name: string): ListHead => lists.sealedOf(name) ?? NO_LIST;
+
+export function readOwn(
+  pages: Pages,
+  sections: Sections,
+  name: string,
+  from: number,
+  to: number,
+): AsyncGenerator<Page> {
+  return readList(pages, headOf(sections, name), { from, to }, () => headOf(sections, name));
+}
+
+/** Undefined if the entry has been trimmed. */
+export async function readEntry(
+  pages: Pages,
+  sections: Sections,
+  name: string,
+  position: number,
+): Promise<Stored | undefined> {
+  return (await readOwn(pages, sections, name, position, position + 1).next()).value?.entries[0];
+}
+
+export function trimList({ lists }: Sections, name: string, position: number): void {
+  lists.amend(name, (list) => list && trimmed(list, position));
+}
+
+/** The draft must not have changed the list. */
+export function discardList(sections: Sections, name: string): void {
+  const pages = pagesOf(headOf(sections, name));
+  sections.lists.amend(name, () => undefined);
+  if (pages !== undefined) sections.dead.amend(nameOfRange(pages), () => pages);
+}

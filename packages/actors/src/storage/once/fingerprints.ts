@@ -1,0 +1,66 @@
+/** The entries of the index of receipts; see docs/reference/stored-form.md. */
+
+/** Fingerprints in ascending order. Each has four bytes, and two more for the offset of its receipt. */
+export type Run = DataView;
+
+export const ENTRY_BYTES = 6;
+const OFFSETS = 2 ** 16;
+const BASE64URL = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+const DIGITS = Uint8Array.from({ length: 128 }, (_, code) => BASE64URL.indexOf(String.fromCharCode(code)));
+
+/** The first four bytes of the hash of an idempotency key. They are signed, so that V8 keeps them as small integers. */
+export function fingerprintOf(key: string): number {
+  let bits = 0;
+  for (let at = 0; at < 5; at++) bits = (bits << 6) | (DIGITS[key.charCodeAt(at)] ?? 0);
+  return (bits << 2) | ((DIGITS[key.charCodeAt(5)] ?? 0) >> 4);
+}
+
+/** @param from the position of the first fingerprint */
+export function runOf(fingerprints: readonly number[], from: number): Run {
+  return pack(fingerprints.map((fingerprint, at) => fingerprint * OFFSETS + ((from + at) % OFFSETS)));
+}
+
+/** @param buckets a power of two */
+export const bucketOf = (fingerprint: number, buckets: number): number => fingerprint & (buckets - 1);
+
+/** Sorts the entries of runs into one run for each bucket. */
+export function partition(runs: Iterable<Run>, buckets: number): Run[] {
+  const parts = Array.from({ length: buckets }, (): number[] => []);
+  for (const run of runs) {
+    for (let at = 0; at < run.byteLength; at += ENTRY_BYTES)
+      parts[bucketOf(run.getInt32(at), buckets)]?.push(run.getInt32(at) * OFFSETS + run.getUint16(at + 4));
+  }
+  return parts.map(pack);
+}
+
+/** Adds the positions with a fingerprint to `found`. @param base the position that the offset 0 stands for */
+export function search(run: Run, fingerprint: number, base: number, found: number[]): void {
+  const length = run.byteLength;
+  // Hashes are spread evenly, so the entry is a few steps from this guess.
+  let at = ENTRY_BYTES * Math.floor((fingerprint / 2 ** 32 + 0.5) * (length / ENTRY_BYTES));
+  while (at > 0 && run.getInt32(at - ENTRY_BYTES) >= fingerprint) at -= ENTRY_BYTES;
+  for (; at < length; at += ENTRY_BYTES) {
+    const other = run.getInt32(at);
+    if (other > fingerprint) return;
+    if (other === fingerprint) found.push(base + run.getUint16(at + 4));
+  }
+}
+
+export const formatRun = ({ buffer, byteLength, byteOffset }: Run): string =>
+  Buffer.from(buffer, byteOffset, byteLength).toString("base64");
+
+/** Undefined if the entry is damaged. */
+export function parseRun(entry: unknown): Run | undefined {
+  if (typeof entry !== "string") return undefined;
+  const run = Buffer.from(entry, "base64");
+  return run.length % ENTRY_BYTES === 0 && 4 * run.length === 3 * entry.length ? viewOf(run) : undefined;
+}
+
+function pack(entries: readonly number[]): Run {
+  const run = Buffer.alloc(entries.length * ENTRY_BYTES);
+  let at = 0;
+  for (const entry of new Float64Array(entries).sort()) at = run.writeIntBE(entry, at, ENTRY_BYTES);
+  return viewOf(run);
+}
+
+const viewOf = ({ buffer, byteLength, byteOffset }: Buffer): Run => new DataView(buffer, byteOffset, byteLength);

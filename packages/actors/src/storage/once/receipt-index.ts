@@ -1,0 +1,169 @@
+import { detached, wallTime } from "@rollcall/core";
+import type { Stored } from "../../values/stored-values.js";
+import type { OutputGate } from "../gate/output-gate.js";
+import { sized } from "../gate/section-values.js";
+import { RECEIPTS, type Sections } from "../gate/sections.js";
+import { appended, closed, emptyList, SWEEP_MS } from "../lists/list-head.js";
+import { headOf, readEntry, readOwn, trimList } from "../lists/own-lists.js";
+import type { ListRules } from "../lists/pages.js";
+import type { BucketCache, Buckets } from "./bucket-cache.js";
+import { type Filter, filterOf, mayHave } from "./fingerprint-filter.js";
+import { bucketOf, fingerprintOf, formatRun, parseRun, partition, type Run, runOf, search } from "./fingerprints.js";
+import { BUCKETS, firstBucketOf, indexNames, RUN, SEGMENT } from "./index-lists.js";
+
+/** The memory for a receipt of the present segment. */
+const RECEIPT_BYTES = 8;
+
+export interface IndexRules extends ListRules {
+  readonly buckets: BucketCache;
+}
+
+interface EarlierSegments {
+  readonly buckets: Buckets;
+  /** Each covers one bucket of all segments, and has the position of the last of those buckets. */
+  readonly filters: Buckets;
+  readonly loads: Map<number, Promise<Run | undefined>>;
+}
+
+/**
+ * Finds the receipts that may have a key, without loading all of them.
+ *
+ * The fingerprints of consecutive receipts are stored as a sorted *run*. When a *segment* of runs is complete, it is sorted
+ * into *buckets*. An instance loads the present segment, and a lookup needs one bucket of each earlier segment.
+ */
+export class ReceiptIndex {
+  readonly #gate: OutputGate;
+  readonly #rules: IndexRules;
+  readonly #sections: Sections;
+  readonly #names: ReturnType<typeof indexNames>;
+  /** The fingerprints that are in no run yet, and the position of the first one. */
+  #newest: number[] = [];
+  #from = 0;
+  #runs: Run[] = [];
+  #filterOfRuns: Filter | undefined;
+  #earlier: EarlierSegments | undefined;
+
+  /** The list of receipts has to exist. */
+  constructor(gate: OutputGate, rules: IndexRules) {
+    this.#gate = gate;
+    this.#rules = rules;
+    this.#sections = gate.contents.useSections();
+    this.#names = indexNames(headOf(this.#sections, RECEIPTS).generation);
+  }
+
+  /** Also indexes the receipts that an older node has stored. The receipts must not change meanwhile. */
+  async load(): Promise<void> {
+    const [sections, { pages }, { runs }] = [this.#sections, this.#rules, this.#names];
+    const from = Math.max(headOf(sections, runs).end * RUN, headOf(sections, RECEIPTS).start);
+    this.#from = from - (from % RUN);
+    // These stand for expired receipts.
+    this.#newest = Array.from({ length: from % RUN }, () => 0);
+    for await (const page of readOwn(pages, sections, runs, 0, Infinity)) {
+      for (const [at, entry] of page.entries.entries()) this.#runs.push(this.#parse(runs, page.from + at, entry));
+    }
+    for await (const { entries } of readOwn(pages, sections, RECEIPTS, from, Infinity)) {
+      for (const receipt of entries) this.add((receipt as readonly [string])[0]);
+    }
+  }
+
+  /** Notes the key of the next receipt. */
+  add(key: string): void {
+    if (this.#newest.push(fingerprintOf(key)) === RUN) this.#gate.amend(() => this.#storeRun());
+    this.#sections.indexBytes = (this.#runs.length * RUN + this.#newest.length) * RECEIPT_BYTES;
+  }
+
+  /** The positions of all receipts of a key, and rarely of other or expired receipts. In any order. */
+  candidates(key: string): number[] | Promise<number[]> {
+    const [fingerprint, newest] = [fingerprintOf(key), this.#newest];
+    const found: number[] = [];
+    for (let at = newest.indexOf(fingerprint); at >= 0; at = newest.indexOf(fingerprint, at + 1))
+      found.push(this.#from + at);
+    if (this.#runs.length > 0) {
+      const base = firstBucketOf(this.#from) * RUN;
+      this.#filterOfRuns ??= filterOf(this.#runs);
+      if (mayHave(this.#filterOfRuns, fingerprint)) for (const run of this.#runs) search(run, fingerprint, base, found);
+    }
+    return this.#from < SEGMENT ? found : this.#searchEarlier(fingerprint, found);
+  }
+
+  /** Frees the buckets that have only receipts before a position. */
+  releaseBefore(position: number): void {
+    if (this.#earlier === undefined) return;
+    for (const each of [this.#earlier.buckets, this.#earlier.filters])
+      this.#rules.buckets.removeBefore(each, firstBucketOf(position));
+  }
+
+  #searchEarlier(fingerprint: number, found: number[]): number[] | Promise<number[]> {
+    const { end, start } = headOf(this.#sections, this.#names.buckets);
+    const { buckets, filters } = this.#useEarlier();
+    const bucket = bucketOf(fingerprint, BUCKETS);
+    const filter = filters.get(end - BUCKETS + bucket);
+    if (filter !== undefined && !mayHave(filter, fingerprint)) return found;
+    const runs: Run[] = [];
+    const loads: Promise<void>[] = [];
+    for (let first = start; first < end; first += BUCKETS) {
+      const known = buckets.get(first + bucket);
+      if (known === undefined) {
+        loads.push(this.#loadBucket(first + bucket).then((run) => run && search(run, fingerprint, first * RUN, found)));
+      } else {
+        search(known, fingerprint, first * RUN, found);
+        runs.push(known);
+      }
+    }
+    if (loads.length > 0) return Promise.all(loads).then(() => found);
+    if (filter === undefined) this.#rules.buckets.add(filters, end - BUCKETS + bucket, filterOf(runs));
+    return found;
+  }
+
+  #storeRun(): void {
+    const [run, first] = [runOf(this.#newest, this.#from), firstBucketOf(this.#from)];
+    this.#runs.push(run);
+    this.#filterOfRuns = undefined;
+    this.#append(this.#names.runs, this.#from / RUN, run);
+    this.#newest = [];
+    this.#from += RUN;
+    if (this.#from % SEGMENT !== 0) return;
+    for (const [at, bucket] of partition(this.#runs, BUCKETS).entries()) {
+      this.#append(this.#names.buckets, first + at, bucket);
+      this.#rules.buckets.add(this.#useEarlier().buckets, first + at, bucket);
+    }
+    this.#runs = [];
+    this.#rules.buckets.removeBefore(this.#useEarlier().filters, Infinity);
+    trimList(this.#sections, this.#names.runs, first + BUCKETS);
+    this.#sections.wakeBy(wallTime(this.#rules.clock) + SWEEP_MS);
+  }
+
+  /** Each run is a page, so a reader finds it with one request. */
+  #append(name: string, position: number, run: Run): void {
+    const entry = sized(formatRun(run));
+    const list = this.#sections.lists.now.get(name) ?? emptyList(this.#rules.newId(), position);
+    this.#sections.lists.amend(name, () => closed(appended(list, entry, 1)), entry.bytes);
+  }
+
+  /** Undefined if its receipts have expired meanwhile. */
+  #loadBucket(position: number): Promise<Run | undefined> {
+    const { buckets, loads } = this.#useEarlier();
+    const read = async () => {
+      const entry = await readEntry(this.#rules.pages, this.#sections, this.#names.buckets, position);
+      if (entry === undefined) return undefined;
+      const run = this.#parse(this.#names.buckets, position, entry);
+      this.#rules.buckets.add(buckets, position, run);
+      return run;
+    };
+    const load = loads.get(position) ?? detached(read).finally(() => loads.delete(position));
+    loads.set(position, load);
+    return load;
+  }
+
+  #useEarlier(): EarlierSegments {
+    this.#earlier ??= { buckets: new Map(), filters: new Map(), loads: new Map() };
+    return this.#earlier;
+  }
+
+  #parse(name: string, position: number, entry: Stored): Run {
+    const run = parseRun(entry);
+    if (run !== undefined) return run;
+    const { generation, nextPage, paged } = headOf(this.#sections, name);
+    throw this.#rules.pages.unreadable(generation, nextPage - paged + position);
+  }
+}

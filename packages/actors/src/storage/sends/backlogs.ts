@@ -1,0 +1,166 @@
+import { ActorError } from "../../actor-error.js";
+import { titleOf } from "../../actor-title.js";
+import type { Stored } from "../../values/stored-values.js";
+import { backlogOf, covers, isTypeAddress } from "../gate/backlog-names.js";
+import type { Chore } from "../gate/chores.js";
+import type { OutputGate } from "../gate/output-gate.js";
+import { isSend, type Send, type WaitingSend } from "../gate/section-forms.js";
+import { sized } from "../gate/section-values.js";
+import type { Sections } from "../gate/sections.js";
+import { appended, emptyList, MAX_UNPAGED_BYTES } from "../lists/list-head.js";
+import { discardList, headOf, readOwn, trimList } from "../lists/own-lists.js";
+import type { ListRules } from "../lists/pages.js";
+import { bytesOfQueue, enqueued, IN_RECORD, lengthOfBacklog, needsOwnBacklog, SHARES } from "./send-places.js";
+
+/** Sends enter the record while fewer deliveries, and fewer compensations, wait for their first outcome. */
+const UNDER_WAY = IN_RECORD.channels / 2;
+/** Number of sends with which a channel begins. Its delivery fetches the others. */
+const FIRST_SENDS = 4;
+
+export interface BacklogRules extends ListRules {
+  warn(actor: string, message: string, details: object): void;
+}
+
+interface Taken {
+  readonly send: WaitingSend;
+  readonly bytes: number;
+}
+
+/**
+ * Moves the sends of one instance from its backlogs towards its channels. A send leaves one place and enters the next in
+ * one amendment. While a backlog exists, a draft changes no later place, so the amendment is right with and without it.
+ */
+export class Backlogs {
+  readonly #gate: OutputGate;
+  readonly #rules: BacklogRules;
+  readonly #sections: Sections;
+  readonly #onAmended: (hasGarbage: boolean) => void;
+
+  constructor(gate: OutputGate, rules: BacklogRules, onAmended: (hasGarbage: boolean) => void) {
+    this.#gate = gate;
+    this.#rules = rules;
+    this.#sections = gate.contents.useSections();
+    this.#onAmended = onAmended;
+  }
+
+  /** Lengthens the queue of a channel, as far as the record has room. */
+  async fill(to: string, length: number): Promise<void> {
+    const channel = this.#sections.sends.sealedOf(to);
+    const [missing, room] = [length - (channel?.queue.length ?? 0), this.#stepBytes - bytesOfQueue(channel)];
+    if (missing > 0 && room > 0 && !this.#isCrowded()) await this.#move(to, missing, room);
+  }
+
+  /** Begins the channels for a backlog, and deletes the backlog when it is empty. */
+  choreOf(address: string): Chore {
+    return {
+      isDue: () => this.#isDue(address),
+      step: async () => {
+        await this.#move(address, isTypeAddress(address) ? UNDER_WAY : FIRST_SENDS, this.#stepBytes);
+        await this.#gate.durable();
+      },
+      failed: (err) => {
+        // An outage has its own report.
+        if (this.#gate.queue?.problem !== undefined) return;
+        this.#rules.warn(this.#gate.name, "cannot load a backlog of sends, and tries again", {
+          to: titleOf(address),
+          err,
+        });
+      },
+    };
+  }
+
+  get #stepBytes(): number {
+    return Math.min(IN_RECORD.bytes, this.#rules.maxBytes);
+  }
+
+  #isDue(address: string): boolean {
+    const { lists, rejected, sends } = this.#sections;
+    if (lengthOfBacklog(this.#sections, address) === 0) return this.#isSpent(address);
+    if (sends.sealedOf(address) !== undefined) return false;
+    const channels = isTypeAddress(address) ? [...sends.sealed].filter(([to]) => covers(address, to)) : [];
+    // Receivers that fail do not count, so that they hold up no other receiver.
+    if (channels.filter(([, { queue }]) => queue[0]?.attempts === undefined).length >= UNDER_WAY) return false;
+    if (!this.#isCrowded() && lists.bytes < MAX_UNPAGED_BYTES) return true;
+    // A backlog that has no part in the crowd goes on.
+    return channels.length === 0 && ![...rejected.now.values()].some(({ to }) => covers(address, to));
+  }
+
+  /** Leaves one share of the room for the sends of `onSendFailed`. */
+  #isCrowded(): boolean {
+    const { rejected, sends } = this.#sections;
+    if (sends.bytes + rejected.bytes >= (SHARES - 1) * this.#rules.maxBytes) return true;
+    return [...rejected.now.values()].filter(({ attempts }) => attempts === undefined).length >= UNDER_WAY;
+  }
+
+  /** Whether a backlog exists and is empty, also in the draft. */
+  #isSpent(address: string): boolean {
+    const list = this.#sections.lists.now.get(backlogOf(address));
+    return list !== undefined && list.start === list.end;
+  }
+
+  async #move(address: string, count: number, maxBytes: number): Promise<void> {
+    const [name, sections] = [backlogOf(address), this.#sections];
+    const { generation, start } = headOf(sections, name);
+    const taken = await this.#read(address, start, count, maxBytes);
+    const now = sections.lists.sealedOf(name);
+    if (now?.generation !== generation || now.start !== start) return;
+    this.#gate.amend(() => {
+      if (isTypeAddress(address)) for (const each of taken) this.#distribute(address, each);
+      else if (taken.length > 0) {
+        const bytes = taken.reduce((sum, each) => sum + each.bytes, 0);
+        this.#enqueue(
+          address,
+          taken.map(({ send }) => send),
+          bytes,
+        );
+      }
+      trimList(sections, name, start + taken.length);
+      if (this.#isSpent(address)) discardList(sections, name);
+    });
+    this.#onAmended(!sections.lists.now.has(name));
+  }
+
+  async #read(address: string, from: number, count: number, maxBytes: number): Promise<Taken[]> {
+    const taken: Taken[] = [];
+    let sum = 0;
+    for await (const { entries } of readOwn(
+      this.#rules.pages,
+      this.#sections,
+      backlogOf(address),
+      from,
+      from + count,
+    )) {
+      for (const entry of entries) {
+        const { bytes } = sized(entry);
+        taken.push({ send: this.#checked(address, entry), bytes });
+        sum += bytes;
+        if (sum >= maxBytes) return taken;
+      }
+    }
+    return taken;
+  }
+
+  /** A damaged send in a channel would make the whole record unreadable. */
+  #checked(address: string, entry: unknown): WaitingSend {
+    const send = entry as WaitingSend;
+    if (isSend(send) && isTypeAddress(address) === (typeof send.key === "string")) return send;
+    const { generation } = headOf(this.#sections, backlogOf(address));
+    const what = `A send of ${titleOf(this.#gate.name)} in the pages "${generation}.*" is damaged`;
+    throw new ActorError("UNDECODABLE", `${what}. Restore these pages from a backup.`);
+  }
+
+  #distribute(type: string, { bytes, send: { key, ...send } }: Taken): void {
+    const { lists } = this.#sections;
+    const to = type.slice(0, -1) + key;
+    if (needsOwnBacklog(this.#sections, to, bytes, () => true)) {
+      const list = lists.now.get(backlogOf(to)) ?? emptyList(this.#rules.newId());
+      lists.amend(backlogOf(to), () => appended(list, { stored: send as unknown as Stored, bytes }, 1), bytes);
+    } else this.#enqueue(to, [send], bytes);
+  }
+
+  #enqueue(to: string, more: readonly Send[], bytes: number): void {
+    const { sends } = this.#sections;
+    const channel = sends.now.get(to) ?? { id: this.#rules.newId(), done: 0, queue: [] };
+    sends.amend(to, () => enqueued(channel, more, bytes), bytes);
+  }
+}

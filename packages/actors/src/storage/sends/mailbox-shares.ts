@@ -1,0 +1,31 @@
+/** Divides the mailbox of a receiver among the senders of one type and node, because a send that finds it full has to back off. */
+export class MailboxShares {
+  readonly #room: number;
+  readonly #senders = new Map<string, number>();
+
+  constructor(mailboxSize: number) {
+    // The rest is for other nodes, and for calls.
+    this.#room = mailboxSize / 4;
+  }
+
+  /** Counts a sender while it delivers. */
+  async during(receiver: string, deliver: () => Promise<void>): Promise<void> {
+    this.#count(receiver, 1);
+    try {
+      await deliver();
+    } finally {
+      this.#count(receiver, -1);
+    }
+  }
+
+  /** The number of sends that one sender may have under way. */
+  shareOf(receiver: string): number {
+    return Math.ceil(this.#room / (this.#senders.get(receiver) ?? 1));
+  }
+
+  #count(receiver: string, by: number): void {
+    const senders = (this.#senders.get(receiver) ?? 0) + by;
+    if (senders === 0) this.#senders.delete(receiver);
+    else this.#senders.set(receiver, senders);
+  }
+}
