@@ -3,7 +3,7 @@ import type { Renaming } from "./moves.js";
 import { describeId, type Entry, isPages, typeIn } from "./records/stored-form.js";
 import type { RunningNodes } from "./running-nodes.js";
 import { isOfType, renamer, stemOf } from "./sections/receiver-names.js";
-import { hasSends, receiversIn, sectionsOf, withReceivers } from "./sections/sections.js";
+import { hasSends, queuesIn, receiversIn, sectionsOf, withReceivers } from "./sections/sections.js";
 import type { Session } from "./session.js";
 
 type RenamedType = NonNullable<Renaming["type"]>;
@@ -64,7 +64,12 @@ function checkedReceivers(entry: Entry, { from, to }: RenamedType, isLeaving: bo
   if (isLeaving && receivers.some((name) => isOfType(name, from) !== isMoved)) {
     throw refusal(`has sends whose receiver would be in another system. ${DELIVER}`);
   }
-  const channels = Object.keys(sections.sends ?? {});
+  const channels = queuesIn(sections);
+  const hasBoth = from !== to && [from, to].every((type) => channels.some((name) => isOfType(name, type)));
+  // The backlog of a type can have any key.
+  if (hasBoth && [from, to].some((type) => channels.includes(`${stemOf(type)}*`))) {
+    throw refusal(`has a backlog of sends, and sends to both ${from} and ${to}, which cannot be joined. ${DELIVER}`);
+  }
   if (new Set(channels.map(renamer(from, to))).size < channels.length) {
     throw refusal(`has sends to one key under both ${from} and ${to}, which cannot be joined. ${DELIVER}`);
   }

@@ -48,6 +48,8 @@ function changing(source: TestStore, key: string, rows: readonly Row[]): string 
   return source.module({ read });
 }
 
+const backlog = (to: string) => ({ [`\uffffsends "$entity.${to}"`]: { generation: "g", firstPage: 0, nextPage: 0 } });
+
 describe("an export", () => {
   it("has the live pages and no others, also with --types from a store with four methods", async () => {
     const source = await TestStore.with(...listed("shop/cart ada", 0, 5));
@@ -82,7 +84,7 @@ describe("an export", () => {
     expect(found.map((each, at) => each.state === rows[at]?.state)).toEqual(rows.map(() => true));
   });
 
-  it.each(['{"format":2,"li', '{"format":3}', state({ lists: { log: null } })])(
+  it.each(['{"format":2,"li', '{"format":4}', state({ lists: { log: null } })])(
     "keeps the pages of the unreadable state %s",
     async (damaged) => {
       const rows = listed("shop/cart ada", 0, 2).with(0, row("shop/cart ada", damaged));
@@ -160,6 +162,15 @@ describe("a rename", () => {
     expect(await store.rows()).toEqual(rows("$1"));
   });
 
+  it("changes the receivers of backlogs", async () => {
+    const rows = (type: string) => [
+      row("shop/order 1", state({ format: 3, lists: { ...backlog(`${type}.*`), ...backlog(`${type}.ada`) } })),
+    ];
+    const store = await TestStore.with(...rows("cart"));
+    await rename(store.path, "cart", "basket");
+    expect(await store.rows()).toEqual(rows("basket"));
+  });
+
   it("changes the sends to workers that have no record yet", async () => {
     const store = await TestStore.with(sender("shop/order 1", "$entity.mail.7"));
     await rename(store.path, "workers/mail", "workers/post");
@@ -184,7 +195,8 @@ describe("a rename", () => {
     ["in another system", sender("shop/order 1", "$entity.cart.a"), "market"],
     ["in another system", sender("shop/cart bob", "$entity.order.1"), "market"],
     ["under both", row("shop/order 1", state({ sends: { "$entity.cart.a": {}, "$entity.basket.a": {} } })), "shop"],
-    ["cannot be read", row("shop/order 1", state({ format: 3, sends: { "$entity.cart.a": {} } })), "shop"],
+    ["has a backlog", row("shop/order 1", state({ lists: { ...backlog("cart.*"), ...backlog("basket.a") } })), "shop"],
+    ["cannot be read", row("shop/order 1", state({ format: 4, sends: { "$entity.cart.a": {} } })), "shop"],
     ["or for workers/cart", sender("shop/workers/cart 1", "$entity.cart.a"), "shop"],
   ])('refuses with "%s", and changes nothing (%#)', async (why, record, system) => {
     const rows = [row("shop/cart ada"), record];

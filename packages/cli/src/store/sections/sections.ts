@@ -1,4 +1,4 @@
-/** What the commands read of lists and sends; see docs/reference/stored-form.md. Receipts are stored as lists. */
+/** What the commands read of lists and sends; see docs/reference/stored-form.md. Receipts and backlogs are lists. */
 import type { RecordId } from "@rollcall/core/store";
 import { type Entry, isPages, pagesOf } from "../records/stored-form.js";
 
@@ -13,6 +13,9 @@ interface Sections {
   readonly received?: Section<unknown>;
 }
 
+/** The name of a list of sends has their receiver, or an address such as `$entity.wallet.*` for all keys of a type. */
+const BACKLOG = /(?<=^\uffffsends ").+(?="$)/;
+
 const membersOf = <Member>(section: Section<Member> | undefined) => Object.values(section ?? {});
 
 /** Undefined if the state is damaged, or a later release has written it. */
@@ -21,7 +24,7 @@ export function sectionsOf({ collection, state }: Entry): Sections | undefined {
   try {
     const parsed = JSON.parse(state);
     if (parsed.format === 1) return {};
-    return parsed.format === 2 && isIntact(parsed) ? parsed : undefined;
+    return [2, 3].includes(parsed.format) && isIntact(parsed) ? parsed : undefined;
   } catch {
     // Damaged records are copied, too.
     return undefined;
@@ -61,9 +64,15 @@ export function withOwner(page: Entry, rename: (key: string) => string): string 
   return JSON.stringify({ ...JSON.parse(page.state as string), key: rename(key) });
 }
 
+/** The addresses of the channels and backlogs, each once. */
+export function queuesIn({ lists, sends }: Sections): string[] {
+  const backlogs = Object.keys(lists ?? {}).flatMap((name) => BACKLOG.exec(name)?.[0] ?? []);
+  return [...new Set([...Object.keys(sends ?? {}), ...backlogs])];
+}
+
 /** Names such as `$entity.wallet.bob` and `$singleton.billing`. */
-export function receiversIn({ closing, rejected, sends }: Sections): string[] {
-  return [...Object.keys(sends ?? {}), ...membersOf(closing), ...membersOf(rejected).map(({ to }) => to)];
+export function receiversIn(sections: Sections): string[] {
+  return [...queuesIn(sections), ...membersOf(sections.closing), ...membersOf(sections.rejected).map(({ to }) => to)];
 }
 
 /** Whether the record is the sender or the receiver of a send that is under way. */
@@ -78,6 +87,7 @@ export function withReceivers(entry: Entry, rename: (receiver: string) => string
   if (receiversIn(sections).every((name) => rename(name) === name)) return entry.state;
   return JSON.stringify({
     ...sections,
+    lists: mapped(sections.lists, ([name, head]) => [name.replace(BACKLOG, (to) => rename(to)), head]),
     sends: mapped(sections.sends, ([to, channel]) => [rename(to), channel]),
     closing: mapped(sections.closing, ([id, to]) => [id, rename(to)]),
     rejected: mapped(sections.rejected, ([id, send]) => [id, { ...send, to: rename(send.to) }]),
