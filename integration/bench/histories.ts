@@ -1,9 +1,7 @@
 /** Compares appends and calls that count once with a small write: entities on PostgreSQL, plain `pg` and Durable Objects. */
-import pg from "pg";
-import { findPostgres, PostgresServer } from "../harness/servers/postgres.ts";
+import { startHistories } from "./histories/setup.ts";
 import { benchmark } from "./lib/benchmark.ts";
 import { flag, number } from "./lib/options.ts";
-import { Processes } from "./lib/processes.ts";
 import { inTurns } from "./lib/rounds.ts";
 import { spread } from "./lib/statistics.ts";
 import { verdicts } from "./lib/verdicts.ts";
@@ -26,19 +24,13 @@ const PATHS = {
 };
 
 await benchmark(OPTIONS, async ({ quick, rounds, thousands }) => {
-  await using server = await PostgresServer.start(await findPostgres(), { fsync: "on", jit: "on" });
-  await using processes = new Processes();
-  const admin = new pg.Pool({ connectionString: server.url() });
-  processes.servers.defer(() => admin.end());
-  const walBytes = async () =>
-    Number((await admin.query("SELECT pg_current_wal_insert_lsn() - '0/0' AS at")).rows[0].at);
-  const fork = (label: string) =>
-    processes.fork<typeof import("./histories/node.ts")>(new URL("histories/node.ts", import.meta.url), { label }).call;
+  await using setup = await startHistories();
+  const { fork, processes, url, walBytes } = setup;
   const node = fork("Rollcall");
-  const ports: Record<string, number> = { Rollcall: await node.rollcall(server.url()) };
+  const ports: Record<string, number> = { Rollcall: await node.rollcall(url) };
   if (!quick) {
     installPeers();
-    ports.pg = await fork("pg").plainPg(server.url());
+    ports.pg = await fork("pg").plainPg(url);
     ports["Durable Objects"] = await startWorkerd(processes);
   }
 
@@ -62,7 +54,7 @@ await benchmark(OPTIONS, async ({ quick, rounds, thousands }) => {
     for (const name of Object.keys(PATHS).slice(1, -1) as (keyof typeof PATHS)[]) {
       const what = `${name} (rounds: ${spread(result.ratios(name, "a small write", "ms"))})`;
       verdicts.atMost(what, result.ratio(name, "a small write", "ms"), 1.3, "×");
-      verdicts.atMost(`${name}, WAL`, result.median(name, "kB"), 12, " kB");
+      verdicts.atMost(`${name}, WAL`, result.median(name, "kB"), 6, " kB");
     }
   }
 

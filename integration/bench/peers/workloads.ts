@@ -43,7 +43,7 @@ export async function besideLargeState(port: number, ms: number) {
   return { alone, beside, share: beside / alone };
 }
 
-function callers(length: number, keyOf: () => string): Workload["rate"] {
+export function callers(length: number, keyOf: () => string): Workload["rate"] {
   return async (port, ms) => {
     const begunAt = performance.now();
     let writes = 0;
