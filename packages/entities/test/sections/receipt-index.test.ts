@@ -93,6 +93,18 @@ describe("the index of receipts", () => {
     expect([await add(world, node, ...keysUpTo(100)), world.stored("a")]).toEqual([first, { count: 100 }]);
   });
 
+  it("lets the calls of a reentrant actor begin in order, although some wait for a page", async () => {
+    await using world = new StoredWorld({ reentrant: true });
+    await plantReceipts(world, 65_400, 65_410, 65_600);
+    const node = await world.add();
+    await add(world, node, "first");
+    await world.clock.advance(1_000);
+    await world.outcome(node.boxes.restart("a"));
+    await add(world, node, ...keysUpTo(20));
+    const keys = keysUpTo(60).slice(20);
+    expect(await add(world, node, ...keys)).toEqual(keys.map((_, at) => 22 + at));
+  });
+
   it("tells two keys with the same fingerprint apart", async () => {
     await using world = new StoredWorld();
     const node = await world.add();

@@ -6,7 +6,7 @@ const FORMAT = 1;
 /** Only for states with lists, receipts or sends, which earlier releases would drop. They refuse this format instead. */
 export const SECTIONS_FORMAT = 2;
 /** Only for states with a backlog of sends, which the nodes of format 2 would overtake and never deliver. */
-export const BACKLOG_FORMAT = 3;
+const BACKLOG_FORMAT = 3;
 
 /** An alarm. Setting it again creates another object. */
 export interface SetAlarm {

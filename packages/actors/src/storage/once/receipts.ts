@@ -41,6 +41,7 @@ export class Receipts {
   readonly #turns = new Turns();
   /** Undefined without receipts, and until a call needs it. */
   #index: ReceiptIndex | undefined;
+  #lastLookup: Promise<void> | undefined;
   #loading: Promise<void> | undefined;
 
   constructor(gate: OutputGate, rules: ReceiptRules, onAppended: () => void) {
@@ -59,8 +60,9 @@ export class Receipts {
   handle(turn: Turn, keyed: KeyedCall, method: string, run: () => unknown): unknown {
     const decide = () => {
       const positions = this.#index?.candidates(keyed.key) ?? [];
-      if (Array.isArray(positions) && positions.length === 0) return this.#run(turn, keyed, method, run);
-      return this.#find(keyed.key, positions).then(
+      const isNew = Array.isArray(positions) && positions.length === 0;
+      if (isNew && this.#lastLookup === undefined) return this.#run(turn, keyed, method, run);
+      return this.#inOrder(this.#find(keyed.key, positions)).then(
         (receipt) => (receipt ? this.#replay(receipt, keyed, method) : this.#run(turn, keyed, method, run)),
         refuse,
       );
@@ -104,6 +106,17 @@ export class Receipts {
     }
     trimIndex(sections);
     this.#rules.countReceipts(this.#gate.name, this.#sections.receipts);
+  }
+
+  /** Keeps a call of a reentrant actor from overtaking a call that waits for a page. */
+  #inOrder(lookup: Promise<Receipt | undefined>): Promise<Receipt | undefined> {
+    const ordered = Promise.allSettled([this.#lastLookup, lookup]).then(() => lookup);
+    const forget = () => {
+      if (this.#lastLookup === ended) this.#lastLookup = undefined;
+    };
+    const ended: Promise<void> = ordered.then(forget, forget);
+    this.#lastLookup = ended;
+    return ordered;
   }
 
   #run(turn: Turn, keyed: KeyedCall, method: string, run: () => unknown): unknown {
