@@ -14,7 +14,7 @@ class Sink extends DistributedActor.with("take", "slowly") {
   }
 
   async slowly(): Promise<void> {
-    await sleep(this.context.clock, 2);
+    await sleep(this.context.clock, 10);
     this.take(this.context.storage.get<number>("next") ?? 0);
   }
 }
@@ -141,17 +141,20 @@ describe("a backlog of sends", () => {
     expect([world.stored("a"), world.sink("b")]).toEqual([{ failed: 600 }, { next: 1 }]);
   });
 
-  it("of a hundred senders keeps one slow receiver busy", async () => {
-    await using world = new SinkWorld();
-    const { boxes } = await world.addSender(true);
-    for (const key of keysUpTo(100)) {
-      void world.call(boxes.get(key), (storage, context) => {
-        for (let at = 0; at < 60; at++) storage.send(context.entity(Sink, "b")).slowly();
-      });
-    }
-    let retries = 0;
-    world.store.onWrite = ({ state }) => void (state?.includes('"attempts"') && retries++);
-    await world.clock.advance(1.15 * 6_000 * 2);
-    expect([world.sink("b"), retries]).toEqual([{ next: 6_000 }, 0]);
-  });
+  it.each([200, 10_000])(
+    "of a hundred senders keeps a slow receiver with a mailbox of %i busy",
+    async (mailboxSize) => {
+      await using world = new SinkWorld({}, { configure: ({ actors }) => void Object.assign(actors, { mailboxSize }) });
+      const { boxes } = await world.addSender(true);
+      for (const key of keysUpTo(100)) {
+        void world.call(boxes.get(key), (storage, context) => {
+          for (let at = 0; at < 20; at++) storage.send(context.entity(Sink, "b")).slowly();
+        });
+      }
+      let retries = 0;
+      world.store.onWrite = ({ state }) => void (state?.includes('"attempts"') && retries++);
+      await world.clock.advance(1.15 * 2_000 * 10);
+      expect([world.sink("b"), retries]).toEqual([{ next: 2_000 }, 0]);
+    },
+  );
 });

@@ -22,6 +22,8 @@ import { pendingSends, type StuckSends } from "./stuck-sends.js";
 const WINDOW = { first: 4, most: 1_024 };
 /** The window shrinks if the receiver needs longer for it, because its other calls wait meanwhile. In milliseconds. */
 const WINDOW_MS = 100;
+/** The same for the windows of all senders together, whose sends would otherwise time out in the mailbox. */
+const ALL_WINDOWS_MS = 500;
 
 export interface SendRules extends RetryRules {
   readonly stuck: StuckSends;
@@ -155,7 +157,8 @@ export class ChannelDelivery implements SendWork {
       throw new Error("an interceptor has replaced the response of the receiver");
     });
     const results = await Promise.allSettled(calls);
-    const fitting = Math.ceil((calls.length * WINDOW_MS) / Math.max(1, clock.now() - (firstAt ?? 0)));
+    const windowMs = Math.min(WINDOW_MS, ALL_WINDOWS_MS / this.#rules.mailboxes.sendersOf(this.target));
+    const fitting = Math.ceil((calls.length * windowMs) / Math.max(1, clock.now() - (firstAt ?? 0)));
     this.#window = Math.min(fitting, calls.length === 1 ? 2 : 4 * calls.length, WINDOW.most);
     return results;
   }

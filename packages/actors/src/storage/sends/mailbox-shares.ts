@@ -20,7 +20,11 @@ export class MailboxShares {
 
   /** The number of sends that one sender may have under way. */
   shareOf(receiver: string): number {
-    return Math.ceil(this.#room / (this.#senders.get(receiver) ?? 1));
+    return Math.ceil(this.#room / this.sendersOf(receiver));
+  }
+
+  sendersOf(receiver: string): number {
+    return this.#senders.get(receiver) ?? 1;
   }
 
   #count(receiver: string, by: number): void {
