@@ -50,8 +50,8 @@ export class DelayedMoves {
 
   /** Delays the move of a slot, or ends the delay. @param chosen the node that should run the slot */
   decide(slot: Slot, chosen: string | undefined, state: ClearanceState | undefined): void {
-    const { isLeaving, services, type } = this.#group;
-    const { clock, self, singletons } = services.node;
+    const { services, type } = this.#group;
+    const { self } = services.node;
     const { machine, move } = slot;
     if (state === undefined || chosen === self.id || !slot.runs || machine.hasToEnd) {
       this.#outgoing.delete(slot);
@@ -59,7 +59,7 @@ export class DelayedMoves {
       return;
     }
     this.#outgoing.add(slot);
-    this.#alarm.ringBy(clock.now() + (isLeaving ? PROGRESS_MS : singletons.claimRetryMs));
+    this.#checkLater();
     // A shard runs until its next owner claims it. So the members are asked only if that takes long.
     const stopsUnclaimed = type.single !== undefined || chosen === undefined;
     const isDelayed = !move.isPending && (state === "blocked" || (state === "unknown" && stopsUnclaimed));
@@ -73,8 +73,18 @@ export class DelayedMoves {
 
   /** Applies a new clearance to the moves of the slots. */
   review(): void {
-    for (const slot of this.#outgoing) if (slot.numbers.length === 0) this.#outgoing.delete(slot);
-    if (this.#outgoing.size > 0) this.#group.reviewSlots([...this.#outgoing]);
+    if (this.#outgoing.size === 0) return;
+    const { state } = this;
+    const isShard = this.#group.type.single === undefined;
+    const usual = state === "blocked" ? state : undefined;
+    const changing: Slot[] = [];
+    for (const slot of this.#outgoing) {
+      // A node that leaves comes here many times a second, with thousands of shards. Most of them only wait for their claim.
+      if (slot.numbers.length === 0 || (!slot.runs && slot.move.delay === undefined)) this.#outgoing.delete(slot);
+      else if (!isShard || state === undefined || slot.move.delay !== usual) changing.push(slot);
+    }
+    if (changing.length > 0) this.#group.reviewSlots(changing);
+    if (this.#outgoing.size > 0) this.#checkLater();
   }
 
   /** Delays no move beyond a time. */
@@ -85,5 +95,10 @@ export class DelayedMoves {
   stop(): void {
     this.#alarm.stop();
     this.#outgoing.clear();
+  }
+
+  #checkLater(): void {
+    const { isLeaving, services } = this.#group;
+    this.#alarm.ringBy(services.turnTime + (isLeaving ? PROGRESS_MS : services.node.singletons.claimRetryMs));
   }
 }

@@ -52,7 +52,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
   readonly hookTimeoutMs: number;
   readonly hooks: SlowHooks<Resident>;
   readonly troubles: ActorTroubles;
-  readonly takeovers = new Takeovers<Slot>();
+  readonly takeovers: Takeovers<Slot>;
   /** @internal */
   readonly delays: DelayedMoves | undefined;
   readonly newcomers = new Set<string>();
@@ -90,6 +90,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
   ) {
     const { clock, turns } = services.node;
     this.services = services;
+    this.takeovers = new Takeovers(services);
     this.guard = guardOf(services.node);
     this.#claimants = claimants;
     this.protocol = protocol;
@@ -149,9 +150,11 @@ export class SlotGroup implements SlotHost, ResidentHost {
     if (isSame && view === this.#view && choices === this.#choices) return;
     if (!isSame) this.#others = others;
     for (const nodeId of this.newcomers) if (!others.has(nodeId)) this.newcomers.delete(nodeId);
+    const hasOnlyNewChoices = isSame && view === this.#view && (this.type.single ?? this.type.workers) === undefined;
     this.#view = view;
     this.#choices = choices;
-    this.#reviewAll();
+    if (hasOnlyNewChoices) this.#reviewChoices();
+    else this.#reviewAll();
   }
 
   /** Releases, passivates or halts the instances, as the guard demands. */
@@ -177,10 +180,9 @@ export class SlotGroup implements SlotHost, ResidentHost {
     const { clock, self } = this.services.node;
     const now = clock.now();
     const clearance = this.delays?.state;
-    const choose = (number: number) => (this.#isUnclaimed ? undefined : this.type.choose(number));
-    const parts = slots.flatMap((slot) => this.table.divide(slot, choose));
+    const parts = slots.flatMap((slot) => this.table.divide(slot, this.#choose));
     this.#step(parts, (slot) => {
-      const chosen = choose(slot.number);
+      const chosen = this.#choose(slot.number);
       const next = this.isLeaving && chosen === self.id ? undefined : chosen;
       slot.inheritance?.chosen(chosen, now);
       slot.move.choose(next);
@@ -312,6 +314,15 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.update(due, (machine, at) => machine.wake(at));
   }
 
+  readonly #choose = (number: number): string | undefined => (this.#isUnclaimed ? undefined : this.type.choose(number));
+
+  /** Each shard that stays behind for a while changes the choices, and concerns none of the other thousand. */
+  #reviewChoices(): void {
+    const mayMove = ({ move, number, numbers }: Slot) => numbers.length > 1 || !move.isChosen(this.#choose(number));
+    this.reviewSlots([...this.table.distinct].filter(mayMove));
+    this.delays?.review();
+  }
+
   #reviewAll(): void {
     this.reviewSlots([...this.table.distinct]);
   }
@@ -337,11 +348,14 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.type.choices();
     this.#reviewAll();
     for (const { move } of this.table.distinct) move.check();
-    const alarm = new Alarm(clock, () => {
+    const shareMs = SHARE_OF_LEAVING * (this.services.handover.deadline - clock.now());
+    let stopsAt: number | undefined;
+    const alarm = new Alarm(clock, (now) => {
+      stopsAt ??= Math.min(Departure.of(this.services).turnToStop(this.running), now + shareMs);
+      if (now < stopsAt) return alarm.ringAt(stopsAt);
       this.#isUnclaimed = true;
       this.#reviewAll();
     });
-    const shareMs = SHARE_OF_LEAVING * (this.services.handover.deadline - clock.now());
     const latest = clock.now() + Math.min(RETRIES_OF_LEAVING * singletons.claimRetryMs, shareMs);
     alarm.ringAt(Math.min(clock.now() + singletons.claimRetryMs, latest));
     let left = 0;
@@ -351,7 +365,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
         if (this.isStopped || left === this.slots.length) resolve();
         else if (!this.#isUnclaimed && slots.some(({ machine }) => machine.phase === "idle")) {
           this.services.progressed();
-          alarm.ringAt(Math.min(clock.now() + singletons.claimRetryMs, latest));
+          alarm.ringAt(stopsAt ?? Math.min(clock.now() + singletons.claimRetryMs, latest));
         }
       };
       this.#onSettled(this.slots);

@@ -89,6 +89,11 @@ export class SlotMove {
     return `the move waits for ${slow.failingSince === undefined ? slow.work : "onPassivate"} of ${titleOf(slow.name)}`;
   }
 
+  /** @internal */
+  isChosen(nodeId: string | undefined): boolean {
+    return nodeId === this.#chosen;
+  }
+
   isParked(name: string): boolean {
     return this.#parked?.has(name) === true;
   }

@@ -3,11 +3,24 @@ const AT_ONCE = 6;
 /** A takeover that lasts longer waits for the program, and does not hold up others. In milliseconds. */
 const COUNTS_FOR_MS = 100;
 
+const BUSY_BY_NODE = new WeakMap<object, Set<object>>();
+
 /** Limits how many slots a node takes from their owners at the same time. Both of its lists are mostly empty. */
 export class Takeovers<Slot extends { readonly machine: { readonly phase: string } }> {
-  /** The takeovers in progress, with the times until which they count, earliest first. */
+  /** The takeovers in progress, with the times until which they count, oldest first. */
   readonly #counted = new Map<Slot, number>();
   readonly #waiting = new Set<Slot>();
+  /**
+   * The types of this node that have takeovers in progress. They share the owner's processor, so each of them may take as
+   * many times as long. Otherwise they would send claims faster than a busy owner can grant them.
+   */
+  readonly #busy: Set<object>;
+
+  /** @param node the same object for all types of a node */
+  constructor(node: object = {}) {
+    this.#busy = BUSY_BY_NODE.get(node) ?? new Set();
+    BUSY_BY_NODE.set(node, this.#busy);
+  }
 
   isWaiting(slot: Slot): boolean {
     return this.#waiting.has(slot);
@@ -26,7 +39,7 @@ export class Takeovers<Slot extends { readonly machine: { readonly phase: string
       return false;
     }
     this.#waiting.delete(slot);
-    this.#counted.set(slot, now + COUNTS_FOR_MS);
+    this.#counted.set(slot, now + COUNTS_FOR_MS * this.#busy.add(this).size);
     return true;
   }
 
@@ -35,6 +48,7 @@ export class Takeovers<Slot extends { readonly machine: { readonly phase: string
     for (const [slot, until] of this.#counted) {
       if (slot.machine.phase !== "claiming" || until <= now) this.#counted.delete(slot);
     }
+    if (this.#counted.size === 0) this.#busy.delete(this);
     for (const slot of this.#waiting) {
       if (this.#counted.size >= AT_ONCE) return this.#counted.values().next().value as number;
       this.#waiting.delete(slot);
