@@ -1,5 +1,5 @@
 /**
- * `npm run registry`: serves the packages of this clone to the user's package managers. See docs/guide/installing.md.
+ * `npm run registry`: serves the packages of this clone to the user's package managers. See docs/start/installing.md.
  *
  * npm starts this process directly (`exec` in package.json), because a shell between them would not pass SIGTERM on.
  */

@@ -13,12 +13,12 @@ const data = temporaryFolder("guide", afterAll);
 
 /** The programs on a page, each as the path of a module. */
 function programsOf(page: string): string[] {
-  const examples = examplesIn(readFileSync(join(REPOSITORY, `docs/guide/${page}.md`), "utf8"));
+  const examples = examplesIn(readFileSync(join(REPOSITORY, `docs/${page}.md`), "utf8"));
   mkdirSync(folder, { recursive: true });
   return examples
     .filter(({ code }) => code.includes(START) && !code.includes("for await"))
     .map(({ code }, index) => {
-      const file = join(folder, `${page}-${index}.ts`);
+      const file = join(folder, `${page.replace("/", "-")}-${index}.ts`);
       const anyPort = START.replace(
         '"shop"',
         '"shop", (settings) => { settings.node.port = 0; settings.leadership.minimumMembers = 1; }',
@@ -31,13 +31,13 @@ function programsOf(page: string): string[] {
 }
 
 describe.each([
-  ["actors", [["2"], ["2"]], [["Welcome, you"]]],
-  ["actor-lifecycle", []],
-  ["receptionist", [["Hello, you"]]],
-  ["pools", [["750"]]],
-  ["singleton", [], []],
-  ["entities", [["lobby opens here"], ["Hello"]]],
-  ["moves", []],
+  ["actors/basics", [["2"], ["2"]], [["Welcome, you"]]],
+  ["actors/lifecycle", []],
+  ["actors/receptionist", [["Hello, you"]]],
+  ["actors/pools", [["750"]]],
+  ["actors/singletons", [], []],
+  ["actors/entities", [["lobby opens here"], ["Hello"]]],
+  ["actors/moves", []],
 ])("the programs on the page %s", (page, ...expected) => {
   const programs = programsOf(page);
 

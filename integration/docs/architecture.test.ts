@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
-const page = readFileSync(join(REPOSITORY, "docs/architecture.md"), "utf8");
+const page = readFileSync(join(REPOSITORY, "docs/internals/architecture.md"), "utf8");
 
 it.each([...new Set([...page.matchAll(/`([\w./-]+\.ts)`/g)].map(([, path = ""]) => path))])(
   "the architecture page names an existing file: %s",

@@ -3,8 +3,8 @@ import { SimulatedCluster } from "@rollcall/testkit";
 import { expect, it } from "vitest";
 import { exampleModule } from "./support/example-module.ts";
 
-const { hostWallets } = await import(exampleModule("calls-that-count-once", "class Wallet"));
-const { Room } = await import(exampleModule("lists", "class Room"));
+const { hostWallets } = await import(exampleModule("storage/counted-once", "class Wallet"));
+const { Room } = await import(exampleModule("storage/lists", "class Room"));
 
 it("the wallets of the guide keep up with transfers in rings, and a crash fails and doubles none", async () => {
   await using world = new SimulatedCluster({ backend: true });

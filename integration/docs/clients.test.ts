@@ -31,7 +31,7 @@ it("the script of the page on clients calls and ends, and its server has nothing
   entities(server).host("wallet", Wallet);
   await server.cluster.joined();
   const { changes = [] } = server.cluster.explain();
-  const script = exampleModule("clients", "settings.client");
+  const script = exampleModule("actors/clients", "settings.client");
   const wallet =
     'class Wallet extends (await import("@rollcall/cluster/actors")).DistributedActor.with("add") { add() {} }';
   writeFileSync(script, `${wallet}\n${readFileSync(script, "utf8")}`);

@@ -67,7 +67,7 @@ export function POST() {
 }`;
 
 it.each(["fastify", "hono"])("the program for %s gives one status on all nodes, and hands over", async (framework) => {
-  await servesAuctions(exampleModule("fastify-and-hono", `from "${framework}"`));
+  await servesAuctions(exampleModule("recipes/fastify-and-hono", `from "${framework}"`));
 });
 
 it("the application of the page on Next.js has one node in each process, ends after(), and hands over", {
@@ -75,7 +75,7 @@ it("the application of the page on Next.js has one node in each process, ends af
 }, async () => {
   const folder = join(TOOLCHAINS, ".cache/nextjs");
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const page = readFileSync(join(REPOSITORY, "docs/guide/nextjs.md"), "utf8");
+  const page = readFileSync(join(REPOSITORY, "docs/recipes/nextjs.md"), "utf8");
   const files = [...page.matchAll(/`([\w/[\]]+\.ts)`[^`]*(?:`next build`:)?\n\n```ts.*\n([\s\S]*?)```/g)];
   expect(files).toHaveLength(4);
   // The TypeScript of this repository has no compiler API, which Next.js needs to check types.

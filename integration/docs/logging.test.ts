@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
-const page = readFileSync(join(REPOSITORY, "docs/guide/logging.md"), "utf8");
+const page = readFileSync(join(REPOSITORY, "docs/production/logging.md"), "utf8");
 const lines = [...page.matchAll(/^\| (?:warn|error) \| `([^`]+)` \|/gm)].map(([, line = ""]) => line);
 const sources = globSync("packages/*/src/**/*.ts", { cwd: REPOSITORY })
   .map((file) => readFileSync(join(REPOSITORY, file), "utf8"))

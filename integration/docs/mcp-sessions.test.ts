@@ -12,7 +12,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { exampleModule } from "./support/example-module.ts";
 import { MESSAGE_BYTES, simulatedNodes } from "./support/simulated-nodes.ts";
 
-const { serveSessions } = (await import(exampleModule("mcp-sessions", "class Session"))) as {
+const { serveSessions } = (await import(exampleModule("recipes/mcp-sessions", "class Session"))) as {
   readonly serveSessions: (
     system: ClusterSystem,
     listen: { host: string; port: number },

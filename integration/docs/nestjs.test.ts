@@ -15,7 +15,7 @@ function withParameterTypes(code: string): string {
 it.each(["createTestingModule", "SimulatedCluster"])(
   "the test with %s on the page on NestJS passes with the page's module, and leaves nothing open",
   async (marker) => {
-    const [module, test] = [exampleModule("nestjs", "storeToken"), exampleModule("nestjs", marker)];
+    const [module, test] = [exampleModule("recipes/nestjs", "storeToken"), exampleModule("recipes/nestjs", marker)];
     // The two examples share an import.
     const source =
       withParameterTypes(readFileSync(module, "utf8")) + readFileSync(test, "utf8").replace(/.*@nestjs\/common.*/, "");

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { exampleModule } from "./support/example-module.ts";
 import { startNodes } from "./support/start-nodes.ts";
 
-const { chatServer } = (await import(exampleModule("socket-io", "chatServer(system: ClusterSystem)"))) as {
+const { chatServer } = (await import(exampleModule("recipes/socket-io", "chatServer(system: ClusterSystem)"))) as {
   readonly chatServer: (system: ClusterSystem) => Server;
 };
 

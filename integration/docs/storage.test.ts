@@ -9,12 +9,12 @@ interface Cart {
   items(): Promise<string[]>;
 }
 
-const { hostCarts } = (await import(exampleModule("storage", "class Cart extends DistributedActor.with"))) as {
+const { hostCarts } = (await import(exampleModule("storage/values", "class Cart extends DistributedActor.with"))) as {
   readonly hostCarts: (system: ClusterSystem, store: Store) => { get(key: string): Cart };
 };
 
 type Release = (system: ClusterSystem, store: Store) => { get(key: string): Pick<Cart, "add"> };
-const { firstRelease, secondRelease } = (await import(exampleModule("storage", "class PreparedCart"))) as {
+const { firstRelease, secondRelease } = (await import(exampleModule("storage/values", "class PreparedCart"))) as {
   readonly firstRelease: Release;
   readonly secondRelease: Release;
 };

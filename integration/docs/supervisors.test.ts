@@ -26,7 +26,7 @@ it.skipIf(!hasSystemd)("systemd accepts the unit of the documentation", () => {
 });
 
 it("the page on systemd and PM2 shows the settings of the files", () => {
-  const [ini = "", js = ""] = [...read("guide/systemd-and-pm2.md").matchAll(/```(?:ini|js)\n([\s\S]*?)```/g)].map(
+  const [ini = "", js = ""] = [...read("deploy/systemd-and-pm2.md").matchAll(/```(?:ini|js)\n([\s\S]*?)```/g)].map(
     ([, block = ""]) => block,
   );
   for (const line of ini.trim().split("\n")) expect(UNIT.split("\n")).toContain(line);
@@ -34,7 +34,7 @@ it("the page on systemd and PM2 shows the settings of the files", () => {
 });
 
 it("all supervisors give a node the time to stop that its program counts on", () => {
-  const needed = /graceMs: ([\d_]+)/.exec(read("guide/kubernetes.md"))?.[1]?.replace("_", "");
+  const needed = /graceMs: ([\d_]+)/.exec(read("deploy/kubernetes.md"))?.[1]?.replace("_", "");
   const { apps } = createRequire(import.meta.url)("../../docs/pm2/ecosystem.config.cjs");
   const pods = ["deployment", "statefulset"].map((name) => parse(read(`kubernetes/${name}.yaml`)).spec.template.spec);
   const seconds = [

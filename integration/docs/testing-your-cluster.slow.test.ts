@@ -4,7 +4,7 @@ import { examplesIn } from "../../scripts/lib/examples.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
 // Runs the tests that the page shows, with vitest instead of node:test.
-const page = readFileSync(join(REPOSITORY, "docs/guide/testing-your-cluster.md"), "utf8");
+const page = readFileSync(join(REPOSITORY, "docs/start/testing.md"), "utf8");
 const tests = examplesIn(page).filter(({ code }) => code.includes('from "node:test"'));
 if (tests.length < 3) throw new Error("The page has fewer than three tests.");
 

@@ -6,7 +6,7 @@ import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
 /** The example of a page of the guide that begins with the name of its file. */
 export function fileOfPage(page: string, name: string): string {
-  const examples = examplesIn(readFileSync(join(REPOSITORY, `docs/guide/${page}.md`), "utf8"));
+  const examples = examplesIn(readFileSync(join(REPOSITORY, `docs/${page}.md`), "utf8"));
   const example = examples.find(({ code }) => code.startsWith(`// ${name}\n`));
   if (example === undefined) throw new Error(`The page ${page} has no file ${name}.`);
   return example.code;

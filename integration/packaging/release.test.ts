@@ -19,7 +19,7 @@ const ADDRESS = "https://github.example/owner/rollcall";
 const REFUSED = "@rollcall/cluster";
 const PACKAGES = workspacePackages();
 const MANIFESTS = PACKAGES.map(({ manifest }) => manifest);
-const TUTORIAL = readFileSync(join(REPOSITORY, "docs/guide/tutorial.md"), "utf8");
+const TUTORIAL = readFileSync(join(REPOSITORY, "docs/start/tutorial.md"), "utf8");
 
 /** The registry in the settings of the user who publishes. */
 const configured = createServer((request, response) => {

@@ -30,7 +30,7 @@ beforeAll(async () => {
   consumer = await Consumer.installing(used);
   for (const name of ["node.mts", "shutdown.mts", "certificates.mts"])
     consumer.write(name, readFileSync(new URL(`programs/${name}`, import.meta.url), "utf8"));
-  consumer.write("show.ts", fileOfPage("tutorial", "show.ts"));
+  consumer.write("show.ts", fileOfPage("start/tutorial", "show.ts"));
 }, 600_000);
 afterAll(async () => {
   await consumer?.[Symbol.asyncDispose]();
@@ -84,7 +84,7 @@ async function tlsSettings(names?: string) {
 
 /** Saves the service of the tutorial. It stays on loopback, and has no load balancer that needs time. */
 function writeService(database: string, settings: object): void {
-  const code = replaced(fileOfPage("tutorial", "main.ts"), {
+  const code = replaced(fileOfPage("start/tutorial", "main.ts"), {
     "DATABASE_URL });": `DATABASE_URL }); settings.node.host = "127.0.0.1"; Object.assign(settings, ${JSON.stringify(settings)});`,
     "graceMs: 10_000": "graceMs: 60_000, drainMs: 0",
     "listen(Number(PORT))": 'listen(Number(PORT), "127.0.0.1")',

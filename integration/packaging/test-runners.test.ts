@@ -41,8 +41,8 @@ beforeAll(async () => {
 });
 
 describe.skipIf(postgres === undefined).each(RUNNERS)("with $name", ({ args, module }) => {
-  const app = fileOfPage("testing-your-cluster", "app.ts");
-  const tests = fileOfPage("testing-your-cluster", "app.test.ts");
+  const app = fileOfPage("start/testing", "app.ts");
+  const tests = fileOfPage("start/testing", "app.test.ts");
 
   async function runTwoFiles(code: string) {
     const server = await PostgresServer.start(postgres as NonNullable<typeof postgres>);

@@ -11,12 +11,12 @@ it("every adapter has a page on the site", () => {
 describe("a link on the site", () => {
   it.each([
     ["index.md", "../adapters/consul/README.md", "/adapters/consul.md"],
-    ["guide/leases.md", "../../adapters/etcd/README.md#leases", "/adapters/etcd.md#leases"],
-    ["adapters/etcd.md", "../../docs/guide/leases.md#in-a-cluster", "/guide/leases.md#in-a-cluster"],
+    ["advanced/leases.md", "../../adapters/etcd/README.md#leases", "/adapters/etcd.md#leases"],
+    ["adapters/etcd.md", "../../docs/advanced/leases.md#in-a-cluster", "/advanced/leases.md#in-a-cluster"],
     ["adapters/kubernetes.md", "../dns/README.md", "/adapters/dns.md"],
     ["adapters/etcd.md", "#leases", "#leases"],
     ["adapters/etcd.md", "https://etcd.io/docs", "https://etcd.io/docs"],
-    ["guide/leases.md", "../security.md#http", "../security.md#http"],
+    ["advanced/leases.md", "../security.md#http", "../security.md#http"],
   ])("from %s to %s is %s", (page, link, expected) => {
     expect(linkOnSite(link, page)).toBe(expected);
   });

@@ -24,7 +24,7 @@ it("the client of the README asks the proxy in HTTPS_PROXY for a tunnel, and the
   vi.stubEnv("AWS_ENDPOINT_URL", "https://127.0.0.1:1");
   vi.stubEnv("AWS_ACCESS_KEY_ID", FAKE_KEY.accessKeyId);
   vi.stubEnv("AWS_SECRET_ACCESS_KEY", FAKE_KEY.secretAccessKey);
-  const file = exampleModule("../../adapters/aws/README", "new ECSClient");
+  const file = exampleModule("../adapters/aws/README", "new ECSClient");
   const { discovery } = (await import(file)) as { discovery: ServiceDiscovery };
 
   await expect(discovery.lookup()).rejects.toThrow("403");

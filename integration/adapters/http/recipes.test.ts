@@ -14,7 +14,7 @@ import { findNomad, startNomad } from "../../harness/servers/http/nomad.ts";
 const nomad = await findServer("nomad", findNomad);
 const namespaces = await findServer("network-namespaces", findNamespaces);
 
-const recipeFile = (adapter: string, marker: string) => exampleModule(`../../adapters/${adapter}/README`, marker);
+const recipeFile = (adapter: string, marker: string) => exampleModule(`../adapters/${adapter}/README`, marker);
 
 async function recipe(adapter: string, marker: string): Promise<() => Promise<string[]>> {
   const { discovery } = (await import(recipeFile(adapter, marker))) as { discovery: ServiceDiscovery };

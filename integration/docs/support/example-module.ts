@@ -6,12 +6,12 @@ import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 /**
  * Writes an example of a guide into a module that tests can import.
  *
- * @param page its path from `docs/guide`, without `.md`
+ * @param page its path from `docs`, without `.md`
  * @param marker a text that only this example has
  * @returns the path of the module
  */
 export function exampleModule(page: string, marker: string): string {
-  const examples = examplesIn(readFileSync(join(REPOSITORY, `docs/guide/${page}.md`), "utf8"));
+  const examples = examplesIn(readFileSync(join(REPOSITORY, `docs/${page}.md`), "utf8"));
   const index = examples.findIndex(({ code }) => code.includes(marker));
   const example = examples[index];
   if (example === undefined) throw new Error(`${page}.md has no example with ${marker}.`);

@@ -6,7 +6,7 @@ import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 import { freePort } from "../../harness/ports.ts";
 import { startProgram } from "../../harness/processes/start-program.ts";
 
-export const TUTORIAL = readFileSync(join(REPOSITORY, "docs/guide/tutorial.md"), "utf8");
+export const TUTORIAL = readFileSync(join(REPOSITORY, "docs/start/tutorial.md"), "utf8");
 
 export function replaced(text: string, from: string | RegExp, to: string): string {
   expect(text).toMatch(from);

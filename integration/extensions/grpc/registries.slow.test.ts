@@ -128,8 +128,11 @@ for (const { name, program, Server, create } of REGISTRIES) {
 it.skipIf(!consul)("the client of the guide calls its server, and both end by themselves", async () => {
   await using registry = await ConsulServer.start(consul as Program);
   const env = { CONSUL_HTTP_ADDR: registry.url, HOST: "127.0.0.1", PORT: String(await freePort()) };
-  const [serverFile, clientFile] = [exampleModule("grpc", "// server.ts"), exampleModule("grpc", "// client.ts")];
-  const page = readFileSync(join(import.meta.dirname, "../../../docs/guide/grpc.md"), "utf8");
+  const [serverFile, clientFile] = [
+    exampleModule("discovery/grpc", "// server.ts"),
+    exampleModule("discovery/grpc", "// client.ts"),
+  ];
+  const page = readFileSync(join(import.meta.dirname, "../../../docs/discovery/grpc.md"), "utf8");
   writeFileSync(join(dirname(serverFile), "orders.proto"), /```proto\n(.*?)```/s.exec(page)?.[1] ?? "");
   const server = run([serverFile], env);
   await server.line((line) => line === "registered");
@@ -149,7 +152,7 @@ it.skipIf(!consul)(
     await using discovery = consulDiscovery({ service: "orders", url: registry.url });
     await discovery.announce({ host: "127.0.0.1", port: (server.address() as AddressInfo).port });
     await expect.poll(() => discovery.lookup()).toHaveLength(1);
-    const client = run([exampleModule("load-balancing", "// client.ts")], { CONSUL_HTTP_ADDR: registry.url });
+    const client = run([exampleModule("discovery/load-balancing", "// client.ts")], { CONSUL_HTTP_ADDR: registry.url });
     await client.exited;
     expect([client.lines, client.exit?.code]).toEqual([["{ status: 200, body: 'shipped' }"], 0]);
   },

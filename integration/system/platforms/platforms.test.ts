@@ -23,7 +23,7 @@ const PATIENTLY = { timeout: 90_000, interval: 100 };
 
 function read(page: string): string {
   const [name, heading] = page.split("#");
-  const text = readFileSync(join(REPOSITORY, `docs/guide/${name}.md`), "utf8");
+  const text = readFileSync(join(REPOSITORY, `docs/deploy/${name}.md`), "utf8");
   if (heading === undefined) return text;
   const section = text.split(/^## /m).find((each) => each.startsWith(`${heading}\n`));
   if (section === undefined) throw new Error(`${name}.md has no section ${heading}.`);

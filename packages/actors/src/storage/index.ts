@@ -1,4 +1,4 @@
-/** All that the rest of Rollcall uses of storage. See "Storage" in docs/architecture.md. */
+/** All that the rest of Rollcall uses of storage. See "Storage" in docs/internals/architecture.md. */
 
 export type { SlotStorage } from "./alarms/alarmed-type.js";
 export { type PackedAlarms, SlotAlarms } from "./alarms/slot-alarms.js";

@@ -1,4 +1,4 @@
-/** See docs/reference/handshake.md. */
+/** See docs/internals/handshake.md. */
 const FORMAT = 1;
 /** How many ids the record keeps. A node whose id has dropped out reads the record again. */
 const KEPT_IDS = 64;

@@ -1,7 +1,7 @@
 import { isHost, isPort } from "@rollcall/core";
 import type { NodePromise } from "./promise.js";
 
-/** See docs/reference/cluster-record.md. */
+/** See docs/internals/cluster-record.md. */
 const FORMAT = 1;
 /** How many earlier tombstones a write keeps. A node whose tombstone is gone learns of its removal from its absence. */
 const KEPT_TOMBSTONES = 128;

@@ -27,7 +27,7 @@ const STEPS = {
 /** One secret, or several accepted ones, of which a node uses the first to prove itself. */
 export type KnownSecret = string | Uint8Array | readonly (string | Uint8Array)[];
 
-/** See docs/reference/handshake.md. @param nonce returns 32 unpredictable bytes, new ones for each call */
+/** See docs/internals/handshake.md. @param nonce returns 32 unpredictable bytes, new ones for each call */
 export function secretAuthentication(secret: KnownSecret, nonce: () => Uint8Array): Authentication {
   const secrets = typeof secret === "string" || secret instanceof Uint8Array ? [secret] : secret;
   const keys = secrets.map(sealKeys);

@@ -31,7 +31,7 @@ export interface RecordMachineOptions {
 
 /**
  * Says who may act in a cluster with a backend: which nodes are members, which side of a partition stays, and until when
- * this node may run its instances. docs/reference/cluster-record.md has the rules in prose.
+ * this node may run its instances. docs/internals/cluster-record.md has the rules in prose.
  *
  * The machine has no I/O, no clock and no randomness. Only {@link step} changes it. The caller performs the outputs in
  * their order, and gives the input `tick` at {@link nextAt}.
