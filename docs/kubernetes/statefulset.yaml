@@ -27,6 +27,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
+            # settings.node.version: Kubernetes changes this label with each change of the template.
+            - name: RELEASE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['controller-revision-hash']
             # settings.secret: what keeps others out.
             - name: ROLLCALL_SECRET
               valueFrom:

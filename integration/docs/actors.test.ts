@@ -33,10 +33,9 @@ function programsOf(page: string): string[] {
 describe.each([
   ["actors/basics", [["2"], ["2"]], [["Welcome, you"]]],
   ["actors/lifecycle", []],
-  ["actors/receptionist", [["Hello, you"]]],
-  ["actors/pools", [["750"]]],
+  ["actors/pools", [["750"]], [["Hello, you"]]],
   ["actors/singletons", [], []],
-  ["actors/entities", [["lobby opens here"], ["Hello"]]],
+  ["advanced/without-a-backend", [["lobby opens here"], ["Hello"]]],
   ["actors/moves", []],
 ])("the programs on the page %s", (page, ...expected) => {
   const programs = programsOf(page);

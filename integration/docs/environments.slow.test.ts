@@ -1,4 +1,4 @@
-/** Plays the recipes of "Environments" with the service of the tutorial. */
+/** Plays the recipes of "Environments", and blue and green of "Deploys", with the service of the tutorial. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
@@ -12,7 +12,8 @@ import { postgresWithClients } from "./support/postgres-clients.ts";
 import { forTests, release, replaced, startService } from "./support/tutorial-service.ts";
 
 const page = readFileSync(join(REPOSITORY, "docs/production/environments.md"), "utf8");
-const example = (word: string) => examplesIn(page).find(({ code }) => code.includes(word))?.code as string;
+const deploys = readFileSync(join(REPOSITORY, "docs/production/deploys.md"), "utf8");
+const example = (word: string) => examplesIn(page + deploys).find(({ code }) => code.includes(word))?.code as string;
 const SHOWS = Array.from({ length: 20 }, (_, at) => `show-${at}`);
 
 type Service = Awaited<ReturnType<typeof startService>>;

@@ -26,7 +26,7 @@ it.skipIf(!hasSystemd)("systemd accepts the unit of the documentation", () => {
 });
 
 it("the page on systemd and PM2 shows the settings of the files", () => {
-  const [ini = "", js = ""] = [...read("deploy/systemd-and-pm2.md").matchAll(/```(?:ini|js)\n([\s\S]*?)```/g)].map(
+  const [ini = "", js = ""] = [...read("deploy/machines.md").matchAll(/```(?:ini|js)\n([\s\S]*?)```/g)].map(
     ([, block = ""]) => block,
   );
   for (const line of ini.trim().split("\n")) expect(UNIT.split("\n")).toContain(line);

@@ -1,10 +1,15 @@
 /** Plays the tutorial with its own files, on each of its databases. */
 import { basename, join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { findServer } from "../../scripts/lib/server-report.ts";
+import { REPOSITORY } from "../../scripts/lib/workspace.ts";
+import { findFaultyNetworks, Site } from "../harness/network/site.ts";
 import { startProgram } from "../harness/processes/start-program.ts";
 import { DATABASES } from "./support/tutorial-databases.ts";
 import { forTests, release, replaced, startService, TUTORIAL } from "./support/tutorial-service.ts";
+
+const namespaces = await findServer("network-namespaces", findFaultyNetworks);
 
 it("the test of the tutorial passes", async () => {
   const program = startProgram(join(release(), "show.test.ts"));
@@ -13,6 +18,37 @@ it("the test of the tutorial passes", async () => {
     expect.stringContaining("pass 1"),
   ]);
 });
+
+// A network namespace leaves the ports of the page free, so the commands run as they are written.
+it.skipIf(!namespaces)(
+  "a plain rollcall explain reports the three processes of the tutorial, and a killed one",
+  async () => {
+    const { processOptions } = (await Site.create(1, onTestFinished)).machine(1);
+    const cwd = release((file, code) => forTests(file, code, "sqlite"));
+    const [, command = "", shown = "no output"] = /^\$ npx rollcall (.+)\n(.+)/m.exec(TUTORIAL) ?? [];
+    const explain = async () => {
+      const cli = startProgram(join(REPOSITORY, "packages/cli/dist/bin.js"), {
+        ...processOptions,
+        args: command.split(" "),
+      });
+      await cli.exited;
+      return cli.stdout;
+    };
+    const nodes = [];
+    for (const [, variables = ""] of TUTORIAL.matchAll(/^(PORT=.+) node main\.ts$/gm)) {
+      const env = {
+        ...Object.fromEntries(variables.split(" ").map((each) => each.split("="))),
+        DATABASE_URL: "booking.db",
+      };
+      nodes.push(startProgram(join(cwd, "main.ts"), { ...processOptions, cwd, env }));
+      await expect.poll(explain).toContain("is up");
+    }
+    await expect.poll(explain).toContain(shown);
+    await nodes[2]?.kill("SIGKILL");
+    await expect.poll(explain).toMatch(/The process of \S+ (has )?ended/);
+    for (const { stderr } of nodes) expect(stderr).not.toMatch(/\b(records?|tenures?|slots?|identity)\b/);
+  },
+);
 
 describe.each(DATABASES)("the service of the tutorial with $name", ({ name, isAvailable, start }) => {
   it.skipIf(!isAvailable)(

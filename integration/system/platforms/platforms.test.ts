@@ -30,9 +30,11 @@ function read(page: string): string {
   return section;
 }
 
-/** One of the two programs of the page on platforms, with what the page of a platform adds. */
+/** The program with or without a backend, and what the page of a platform adds. */
 function programOf({ database, marker = "", page }: Layout): string {
-  const [withBackend = "", withoutBackend] = examplesIn(read("platforms")).map(({ code }) => code);
+  const [withBackend = "", withoutBackend] = ["platforms", "../advanced/without-a-backend"].map(
+    (name) => examplesIn(read(name))[0]?.code,
+  );
   if (!database) return `${examplesIn(read(page)).find(({ code }) => code.includes(marker))?.code}\n${withoutBackend}`;
   const settings = /^```ts fragment\n([\s\S]*?)^```/m.exec(read(page.replace(/#.*/, "")))?.[1];
   if (!settings?.includes("settings.backend")) throw new Error(`${page} does not begin with a backend.`);

@@ -9,14 +9,14 @@ import { startProgram } from "../harness/processes/start-program.ts";
 
 const page = readFileSync(join(REPOSITORY, "docs/start/quick-start.md"), "utf8");
 
-/** Saves the first program of the page under its name, with free ports instead of those on the page. */
-function savedProgram(ports: readonly number[]): string {
-  const [first] = examplesIn(page);
-  if (first === undefined) throw new Error("The page has no program.");
+/** Saves a program of the page under its name, with free ports instead of those on the page. */
+function savedProgram(index: number, name: string, ports: readonly number[]): string {
+  const example = examplesIn(page)[index];
+  if (example === undefined) throw new Error(`The page has no program ${name}.`);
   const folder = join(REPOSITORY, ".cache/guide");
   mkdirSync(folder, { recursive: true });
-  const file = join(folder, "hello.mjs");
-  writeFileSync(file, withPorts(first.code, ports));
+  const file = join(folder, name);
+  writeFileSync(file, withPorts(example.code, ports));
   return file;
 }
 
@@ -38,7 +38,7 @@ async function read(program: NodeProcess, lines: number): Promise<string[]> {
 it("the first program prints the output of the page in two terminals, and a third node can join", async () => {
   // In ascending order, as on the page: the lowest address leads.
   const ports = [await freePort(), await freePort(), await freePort()].sort((a, b) => a - b);
-  const file = savedProgram(ports);
+  const file = savedProgram(0, "hello.mjs", ports);
   const expected = shown("127.0.0.1:7002 is joining", ports);
   expect(expected).toHaveLength(4);
 
@@ -55,4 +55,13 @@ it("the first program prints the output of the page in two terminals, and a thir
   expect(await read(first, 3)).toEqual(
     ["leaving", "down", "removed"].map((status) => `127.0.0.1:${ports[2]} is ${status}`),
   );
+});
+
+it("the program with actors prints the output that the page shows for the third terminal", async () => {
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const file = savedProgram(1, "greet.mts", ports);
+  const others = ports.slice(0, 2).map((port) => startProgram(file, { args: [String(port)] }));
+  await Promise.all(others.map((program) => program.nextLine()));
+  const third = startProgram(file, { args: [String(ports[2])] });
+  expect((await read(third, 3)).sort()).toEqual(shown("$ node greet.mts", ports).slice(1).sort());
 });
