@@ -1,12 +1,13 @@
 import type { MarkdownRenderer } from "vitepress";
 import { linkOnSite } from "./adapters";
 
-/** Links to and from the READMEs of adapters are written for the repository. */
+/** Links to and from READMEs, and their pictures, are written for the repository. */
 export function linkAdapters({ core }: MarkdownRenderer): void {
   core.ruler.push("adapter-links", ({ tokens, env }) => {
     for (const token of tokens.flatMap(({ children }) => children ?? [])) {
-      if (token.type !== "link_open") continue;
-      token.attrSet("href", linkOnSite(token.attrGet("href") ?? "", env.relativePath ?? ""));
+      if (token.type !== "link_open" && token.type !== "image") continue;
+      const name = token.type === "image" ? "src" : "href";
+      token.attrSet(name, linkOnSite(token.attrGet(name) ?? "", env.relativePath ?? ""));
     }
   });
 }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { examplesIn } from "../../scripts/lib/examples.ts";
 import { REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
+import { temporaryFolder } from "../harness/cleanup.ts";
 import { freePort } from "../harness/ports.ts";
 import { startProgram } from "../harness/processes/start-program.ts";
 
@@ -12,19 +13,19 @@ const exampleWith = (marker: string) => examplesIn(page).find(({ code }) => code
 const folder = join(REPOSITORY, ".cache/guide");
 mkdirSync(folder, { recursive: true });
 
-it("the actor program of the README prints the output that the README shows for the third terminal", async () => {
-  const ports = [await freePort(), await freePort(), await freePort()];
-  const withPorts = (text: string) => text.replaceAll(/700([123])/g, (_, number) => String(ports[Number(number) - 1]));
-  const shown = /^\$ node greet\.mts 7003\n([^`]+)\n```/m.exec(page)?.[1] ?? "";
-  const file = join(folder, "greet.mts");
-  writeFileSync(file, withPorts(exampleWith("Greeter")));
-
-  const others = ports.slice(0, 2).map((port) => startProgram(file, { args: [String(port)] }));
-  await Promise.all(others.map((program) => program.nextLine()));
-  const third = startProgram(file, { args: [String(ports[2])] });
-
-  const printed = [await third.nextLine(), await third.nextLine(), await third.nextLine()];
-  expect(printed.sort()).toEqual(withPorts(shown).split("\n").sort());
+it("the cart of the README keeps its items through kill -9, and prints what the README shows", async () => {
+  const file = join(folder, "cart.mts");
+  writeFileSync(
+    file,
+    exampleWith("class Cart").replace("settings.backend", `settings.node.port = ${await freePort()}; settings.backend`),
+  );
+  const cwd = temporaryFolder("cart", onTestFinished);
+  const runs = [...page.matchAll(/^\$ node cart\.mts (\w+)\n(.*\n)Killed$/gm)];
+  expect(runs).toHaveLength(2);
+  for (const [, item = "", shown] of runs) {
+    const program = startProgram(file, { args: [item], cwd });
+    expect([await program.exited, program.stdout]).toEqual([{ code: null, signal: "SIGKILL" }, shown]);
+  }
 });
 
 it("the plugin of the README lists the nodes of a server, and fails when the server does", async () => {
@@ -45,14 +46,14 @@ it("the plugin of the README lists the nodes of a server, and fails when the ser
 });
 
 it.each(workspacePackages().filter(({ isAdapter }) => isAdapter))(
-  "the README's table says whether $shortName has leases",
+  "the README's table says whether $shortName has a backend",
   async ({ shortName }) => {
     const exported = await import(`../../adapters/${shortName}/src/index.ts`);
     const row = page.split("\n").find((line) => line.startsWith(`| [\`@rollcall/${shortName}\`]`));
     const factories = Object.keys(exported).filter((name) => /^[a-z].*(Discovery|Store)$/.test(name));
     expect(factories).not.toEqual([]);
     for (const name of factories) expect(row).toContain(`\`${name}\``);
-    const hasLeases = `${shortName}Lease` in exported || `${shortName}Backend` in exported;
-    expect(row).toMatch(hasLeases ? /\| yes \|$/ : /\| no \|$/);
+    const hasBackend = `${shortName}Backend` in exported;
+    expect(row).toMatch(hasBackend ? /\| yes \|$/ : /\| no \|$/);
   },
 );

@@ -10,7 +10,9 @@ it("every adapter has a page on the site", () => {
 
 describe("a link on the site", () => {
   it.each([
-    ["index.md", "../adapters/consul/README.md", "/adapters/consul.md"],
+    ["index.md", "docs/start/concepts.md", "/start/concepts.md"],
+    ["index.md", "docs/images/overview.svg", "images/overview.svg"],
+    ["index.md", "adapters/consul/README.md", "/adapters/consul.md"],
     ["advanced/leases.md", "../../adapters/etcd/README.md#leases", "/adapters/etcd.md#leases"],
     ["adapters/etcd.md", "../../docs/advanced/leases.md#in-a-cluster", "/advanced/leases.md#in-a-cluster"],
     ["adapters/kubernetes.md", "../dns/README.md", "/adapters/dns.md"],

@@ -3,7 +3,7 @@ import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import { fromSources, WITH_REQUIRE } from "./from-sources.ts";
 import { type Cells, withCells, withPart } from "./markdown-tables.ts";
-import { adapterNames, REPOSITORY, SCOPE, workspacePackages } from "./workspace.ts";
+import { REPOSITORY, SCOPE, workspacePackages } from "./workspace.ts";
 
 /** The pages with tables whose source is the code or a manifest, as they have to be. */
 export async function generatedTables(read: (file: string) => string): Promise<{ file: string; text: string }[]> {
@@ -17,12 +17,6 @@ export async function generatedTables(read: (file: string) => string): Promise<{
     "docs/production/metrics.md": (text, file) =>
       withPart(text, "\n### Nodes\n", "\n## ", (part) => withCells(file, part, metrics)),
     "docs/reference/packages.md": (text, file) => withCells(file, text, dependencies()),
-    "docs/index.md": (text) =>
-      withPart(text, "#adapters-->\n\n", "\n\n", () =>
-        adapterNames()
-          .map((name) => `[${name}]: ../adapters/${name}/README.md`)
-          .join("\n"),
-      ).replace(/\n?$/, "\n"),
     "packages/conformance/README.md": (text) =>
       Object.entries(conformance).reduce(
         (page, [mark, list]) => withPart(page, `<!-- ${mark} -->\n`, `<!-- /${mark} -->`, () => list),
