@@ -23,7 +23,7 @@ export class PendingCall implements CallDetails {
   readonly method: string;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
-  /** When calls without options expire. Shared by those of one turn, because reading the clock is expensive. */
+  /** When calls without a timeout or a signal expire. Shared by those of one turn, because reading the clock is expensive. */
   readonly turn: { readonly expiresAt: number };
   /** Removes the timer and the abort listener of the call's options. Undefined for most calls. */
   release: (() => void) | undefined;
@@ -129,7 +129,8 @@ export class PendingCalls {
     call.tally = tally;
     call.siblings = this.#context.chains?.made(call);
     this.#calls.add(call);
-    if (options === undefined) this.#timer ??= clock.schedule(settings.callTimeoutMs, this.#expireSoon);
+    if (options === undefined || (options.timeoutMs ?? options.signal) === undefined)
+      this.#timer ??= clock.schedule(settings.callTimeoutMs, this.#expireSoon);
     else call.release = this.#arm(call, options);
     return number;
   }
