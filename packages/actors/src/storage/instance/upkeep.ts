@@ -1,4 +1,5 @@
 import { wallTime } from "@rollcall/core";
+import { queueMicrotask } from "@rollcall/core/internal";
 import type { Once } from "../../interception/output-scope.js";
 import type { ActorCell } from "../../lifecycle/actor-cell.js";
 import { Chores } from "../gate/chores.js";
