@@ -3,9 +3,12 @@ import { entities } from "@rollcall/entities";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { expect, it } from "vitest";
 
-class Plain extends DistributedActor.with("read") {
-  read(): unknown {
-    return this.context.storage.get("text");
+class Plain extends DistributedActor.with("clear") {
+  /** Leaves an empty record, which the entity removes when it stops. */
+  async clear(): Promise<void> {
+    this.context.storage.set("text", "b");
+    await this.context.storage.flush();
+    this.context.storage.delete("text");
   }
 }
 
@@ -41,7 +44,7 @@ it.each([
     idleMs: 1_000,
     hookTimeoutMs: 1_000,
   });
-  await world.clock.settle(memos.get("a").read());
+  await world.clock.settle(memos.get("a").clear());
   world.store.stall();
   await world.clock.advance(4_000);
   world.store.recover();

@@ -16,6 +16,7 @@ it("the page counts the entities that all nodes report", async () => {
   const second = await world.start();
   await world.clock.settle(second.cluster.join(first.cluster.self));
   const rooms = [first, second].map((system: ClusterSystem) => entities(system).host("room", Room));
+  await world.clock.advance(2_000);
   const keys = Array.from({ length: 20 }, (_, index) => String(index));
   await world.clock.settle(Promise.all(keys.map((key) => rooms[0]?.get(key).enter())));
   expect(findEntities(pictureFrom(world, first))).toEqual([

@@ -225,7 +225,7 @@ describe("dialling", () => {
       { major: 2, minor: 0, patch: 0 },
       {
         kind: "rejected",
-        rejection: { code: "INCOMPATIBLE_PROTOCOL", reason: expect.stringMatching(/1\.\d\.0.*2\.0\.0/) },
+        rejection: { code: "INCOMPATIBLE_PROTOCOL", reason: expect.stringMatching(/1\.\d+\.0.*2\.0\.0/) },
       },
     ],
   ])("when a peer answers a dial, %s", async (_, protocol, outcome) => {

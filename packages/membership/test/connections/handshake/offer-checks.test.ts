@@ -107,7 +107,7 @@ describe("refused offers", () => {
 
   it("the reason of a refusal names both sides", () => {
     const reason = (changes: Partial<Offer>) => (admitOffer(offer(changes), view()) as { reason: string }).reason;
-    expect(reason({ protocol: { major: 9, minor: 1, patch: 2 } })).toMatch(/9\.1\.2.*1\.\d\.0/);
+    expect(reason({ protocol: { major: 9, minor: 1, patch: 2 } })).toMatch(/9\.1\.2.*1\.\d+\.0/);
     expect(reason({ from: new UniqueNode("other", "10.0.0.2", 7337, peer.id) })).toMatch(/test.*other/);
     expect(reason({ targetId: peer.id })).toContain(peer.id);
     expect(reason({ from: node(1, 1) })).toMatch(/0001.*both advertise 10\.0\.0\.1:7337.*settings\.node\.host/);
