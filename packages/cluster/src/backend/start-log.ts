@@ -36,7 +36,7 @@ export class StartLog {
     if (this.#hasCreated) return;
     this.#hasCreated = true;
     const advice =
-      "If this is not the first start, data is missing: check the URL, and whether a tool has dropped them";
+      "If this is not the first start with this database, data is missing: check the URL, and whether a tool has dropped them";
     this.#logger.warn({ backend: this.#backend }, `created ${what}. ${advice}`);
   }
 
