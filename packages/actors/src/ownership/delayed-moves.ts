@@ -99,6 +99,6 @@ export class DelayedMoves {
 
   #checkLater(): void {
     const { isLeaving, services } = this.#group;
-    this.#alarm.ringBy(services.turnTime + (isLeaving ? PROGRESS_MS : services.node.singletons.claimRetryMs));
+    this.#alarm.ringBy(services.node.clock.now() + (isLeaving ? PROGRESS_MS : services.node.singletons.claimRetryMs));
   }
 }

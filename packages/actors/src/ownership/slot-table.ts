@@ -98,7 +98,7 @@ export class SlotTable {
       numbers.length === 1 ? slot.numbers : slot.numbers.filter((number) => this.byNumber[number] === slot),
     );
     this.#onCopy(copy, slot);
-    this.#alarm.ringBy(this.#host.services.turnTime + MERGE.afterMs);
+    this.#alarm.ringBy(this.#host.services.node.clock.now() + MERGE.afterMs);
     if (this.distinct.size === this.#mergeAtSize) queueMicrotask(() => this.#merge());
     return copy;
   }
