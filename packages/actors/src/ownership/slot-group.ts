@@ -397,7 +397,9 @@ export class SlotGroup implements SlotHost, ResidentHost {
     if (slot.numbers.length === 0) return;
     slot.settled();
     if (slot.states.alarms.packed !== undefined && !this.isStopped) this.storage ??= new TypeStorage(this);
-    if (slot.hasChanged() || slot.numbers.length === 1) this.storage?.settled(slot);
+    const hasChanged = slot.hasChanged();
+    if (hasChanged) this.table.changed();
+    if (hasChanged || slot.numbers.length === 1) this.storage?.settled(slot);
     const { workers } = this.type;
     if (workers !== undefined) for (const number of [...slot.numbers]) workers.settled(number);
   }

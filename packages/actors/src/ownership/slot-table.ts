@@ -2,8 +2,8 @@ import { Alarm } from "@rollcall/core";
 import { queueMicrotask } from "@rollcall/core/internal";
 import { Slot, type SlotHost } from "./slot.js";
 
-/** Blank slots are merged after so many milliseconds, or when the number of slots has doubled and is at least so high. */
-const MERGE = { afterMs: 15_000, slots: 64 };
+/** Blank slots are merged after so many milliseconds, or after as many changes as half of the slots, but at least so many. */
+const MERGE = { afterMs: 15_000, changes: 8 };
 
 /**
  * The slots of one type, by number. Most shards of most types have no actor, and go through the same claims at the same
@@ -20,7 +20,7 @@ export class SlotTable {
   readonly #host: SlotHost;
   readonly #onCopy: (copy: Slot, original: Slot) => void;
   readonly #alarm: Alarm;
-  #mergeAtSize = MERGE.slots;
+  #changesUntilMerge = MERGE.changes;
 
   constructor(host: SlotHost, onCopy: (copy: Slot, original: Slot) => void) {
     const numbers = Array.from({ length: host.type.slots }, (_, number) => number);
@@ -70,6 +70,11 @@ export class SlotTable {
     return [slot, ...others.map((numbers) => this.#splitOff(slot, numbers))];
   }
 
+  /** A slot was split, or has started or stopped. Slots that are split during a claim can be merged only after that claim. */
+  changed(): void {
+    if (--this.#changesUntilMerge === 0 && this.#host.protocol.askSingly) queueMicrotask(() => this.#merge());
+  }
+
   stop(): void {
     this.#alarm.stop();
   }
@@ -87,7 +92,7 @@ export class SlotTable {
         slot.numbers = [];
       }
     }
-    this.#mergeAtSize = Math.max(MERGE.slots, 2 * this.distinct.size);
+    this.#changesUntilMerge = Math.max(MERGE.changes, this.distinct.size >> 1);
   }
 
   #splitOff(slot: Slot, numbers: number[]): Slot {
@@ -99,7 +104,7 @@ export class SlotTable {
     );
     this.#onCopy(copy, slot);
     this.#alarm.ringBy(this.#host.services.node.clock.now() + MERGE.afterMs);
-    if (this.distinct.size === this.#mergeAtSize) queueMicrotask(() => this.#merge());
+    this.changed();
     return copy;
   }
 
