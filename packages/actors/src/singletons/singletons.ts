@@ -1,4 +1,4 @@
-import { checkOptionNames, checkValues, sleep } from "@rollcall/core";
+import { type Clock, checkOptionNames, checkValues, sleep } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import { compareNodes } from "@rollcall/membership";
 import { supports } from "@rollcall/membership/internal";
@@ -23,8 +23,8 @@ import { failedKey, fromWire, hostsKey, instanceKey, instanceName, toWire, versi
 export const SINGLETON_TOPIC = "$singleton";
 export const HANDOVER_TOPIC = "$handover";
 
-/** How long work under a tenure waits for the members to confirm a new fence, in milliseconds. */
-const FENCE_PATIENCE_MS = 250;
+/** How long work under a tenure waits for the registry to give a new fence, and for the members to confirm it, in milliseconds. */
+const FENCE_PATIENCE_MS = { registry: 1_000, members: 250 };
 
 const SPEC_NAMES = [
   "actor",
@@ -169,7 +169,7 @@ export class NodeSingletons {
   /**
    * Like {@link confirm}, for work that a tenure in a store protects. It needs no response of a member.
    *
-   * @param needsFence if a member does not respond, the instance keeps its fence for now
+   * @param needsFence if the registry is slow or a member does not respond, the instance keeps its fence for now
    */
   async mayBegin(name: string, needsFence: boolean): Promise<boolean> {
     const { clock, fences } = this.#runtime.node;
@@ -177,10 +177,8 @@ export class NodeSingletons {
     if (host === undefined) return false;
     const { group, slot } = host;
     if (needsFence) {
-      await fences?.raise?.();
-      const confirmed = new AbortController();
-      void slot.fence.confirm(true).then(() => confirmed.abort());
-      await sleep(clock, FENCE_PATIENCE_MS, confirmed.signal);
+      await waitAtMost(clock, FENCE_PATIENCE_MS.registry, fences?.raise?.());
+      await waitAtMost(clock, FENCE_PATIENCE_MS.members, slot.fence.confirm(true));
       for (const { cell } of slot.residents.values()) cell.unpinFence();
     }
     return slot.isOpen && group.guard.mayBegin();
@@ -310,6 +308,11 @@ export class NodeSingletons {
     this.#runtime.handover.lose(1);
     this.#sendWire(to, toWire({ name, message }));
   }
+}
+
+async function waitAtMost(clock: Clock, ms: number, work: Promise<unknown> | undefined): Promise<void> {
+  const ended = new AbortController();
+  await Promise.race([work, sleep(clock, ms, ended.signal)]).finally(() => ended.abort());
 }
 
 /** Lets a scheduled job influence where it runs. Undefined unless this node hosts the singleton. */
