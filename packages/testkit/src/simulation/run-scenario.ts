@@ -165,7 +165,8 @@ class Run {
     let agreedAt: number | undefined;
     while (agreedAt === undefined || clock.now() - agreedAt < REST_MS) {
       await this.#pass(AGREEMENT_EVERY_MS);
-      const dissent = agreement(world.running, world.enough);
+      const { leaver } = world;
+      const dissent = agreement(world.running, world.enough) ?? (leaver && `${leaver.cluster.self} is still leaving`);
       if (dissent === undefined) {
         agreedAt ??= clock.now();
         continue;

@@ -56,6 +56,7 @@ export class SimulationWorld implements Scene {
   /** The latest process on each host. */
   readonly #nodes: (ClusterSystem | undefined)[];
   readonly #starting = new Set<number>();
+  readonly #toldToLeave = new Set<ClusterSystem>();
   #foreignNode: ClusterSystem | undefined;
   readonly #incarnations: number[];
   #pausedUntil = 0;
@@ -95,6 +96,11 @@ export class SimulationWorld implements Scene {
 
   get running(): ClusterSystem[] {
     return this.cluster.running.filter((system) => system !== this.#foreignNode);
+  }
+
+  /** A node that was told to leave and still runs. Its status can stay `up` for seconds, while it drains. */
+  get leaver(): ClusterSystem | undefined {
+    return this.running.find((system) => this.#toldToLeave.has(system));
   }
 
   get isQuiet(): boolean {
@@ -248,6 +254,7 @@ export class SimulationWorld implements Scene {
   }
 
   async #leave(system: ClusterSystem): Promise<void> {
+    this.#toldToLeave.add(system);
     this.faults.blame(system, "left");
     this.#options.onLeave?.(system);
     await system.cluster.leave();
