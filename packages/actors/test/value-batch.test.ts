@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { anyCharacter } from "../../core/test/support/any-character.js";
 import { type WireContext, WireTypes } from "../src/definition/wire-types.js";
 import { RecordReader, RecordWriter } from "../src/values/bytes.js";
@@ -79,6 +79,28 @@ test("the quick reader leaves a value that is cut off or too long to msgpackr", 
   const read = (end: number) => new QuickReader(64).read(bytes, 0, end);
   const readable = Array.from({ length: bytes.length + 1 }, (_, end) => read(end)).filter((value) => value !== UNREAD);
   expect(readable).toEqual([["ab", 258, 0]]);
+});
+
+test("the quick reader decodes the short strings of many values at once, and longer ones only with their own value", () => {
+  const decodedSizes = (length: number) => {
+    const strings = [..."abc"].map((letter) => letter.repeat(length));
+    const bytes = Buffer.concat(strings.flatMap((string) => [Buffer.of(0xa0 + length), Buffer.from(string)]));
+    const decode = vi.spyOn(bytes, "toString");
+    const [reader, size] = [new QuickReader(64), length + 1];
+    expect(strings.map((_, at) => reader.read(bytes, at * size, (at + 1) * size, (at + 1) * size))).toEqual(strings);
+    return decode.mock.results.map(({ value }) => value.length);
+  };
+  expect(decodedSizes(12)).toEqual([38]);
+  // From this length on, a slice keeps its source in memory: SlicedString::kMinLength in V8's src/objects/string.h.
+  expect(decodedSizes(13)).toEqual([13, 13, 13]);
+});
+
+test("the quick reader forgets the strings of a buffer that it has released", () => {
+  const [reader, bytes] = [new QuickReader(64), Buffer.of(0xa1, 0x61)];
+  expect(reader.read(bytes, 0, 2)).toBe("a");
+  reader.release();
+  bytes[1] = 0x62;
+  expect(reader.read(bytes, 0, 2)).toBe("b");
 });
 
 test("a batch keeps the order of values of many shapes and types", () => {

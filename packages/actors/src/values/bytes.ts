@@ -84,14 +84,17 @@ export class RecordWriter {
 export class RecordReader {
   readonly bytes: Buffer;
   at: number;
+  /** A field is faster to read than the length of a buffer. */
+  readonly #end: number;
 
   constructor(frame: Uint8Array, at: number) {
     this.bytes = Buffer.isBuffer(frame) ? frame : Buffer.from(frame.buffer, frame.byteOffset, frame.byteLength);
     this.at = at;
+    this.#end = frame.length;
   }
 
   get isAtEnd(): boolean {
-    return this.at >= this.bytes.length;
+    return this.at >= this.#end;
   }
 
   byte(): number {
@@ -117,7 +120,7 @@ export class RecordReader {
   block(): number {
     const length = this.number();
     const end = this.at + length;
-    if (end > this.bytes.length) throw new Error("a record is cut off");
+    if (end > this.#end) throw new Error("a record is cut off");
     return end;
   }
 

@@ -3,9 +3,11 @@ import { QUICK_LEVELS, QUICK_SHAPES, SKIPPED_VALUES, TOKEN } from "./quick-write
 /** In place of a value that needs msgpackr. */
 export const UNREAD = Symbol("unread");
 
-/** Short strings are cut from one string of this many bytes, which each of them keeps in memory. */
+/** Short strings are cut from one string of this many bytes, because each call of native code is expensive. */
 const WINDOW_BYTES = 1_024;
 const SHORT_STRING_BYTES = 64;
+/** V8 copies a slice up to this length (`SlicedString::kMinLength` - 1). A longer one keeps its window in memory. */
+const COPIED_BYTES = 12;
 /** Larger values and shapes gain nothing. */
 const MAX_BYTES = 2_048;
 const MAX_KEYS = 64;
@@ -20,6 +22,29 @@ interface Shape {
   read: ((reader: QuickReader, levels: number) => object) | undefined;
 }
 
+/** A part of the bytes as one string. */
+class Window {
+  #text = "";
+  #at = 0;
+
+  has(start: number, end: number): boolean {
+    return start >= this.#at && end <= this.#at + this.#text.length;
+  }
+
+  /** @param reach where the window ends if it has to move */
+  slice(bytes: Buffer, start: number, end: number, reach: number): string {
+    if (!this.has(start, end)) {
+      this.#text = bytes.toString("latin1", start, Math.max(end, reach));
+      this.#at = start;
+    }
+    return this.#text.slice(start - this.#at, end - this.#at);
+  }
+
+  clear(): void {
+    this.#text = "";
+  }
+}
+
 /** Decodes small, plain data to the same values as a `ValueReader`, without the time that msgpackr takes to start. */
 export class QuickReader {
   readonly #shapes: Shape[] = [];
@@ -28,8 +53,9 @@ export class QuickReader {
   /** Beyond the end if the value needs msgpackr. */
   #at = 0;
   #end = 0;
-  #window = "";
-  #windowAt = 0;
+  /** For strings that keep their window in memory, and for those that do not. The second one spans many values. */
+  readonly #kept = new Window();
+  readonly #shared = new Window();
   #windowEnd = 0;
   #skipped = 0;
 
@@ -55,9 +81,8 @@ export class QuickReader {
       return UNREAD;
     }
     if (bytes !== this.#bytes) {
+      this.release();
       this.#bytes = bytes;
-      this.#window = "";
-      this.#windowAt = 0;
     }
     this.#at = start;
     this.#end = end;
@@ -70,19 +95,23 @@ export class QuickReader {
 
   release(): void {
     this.#bytes = NOTHING;
-    this.#window = "";
+    this.#kept.clear();
+    this.#shared.clear();
   }
 
   /** The next value. Public for the compiled functions. */
   value(levels: number): unknown {
     if (!this.#skip(1)) return undefined;
-    const at = this.#at;
-    const token = this.#bytes[at - 1] as number;
+    const token = this.#bytes[this.#at - 1] as number;
     if (token < TOKEN.shape) return token;
     if (token < TOKEN.shortArray) return this.#object(this.#shapes[token - TOKEN.shape], levels);
     if (token < TOKEN.shortString) return this.#array(token - TOKEN.shortArray, levels);
     if (token < TOKEN.null) return this.#string(token - TOKEN.shortString);
-    if (token >= TOKEN.negative) return token - 0x100;
+    return token >= TOKEN.negative ? token - 0x100 : this.#afterToken(token, levels);
+  }
+
+  #afterToken(token: number, levels: number): unknown {
+    const at = this.#at;
     const bytes = this.#bytes;
     switch (token) {
       case TOKEN.float64:
@@ -151,11 +180,8 @@ export class QuickReader {
     let all = 0;
     for (let at = start; at < end; at++) all |= bytes[at] as number;
     if (all >= 128) return bytes.toString("utf8", start, end);
-    if (start < this.#windowAt || end > this.#windowAt + this.#window.length) {
-      this.#window = bytes.toString("latin1", start, Math.max(end, this.#windowEnd));
-      this.#windowAt = start;
-    }
-    return this.#window.slice(start - this.#windowAt, end - this.#windowAt);
+    if (size > COPIED_BYTES || this.#kept.has(start, end)) return this.#kept.slice(bytes, start, end, this.#windowEnd);
+    return this.#shared.slice(bytes, start, end, start + WINDOW_BYTES);
   }
 }
 

@@ -34,11 +34,15 @@ export const SKIPPED_VALUES = 16;
 const MAX_BYTES = 2_048;
 /** A number or a short string needs no check of its size. */
 const SPARE_BYTES = 64;
+/** So few bytes are copied faster by a loop than by native code. */
+const LOOPED_BYTES = 8;
 /** In place of a position: the value needs msgpackr. */
 const UNFIT = MAX_BYTES + 1;
 
 const bytes = Buffer.allocUnsafeSlow(MAX_BYTES + SPARE_BYTES);
 const view = new DataView(bytes.buffer);
+/** Views of the first bytes, by size. Making a view takes longer than copying it. */
+const prefixes = new Array<Buffer | undefined>(MAX_BYTES + 1);
 /** A getter of the value can publish. */
 let isInUse = false;
 
@@ -144,9 +148,11 @@ export function writeEncoded(writer: RecordWriter, size: number): void {
   writer.reserve(8 + size);
   writer.number(size);
   const { bytes: target, length } = writer;
-  // For few bytes, a loop is faster than a call of native code.
-  if (size > 96) bytes.copy(target, length, 0, size);
-  else for (let index = 0; index < size; index++) target[length + index] = bytes[index] as number;
+  const source = bytes;
+  if (size > LOOPED_BYTES) {
+    prefixes[size] ??= source.subarray(0, size);
+    target.set(prefixes[size], length);
+  } else for (let index = 0; index < size; index++) target[length + index] = source[index] as number;
   writer.length += size;
 }
 

@@ -75,8 +75,7 @@ export class Incoming {
     // If this throws, the epoch stays lost.
     this.#expected = -1;
     // A timeout is no step of its own.
-    if (!reader.isAtEnd && reader.bytes[reader.at] === RECORD.timeout) this.#record(reader);
-    if (!reader.isAtEnd) this.#record(reader);
+    if (!reader.isAtEnd && this.#record(reader) === RECORD.timeout && !reader.isAtEnd) this.#record(reader);
     this.#expected = this.#sequence;
     if (!reader.isAtEnd) return true;
     this.#expected = (this.#sequence + 1) >>> 0;
@@ -92,7 +91,8 @@ export class Incoming {
     this.#values = new ValueReader(this.#context.wire, this.#context.settings.maxDepth);
   }
 
-  #record(reader: RecordReader): void {
+  /** @returns its kind */
+  #record(reader: RecordReader): number {
     const handler = this.#handler;
     const kind = reader.byte();
     switch (kind) {
@@ -192,6 +192,7 @@ export class Incoming {
         reader.at = end;
       }
     }
+    return kind;
   }
 
   #name(reader: RecordReader): string {
