@@ -5,7 +5,7 @@
  */
 
 export { Queue } from "@rollcall/core/internal";
-export { hashText, lacks, type ProtocolFeature, supports } from "@rollcall/membership/internal";
+export { hashText, lacks, lowHashAfter, type ProtocolFeature, supports } from "@rollcall/membership/internal";
 export { type EntityKey, entityOf, titleOf, unescapeKey } from "./actor-title.js";
 export type { Delivery } from "./calls/delivery.js";
 export { type MethodTable, methodTable } from "./definition/distributed-methods.js";

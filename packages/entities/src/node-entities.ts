@@ -36,7 +36,7 @@ import {
   SPEC_NAMES,
 } from "./entity-options.js";
 import { EntityPeers } from "./entity-peers.js";
-import { nameOf, prefixOf, SHARDS, shardOf, shardOfWorker } from "./shards/entity-name.js";
+import { escapeKey, nameOf, prefixOf, SHARDS, shardAfter, shardOf, shardOfWorker } from "./shards/entity-name.js";
 import { HostDirectory } from "./shards/host-directory.js";
 import { type Placement, rendezvous } from "./shards/placement.js";
 import { type AskShard, listKeys, shardPrefixOf } from "./shards/shard-keys.js";
@@ -200,8 +200,10 @@ export class NodeEntities {
     const prefix = prefixOf(type);
     if (known.actor !== actor) this.#offerMethods(known, actor);
     const ask: AskShard = (shard, method, name) => this.#ask(known, shard, method, name, className);
+    const shardOfKey = plan === undefined ? shardAfter(prefix) : undefined;
     known.get = (key) => {
-      const target = this.#target(known, nameOf(type, key, prefix));
+      const escaped = escapeKey(type, key);
+      const target = this.#target(known, prefix + escaped, shardOfKey?.(escaped));
       target.className = className;
       return shape.make(target) as AnyActorRef as never;
     };

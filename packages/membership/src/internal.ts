@@ -13,7 +13,7 @@ export { PeerCycle, Trickle } from "./gossip/trickle.js";
 export { guardedAcquire, guardedRelease } from "./lease/guarded-calls.js";
 export { type DecidingLease, KeptLease } from "./lease/kept-lease.js";
 export { guardedLogger, Reminders } from "./logging/logger.js";
-export { combine, type Digest, digestKey, EMPTY_DIGEST, hashText, sameDigest } from "./members/digest.js";
+export { combine, type Digest, digestKey, EMPTY_DIGEST, hashText, lowHashAfter, sameDigest } from "./members/digest.js";
 export { isLiving, statusRank } from "./members/member.js";
 export { isAttribute, isProgramVersion, MAX_ROLES } from "./members/member-attributes.js";
 export { isSystemName, isUniqueNode } from "./members/node.js";

@@ -1,5 +1,5 @@
 import { ActorError } from "@rollcall/cluster/extension";
-import { hashText, unescapeKey } from "@rollcall/cluster/internal";
+import { lowHashAfter, unescapeKey } from "@rollcall/cluster/internal";
 import { describeValue } from "@rollcall/core";
 
 /** Number of shards of each type. Keys are assigned to shards, and shards to nodes. */
@@ -22,9 +22,14 @@ export function prefixOf(type: string): string {
  *
  * @throws ActorError `INVALID_OPTION` if the key is no string, empty, too long, or not valid Unicode
  */
-export function nameOf(type: string, key: string, prefix = prefixOf(type)): string {
+export function nameOf(type: string, key: string): string {
+  return prefixOf(type) + escapeKey(type, key);
+}
+
+/** The part of {@link nameOf} that follows the prefix. */
+export function escapeKey(type: string, key: string): string {
   const isPlain = typeof key === "string" && key.length <= MAX_KEY_BYTES && PLAIN.test(key);
-  return prefix + (isPlain ? key : escaped(checked(type, key)));
+  return isPlain ? key : escaped(checked(type, key));
 }
 
 function checked(type: string, key: string): string {
@@ -45,10 +50,13 @@ export function keyOf(type: string, name: string): string {
   return unescapeKey(name.slice(prefixOf(type).length));
 }
 
-/** @param name of the actor for a key */
-export function shardOf(name: string): number {
-  return (hashText(name).low >>> 0) % SHARDS;
+/** Returns a function that gives the shard of a name from the part after `prefix`. */
+export function shardAfter(prefix: string): (rest: string) => number {
+  const hash = lowHashAfter(prefix);
+  return (rest) => (hash(rest) >>> 0) % SHARDS;
 }
+
+export const shardOf: (name: string) => number = shardAfter("");
 
 /**
  * Like {@link shardOf}, for a worker. Numbered workers take the shards in turn, so that few of them share none. The type

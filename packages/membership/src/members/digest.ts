@@ -26,16 +26,26 @@ export function digestKey(digest: Digest): string {
   return `${digest.high.toString(16)}:${digest.low.toString(16)}`;
 }
 
+const FNV_PRIME = 0x01000193;
+const LOW_BASIS = 0x9747b28c;
+
 /** A 64-bit hash: two FNV-1a hashes with different bases, each with the finalizer of MurmurHash3 (fmix32). */
 export function hashText(text: string): Digest {
   let high = 0x811c9dc5;
-  let low = 0x9747b28c;
-  for (let at = 0; at < text.length; at++) {
-    const unit = text.charCodeAt(at);
-    high = Math.imul(high ^ unit, 0x01000193);
-    low = Math.imul(low ^ unit, 0x01000193) ^ (low >>> 15);
-  }
-  return { high: finish(high), low: finish(low) };
+  for (let at = 0; at < text.length; at++) high = Math.imul(high ^ text.charCodeAt(at), FNV_PRIME);
+  return { high: finish(high), low: finish(addToLow(LOW_BASIS, text)) };
+}
+
+/** Returns a function that computes `hashText(prefix + text).low`, without reading the prefix again. */
+export function lowHashAfter(prefix: string): (text: string) => number {
+  const begun = addToLow(LOW_BASIS, prefix);
+  return (text) => finish(addToLow(begun, text));
+}
+
+function addToLow(hash: number, text: string): number {
+  let low = hash | 0;
+  for (let at = 0; at < text.length; at++) low = Math.imul(low ^ text.charCodeAt(at), FNV_PRIME) ^ (low >>> 15);
+  return low;
 }
 
 function finish(hash: number): number {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { combine, digestKey, EMPTY_DIGEST, hashText, sameDigest } from "../../src/members/digest.js";
+import { combine, digestKey, EMPTY_DIGEST, hashText, lowHashAfter, sameDigest } from "../../src/members/digest.js";
 import { RUNS } from "../support/arbitraries.js";
 
 const int32 = fc.integer({ min: -0x80000000, max: 0x7fffffff });
@@ -53,6 +53,13 @@ describe("the hash of a text", () => {
   it("the halves of a hash collide independently", () => {
     const mixed = hashes.map(({ high, low }) => (high ^ low) >>> 0);
     expect(texts.length - new Set(mixed).size).toBeLessThan(10);
+  });
+
+  it("a hash that continues a prefix is the hash of the whole string", () => {
+    const anyText = fc.string({ unit: "binary" });
+    fc.assert(
+      fc.property(anyText, anyText, (prefix, rest) => lowHashAfter(prefix)(rest) === hashText(prefix + rest).low),
+    );
   });
 
   it("a changed character inverts half of the bits of a hash", () => {
