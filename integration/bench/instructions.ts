@@ -10,22 +10,17 @@ import { number } from "./lib/options.ts";
 import { verdicts } from "./lib/verdicts.ts";
 
 const PROGRAM = stripTypeScriptTypes(readFileSync(new URL("calls/counted-calls.ts", import.meta.url), "utf8"));
-const VALGRIND = ["--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null"];
-/** After so many calls, V8 has compiled their code. */
-const WARM_UP = 100_000;
+const VALGRIND = ["--tool=callgrind", "--zero-before=uv_loadavg", "--callgrind-out-file=/dev/null"];
 const OPTIONS = { calls: number("counted calls", { usual: 300_000 }) };
 
-/** Of both nodes, without the kernel: the difference between a run that only warms up and a longer one. */
+/** Of both nodes, without the kernel and the warm-up. */
 async function instructionsPerCall({ folder }: Packages, kind: "plain" | "key", calls: number): Promise<number> {
   const file = join(folder, ".cache/counted-calls.mjs");
   mkdirSync(join(folder, ".cache"), { recursive: true });
   writeFileSync(file, PROGRAM);
-  const count = async (total: number) => {
-    const command = [...VALGRIND, process.execPath, "--single-threaded", file, kind, `${total}`];
-    const { stderr } = await promisify(execFile)("valgrind", command);
-    return Number(/I +refs: +([\d,]+)/.exec(stderr)?.[1]?.replaceAll(",", ""));
-  };
-  const each = ((await count(WARM_UP + calls)) - (await count(WARM_UP))) / calls;
+  const command = [...VALGRIND, process.execPath, "--single-threaded", file, kind, `${calls}`];
+  const { stderr } = await promisify(execFile)("valgrind", command);
+  const each = Number(/I +refs: +([\d,]+)/.exec(stderr)?.[1]?.replaceAll(",", "")) / calls;
   verdicts.report(`${kind} call, ${folder === TODAY.folder ? "today" : "22bdf717"}`, each, " instructions");
   return each;
 }

@@ -1,12 +1,29 @@
 /** `counted-calls.ts KIND CALLS`: one node calls another over TCP, both in this process. It imports only packages. */
-import { ClusterSystem, noDowning } from "@rollcall/cluster";
-import { DistributedActor } from "@rollcall/cluster/actors";
-import { inMemoryDiscovery } from "@rollcall/core";
-import { entities } from "@rollcall/entities";
+import { loadavg } from "node:os";
 
 const KEYS = 10_000;
 const IN_FLIGHT = 64;
+/** After so many calls, V8 has compiled their code. */
+const WARM_UP = 300_000;
+/** About the time of a call without Valgrind. */
+const CALL_NS = 3_000;
 const [kind, calls] = [process.argv[2], Number(process.argv[3])];
+let id = 0;
+
+// Under Valgrind, a node would find each call slow, and take the path for slow calls. So once all keys run, the clock
+// follows the number of calls. The packages keep the function that they find when they load.
+const { hrtime } = process;
+let started = hrtime();
+const countedTime = (): [number, number] => {
+  if (id < 2 * KEYS) started = hrtime();
+  const nanoseconds = started[1] + id * CALL_NS;
+  return [started[0] + Math.floor(nanoseconds / 1e9), nanoseconds % 1e9];
+};
+process.hrtime = Object.assign(countedTime, { bigint: hrtime.bigint });
+const { ClusterSystem, noDowning } = await import("@rollcall/cluster");
+const { DistributedActor } = await import("@rollcall/cluster/actors");
+const { inMemoryDiscovery } = await import("@rollcall/core");
+const { entities } = await import("@rollcall/entities");
 
 class Desk extends DistributedActor.with("place") {
   async place(order: { id: number; item: string }): Promise<number> {
@@ -28,9 +45,12 @@ if (kind === "key") entities(server).host("desk", { actor: Desk, idleMs: 3_600_0
 await Promise.all([server.cluster.joined(), caller.cluster.joined()]);
 const desk = caller.resolve(Desk, String(server.spawn(Desk)));
 const desks = kind === "key" ? entities(caller).proxy("desk", Desk) : undefined;
-let id = 0;
 const call = async () => {
-  while (id++ < calls) await (desks?.get(`desk-${id % KEYS}`) ?? desk).place({ id, item: "tea" });
+  while (id++ < WARM_UP + calls) {
+    // Valgrind resets its count here. The earlier resets keep V8 from compiling the loop again for the last one.
+    if (id <= WARM_UP && id % 1_000 === 0) loadavg();
+    await (desks?.get(`desk-${id % KEYS}`) ?? desk).place({ id, item: "tea" });
+  }
 };
 await Promise.all(Array.from({ length: IN_FLIGHT }, call));
 process.exit();
