@@ -40,16 +40,19 @@ export class RecordWriter {
 
   /** An integer, seven bits per byte, lowest first. Reserve eight bytes first. */
   number(value: number): void {
+    const { bytes } = this;
+    let { length } = this;
     let rest = value;
     while (rest > 0x0fffffff) {
-      this.bytes[this.length++] = (rest % 128) | 128;
+      bytes[length++] = (rest % 128) | 128;
       rest = Math.floor(rest / 128);
     }
     while (rest > 127) {
-      this.bytes[this.length++] = (rest & 127) | 128;
+      bytes[length++] = (rest & 127) | 128;
       rest >>>= 7;
     }
-    this.bytes[this.length++] = rest;
+    bytes[length] = rest;
+    this.length = length + 1;
   }
 
   text(text: string): void {
