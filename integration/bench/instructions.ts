@@ -11,6 +11,8 @@ import { verdicts } from "./lib/verdicts.ts";
 
 const PROGRAM = stripTypeScriptTypes(readFileSync(new URL("calls/counted-calls.ts", import.meta.url), "utf8"));
 const VALGRIND = ["--tool=callgrind", "--zero-before=uv_loadavg", "--callgrind-out-file=/dev/null"];
+/** V8 would take the slow process for an idle one, and collect its whole heap. */
+const V8 = ["--single-threaded", "--no-memory-reducer"];
 const OPTIONS = { calls: number("counted calls", { usual: 300_000 }) };
 
 /** Of both nodes, without the kernel and the warm-up. */
@@ -18,7 +20,7 @@ async function instructionsPerCall({ folder }: Packages, kind: "plain" | "key", 
   const file = join(folder, ".cache/counted-calls.mjs");
   mkdirSync(join(folder, ".cache"), { recursive: true });
   writeFileSync(file, PROGRAM);
-  const command = [...VALGRIND, process.execPath, "--single-threaded", file, kind, `${calls}`];
+  const command = [...VALGRIND, process.execPath, ...V8, file, kind, `${calls}`];
   const { stderr } = await promisify(execFile)("valgrind", command);
   const each = Number(/I +refs: +([\d,]+)/.exec(stderr)?.[1]?.replaceAll(",", "")) / calls;
   verdicts.report(`${kind} call, ${folder === TODAY.folder ? "today" : "22bdf717"}`, each, " instructions");

@@ -10,10 +10,10 @@ const ROUND_MS = 500;
 /** For a call by key, as a multiple of a call to one of as many plain actors. */
 const AIM = 1.15;
 
-/** Compares calls to entities with calls to a single actor, and with a lock in Redis. */
+/** Compares calls to entities with calls to a single actor and to many, and with a lock in Redis. */
 export async function measureCalls(rounds: number): Promise<void> {
   await using processes = new Processes();
-  const pairs = await startPairs(processes, [OURS, ENTITIES, "lock in Redis"]);
+  const pairs = await startPairs(processes, [OURS, MANY_ACTORS, ENTITIES, "lock in Redis"]);
   for (const inFlight of [64, 1_024]) {
     const measured = await inTurns(pairs, rounds, (pair) => pair.measure({ inFlight, ms: ROUND_MS }), 1);
     measured.print(`${inFlight} in flight`, {
