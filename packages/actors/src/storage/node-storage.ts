@@ -8,6 +8,7 @@ import { QuietTime } from "./alarms/quiet-time.js";
 import { SuspectedAlarms } from "./alarms/suspected-alarms.js";
 import { LiveBytes } from "./io/live-bytes.js";
 import type { StoreQueue } from "./io/store-queue.js";
+import { RenamedTypes } from "./records/renamed-types.js";
 import { IdentityProbes } from "./session/identity/identity-probes.js";
 import { StoreSession } from "./session/store-session.js";
 import { Witnesses } from "./session/witnesses.js";
@@ -40,6 +41,7 @@ export class NodeStorage {
   readonly suspected: SuspectedAlarms;
   readonly #services: ActorServices;
   readonly #sessions = new Map<Store, StoreSession>();
+  readonly #renamed = new Map<Store, RenamedTypes>();
   /** Tells the owner of a key of its alarm. */
   readonly tell: (nodeId: string, alarm: StrayAlarm) => void;
   readonly #witnesses: Witnesses;
@@ -120,6 +122,13 @@ export class NodeStorage {
       this.#sessions.set(store, session);
     }
     return this.#sessions.get(store) as StoreSession;
+  }
+
+  /** @internal This node hosts a type with a store. */
+  noteHosted(store: Store, type: string): void {
+    const { stopped } = this.sessionOf(store).requests;
+    if (!this.#renamed.has(store)) this.#renamed.set(store, new RenamedTypes(this.#services, store, stopped));
+    this.#renamed.get(store)?.add(type);
   }
 
   /** @deprecated Rollcall uses `sessionOf`. */

@@ -95,6 +95,7 @@ export class TypeStorage implements StoredType {
     this.sectionRules = new TypeSections(group, this, collection);
     node.alarms.add(this.alarms);
     node.sections.add(this.sectionRules);
+    if (store !== undefined) node.noteHosted(store, this.name);
   }
 
   /** Why the last instance could not load its state. */

@@ -40,7 +40,10 @@ export interface Store extends Partial<AsyncDisposable> {
    * nodes miss some cases of a database that has gone back in time.
    */
   read?(ids: readonly RecordId[], request?: LoadRequest): Promise<readonly (StoredRecord | null)[]>;
-  /** Lists the collections that have a record, in any order. Without this method, an export needs the names of the types. */
+  /**
+   * Lists the collections that have a record, in any order. Each node asks once at its start. Without this method, an
+   * export needs the names of the types, and nodes do not warn of a renamed type.
+   */
   collections?(request?: StoreRequest): Promise<readonly string[]>;
 }
 

@@ -17,5 +17,6 @@ export function forOneService(context: AdmissionContext): Store {
     keys: gated(store.keys),
     ...(store.peek && { peek: gated(store.peek) }),
     ...(store.read && { read: gated(store.read) }),
+    ...(store.collections && { collections: gated(store.collections) }),
   };
 }

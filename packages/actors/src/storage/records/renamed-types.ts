@@ -1,0 +1,73 @@
+import { detached } from "@rollcall/core";
+import type { Store } from "@rollcall/core/store";
+import type { ActorServices } from "../../lifecycle/actor-services.js";
+import { offersKey } from "../session/identity/store-offers.js";
+
+/** Entities, workers and singletons. The other collections hold jobs, pages, locks and identities. */
+const TYPE = /^(?!job$)(?:workers\/|singleton\/)?[^/~$]+$/;
+
+/** Warns once if this node hosts a type that is new to a store, while the data of another type has no host. */
+export class RenamedTypes {
+  readonly #services: ActorServices;
+  readonly #store: Store;
+  readonly #signal: AbortSignal;
+  readonly #hosted = new Set<string>();
+  /** The types that had records when this node began to use the store. Empty until the node knows their hosts. */
+  #stored: readonly string[] = [];
+  #hasWarned = false;
+
+  constructor(services: ActorServices, store: Store, signal: AbortSignal) {
+    this.#services = services;
+    this.#store = store;
+    this.#signal = signal;
+    this.#attempt(() => this.#list());
+  }
+
+  /** @param type its collection without the system */
+  add(type: string): void {
+    this.#hosted.add(type);
+    // The program may host the other type in its next line.
+    if (this.#stored.length > 0) this.#attempt(() => Promise.resolve().then(() => this.#review()));
+  }
+
+  async #list(): Promise<void> {
+    const { logger, self } = this.#services.node;
+    const prefix = `${self.system}/`;
+    const collections = (await this.#store.collections?.({ logger, signal: this.#signal })) ?? [];
+    const names = collections.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
+    const stored = names.filter((name) => TYPE.test(name));
+    const others = stored.filter((type) => !this.#hosted.has(type));
+    if (others.length === 0) return;
+    await this.#services.caughtUp();
+    this.#stored = stored;
+    // In a rolling restart, the old name has hosts until the last old node has left.
+    for (const type of others) this.#services.onAdvertised(offersKey(type), () => this.#attempt(() => this.#review()));
+    await this.#review();
+  }
+
+  async #review(): Promise<void> {
+    const { logger, member, self } = this.#services.node;
+    const newTypes = [...this.#hosted].filter((type) => !this.#stored.includes(type));
+    const isLeftBehind = (type: string) =>
+      !this.#hasWarned && !this.#hosted.has(type) && this.#services.advertised(offersKey(type)).size === 0;
+    if (newTypes.length === 0 || member(self.id)?.status !== "up") return;
+    for (const type of this.#stored.filter(isLeftBehind)) {
+      // A collection may have only empty records.
+      const query = { collection: `${self.system}/${type}`, from: "", limit: 1 };
+      const keys = await this.#store.keys(query, { logger, signal: this.#signal });
+      if (keys.length === 0 || !isLeftBehind(type)) continue;
+      this.#hasWarned = true;
+      const what = "a type starts without data, and no member hosts another type that has data";
+      const advice = "If you have renamed the type, restore its name, or move the data with rollcall store rename";
+      logger.warn(
+        { store: this.#store.name, withoutData: newTypes.join(", "), withoutHost: type },
+        `${what}. ${advice}`,
+      );
+    }
+  }
+
+  /** The other requests to the store report its outage. */
+  #attempt(act: () => Promise<void>): void {
+    detached(act).catch((err: unknown) => this.#services.node.logger.debug({ err }, "cannot look for renamed types"));
+  }
+}
