@@ -28,16 +28,11 @@ const OPTIONS = {
   }),
   seconds: number("length of one measurement", { usual: 1, quick: 0.3, least: 0.1, most: 60, hasFractions: true }),
   only: oneOf("measure one part (default: all but large and tracing)", PARTS),
-  "one-core": flag("as --only one-core: both processes on one processor"),
-  memory: flag("as --only memory"),
-  large: flag("as --only large: calls with 900 kB"),
-  tracing: flag("as --only tracing: what OpenTelemetry's spans cost"),
   quick: flag("only the floor and Rollcall. The limits are four times as wide, except for the part processor"),
 };
 
 await benchmark(OPTIONS, async (options) => {
-  const { quick, rounds, seconds } = options;
-  const only = options.only ?? (["tracing", "large", "memory", "one-core"] as const).find((part) => options[part]);
+  const { only, quick, rounds, seconds } = options;
   const has = (part: (typeof PARTS)[number]) => only === undefined || only === part;
   // A short run on a busy machine cannot show small differences.
   const slack = quick ? 0.25 : 1;

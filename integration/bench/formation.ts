@@ -7,22 +7,17 @@ import { measureImport } from "./formation/import-time.ts";
 import { measureOneProcess } from "./formation/one-process.ts";
 import { measureRest } from "./formation/rest-cost.ts";
 import { benchmark } from "./lib/benchmark.ts";
-import { flag, number, numbers } from "./lib/options.ts";
+import { number, numbers } from "./lib/options.ts";
 
 const OPTIONS = {
   sizes: numbers("how many nodes", { usual: [2, 5, 10, 20], quick: [2, 10], least: 2, most: 1_000 }),
   rounds: number("rounds for each size", { usual: 5, quick: 2, most: 1_000 }),
   rest: number("seconds at rest", { usual: 30, quick: 5, most: 1_000, canSkip: true }),
-  secret: flag("nodes use a secret"),
-  "no-lazy": flag("run all processes with V8's flag of this name, which compiles everything on import"),
 };
 
-await benchmark(OPTIONS, async ({ sizes, rounds, rest, secret, "no-lazy": noLazy }) => {
-  // The child processes inherit it.
-  if (secret) process.env.ROLLCALL_BENCH_SECRET = "known to every node of the benchmark";
-  const flags = noLazy ? ["--no-lazy"] : [];
-  for (const size of sizes) await measureFormation(size, rounds, flags);
+await benchmark(OPTIONS, async ({ sizes, rounds, rest }) => {
+  for (const size of sizes) await measureFormation(size, rounds);
   await measureOneProcess();
-  await measureImport(3 + rounds, flags);
-  if (rest > 0) await measureRest(rest, flags);
+  await measureImport(3 + rounds);
+  if (rest > 0) await measureRest(rest);
 });

@@ -10,15 +10,11 @@ export const OURS_WITH_TLS = "rollcall with mTLS";
 /** Each process imports only the libraries of its own candidate. */
 export const CANDIDATES = {
   [FLOOR]: async () => (await import("./candidates/floor.ts")).floor,
-  "lower floor": async () => (await import("./candidates/floor.ts")).lowerFloor,
   [OURS]: async () => (await import("./candidates/rollcall.ts")).rollcall(),
   [ENTITIES]: async () => (await import("./candidates/keys.ts")).byKey,
   [MANY_ACTORS]: async () => (await import("./candidates/keys.ts")).manyActors,
   [FIRST_RELEASE]: async () => (await import("./candidates/first-release.ts")).candidate,
   [OURS_WITH_TLS]: async () => (await import("./candidates/tls.ts")).candidate,
-  "rollcall with tracing": async () => (await import("./candidates/traced.ts")).traced(1).candidate,
-  "rollcall with metrics": async () => (await import("./candidates/metrics.ts")).candidate,
-  "rollcall with 1 % traced": async () => (await import("./candidates/traced.ts")).traced(0.01).candidate,
   moleculer: async () => (await import("./candidates/moleculer.ts")).candidate,
   nats: async () => (await import("./candidates/nats.ts")).candidate,
   "lock in Redis": async () => (await import("./candidates/redis-lock.ts")).candidate,

@@ -22,9 +22,9 @@ interface Times {
 }
 
 /** Measures a cold start of `count` nodes and one more node. */
-export async function measureFormation(count: number, rounds: number, flags: readonly string[]): Promise<void> {
+export async function measureFormation(count: number, rounds: number): Promise<void> {
   const kinds = { floor: "floor", rollcall: "rollcall" } as const;
-  const measured = await inTurns(kinds, rounds, (kind) => formOnce(kind, count, flags));
+  const measured = await inTurns(kinds, rounds, (kind) => formOnce(kind, count));
   measured.print(`${count} nodes, ms`, {
     "cold start": "coldMs",
     "all up": "coldUpMs",
@@ -41,9 +41,9 @@ export async function measureFormation(count: number, rounds: number, flags: rea
   verdicts.atMost(`one more than ${count}, all up`, times("moreUpMs", "moreMs"), 3, "×");
 }
 
-async function formOnce(kind: Kind, count: number, flags: readonly string[]): Promise<Times> {
+async function formOnce(kind: Kind, count: number): Promise<Times> {
   await using processes = new Processes();
-  const nodes = await prepareNodes(processes, kind, count + 1, flags);
+  const nodes = await prepareNodes(processes, kind, count + 1);
   const before = await nodes.usage();
   const cold = await nodes.start(0, count);
   const after = await nodes.usage();

@@ -16,10 +16,10 @@ const PROGRAM = `
   await system.shutdown();`;
 
 /** Measures how long `import "@rollcall/cluster"` takes in a new process, and the processor time of each step. */
-export async function measureImport(rounds: number, flags: readonly string[]): Promise<void> {
+export async function measureImport(rounds: number): Promise<void> {
   const times: number[][] = [];
   for (let round = 0; round < rounds; round++) {
-    const { stdout } = await run(process.execPath, [...flags, "--input-type=module", "-e", PROGRAM], {
+    const { stdout } = await run(process.execPath, ["--input-type=module", "-e", PROGRAM], {
       cwd: import.meta.dirname,
     });
     times.push(JSON.parse(stdout));

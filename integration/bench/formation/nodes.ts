@@ -6,20 +6,10 @@ import type * as Node from "./node.ts";
 
 const NODE = new URL("node.ts", import.meta.url);
 
-/**
- * Prepares several nodes of one kind, each in its own process. All modules are loaded before the first node starts.
- *
- * @param flags for Node.js
- */
-export async function prepareNodes(
-  processes: Processes,
-  kind: Kind,
-  count: number,
-  flags: readonly string[],
-  pingMs?: number,
-) {
+/** Prepares several nodes of one kind, each in its own process. All modules are loaded before the first node starts. */
+export async function prepareNodes(processes: Processes, kind: Kind, count: number, pingMs?: number) {
   const ports = await Promise.all(Array.from({ length: count }, freePort));
-  const nodes = ports.map(() => processes.fork<typeof Node>(NODE, { flags }));
+  const nodes = ports.map(() => processes.fork<typeof Node>(NODE));
   await Promise.all(nodes.map((node, index) => node.call.prepare(kind, { ports, index, pingMs })));
   return {
     ports,

@@ -11,13 +11,13 @@ const NODES = 10;
 const PING_MS = 1_800;
 
 /** Measures a cluster of ten at rest: bytes, processor time and memory of each node. */
-export async function measureRest(seconds: number, flags: readonly string[]): Promise<void> {
+export async function measureRest(seconds: number): Promise<void> {
   await using processes = new Processes();
-  const floor = await prepareNodes(processes, "floor", NODES, flags);
+  const floor = await prepareNodes(processes, "floor", NODES);
   await floor.start(0, NODES);
-  const talking = await prepareNodes(processes, "floor", NODES, flags, PING_MS);
+  const talking = await prepareNodes(processes, "floor", NODES, PING_MS);
   await talking.start(0, NODES);
-  const nodes = await prepareNodes(processes, "rollcall", NODES, flags);
+  const nodes = await prepareNodes(processes, "rollcall", NODES);
   await nodes.start(0, NODES);
   await sleep(10_000);
   const wireBefore = sentOnWire(nodes.ports);
