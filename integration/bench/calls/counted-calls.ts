@@ -1,13 +1,11 @@
-/** `counted-calls.ts KIND CALLS`: one node calls another over TCP, both in this process. It imports only packages. */
+/** `counted-calls.ts KIND CALLS ROUNDS`: one node calls another over TCP, both in this process. It imports only packages. */
 import { loadavg } from "node:os";
 
 const KEYS = 10_000;
 const IN_FLIGHT = 64;
-/** After so many calls, V8 has compiled their code. */
-const WARM_UP = 300_000;
 /** About the time of a call without Valgrind. */
 const CALL_NS = 3_000;
-const [kind, calls] = [process.argv[2], Number(process.argv[3])];
+const [kind, calls, rounds] = [process.argv[2], Number(process.argv[3]), Number(process.argv[4])];
 let id = 0;
 
 // Under Valgrind, a node would find each call slow, and take the path for slow calls. So once all keys run, the clock
@@ -46,9 +44,9 @@ await Promise.all([server.cluster.joined(), caller.cluster.joined()]);
 const desk = caller.resolve(Desk, String(server.spawn(Desk)));
 const desks = kind === "key" ? entities(caller).proxy("desk", Desk) : undefined;
 const call = async () => {
-  while (id++ < WARM_UP + calls) {
-    // Valgrind resets its count here. The earlier resets keep V8 from compiling the loop again for the last one.
-    if (id <= WARM_UP && id % 1_000 === 0) loadavg();
+  while (id++ < calls * rounds) {
+    // Valgrind writes the count of a round when it sees this function.
+    if (id % calls === 0) loadavg();
     await (desks?.get(`desk-${id % KEYS}`) ?? desk).place({ id, item: "tea" });
   }
 };
