@@ -173,6 +173,26 @@ describe.skipIf(!mongodb)("mongodbStore", () => {
     expect(again?.version).toBeGreaterThan((writes[0] as RecordWrite).version + 1);
   });
 
+  // Each size of a claim has its own commands.
+  it.each([1, 5, 20])("lets the server remove %i missing keys whose node has crashed after the load", async (count) => {
+    await server.client.db("admin").command({ setParameter: 1, ttlMonitorSleepSecs: 1 });
+    const database = `missing${count}`;
+    const ids = Array.from({ length: count + 1 }, (_, at) => ({ collection, key: `k${at}` }));
+    const lock = { collection: "shop/$/slots", key: "cart/0" };
+    {
+      await using store = mongodbStore({ url: urlOf(database) });
+      await store.claim([lock]);
+      const [first] = (await store.claim(ids, { guardOf: () => lock })) as [StoredRecord];
+      await store.commit([{ ...first, collection, key: "k0", state: "written", alarms: [], shard: 0 }]);
+    }
+    const states = statesOf(database);
+    const keys = () => states.distinct("_id.key", { "_id.collection": collection });
+    expect(await keys()).toHaveLength(count + 1);
+    const anHourEarlier = [{ $set: { emptySince: { $subtract: ["$emptySince", 3_600_000] } } }];
+    await states.updateMany({ emptySince: { $exists: true } }, anHourEarlier);
+    await expect.poll(keys, { timeout: 10_000 }).toEqual(["k0"]);
+  });
+
   it("throws instead of reporting an applied write as fenced, if the next owner has written meanwhile", async () => {
     await using store = mongodbStore({ url: urlOf("overtaken", "&appName=overtaken"), timeoutMs: 30_000 });
     await using next = mongodbStore({ url: urlOf("overtaken") });
