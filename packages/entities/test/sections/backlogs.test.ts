@@ -133,6 +133,13 @@ describe("a backlog of sends", () => {
     expect(world.stored("b")).toEqual({ count: 1 });
   });
 
+  it("lets the retries for receivers that time out share their commits", async () => {
+    await using world = new SinkWorld();
+    await world.send(await world.addSender(false), keysUpTo(300), 0, 1, "x".repeat(100));
+    await world.clock.advance(120_000);
+    expect(world.bytes).toBeLessThan(80e6);
+  });
+
   it("passes each rejected send to onSendFailed once", async () => {
     await using world = new SinkWorld();
     world.onSendFailed = (storage) => storage.set("failed", (storage.get<number>("failed") ?? 0) + 1);

@@ -9,6 +9,8 @@ import { RESUME_MS } from "./sender.js";
 
 /** A retry is rounded down to this part of its pause, so that the retries of one record share their commits. */
 const ROUNDING = 1 / 8;
+/** For the same reason, the jitter of a retry has only so many values, or up to twice as many. */
+const JITTER_STEPS = 8;
 
 export interface RetryRules extends SharedRules {
   readonly random: Random;
@@ -124,7 +126,10 @@ export class SendAttempts {
   #retryAt(failures: number, begunAt: number): number {
     const [now, pauseMs] = [wallTime(this.#rules.clock), afterFailure(failures)];
     // Two receivers that have timed out waiting for each other must not meet again.
-    const jitterMs = (Math.min(now - begunAt, pauseMs) / 2) * this.#rules.random();
+    const rangeMs = Math.min(now - begunAt, pauseMs) / 2;
+    // A power of two, so that attempts of a similar length have the same steps.
+    const stepMs = 2 ** Math.floor(Math.log2(Math.max(1, rangeMs / JITTER_STEPS)));
+    const jitterMs = stepMs * Math.floor((rangeMs * this.#rules.random()) / stepMs);
     return Math.round(now - (now % (pauseMs * ROUNDING)) + pauseMs + jitterMs);
   }
 
