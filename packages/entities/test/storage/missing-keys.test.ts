@@ -91,6 +91,7 @@ it("a node notices that the store has lost nothing but the first write of a key"
   restore();
   await world.clock.advance(2_000);
   expect([storeOf(node).rollbacks, await world.outcome(node.boxes.get("a").add(0))]).toEqual([1, 0]);
+  expect(world.logged).toMatchObject([{ key: "a", message: expect.stringContaining("deleting it by hand") }]);
 });
 
 it("loads in a locked shard leave the identity of the store unchanged", async () => {

@@ -194,7 +194,10 @@ export class IdentifiedStore implements Store {
   /** @param record one that is older than the store has confirmed */
   wentBack({ collection, key }: RecordId): void {
     const what = "the store has gone back in time, so confirmed writes may be lost, and the stored actors restart";
-    const advice = "Look for a restore, or a failover to a replica that lags";
+    let advice = "Look for a restore, or a failover to a replica that lags";
+    // A deletion leaves the same records as the loss of the first write.
+    if (this.#created.get({ collection, key }) !== undefined)
+      advice += ". This record is new, so deleting it by hand causes this error, too";
     this.#node.logger.error({ store: this.name, collection, key }, `${what}. ${advice}`);
     this.rollbacks++;
     this.wentBackAt = this.#node.clock.now();
