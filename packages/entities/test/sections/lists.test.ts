@@ -217,3 +217,13 @@ describe("a list", () => {
     expect(world.stored("a")).toBeUndefined();
   });
 });
+
+it("an append keeps the fields that a later release has added to the head of the list", async () => {
+  await using world = new StoredWorld();
+  const positions = { start: 0, paged: 0, end: 1, firstPage: 0, nextPage: 0, swept: 0 };
+  const log = { generation: "g", ...positions, full: [], tail: [[1]], tailBytes: 4, later: { a: '"' } };
+  await world.plant("a", JSON.stringify({ format: 2, migrations: 0, values: {}, lists: { log } }));
+  await world.run((await world.add()).boxes.get("a"), (storage) => storage.list("log").append([]));
+  const { lists } = JSON.parse(world.recordOf("a")?.state as string);
+  expect(lists).toEqual({ log: { ...log, end: 2, tail: [[1], []], tailBytes: 7 } });
+});

@@ -93,6 +93,16 @@ describe("the index of receipts", () => {
     expect([await add(world, node, ...keysUpTo(100)), world.stored("a")]).toEqual([first, { count: 100 }]);
   });
 
+  it("finds each receipt while its filter grows", async () => {
+    await using world = new StoredWorld();
+    const node = await world.add();
+    for (let round = 0; round < 6; round++) {
+      const keys = keysUpTo(400).map((key) => `${round} ${key}`);
+      const results = await add(world, node, ...keys);
+      expect(await add(world, node, ...keys, "0 k0")).toEqual([...(results as number[]), 1]);
+    }
+  });
+
   it("lets the calls of a reentrant actor begin in order, although some wait for a page", async () => {
     await using world = new StoredWorld({ reentrant: true });
     await plantReceipts(world, 65_400, 65_410, 65_600);

@@ -16,11 +16,26 @@ export interface ListHead {
   readonly nextPage: number;
   readonly swept: number;
   /** The entries of the next pages. Their boundaries are committed first, so each owner writes the same bytes. */
-  readonly full: readonly (readonly Stored[])[];
-  readonly tail: readonly Stored[];
+  readonly full: readonly Entries[];
+  readonly tail: Entries;
   readonly tailBytes: number;
   /** Entries that count in place of those in the pages, until the pages have them. The latest last. */
   readonly replaced?: readonly Replacement[] | undefined;
+  /** The fields that a later release has added, as JSON without braces. */
+  readonly unknownFields: string;
+}
+
+/** Consecutive entries of a list. */
+export interface Entries {
+  readonly length: number;
+  /** The JSON of each entry, separated by commas. */
+  readonly json: string;
+}
+
+/** A {@link ListHead} as the state has it. */
+export interface StoredHead extends Omit<ListHead, "full" | "tail" | "unknownFields"> {
+  readonly full: readonly (readonly Stored[])[];
+  readonly tail: readonly Stored[];
 }
 
 export type Replacement = readonly [position: number, entry: Stored];
@@ -103,11 +118,11 @@ export const isSend: Check = fields(SEND);
 const POSITIONS = { start: whole, paged: whole, end: whole, firstPage: whole, nextPage: whole, swept: whole };
 const replaced: Check = (value = []) => listOf(fields({ 0: whole }))(value);
 const isHead = fields({ generation: text, replaced, ...POSITIONS, full: listOf(list), tail: list, tailBytes: whole });
-const isComplete = ({ end, full, paged, tail }: ListHead) => paged + full.flat().length + tail.length === end;
+const isComplete = ({ end, full, paged, tail }: StoredHead) => paged + full.flat().length + tail.length === end;
 
 /** By section, whether a member has its form. */
 export const FORMS = {
-  lists: (value) => isHead(value) && isComplete(value as ListHead),
+  lists: (value) => isHead(value) && isComplete(value as StoredHead),
   dead: fields({ generation: text, from: whole, to: whole }),
   periods: fields({ since: whole, lastAt: whole, receipts: whole, results: whole }),
   sends: fields({ id: text, done: whole, queue: listOf(isSend) }),

@@ -17,10 +17,14 @@ export interface SharedRules {
 
 export interface Sized {
   readonly stored: Stored;
+  readonly json: string;
   readonly bytes: number;
 }
 
-export const sized = (stored: Stored): Sized => ({ stored, bytes: Buffer.byteLength(JSON.stringify(stored)) + 1 });
+export function sized(stored: Stored): Sized {
+  const json = JSON.stringify(stored);
+  return { stored, json, bytes: Buffer.byteLength(json) + 1 };
+}
 
 /** @param what such as `the result of pay` @throws ActorError `NOT_SENDABLE` or `TOO_LARGE` */
 export function encode(rules: SharedRules, actor: string, what: string, value: unknown): Sized {

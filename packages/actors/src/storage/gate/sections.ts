@@ -1,6 +1,7 @@
 import type { RecordWrite, StoredAlarm } from "@rollcall/core/store";
 import { addressOf, isBacklog } from "./backlog-names.js";
 import { DraftMap } from "./draft-map.js";
+import { formatHead, readHead } from "./list-json.js";
 import {
   type Channel,
   type Cursor,
@@ -9,6 +10,7 @@ import {
   type PageRange,
   type Period,
   type RejectedSend,
+  type StoredHead,
 } from "./section-forms.js";
 import { SECTIONS_FORMAT, type StoredState } from "./stored-state.js";
 
@@ -25,19 +27,30 @@ function formatName(name: string): string {
   return name.startsWith(RESERVED) ? Buffer.from(json.replace(RESERVED, "\\uffff")).toString() : json;
 }
 
+type UsedSection = Pick<Section<unknown>, "before" | "bytes" | "format" | "seal" | "sealed" | "undo">;
+
 /** One member of a state. Its size is measured with each commit, and estimated between two. */
 class Section<Value> extends DraftMap<Value> {
   readonly #name: keyof typeof FORMS;
+  #toJoin: UsedSection[] | undefined;
   #sealedBytes = 0;
   #draftBytes = 0;
 
-  constructor(name: keyof typeof FORMS) {
+  /** @param used the list that the section joins with its first change */
+  constructor(name: keyof typeof FORMS, used: UsedSection[]) {
     super();
+    this.#toJoin = used;
     this.#name = name;
   }
 
   get bytes(): number {
     return this.#sealedBytes + this.#draftBytes;
+  }
+
+  override load(name: string, value: Value | undefined): void {
+    this.#toJoin?.push(this);
+    this.#toJoin = undefined;
+    super.load(name, value);
   }
 
   override put(name: string, value: Value | undefined, addedBytes = 0): void {
@@ -66,7 +79,7 @@ class Section<Value> extends DraftMap<Value> {
     if (typeof members !== "object" || !Object.values(members as object).every(FORMS[this.#name])) {
       throw new Error(`its member "${this.#name}" is damaged`);
     }
-    for (const [name, value] of Object.entries(members as object)) this.load(name, value);
+    for (const [name, value] of Object.entries(members as object)) this.load(name, this.readMember(value));
     this.format();
   }
 
@@ -76,10 +89,34 @@ class Section<Value> extends DraftMap<Value> {
     this.#sealedBytes = 0;
     if (sealed.size === 0) return "";
     let members = "";
-    for (const [name, value] of sealed) members += `${members && ","}${formatName(name)}:${JSON.stringify(value)}`;
+    for (const [name, value] of sealed) members += `${members && ","}${this.formatMember(name, value)}`;
     const json = `,"${this.#name}":{${members}}`;
     this.#sealedBytes = Buffer.byteLength(json);
     return json;
+  }
+
+  protected readMember(stored: unknown): Value {
+    return stored as Value;
+  }
+
+  protected formatMember(name: string, value: Value): string {
+    return `${formatName(name)}:${JSON.stringify(value)}`;
+  }
+}
+
+/** The members for heads without entries. The heads of an index are in each commit, and rarely change. */
+const formatted = new WeakMap<ListHead, string>();
+
+class ListSection extends Section<ListHead> {
+  protected override readMember(stored: unknown): ListHead {
+    return readHead(stored as StoredHead);
+  }
+
+  protected override formatMember(name: string, list: ListHead): string {
+    if (list.paged < list.end) return `${formatName(name)}:${formatHead(list)}`;
+    // `join` makes one flat string, and not a tree of its parts.
+    if (!formatted.has(list)) formatted.set(list, [formatName(name), formatHead(list)].join(":"));
+    return formatted.get(list) as string;
   }
 }
 
@@ -89,20 +126,21 @@ export const needsSweep = ({ firstPage, full, nextPage, start, swept }: ListHead
 
 /** The lists, receipts and sends in the record of one actor. Calls change them in the draft, and upkeep amends them. */
 export class Sections {
-  readonly lists = new Section<ListHead>("lists");
+  /** Each call asks all of these several times, and most actors use only one or two sections. */
+  readonly #used: UsedSection[] = [];
+  readonly lists = new ListSection("lists", this.#used);
   /** Pages that have to be deleted. */
-  readonly dead = new Section<PageRange>("dead");
+  readonly dead = new Section<PageRange>("dead", this.#used);
   /** The oldest first. */
-  readonly periods = new Section<Period>("periods");
+  readonly periods = new Section<Period>("periods", this.#used);
   /** By the name of the receiver. */
-  readonly sends = new Section<Channel>("sends");
+  readonly sends = new Section<Channel>("sends", this.#used);
   /** Sends that wait for `onSendFailed`. */
-  readonly rejected = new Section<RejectedSend>("rejected");
+  readonly rejected = new Section<RejectedSend>("rejected", this.#used);
   /** By channel, the receivers that have to be told that the channel has ended. */
-  readonly closing = new Section<string>("closing");
+  readonly closing = new Section<string>("closing", this.#used);
   /** By channel. */
-  readonly received = new Section<Cursor>("received");
-  readonly #all = [this.lists, this.dead, this.periods, this.sends, this.rejected, this.closing, this.received];
+  readonly received = new Section<Cursor>("received", this.#used);
   /** The memory that the index of the receipts takes. */
   indexBytes = 0;
   /** Can amend the sections at the last moment before a commit takes them. */
@@ -115,22 +153,22 @@ export class Sections {
     const at = alarms.find(({ name }) => name === UPKEEP_ALARM)?.at;
     if ((state.format ?? 0) < SECTIONS_FORMAT && at === undefined) return undefined;
     const sections = new Sections();
-    for (const section of sections.#all) section.read(state);
+    for (const name of Object.keys(FORMS) as (keyof typeof FORMS)[]) sections[name].read(state);
     sections.#wakeAt = sections.#storedAt = at;
     return sections;
   }
 
   /** Without the draft. */
   get isEmpty(): boolean {
-    return this.#all.every(({ sealed }) => sealed.size === 0);
+    return this.#used.every(({ sealed }) => sealed.size === 0);
   }
 
   get hasDraft(): boolean {
-    return this.#all.some(({ before }) => before !== undefined);
+    return this.#used.some(({ before }) => before !== undefined);
   }
 
   get bytes(): number {
-    return this.#all.reduce((sum, { bytes }) => sum + bytes, 0);
+    return this.#used.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
   get heldBytes(): number {
@@ -187,15 +225,15 @@ export class Sections {
   }
 
   seal(): void {
-    for (const section of this.#all) section.seal();
+    for (const section of this.#used) section.seal();
   }
 
   undo(): void {
-    for (const section of this.#all) section.undo();
+    for (const section of this.#used) section.undo();
   }
 
   format(): string {
-    return this.#all.reduce((json, section) => json + section.format(), "");
+    return this.#used.reduce((json, section) => json + section.format(), "");
   }
 
   /** The change of the alarm for the next write. */

@@ -23,18 +23,18 @@ export class Footprint {
 
   of(contents: Contents): number {
     const { alarms, bytes, sectionBytes, sections } = contents;
-    const known = bytes + (sections?.lists.bytes ?? 0) + alarms.size * ENTRY_BYTES.alarm;
+    const known = bytes + alarms.size * ENTRY_BYTES.alarm;
     if (Math.abs(known - this.#known) > REMEASURE * this.#known)
       [this.#known, this.#extra] = [known, measure(contents) - known];
-    return bytes + sectionBytes + alarms.size * ENTRY_BYTES.alarm + this.#extra;
+    // Lists are strings of JSON, with up to two bytes for each character. `sectionBytes` has counted one.
+    return known + this.#extra + sectionBytes + (sections?.lists.bytes ?? 0);
   }
 }
 
-function measure({ alarms, sections, values }: Contents): number {
+function measure({ alarms, values }: Contents): number {
   let bytes = 0;
   for (const [name, { stored }] of values) bytes += ENTRY_BYTES.value + heapOf(name) + heapOf(stored);
   for (const name of alarms.keys()) bytes += ENTRY_BYTES.alarm + heapOf(name);
-  for (const list of sections?.lists.now.values() ?? []) bytes += heapOf(list);
   return bytes;
 }
 

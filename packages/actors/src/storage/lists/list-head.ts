@@ -1,4 +1,5 @@
 /** How the head of a list changes. */
+import { entriesOf, NO_ENTRIES, parseEntries, withEntry } from "../gate/list-json.js";
 import type { ListHead, PageRange, Replacement } from "../gate/section-forms.js";
 import { type Sized, sized } from "../gate/section-values.js";
 
@@ -28,16 +29,18 @@ export function emptyList(generation: string, start = 0): ListHead {
     nextPage: 0,
     swept: start,
     full: [],
-    tail: [],
+    tail: NO_ENTRIES,
     tailBytes: 0,
+    replaced: undefined,
+    unknownFields: "",
   };
 }
 
 export const NO_LIST: ListHead = emptyList("");
 
 /** @param lists the number of lists that the actor has */
-export function appended(list: ListHead, { bytes, stored }: Sized, lists: number): ListHead {
-  const [end, tail, tailBytes] = [list.end + 1, list.tail.concat([stored]), list.tailBytes + bytes];
+export function appended(list: ListHead, { bytes, json }: Omit<Sized, "stored">, lists: number): ListHead {
+  const [end, tail, tailBytes] = [list.end + 1, withEntry(list.tail, json), list.tailBytes + bytes];
   const isFull = tail.length >= PAGE.entries || tailBytes * Math.min(Math.max(lists - 1, 1), SHARES) >= PAGE.bytes;
   const longer = { ...list, end, tail, tailBytes };
   return isFull ? closed(longer) : longer;
@@ -49,15 +52,15 @@ export function hasLongTail({ tail, tailBytes }: ListHead): boolean {
 
 /** The tail becomes a full page. */
 export function closed(list: ListHead): ListHead {
-  return list.tail.length === 0 ? list : { ...list, full: [...list.full, list.tail], tail: [], tailBytes: 0 };
+  return list.tail.length === 0 ? list : { ...list, full: [...list.full, list.tail], tail: NO_ENTRIES, tailBytes: 0 };
 }
 
 /** Only the tail changes in place, because an owner may be writing the full pages. */
 export function replacedAt(list: ListHead, position: number, { stored }: Sized): ListHead {
   const index = position - (list.end - list.tail.length);
   if (index < 0) return { ...list, replaced: (list.replaced ?? []).concat([[position, stored]]) };
-  const tail = list.tail.with(index, stored);
-  return { ...list, tail, tailBytes: sized(tail).bytes };
+  const tail = parseEntries(list.tail).with(index, stored);
+  return { ...list, tail: entriesOf(tail), tailBytes: sized(tail).bytes };
 }
 
 /** These replacements are durable in their pages, and leave the record. */
@@ -70,8 +73,8 @@ export function rewritten(list: ListHead, done: ReadonlySet<Replacement>): ListH
 export function trimmed(list: ListHead, position: number): ListHead {
   const start = Math.max(list.start, position);
   if (list.full.length > 0 || start <= list.paged) return { ...list, start };
-  const tail = list.tail.slice(start - list.paged);
-  return { ...list, start, paged: start, tail, tailBytes: sized(tail).bytes };
+  const tail = parseEntries(list.tail).slice(start - list.paged);
+  return { ...list, start, paged: start, tail: entriesOf(tail), tailBytes: sized(tail).bytes };
 }
 
 /** The first full pages are durable, and leave the record. */

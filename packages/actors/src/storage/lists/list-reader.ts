@@ -1,5 +1,6 @@
 import { isActorError } from "../../actor-error.js";
 import type { Stored } from "../../values/stored-values.js";
+import { parseEntries } from "../gate/list-json.js";
 import type { ListHead } from "../gate/section-forms.js";
 import { type Page, type Pages, withReplaced } from "./pages.js";
 
@@ -15,6 +16,19 @@ export interface Span {
 
 const endOf = ({ entries, from }: Page) => from + entries.length;
 
+/** Parses only the full pages that overlap the span, because a record can have megabytes of them. */
+function entriesInRecord({ full, paged, tail }: ListHead, from: number, to: number): Page {
+  const parts: Stored[][] = [];
+  let [first, position] = [paged, paged];
+  for (const entries of [...full, tail]) {
+    if (position >= to) break;
+    position += entries.length;
+    if (position <= from) first = position;
+    else parts.push(parseEntries(entries));
+  }
+  return { from: first, entries: parts.flat() };
+}
+
 /** Finds and loads the pages of one head. The head has no index of them, because that would grow with the list. */
 export class ListReader {
   readonly #pages: Pages;
@@ -29,13 +43,13 @@ export class ListReader {
 
   /** Yields the entries of a span, a page at a time. */
   async *read({ from, isReverse, to }: Span): AsyncGenerator<Page> {
-    const { full, paged, tail } = this.#list;
+    const { paged } = this.#list;
     const replaced = new Map(this.#list.replaced);
     const clip = (page: Page) => ({
       from: Math.max(from, page.from),
       entries: withReplaced(page, replaced).entries.slice(Math.max(0, from - page.from), to - page.from),
     });
-    const inRecord = () => clip({ from: paged, entries: [...full, tail].flat() as Stored[] });
+    const inRecord = () => clip(entriesInRecord(this.#list, from, to));
     if (from >= to) return;
     if (isReverse && to > paged) yield inRecord();
     const last = Math.min(to, paged) - 1;

@@ -78,9 +78,9 @@ export class Pages {
     mayShare: boolean,
   ): Promise<number | undefined> {
     let end = list.paged;
-    const states = list.full.slice(0, claimed.length).map((entries) => {
-      end += entries.length;
-      return JSON.stringify({ format: SECTIONS_FORMAT, key, from: end - entries.length, entries });
+    const states = list.full.slice(0, claimed.length).map(({ json, length }) => {
+      end += length;
+      return `{"format":${SECTIONS_FORMAT},"key":${JSON.stringify(key)},"from":${end - length},"entries":[${json}]}`;
     });
     const bytes = states.reduce((sum, state) => sum + Buffer.byteLength(state), 0);
     return (await this.#tryCommit(claimed, states, mayShare && bytes <= SMALL_BYTES)) ? bytes : undefined;

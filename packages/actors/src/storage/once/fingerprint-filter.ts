@@ -1,21 +1,24 @@
 /** A Bloom filter with one hash. It spares about seven of eight new keys the search in each run. */
 import { ENTRY_BYTES, type Run } from "./fingerprints.js";
 
-/** Has a byte for each fingerprint. */
+/** Has at least a byte for each fingerprint. */
 export type Filter = DataView;
 
 const bitOf = (fingerprint: number, bytes: number) => Math.floor((fingerprint / 2 ** 32 + 0.5) * 8 * bytes);
 
-export function filterOf(runs: readonly Run[]): Filter {
-  const bytes = runs.reduce((sum, { byteLength }) => sum + byteLength / ENTRY_BYTES, 1);
+/** @param room the number of further fingerprints that it is made for */
+export function filterOf(runs: readonly Run[], room = 1): Filter {
+  const bytes = runs.reduce((sum, { byteLength }) => sum + byteLength / ENTRY_BYTES, room);
   const filter = new DataView(new ArrayBuffer(bytes));
   for (const run of runs) {
-    for (let at = run.byteLength - ENTRY_BYTES; at >= 0; at -= ENTRY_BYTES) {
-      const bit = bitOf(run.getInt32(at), bytes);
-      filter.setUint8(bit >> 3, filter.getUint8(bit >> 3) | (1 << (bit & 7)));
-    }
+    for (let at = run.byteLength - ENTRY_BYTES; at >= 0; at -= ENTRY_BYTES) include(filter, run.getInt32(at));
   }
   return filter;
+}
+
+export function include(filter: Filter, fingerprint: number): void {
+  const bit = bitOf(fingerprint, filter.byteLength);
+  filter.setUint8(bit >> 3, filter.getUint8(bit >> 3) | (1 << (bit & 7)));
 }
 
 export function mayHave(filter: Filter, fingerprint: number): boolean {

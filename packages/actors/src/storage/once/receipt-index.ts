@@ -7,12 +7,14 @@ import { appended, closed, emptyList, SWEEP_MS } from "../lists/list-head.js";
 import { headOf, readEntry, readOwn, trimList } from "../lists/own-lists.js";
 import type { ListRules } from "../lists/pages.js";
 import type { BucketCache, Buckets } from "./bucket-cache.js";
-import { type Filter, filterOf, mayHave } from "./fingerprint-filter.js";
+import { type Filter, filterOf, include, mayHave } from "./fingerprint-filter.js";
 import { bucketOf, fingerprintOf, formatRun, parseRun, partition, type Run, runOf, search } from "./fingerprints.js";
 import { BUCKETS, firstBucketOf, indexNames, RUN, SEGMENT } from "./index-lists.js";
 
 /** The memory for a receipt of the present segment. */
-const RECEIPT_BYTES = 8;
+const RECEIPT_BYTES = 9;
+/** Fewer fingerprints are searched as fast as a filter. */
+const FILTERED_FROM = 64;
 
 export interface IndexRules extends ListRules {
   readonly buckets: BucketCache;
@@ -40,7 +42,8 @@ export class ReceiptIndex {
   #newest: number[] = [];
   #from = 0;
   #runs: Run[] = [];
-  #filterOfRuns: Filter | undefined;
+  /** Covers the runs and the newest fingerprints. Undefined until a lookup needs it, and when it is full. */
+  #filter: Filter | undefined;
   #earlier: EarlierSegments | undefined;
 
   /** The list of receipts has to exist. */
@@ -68,20 +71,22 @@ export class ReceiptIndex {
 
   /** Notes the key of the next receipt. */
   add(key: string): void {
-    if (this.#newest.push(fingerprintOf(key)) === RUN) this.#gate.amend(() => this.#storeRun());
-    this.#sections.indexBytes = (this.#runs.length * RUN + this.#newest.length) * RECEIPT_BYTES;
+    const fingerprint = fingerprintOf(key);
+    if (this.#filter !== undefined && this.#count < this.#filter.byteLength) include(this.#filter, fingerprint);
+    else this.#filter = undefined;
+    if (this.#newest.push(fingerprint) === RUN) this.#gate.amend(() => this.#storeRun());
+    this.#sections.indexBytes = this.#count * RECEIPT_BYTES;
   }
 
   /** The positions of all receipts of a key, and rarely of other or expired receipts. In any order. */
   candidates(key: string): number[] | Promise<number[]> {
     const [fingerprint, newest] = [fingerprintOf(key), this.#newest];
     const found: number[] = [];
-    for (let at = newest.indexOf(fingerprint); at >= 0; at = newest.indexOf(fingerprint, at + 1))
-      found.push(this.#from + at);
-    if (this.#runs.length > 0) {
+    if (this.#count < FILTERED_FROM || mayHave(this.#useFilter(), fingerprint)) {
+      for (let at = newest.indexOf(fingerprint); at >= 0; at = newest.indexOf(fingerprint, at + 1))
+        found.push(this.#from + at);
       const base = firstBucketOf(this.#from) * RUN;
-      this.#filterOfRuns ??= filterOf(this.#runs);
-      if (mayHave(this.#filterOfRuns, fingerprint)) for (const run of this.#runs) search(run, fingerprint, base, found);
+      for (const run of this.#runs) search(run, fingerprint, base, found);
     }
     return this.#from < SEGMENT ? found : this.#searchEarlier(fingerprint, found);
   }
@@ -91,6 +96,19 @@ export class ReceiptIndex {
     if (this.#earlier === undefined) return;
     for (const each of [this.#earlier.buckets, this.#earlier.filters])
       this.#rules.buckets.removeBefore(each, firstBucketOf(position));
+  }
+
+  /** The number of fingerprints in the present segment. */
+  get #count(): number {
+    return this.#runs.length * RUN + this.#newest.length;
+  }
+
+  #useFilter(): Filter {
+    if (this.#filter === undefined) {
+      this.#filter = filterOf(this.#runs, this.#newest.length + this.#count);
+      for (const fingerprint of this.#newest) include(this.#filter, fingerprint);
+    }
+    return this.#filter;
   }
 
   #searchEarlier(fingerprint: number, found: number[]): number[] | Promise<number[]> {
@@ -118,7 +136,6 @@ export class ReceiptIndex {
   #storeRun(): void {
     const [run, first] = [runOf(this.#newest, this.#from), firstBucketOf(this.#from)];
     this.#runs.push(run);
-    this.#filterOfRuns = undefined;
     this.#append(this.#names.runs, this.#from / RUN, run);
     this.#newest = [];
     this.#from += RUN;
@@ -128,6 +145,7 @@ export class ReceiptIndex {
       this.#rules.buckets.add(this.#useEarlier().buckets, first + at, bucket);
     }
     this.#runs = [];
+    this.#filter = undefined;
     this.#rules.buckets.removeBefore(this.#useEarlier().filters, Infinity);
     trimList(this.#sections, this.#names.runs, first + BUCKETS);
     this.#sections.wakeBy(wallTime(this.#rules.clock) + SWEEP_MS);

@@ -18,8 +18,6 @@ import { interrupted, reviveError, storeError } from "./stored-errors.js";
 export const MAX_RECEIPTS = 5_000_000;
 /** Larger outcomes have a list of their own, so that loading the keys does not load them. */
 const INLINE_BYTES = 96;
-/** The JSON of a receipt around its outcome. */
-const FRAME_BYTES = 37;
 const RESULTS = `${RESERVED}results`;
 /** Receipts expire in so many periods of their lifetime. */
 const PERIODS = 4;
@@ -41,6 +39,8 @@ export class Receipts {
   readonly #turns = new Turns();
   /** Undefined without receipts, and until a call needs it. */
   #index: ReceiptIndex | undefined;
+  /** The name of the period of the last receipt, which may have expired. */
+  #latestPeriod: string | undefined;
   #lastLookup: Promise<void> | undefined;
   #loading: Promise<void> | undefined;
 
@@ -161,7 +161,7 @@ export class Receipts {
       const stored: Stored = isApart
         ? [key, call, kind, this.#append(RESULTS, outcome), true]
         : [key, call, kind, outcome.stored];
-      const position = this.#append(RECEIPTS, isApart ? sized(stored) : { stored, bytes: FRAME_BYTES + outcome.bytes });
+      const position = this.#append(RECEIPTS, sized(stored));
       this.#index ??= new ReceiptIndex(this.#gate, this.#rules);
       this.#index.add(key);
       this.#notePeriod(now, position + 1);
@@ -172,12 +172,14 @@ export class Receipts {
 
   #notePeriod(now: number, receipts: number): void {
     const sections = this.#sections;
-    let latest: readonly [name: string, period: Period] | undefined;
-    for (const entry of sections.periods.now) latest = entry;
-    const open = latest && now < latest[1].since + this.#rules.receiptLifetimeMs / PERIODS ? latest : undefined;
-    const lastAt = Math.max(now, latest?.[1].lastAt ?? 0);
-    const period = { since: open?.[1].since ?? now, lastAt, receipts, results: headOf(sections, RESULTS).end };
-    sections.periods.amend(open?.[0] ?? `@${now}`, () => period);
+    const { periods } = sections;
+    const results = headOf(sections, RESULTS).end;
+    this.#latestPeriod ??= [...periods.now.keys()].at(-1) ?? "";
+    const latest = periods.now.get(this.#latestPeriod);
+    const isOpen = latest !== undefined && now < latest.since + this.#rules.receiptLifetimeMs / PERIODS;
+    if (!isOpen) this.#latestPeriod = `@${now}`;
+    const lastAt = Math.max(now, latest?.lastAt ?? 0);
+    periods.load(this.#latestPeriod, { since: isOpen ? latest.since : now, lastAt, receipts, results });
     sections.wakeBy(this.nextExpiry);
   }
 

@@ -1,6 +1,5 @@
 import { ActorError } from "../../actor-error.js";
 import { titleOf } from "../../actor-title.js";
-import type { Stored } from "../../values/stored-values.js";
 import { backlogOf, covers, isTypeAddress } from "../gate/backlog-names.js";
 import type { Chore } from "../gate/chores.js";
 import type { OutputGate } from "../gate/output-gate.js";
@@ -154,7 +153,7 @@ export class Backlogs {
     const to = type.slice(0, -1) + key;
     if (needsOwnBacklog(this.#sections, to, bytes, () => true)) {
       const list = lists.now.get(backlogOf(to)) ?? emptyList(this.#rules.newId());
-      lists.amend(backlogOf(to), () => appended(list, { stored: send as unknown as Stored, bytes }, 1), bytes);
+      lists.amend(backlogOf(to), () => appended(list, { json: JSON.stringify(send), bytes }, 1), bytes);
     } else this.#enqueue(to, [send], bytes);
   }
 

@@ -3,7 +3,6 @@ import { ActorError } from "../../actor-error.js";
 import { titleOf } from "../../actor-title.js";
 import { type AnyActorRef, POOL_SHAPE, STREAM_SUFFIX, shapeOf, targetOf } from "../../definition/reference.js";
 import type { CallContext } from "../../interception/call-context.js";
-import type { Stored } from "../../values/stored-values.js";
 import { backlogOf } from "../gate/backlog-names.js";
 import { encode, type SharedRules, sized } from "../gate/section-values.js";
 import type { Sections } from "../gate/sections.js";
@@ -57,7 +56,7 @@ export function senderOf(receiver: AnyActorRef, access: SectionAccess, rules: Se
         sends.put(to, enqueued(channel ?? { id: rules.newId(), done: 0, queue: [] }, [stored], bytes), bytes);
       } else {
         const list = lists.now.get(backlogOf(address)) ?? emptyList(rules.newId());
-        lists.put(backlogOf(address), appended(list, { stored: stored as Stored, bytes }, 1), bytes);
+        lists.put(backlogOf(address), appended(list, { json: JSON.stringify(stored), bytes }, 1), bytes);
       }
       sections.wakeBy(at + RESUME_MS);
     }, true);

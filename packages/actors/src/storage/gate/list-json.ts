@@ -1,0 +1,46 @@
+/** The head of a list as JSON. Each commit writes the entries of the head again, so they stay JSON in memory, too. */
+import type { Stored } from "../../values/stored-values.js";
+import type { Entries, ListHead, StoredHead } from "./section-forms.js";
+
+export const NO_ENTRIES: Entries = { length: 0, json: "" };
+
+export function entriesOf(entries: readonly Stored[]): Entries {
+  return entries.length === 0 ? NO_ENTRIES : { length: entries.length, json: JSON.stringify(entries).slice(1, -1) };
+}
+
+export function withEntry({ json, length }: Entries, entry: string): Entries {
+  // With `+`, V8 would keep a tree of the entries, and walk it in each commit.
+  return { length: length + 1, json: length === 0 ? entry : [json, entry].join() };
+}
+
+export const parseEntries = ({ json }: Entries): Stored[] => JSON.parse(`[${json}]`);
+
+export function readHead(stored: StoredHead): ListHead {
+  const { end, firstPage, full, generation, nextPage, paged, replaced, start, swept, tail, tailBytes, ...unknown } =
+    stored;
+  return {
+    generation,
+    start,
+    paged,
+    end,
+    firstPage,
+    nextPage,
+    swept,
+    full: full.map(entriesOf),
+    tail: entriesOf(tail),
+    tailBytes,
+    replaced,
+    unknownFields: JSON.stringify(unknown).slice(1, -1),
+  };
+}
+
+export function formatHead(list: ListHead): string {
+  const { end, firstPage, full, generation, nextPage, paged, replaced, start, swept, tail, tailBytes } = list;
+  let pages = "";
+  for (const { json } of full) pages += `${pages && ","}[${json}]`;
+  let json = `{"generation":${JSON.stringify(generation)},"start":${start},"paged":${paged},"end":${end}`;
+  json += `,"firstPage":${firstPage},"nextPage":${nextPage},"swept":${swept}`;
+  json += `,"full":[${pages}],"tail":[${tail.json}],"tailBytes":${tailBytes}`;
+  if (replaced !== undefined) json += `,"replaced":${JSON.stringify(replaced)}`;
+  return list.unknownFields === "" ? `${json}}` : `${json},${list.unknownFields}}`;
+}
