@@ -1,5 +1,5 @@
 import { actorsOf } from "@rollcall/cluster/extension";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { Simulation } from "../../testkit/test/support/simulation.js";
 import { HostDirectory } from "../src/shards/host-directory.js";
 import { rendezvous } from "../src/shards/placement.js";
@@ -15,4 +15,14 @@ it("the next owner of a shard that another node keeps does not depend on whether
     await world.clock.advance(1_000);
     expect(here?.nextOwnerOf(0)?.id).toBe(systems[1].cluster.self.id);
   }
+});
+
+it("a node advertises the shards that it keeps once in a turn of the event loop", async () => {
+  await using world = new Simulation();
+  const services = actorsOf(await world.start());
+  const directory = new HostDirectory(services, "box", rendezvous(), () => {});
+  const advertise = vi.spyOn(services, "advertise");
+  for (let shard = 0; shard < 100; shard++) await Promise.resolve(directory.keep(new Set([shard])));
+  await world.clock.advance(1);
+  expect(advertise.mock.calls.filter(([key]) => key.endsWith("/kept"))).toHaveLength(1);
 });

@@ -112,7 +112,8 @@ export class HostDirectory {
     const isDue = this.#ownKept !== undefined;
     this.#ownKept = shards;
     if (isDue) return;
-    void RESOLVED.then(() => {
+    // Each shard has a timer of its own, and each advert makes all nodes review all shards of the type.
+    this.#services.node.turns.later(() => {
       const bits = toBits(this.#ownKept ?? []);
       this.#withdrawKept();
       this.#withdrawKept = this.#ownKept?.size
