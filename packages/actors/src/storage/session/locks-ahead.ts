@@ -2,6 +2,8 @@ import { type LockOwner, UNUSED_MS } from "./slot-lock.js";
 
 /** After so many slots of a type had to be locked for their first actors, the node locks all others that it runs. */
 const MISSES = 4;
+/** A type that has had to lock this share of its slots will use most of them. That is checked after so many misses. */
+const WIDELY_USED = { share: 1 / 8, every: 16 };
 /** The number of slots that one attempt locks ahead. */
 const AT_ONCE = { least: 32, most: 512 };
 /** The time that the store may take to write the locks of one attempt, and all of them, beyond its latency. In milliseconds. */
@@ -15,7 +17,7 @@ const REST_MS = 10_000;
  * keeps the locks only if the store writes all of them quickly.
  *
  * The more types a store has, the more misses a type needs, and it has to have most of them. Otherwise thirty types with a
- * few keys each would write thirty thousand locks.
+ * few keys each would write thirty thousand locks. A type with keys in many of its slots locks ahead in any case.
  */
 export class LocksAhead {
   readonly #misses = new Map<string, number>();
@@ -40,8 +42,11 @@ export class LocksAhead {
     const misses = (this.#misses.get(owner.name) ?? 0) + 1;
     if (now < this.#restUntil || owner.openSlots === undefined) return;
     this.#misses.set(owner.name, misses);
-    if (misses < MISSES * types || misses % MISSES !== 0 || this.#tried.has(owner)) return;
-    if (2 * misses <= [...this.#misses.values()].reduce((sum, each) => sum + each)) return;
+    if (misses % MISSES !== 0 || this.#tried.has(owner)) return;
+    const hasMost =
+      misses >= MISSES * types && 2 * misses > [...this.#misses.values()].reduce((sum, each) => sum + each);
+    const isWidelyUsed = misses % WIDELY_USED.every === 0 && misses >= WIDELY_USED.share * owner.openSlots().length;
+    if (!hasMost && !isWidelyUsed) return;
     if (!this.isDue) [this.#atOnce, this.#spentMs] = [AT_ONCE.least, 0];
     this.#tried.set(owner, new Set());
   }
