@@ -27,6 +27,8 @@ export class EntityPeers {
   readonly #absent = new Set<string>();
   /** Messages of this turn by node and type. */
   readonly #batches = new Map<string, Map<string, ShardMessages>>();
+  /** Whether they are sent without waiting for the end of the turn. */
+  #isDue = false;
 
   constructor(services: ActorServices, listener: EntityPeersListener) {
     this.#services = services;
@@ -64,7 +66,13 @@ export class EntityPeers {
 
   /** Sends the message of a shard together with the others of this turn. */
   readonly send = (to: string, type: string, shard: number, message: OwnershipMessage): void => {
-    if (this.#batches.size === 0) void RESOLVED.then(() => this.#sendBatches());
+    const { node } = this.#services;
+    // The shards of a leaving node stop one after the other. Equal grants of a whole turn become one.
+    const isPlainGrant = message.kind === "grant" && message.holds === undefined && message.moves === 0;
+    const mayWait = isPlainGrant && node.member(node.self.id)?.status === "leaving";
+    if (mayWait && this.#batches.size === 0) node.turns.later(() => this.#sendBatches());
+    if (!mayWait && !this.#isDue) void RESOLVED.then(() => this.#sendBatches());
+    this.#isDue ||= !mayWait;
     const batch = this.#batches.get(to)?.get(type) ?? this.#beginBatch(to, type);
     const { slots } = message;
     if (slots === undefined || !lacks(this.#services.node.minorVersion(to), "shardSets")) batch.push([shard, message]);
@@ -96,6 +104,7 @@ export class EntityPeers {
   #sendBatches(): void {
     const batches = [...this.#batches];
     this.#batches.clear();
+    this.#isDue = false;
     // The machines repeat claims that get no grant.
     for (const [to, types] of batches) {
       const hasSets = !lacks(this.#services.node.minorVersion(to), "shardSets");

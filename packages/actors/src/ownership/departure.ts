@@ -1,8 +1,6 @@
 import { Waits } from "@rollcall/membership/internal";
 import type { ActorServices } from "../lifecycle/actor-services.js";
 
-/** The time that a busy node takes to stop an idle actor and to hand over its shard, in milliseconds. */
-const STOP_MS = 0.5;
 /** How long a node serves slots that it wants to give up and that cannot move, at most. In milliseconds. */
 export const LONGEST_STAY_MS = 30_000;
 /** The same as a share of the time until a deadline. The handover needs the rest. */
@@ -26,7 +24,6 @@ export class Departure {
   /** Must be checked when a condition may have become true. */
   readonly waits: Waits;
   readonly #node: ActorServices["node"];
-  #stopsUntil = -Infinity;
 
   static of(services: ActorServices): Departure {
     if (!known.has(services)) known.set(services, new Departure(services));
@@ -60,12 +57,5 @@ export class Departure {
       if (checks === 1) logger.info({ withinMs }, "this node leaves when all members respond, or are down");
       await this.waits.holds(isReady, Math.min(CHECK_MS, leftMs));
     }
-  }
-
-  /** When a type may stop so many actors at once. Types take turns, because all together would block the node for seconds. */
-  turnToStop(actors: number): number {
-    const at = Math.max(this.#stopsUntil, this.#node.clock.now());
-    this.#stopsUntil = at + Math.floor(actors * STOP_MS);
-    return at;
   }
 }

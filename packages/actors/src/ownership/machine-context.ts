@@ -32,6 +32,8 @@ export interface OwnershipMachineContext {
    * call `proceed` of the machine later.
    */
   readonly mayTakeOver?: () => boolean;
+  /** Whether such an instance may stop while no node is chosen or claims it. If not, call `proceed` later. Default: true. */
+  readonly mayStopUnclaimed?: () => boolean;
   /** Whether an instance may start on this node, and on another one. Call `review` when that changes. Default: true. */
   readonly mayStart?: () => boolean;
   readonly mayGrant?: () => boolean;

@@ -1,3 +1,4 @@
+import { backoffMs } from "@rollcall/core/internal";
 import {
   type ClaimMessage,
   copyOfClaim,
@@ -12,6 +13,8 @@ import type { OwnershipMachineContext, OwnershipPhase } from "./machine-context.
 
 const NO_NODES: readonly string[] = Object.freeze([]);
 const NO_MEMBERS: ReadonlySet<string> = new Set();
+/** The longest pause between two claims of a shard that runs, as a multiple of `retryMs`. */
+const LONGEST_RETRY = 4;
 
 /**
  * Decides whether this node runs a slot: the instance of a singleton, or the entities of one shard.
@@ -50,6 +53,8 @@ export class OwnershipMachine {
   /** Digest of all members that are not down. Equal on nodes that know the same members. */
   #view = "";
   #notBefore = 0;
+  /** How often the active instance has repeated its claim since the members changed. */
+  #retries = 0;
   /** Whether the members have been asked once more for a hidden state, since this node began to claim. */
   #hasAskedAgain = false;
   /** Whether the instance must stay because its state cannot be handed over. */
@@ -132,6 +137,7 @@ export class OwnershipMachine {
     }
     // Members that knew of other members than this node have not granted the claim. They may now.
     if (view !== this.#view && this.#claim.asked.size > 0) this.#claim.asked.clear();
+    if (view !== this.#view) this.#retries = 0;
     this.#view = view;
     this.proceed(now);
     if (this.phase === "idle") this.#grantPending();
@@ -195,6 +201,7 @@ export class OwnershipMachine {
 
   wake(now: number): void {
     if (now < this.nextAt) return;
+    if (this.phase === "active") this.#retries++;
     this.nextAt = Number.POSITIVE_INFINITY;
     if (this.#claim.asked.size > 0) this.#claim.asked.clear();
     this.proceed(now);
@@ -203,6 +210,12 @@ export class OwnershipMachine {
   /** A connection to a member was opened or replaced. What was sent before may be lost. */
   connected(nodeId: string, now: number): void {
     if (this.#claim.asked.delete(nodeId)) this.proceed(now);
+  }
+
+  /** @internal Repeats the claim to the members that have not granted it. */
+  askAgain(now: number): void {
+    this.#claim.asked.clear();
+    this.proceed(now);
   }
 
   /** @internal A member runs the instance, and has to be asked again, after all others. */
@@ -248,6 +261,7 @@ export class OwnershipMachine {
     this.#moves = other.#moves && new Map(other.#moves);
     this.#view = other.#view;
     this.#notBefore = other.#notBefore;
+    this.#retries = other.#retries;
     this.#hasAskedAgain = other.#hasAskedAgain;
     this.#isPinned = other.#isPinned;
     this.#hasToEnd = other.#hasToEnd;
@@ -290,7 +304,8 @@ export class OwnershipMachine {
 
   /** Whether the instance has to stop now, because the next owner only waits for this node. */
   #isAwaited(): boolean {
-    if (this.#context.mayTakeOver === undefined || this.#chosen === undefined) return true;
+    if (this.#context.mayTakeOver === undefined) return true;
+    if (this.#chosen === undefined) return Boolean(this.#pending?.size) || this.#context.mayStopUnclaimed?.() !== false;
     return this.#pending?.get(this.#chosen)?.view === this.#view;
   }
 
@@ -376,7 +391,7 @@ export class OwnershipMachine {
     }
     const { asked, number: claim } = this.#claim;
     for (const nodeId of missing) {
-      this.#wakeAt(now + context.retryMs);
+      this.#wakeAt(now + this.#retryMs());
       if (asked.has(nodeId)) continue;
       if (
         nodeId === last &&
@@ -392,6 +407,13 @@ export class OwnershipMachine {
         active: this.phase === "active",
       });
     }
+  }
+
+  /** All shards that run ask a new member at once. If that member is busy, thousands of repetitions make it busier. */
+  #retryMs(): number {
+    const { mayTakeOver, retryMs } = this.#context;
+    const asksNewMember = mayTakeOver !== undefined && this.phase === "active" && this.#grantedBefore === undefined;
+    return asksNewMember ? backoffMs(this.#retries, retryMs, LONGEST_RETRY * retryMs) : retryMs;
   }
 
   #claimed(from: string, message: ClaimMessage, now: number): void {

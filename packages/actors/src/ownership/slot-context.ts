@@ -1,4 +1,5 @@
 import type { FenceFloor } from "../definition/actor-runtime-context.js";
+import { inBackground } from "./background-steps.js";
 import type { OwnershipMessage } from "./claim.js";
 import type { HandoverStates } from "./handover-states.js";
 import type { LockInheritance } from "./lock-inheritance.js";
@@ -25,7 +26,9 @@ interface DecidedSlot {
   readonly calls: { readonly size: number };
   readonly move: { begin(): void };
   readonly inheritance: LockInheritance | undefined;
+  readonly residents: { readonly size: number };
   start(): void;
+  update(change: (machine: { proceed(now: number): void }, now: number) => void): void;
 }
 
 /** Connects the machine of a slot to the slot and its node. It has methods instead of closures, because slots are many. */
@@ -43,6 +46,7 @@ export class SlotContext implements OwnershipMachineContext {
   /** Whether the owner has actors in these shards, so that the present claim has to take them one by one. */
   isClaimedSingly = false;
   readonly #slot: DecidedSlot;
+  #turnToStop: "awaited" | "now" | undefined;
 
   constructor(slot: DecidedSlot) {
     const { services, states, type } = slot.host;
@@ -77,6 +81,13 @@ export class SlotContext implements OwnershipMachineContext {
     return this.#slot.inheritance?.replaces(missing) === true;
   }
 
+  /** Thousands of shards that stop together would hold up the few shards that calls wait for. */
+  mayStopUnclaimed(): boolean {
+    if (this.#slot.residents.size === 0 || this.#turnToStop === "now") return true;
+    if (this.#turnToStop === undefined) this.#awaitTurnToStop();
+    return false;
+  }
+
   mayHideState(): boolean {
     return this.#slot.host.type.single?.mayHideState() === true;
   }
@@ -108,9 +119,18 @@ export class SlotContext implements OwnershipMachineContext {
     this.#slot.move.begin();
   }
 
+  #awaitTurnToStop(): void {
+    this.#turnToStop = "awaited";
+    inBackground(this.#slot.host, () => {
+      this.#turnToStop = "now";
+      this.#slot.update((machine, now) => machine.proceed(now));
+      this.#turnToStop = undefined;
+    });
+  }
+
   #mayTakeOver(): boolean {
     const { calls, host, numbers } = this.#slot;
-    // The owner stops no actor for a claim of several shards.
+    // The owner paces a claim of several shards, or asks for single ones.
     if (numbers.length > 1 && !this.isClaimedSingly && host.protocol.allAskSingly?.()) return true;
     if (numbers.length > 1) {
       host.takeovers.enqueue(this.#slot);

@@ -8,8 +8,10 @@ import { SlowHooks } from "../lifecycle/slow-hooks.js";
 import { ActorTroubles } from "../repairs/actor-troubles.js";
 import type { InheritedLock, StoredInstance } from "../storage/index.js";
 import { collectionOf, TypeStorage, warnOfStoredHosts } from "../storage/index.js";
+import { inBackground } from "./background-steps.js";
 import type { OwnershipMessage } from "./claim.js";
 import type { Clearance } from "./clearance.js";
+import { DeferredClaims } from "./deferred-claims.js";
 import { DelayedMoves } from "./delayed-moves.js";
 import { Departure, LONGEST_STAY_MS } from "./departure.js";
 import { grantorsOf } from "./grantors.js";
@@ -63,6 +65,8 @@ export class SlotGroup implements SlotHost, ResidentHost {
   /** Undefined until the type needs it. */
   storage: TypeStorage | undefined;
   readonly #alarm: Alarm;
+  /** Set for stored entities. */
+  readonly #deferred: DeferredClaims | undefined;
   /** Copies that were made after their originals had changed may not have passed that change on yet. */
   readonly #copies: Slot[] = [];
   readonly #timers = new Set<Alarm>();
@@ -101,6 +105,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.hooks = new SlowHooks(clock, (resident) => resident.abandon(), this.hookTimeoutMs);
     const residentOf = (name: string) => this.slots[type.slotOf(name)]?.residents.get(name);
     const hasStore = type.storage?.store !== undefined;
+    this.#deferred = hasStore && this.#hasEntities ? new DeferredClaims(this) : undefined;
     const hungCalls = new HungCalls(this);
     this.troubles = new ActorTroubles(clock, hasStore, (name) => hungCalls.watch(residentOf(name)));
     const needsHooks = type.single !== undefined || type.workers !== undefined || hasStore;
@@ -132,6 +137,13 @@ export class SlotGroup implements SlotHost, ResidentHost {
     return this.storage?.isCordoned === true;
   }
 
+  /** @internal Whether the stored actors wait for a renewal. */
+  get isTenureLate(): boolean {
+    const store = this.type.storage?.store;
+    const term = store && this.storage?.node.sessionOf(store).tenure.term;
+    return term?.state() === "waiting";
+  }
+
   slotOf(name: string): Slot {
     return this.table.alone(this.type.slotOf(name));
   }
@@ -150,7 +162,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
     if (isSame && view === this.#view && choices === this.#choices) return;
     if (!isSame) this.#others = others;
     for (const nodeId of this.newcomers) if (!others.has(nodeId)) this.newcomers.delete(nodeId);
-    const hasOnlyNewChoices = isSame && view === this.#view && (this.type.single ?? this.type.workers) === undefined;
+    const hasOnlyNewChoices = isSame && view === this.#view && this.#hasEntities;
     this.#view = view;
     this.#choices = choices;
     if (hasOnlyNewChoices) this.#reviewChoices();
@@ -173,7 +185,8 @@ export class SlotGroup implements SlotHost, ResidentHost {
         for (const resident of residents()) resident.halt();
       });
     }
-    this.#reviewAll();
+    // The guard also changes whenever a member is late, which concerns none of the shards that run here.
+    this.reviewSlots([...this.table.distinct].filter((slot) => !(this.#hasEntities && slot.isUndisturbed)));
   }
 
   reviewSlots(slots: readonly Slot[]): void {
@@ -212,9 +225,11 @@ export class SlotGroup implements SlotHost, ResidentHost {
     const changed: Slot[] = [];
     const inUse: number[] = [];
     for (const [number, message] of messages) {
-      // Actors stop only for the claim of a single shard. Their next owner limits how many of those it makes at once.
+      // Actors stop only for the claim of a single shard. The next owner, or `DeferredClaims`, paces those claims.
       const isBulk = message.kind === "claim" && !message.active && message.slots !== undefined;
-      this.#step(this.table.covering(message.slots ?? [number]), (slot) => {
+      const named = message.slots ?? [number];
+      const numbers = (message.kind === "claim" && this.#deferred?.take(from, message, named)) || named;
+      this.#step(this.table.covering(numbers), (slot) => {
         if (isBulk && slot.runs && !slot.isBlank) inUse.push(slot.number);
         else slot.machine.receive(from, message, now);
         changed.push(slot);
@@ -243,6 +258,10 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.type.choices();
     slot.calls.take(name, held);
     if (this.takeovers.isWaiting(slot)) slot.update((machine, now) => machine.proceed(now));
+    else if (this.#deferred !== undefined && slot.calls.size === 1 && slot.machine.phase === "claiming") {
+      // The owner may have deferred a claim that named this shard among others.
+      slot.update((machine, now) => machine.askAgain(now));
+    }
   }
 
   loadStorage(cell: ActorCell, instance: ResidentHooks): Promise<StoredInstance> | undefined {
@@ -281,7 +300,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
 
   /**
    * Gives up all slots, and resolves when this node has none. Their next owners take them, a few at a time. If that
-   * stalls or takes long, all others stop at once.
+   * stalls or takes long, the others stop without a claim.
    */
   leave(): Promise<void> {
     this.#leaving ??= this.#leave();
@@ -299,6 +318,11 @@ export class SlotGroup implements SlotHost, ResidentHost {
     for (const alarm of this.#timers) alarm.stop();
     this.#onSettled?.([]);
     return [...this.table.distinct].reduce((sum, slot) => sum + slot.stop(), 0);
+  }
+
+  /** Entities start only for a call or an alarm, so a slot at rest needs no review. */
+  get #hasEntities(): boolean {
+    return (this.type.single ?? this.type.workers) === undefined;
   }
 
   #wake(now: number): void {
@@ -341,7 +365,7 @@ export class SlotGroup implements SlotHost, ResidentHost {
   }
 
   async #leave(): Promise<void> {
-    const { clock, singletons } = this.services.node;
+    const { clock, singletons, turns } = this.services.node;
     this.isLeaving = true;
     const stayMs = Math.min(LONGEST_STAY_MS, SHARE_OF_STAYING * (this.services.handover.deadline - clock.now()));
     this.delays?.giveUpAt(Math.min(clock.now() + stayMs, Departure.of(this.services).givesUpAt));
@@ -349,13 +373,14 @@ export class SlotGroup implements SlotHost, ResidentHost {
     this.#reviewAll();
     for (const { move } of this.table.distinct) move.check();
     const shareMs = SHARE_OF_LEAVING * (this.services.handover.deadline - clock.now());
-    let stopsAt: number | undefined;
-    const alarm = new Alarm(clock, (now) => {
-      stopsAt ??= Math.min(Departure.of(this.services).turnToStop(this.running), now + shareMs);
-      if (now < stopsAt) return alarm.ringAt(stopsAt);
-      this.#isUnclaimed = true;
-      this.#reviewAll();
-    });
+    const alarm = new Alarm(clock, () =>
+      inBackground(this, () => {
+        this.type.choices();
+        if (this.isStopped || this.#isUnclaimed) return;
+        this.#isUnclaimed = true;
+        this.#reviewAll();
+      }),
+    );
     const latest = clock.now() + Math.min(RETRIES_OF_LEAVING * singletons.claimRetryMs, shareMs);
     alarm.ringAt(Math.min(clock.now() + singletons.claimRetryMs, latest));
     let left = 0;
@@ -365,12 +390,14 @@ export class SlotGroup implements SlotHost, ResidentHost {
         if (this.isStopped || left === this.slots.length) resolve();
         else if (!this.#isUnclaimed && slots.some(({ machine }) => machine.phase === "idle")) {
           this.services.progressed();
-          alarm.ringAt(stopsAt ?? Math.min(clock.now() + singletons.claimRetryMs, latest));
+          alarm.ringAt(Math.min(clock.now() + singletons.claimRetryMs, latest));
         }
       };
       this.#onSettled(this.slots);
     });
     alarm.stop();
+    // The last grants leave at the end of the turn. While the registry is unavailable, the next fences depend on them.
+    if (this.type.single === undefined && !this.isStopped) await turns.next();
     if (this.storage !== undefined && !this.isStopped) await this.storage.returned();
   }
 

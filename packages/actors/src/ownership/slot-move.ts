@@ -11,7 +11,7 @@ const PATIENCE_MS = 500;
 const BACKOFF_MS = 5_000;
 
 export interface MovingSlot {
-  readonly host: ResidentHost;
+  readonly host: ResidentHost & { readonly isTenureLate?: boolean };
   readonly machine: OwnershipMachine;
   readonly residents: ReadonlyMap<string, Resident>;
   /** Packs the states for the next owner. @returns false if they have to stay */
@@ -171,7 +171,8 @@ export class SlotMove {
     if (this.#keptFor === undefined) {
       // Hooks are often slow in all actors. Then only more patience lets an attempt succeed.
       const patienceMs = inCalls.length > 0 ? PATIENCE_MS : backoffMs(this.#failures, PATIENCE_MS);
-      if (host.type.single === undefined && this.#slowForMs() >= patienceMs) this.postpone();
+      // Until a late renewal succeeds, the other actors could not handle calls here either.
+      if (host.type.single === undefined && this.#slowForMs() >= patienceMs && !host.isTenureLate) this.postpone();
     } else if (this.#mayTryAgain()) {
       this.#release();
       this.#slot.review();
@@ -243,6 +244,12 @@ export class SlotMove {
 
   #checkLater(): void {
     this.#timer?.cancel();
-    this.#timer = this.#slot.host.services.node.clock.schedule(PATIENCE_MS, () => this.check());
+    const { host } = this.#slot;
+    const { clock, turns } = host.services.node;
+    this.#timer = clock.schedule(PATIENCE_MS, async () => {
+      // An actor that only waits in the queue for its stop is not slow, so the check waits in the same queue.
+      await turns.step();
+      if (!host.isStopped) this.check();
+    });
   }
 }

@@ -91,6 +91,13 @@ export class Slot implements CalledSlot, MovingSlot, Residence {
     return !host.states.knows(this.#context.name) && host.type.workers?.isInUse?.(this.number) !== true;
   }
 
+  /** @internal Whether it has been open, stays on this node, and has nothing that waits. */
+  get isUndisturbed(): boolean {
+    const { calls, fence, host, move } = this;
+    const stays = move.isChosen(host.services.node.self.id) && !move.isPending;
+    return stays && this.#seen === "open" && this.isOpen && calls.isBlank && fence.isBlank;
+  }
+
   /** @internal */
   standFor(numbers: number[]): this {
     return Object.assign(this, { numbers, number: numbers[0] });

@@ -1,5 +1,7 @@
-/** Slots that a node takes from others at once. With more, each would pause for longer. */
+/** Slots of one type that a node takes from others at once. With more, each would pause for longer. */
 const AT_ONCE = 6;
+/** The same for all types together, but each type gets one. A slot that a call waits for stops after these. */
+const OF_ALL_TYPES = 24;
 /** A takeover that lasts longer waits for the program, and does not hold up others. In milliseconds. */
 const COUNTS_FOR_MS = 100;
 
@@ -11,8 +13,8 @@ export class Takeovers<Slot extends { readonly machine: { readonly phase: string
   readonly #counted = new Map<Slot, number>();
   readonly #waiting = new Set<Slot>();
   /**
-   * The types of this node that have takeovers in progress. They share the owner's processor, so each of them may take as
-   * many times as long. Otherwise they would send claims faster than a busy owner can grant them.
+   * The types of this node that have takeovers in progress. They share the owner's processor, so each takeover may last
+   * longer. Otherwise they would send claims faster than a busy owner can grant them.
    */
   readonly #busy: Set<object>;
 
@@ -34,12 +36,13 @@ export class Takeovers<Slot extends { readonly machine: { readonly phase: string
   /** Whether a takeover may begin now. If not, {@link admit} continues it. @param isUrgent whether calls wait for it */
   mayBegin(slot: Slot, isUrgent: boolean, now: number): boolean {
     if (this.#counted.has(slot)) return true;
-    if (!isUrgent && this.#counted.size >= AT_ONCE) {
+    if (!isUrgent && this.#counted.size >= this.#atOnce()) {
       this.#waiting.add(slot);
       return false;
     }
     this.#waiting.delete(slot);
-    this.#counted.set(slot, now + COUNTS_FOR_MS * this.#busy.add(this).size);
+    const ofAllTypes = this.#busy.add(this).size * this.#atOnce();
+    this.#counted.set(slot, now + (COUNTS_FOR_MS * ofAllTypes) / AT_ONCE);
     return true;
   }
 
@@ -50,10 +53,14 @@ export class Takeovers<Slot extends { readonly machine: { readonly phase: string
     }
     if (this.#counted.size === 0) this.#busy.delete(this);
     for (const slot of this.#waiting) {
-      if (this.#counted.size >= AT_ONCE) return this.#counted.values().next().value as number;
+      if (this.#counted.size >= this.#atOnce()) return this.#counted.values().next().value as number;
       this.#waiting.delete(slot);
       proceed(slot);
     }
     return Number.POSITIVE_INFINITY;
+  }
+
+  #atOnce(): number {
+    return Math.min(AT_ONCE, Math.ceil(OF_ALL_TYPES / this.#busy.size));
   }
 }
