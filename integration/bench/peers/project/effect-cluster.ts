@@ -22,9 +22,11 @@ const counters = Counter.toLayer(
 /** @returns the HTTP port */
 export async function start(url: string, runnerPort: number): Promise<number> {
   const address = Option.some(RunnerAddress.make("127.0.0.1", runnerPort));
+  // With the default of 10,000, the workload of new keys fails with MailboxFull.
+  const shardingConfig = { runnerAddress: address, maxResidentEntities: 1_000_000 };
   const runtime = ManagedRuntime.make(
     counters.pipe(
-      Layer.provideMerge(NodeClusterSocket.layer({ shardingConfig: { runnerAddress: address } })),
+      Layer.provideMerge(NodeClusterSocket.layer({ shardingConfig })),
       Layer.provideMerge(PgClient.layer({ url: Redacted.make(url), idleTimeout: "1 hour" })),
     ),
   );
