@@ -44,7 +44,9 @@ export async function duplicate(original: RedisClient): Promise<OwnClient> {
     const queue = { enableOfflineQueue: true };
     const closing = { disconnectTimeout: 0 };
     const redisOptions = { ...options?.redisOptions, ...closing };
-    return { client: await (isCluster ? copy([], { ...queue, redisOptions }) : copy({ ...queue, ...closing })) };
+    if (isCluster) return { client: await copy([], { ...queue, redisOptions }) };
+    // ioredis does not handle the failure of its own resubscription, which would end the process.
+    return { client: await copy({ ...queue, ...closing, autoResubscribe: false }) };
   }
   const sockets = new AbortController();
   setMaxListeners(0, sockets.signal);
@@ -94,6 +96,8 @@ export function subscribe(
     if (isClosed) return disconnect(own);
     // node-redis calls the function with each message. ioredis calls it when it has subscribed, and emits messages.
     await call(client, "subscribe", channel, onMessage);
+    if (Object(client).options?.autoResubscribe === false)
+      on(client, "ready", () => void call(client, "subscribe", channel).then(onMessage, onError));
     onMessage();
   };
   let isOpening = true;
