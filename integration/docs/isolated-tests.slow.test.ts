@@ -6,6 +6,7 @@ import { DistributedActor } from "@rollcall/cluster/actors";
 import { TEST_ISOLATION } from "@rollcall/cluster/internal";
 import { gracefulShutdown } from "@rollcall/cluster/shutdown";
 import type { Backend } from "@rollcall/core/backend";
+import type { Store } from "@rollcall/core/store";
 import { entities } from "@rollcall/entities";
 import { mongodbBackend } from "@rollcall/mongodb";
 import { mysqlBackend } from "@rollcall/mysql";
@@ -78,6 +79,42 @@ it.for(DATABASES)(
     );
     // MongoDB removes empty records after an hour.
     expect(name === "mongodb" ? keys.flat() : collections).toEqual([]);
+  },
+);
+
+/** Once `isOn` is set, the next write to the journal fails, as when a node ends or the database is busy. */
+function interruptible(backend: Backend, fault: { isOn: boolean }): Backend {
+  return {
+    name: backend.name,
+    open(context) {
+      const open = backend.open(context);
+      const store = open.store as Store;
+      const commit: Store["commit"] = async (writes, request) => {
+        if (!fault.isOn || !writes[0]?.collection.endsWith("/journal")) return await store.commit(writes, request);
+        fault.isOn = false;
+        throw new Error("interrupted");
+      };
+      return { ...open, store: { ...store, commit } };
+    },
+  };
+}
+
+it.for(DATABASES.filter(({ name }) => name !== "mongodb"))(
+  "on $name, an isolated test leaves no row of a load that was interrupted",
+  async ({ isAvailable, name, start }, { skip }) => {
+    skip(!isAvailable);
+    const fault = { isOn: false };
+    const backend = interruptible(backendOf(name, await start()), fault);
+    const endTest = isolateTests();
+    const { counters } = await startNode(backend);
+    await counters.get("a").add();
+    fault.isOn = true;
+    await Promise.allSettled([counters.get("b").add()]);
+    expect(fault.isOn).toBe(false);
+    await endTest();
+
+    await using open = backend.open({ system: "shop" });
+    expect(await open.store?.collections?.()).toEqual([]);
   },
 );
 

@@ -2,7 +2,7 @@ import type { ClusterSettings } from "@rollcall/cluster";
 import { type InMemoryDiscovery, inMemoryDiscovery } from "@rollcall/core";
 import type { Backend } from "@rollcall/core/backend";
 import { inMemoryLease, LeaseStore } from "@rollcall/core/lease";
-import { deleteRecordsOf, journaled, newTestId } from "./test-records.js";
+import { deleteRecordsOf, type Journal, journaled, newTestId } from "./test-records.js";
 
 /** With the suffix, the name stays within the 64 characters of a system name. */
 const KEPT_NAME_LENGTH = 36;
@@ -17,8 +17,8 @@ export class IsolatedTest {
   readonly #leases = new LeaseStore();
   /** By the name that the program has given. */
   readonly #systems = new Map<string, { readonly system: string; readonly discovery: InMemoryDiscovery }>();
-  /** The backends that have records of this test, each with a system that has used it. */
-  readonly #written = new Map<Backend, string>();
+  /** The backends that this test has opened, each with a system that has used it. */
+  readonly #journals = new Map<Backend, Journal & { readonly system: string }>();
 
   /** @returns the name of the system in this test */
   adapt(name: string, settings: ClusterSettings): string {
@@ -39,14 +39,21 @@ export class IsolatedTest {
 
   async end(): Promise<void> {
     await Promise.all(this.nodeEndings.map((end) => end()));
-    for (const [backend, system] of this.#written) {
-      const open = backend.open({ system });
+    for (const [backend, journal] of this.#journals) {
+      if (!journal.isWritten) continue;
+      const open = backend.open({ system: journal.system });
       try {
-        if (open.store !== undefined) await deleteRecordsOf(this.#id, open.store);
+        if (open.store !== undefined) await deleteRecordsOf(journal, open.store);
       } finally {
         await open[Symbol.asyncDispose]();
       }
     }
+  }
+
+  #journalOf(backend: Backend, system: string): Journal {
+    const journal = this.#journals.get(backend) ?? { system, testId: this.#id, keys: [], isWritten: false };
+    this.#journals.set(backend, journal);
+    return journal;
   }
 
   #isolated(backend: Backend, discovery: InMemoryDiscovery): Backend {
@@ -58,7 +65,7 @@ export class IsolatedTest {
         return {
           discovery,
           lease,
-          store: real.store && journaled(this.#id, real.store, () => this.#written.set(backend, context.system)),
+          store: real.store && journaled(this.#journalOf(backend, context.system), real.store),
           defaults: { isLocal: true },
           async [Symbol.asyncDispose]() {
             await Promise.all([lease?.[Symbol.asyncDispose](), real[Symbol.asyncDispose]()]);

@@ -23,18 +23,28 @@ export function newTestId(): string {
   return timestamp() + randomBytes(5).toString("hex");
 }
 
+/** The entries of one test in one backend. */
+export interface Journal {
+  readonly testId: string;
+  /** Includes the entries whose write has failed or was cut off by the end of a node, which a store does not list. */
+  readonly keys: string[];
+  /** False as long as the database has not responded. */
+  isWritten: boolean;
+}
+
 /** Writes the id of each record to the journal before `store` creates the record. The caller disposes of `store`. */
-export function journaled(testId: string, store: Store, onWritten: () => void): Store {
+export function journaled(journal: Journal, store: Store): Store {
   const known = new Set<string>();
   return {
     name: store.name,
     async claim(ids, request) {
       const added = ids.map(serialized).filter((id) => !known.has(id));
       if (added.length > 0) {
-        const entry = { collection: JOURNAL, key: `${testId}${randomUUID()}` };
-        // Without the signal: an entry that was claimed and not written could not be listed.
+        const entry = { collection: JOURNAL, key: `${journal.testId}${randomUUID()}` };
+        journal.keys.push(entry.key);
+        // Without the signal: after a killed run, nobody finds an entry that was claimed and not written.
         const [{ version }] = (await store.claim([entry], { logger: request?.logger })) as [StoredRecord];
-        onWritten();
+        journal.isWritten = true;
         await store.commit([{ ...entry, version, state: `[${added.join()}]`, alarms: [], shard: 0 }]);
         for (const id of added) known.add(id);
       }
@@ -50,24 +60,23 @@ export function journaled(testId: string, store: Store, onWritten: () => void): 
 }
 
 /** Also deletes the records that killed runs have left behind. */
-export async function deleteRecordsOf(testId: string, store: Store): Promise<void> {
-  await deleteEntries(store, testId, (key) => key.startsWith(testId));
+export async function deleteRecordsOf({ keys }: Journal, store: Store): Promise<void> {
+  for (let at = 0; at < keys.length; at += BATCH) await deleteEntries(store, keys.slice(at, at + BATCH));
   const oldest = timestamp(ABANDONED_MS);
-  await deleteEntries(store, "", (key) => key < oldest);
+  for (;;) {
+    const abandoned = (await store.keys({ collection: JOURNAL, from: "", limit: BATCH })).filter((key) => key < oldest);
+    if (abandoned.length > 0) await deleteEntries(store, abandoned);
+    if (abandoned.length < BATCH) return;
+  }
 }
 
-/** Deletes consecutive entries of the journal, each after its records. */
-async function deleteEntries(store: Store, from: string, matches: (key: string) => boolean): Promise<void> {
-  for (;;) {
-    const keys = (await store.keys({ collection: JOURNAL, from, limit: BATCH })).filter(matches);
-    if (keys.length === 0) return;
-    const entries = keys.map((key) => ({ collection: JOURNAL, key }));
-    const listed = (await store.claim(entries)).flatMap(({ state }) => JSON.parse(state ?? "[]") as RecordId[]);
-    const ids = [...new Map(listed.map((id) => [serialized(id), id])).values()];
-    for (let at = 0; at < ids.length; at += BATCH) await erase(store, ids.slice(at, at + BATCH));
-    await erase(store, entries);
-    if (keys.length < BATCH) return;
-  }
+/** Deletes entries of the journal after their records. */
+async function deleteEntries(store: Store, keys: readonly string[]): Promise<void> {
+  const entries = keys.map((key) => ({ collection: JOURNAL, key }));
+  const listed = (await store.claim(entries)).flatMap(({ state }) => JSON.parse(state ?? "[]") as RecordId[]);
+  const ids = [...new Map(listed.map((id) => [serialized(id), id])).values()];
+  for (let at = 0; at < ids.length; at += BATCH) await erase(store, ids.slice(at, at + BATCH));
+  await erase(store, entries);
 }
 
 /** A write is fenced only if another test deletes the same abandoned record, and that test then finishes the work. */
