@@ -28,6 +28,8 @@ export const connections = group("connections", (it) => {
     const before = context.door.connections;
     context.door.stall();
     for (let round = 0; round < ROUNDS; round++) {
+      // While `fetch` still closes a connection, the next request makes its pool grow, and idle connections stay.
+      await sleep(systemClock, DEPARTURE_MS);
       const abort = new AbortController();
       const watcher = context.watch(discovery, { signal: abort.signal });
       await watcher.inFlight();
