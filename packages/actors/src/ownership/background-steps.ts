@@ -26,7 +26,7 @@ export function inBackground(host: Host, act: () => void): void {
 }
 
 async function run(services: ActorServices, steps: Queue<Step>): Promise<void> {
-  const { clock, turns } = services.node;
+  const { clock, logger, turns } = services.node;
   let waitsUntil: number | undefined;
   BY_NODE.set(services, steps);
   while (steps.length > 0) {
@@ -39,7 +39,11 @@ async function run(services: ActorServices, steps: Queue<Step>): Promise<void> {
       await sleep(clock, LATE.checkMs);
       if (!host.isTenureLate) waitsUntil = undefined;
     }
-    act();
+    try {
+      act();
+    } catch (err) {
+      logger.error({ err }, "a step of a move has failed");
+    }
   }
   BY_NODE.delete(services);
 }
