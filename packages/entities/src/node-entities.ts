@@ -38,7 +38,7 @@ import {
 import { EntityPeers } from "./entity-peers.js";
 import { escapeKey, nameOf, prefixOf, SHARDS, shardAfter, shardOf, shardOfWorker } from "./shards/entity-name.js";
 import { HostDirectory } from "./shards/host-directory.js";
-import { type Placement, rendezvous } from "./shards/placement.js";
+import { DEFAULT_PLACEMENT, type Placement } from "./shards/placement.js";
 import { type AskShard, listKeys, shardPrefixOf } from "./shards/shard-keys.js";
 import { type RoutedType, ShardRoute } from "./shards/shard-route.js";
 import { CrashCounts } from "./workers/crash-counts.js";
@@ -186,7 +186,7 @@ export class NodeEntities {
 
   #refsOf(type: string, actor: ActorClass, placement: Placement | undefined): EntityType<never> {
     const { className, shape } = methodTable(actor);
-    const known = this.#types.get(type) ?? this.#add(type, placement ?? rendezvous());
+    const known = this.#types.get(type) ?? this.#add(type, placement ?? DEFAULT_PLACEMENT);
     const { plan, shardOf } = known;
     if ((plan !== undefined) !== (placement === WORKER_PLACEMENT)) {
       const kind = plan === undefined ? "entities" : "workers";
@@ -247,7 +247,9 @@ export class NodeEntities {
     const group = () => this.#ownership.group(type);
     const nodes = new HostDirectory(services, type, placement, () => {
       group()?.review();
-      for (const route of known.routes) route?.review();
+      known.routes.forEach((route) => {
+        route.review();
+      });
       plan?.review();
     });
     const plans = () => [...this.#types.values()].flatMap((each) => each.plan ?? []);

@@ -55,7 +55,7 @@ export class SlotTable {
     const [first = -1] = numbers;
     if (numbers.length === 1) return first in this.byNumber ? [this.alone(first)] : [];
     const slots: Slot[] = [];
-    for (const [slot, own] of Map.groupBy(numbers, (number) => this.byNumber[number])) {
+    for (const [slot, own] of partition(numbers, (number) => this.byNumber[number])) {
       if (slot !== undefined) slots.push(own.length >= slot.numbers.length ? slot : this.#splitOff(slot, own));
     }
     return slots;
@@ -64,9 +64,7 @@ export class SlotTable {
   /** Splits a slot so that the shards of each part have the same key. @returns the parts */
   divide(slot: Slot, keyOf: (number: number) => unknown): Slot[] {
     if (slot.numbers.length <= 1) return [slot];
-    const key = keyOf(slot.number);
-    if (slot.numbers.every((number) => keyOf(number) === key)) return [slot];
-    const [, ...others] = Map.groupBy(slot.numbers, keyOf).values();
+    const [, ...others] = partition(slot.numbers, keyOf).values();
     return [slot, ...others.map((numbers) => this.#splitOff(slot, numbers))];
   }
 
@@ -84,7 +82,7 @@ export class SlotTable {
     for (const [state, slots] of Map.groupBy(this.distinct, (slot) => slot.restingState())) {
       if (state === undefined || slots.length === 1) continue;
       // A new object, because an actor that was given up can still refer to its former slot.
-      const numbers = slots.flatMap((slot) => slot.numbers);
+      const numbers = ([] as number[]).concat(...slots.map((slot) => slot.numbers));
       const merged = this.#copy(slots[0] as Slot, numbers);
       for (const slot of slots) {
         merged.absorb(slot);
@@ -95,8 +93,8 @@ export class SlotTable {
     this.#changesUntilMerge = Math.max(MERGE.changes, this.distinct.size >> 1);
   }
 
-  #splitOff(slot: Slot, numbers: number[]): Slot {
-    const copy = this.#copy(slot, numbers);
+  #splitOff(slot: Slot, numbers: readonly number[]): Slot {
+    const copy = this.#copy(slot, [...numbers]);
     // In place, because a thousand shards can leave one after the other.
     if (numbers.length === 1) slot.numbers.splice(slot.numbers.indexOf(copy.number), 1);
     slot.standFor(
@@ -111,8 +109,18 @@ export class SlotTable {
   #copy(original: Slot, numbers: number[]): Slot {
     const copy = new Slot(this.#host, numbers[0] as number).standFor(numbers);
     copy.continueFrom(original);
-    for (const number of numbers) this.byNumber[number] = copy;
+    // `for…of` allocates for each shard until it is optimized, and a deploy is over by then.
+    numbers.forEach((number) => {
+      this.byNumber[number] = copy;
+    });
     this.distinct.add(copy);
     return copy;
   }
+}
+
+/** Like `Map.groupBy`, but without a copy if all numbers have the same key, which is usual. */
+function partition<Key>(numbers: readonly number[], keyOf: (number: number) => Key): Map<Key, readonly number[]> {
+  if (numbers.length === 0) return new Map();
+  const key = keyOf(numbers[0] as number);
+  return numbers.every((number) => keyOf(number) === key) ? new Map([[key, numbers]]) : Map.groupBy(numbers, keyOf);
 }

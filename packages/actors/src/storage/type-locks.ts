@@ -30,7 +30,7 @@ export class TypeLocks implements LockOwner {
   }
 
   openSlots(): number[] {
-    return this.#group.slots.flatMap(({ isOpen }, number) => (isOpen ? number : []));
+    return this.#group.slots.map(({ isOpen }, number) => (isOpen ? number : -1)).filter((number) => number >= 0);
   }
 
   lost(slot: number): void {

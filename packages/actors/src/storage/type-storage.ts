@@ -180,7 +180,7 @@ export class TypeStorage implements StoredType {
   settled(slot: HostedSlot): void {
     this.alarms.settled(slot);
     if (slot.runs || slot.inheritance?.needsLock === true) return;
-    for (const number of slot.numbers) this.#records.release(number);
+    slot.numbers.forEach(this.#records.release, this.#records);
   }
 
   /** Resolves when the next owners of the slots that have stopped need not wait for this node. */
@@ -195,7 +195,7 @@ export class TypeStorage implements StoredType {
     this.#locks.stop();
     this.#records.stop();
     if (this.queue === undefined) return;
-    for (const { residents } of this.#group.slots) for (const { stored } of residents.values()) stored?.end();
+    for (const { residents } of new Set(this.#group.slots)) for (const { stored } of residents.values()) stored?.end();
   }
 
   alarmsChanged(instance: StoredInstance): void {

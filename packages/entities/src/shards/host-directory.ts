@@ -5,11 +5,11 @@ import { Alarm } from "@rollcall/core";
 import { disown } from "@rollcall/core/internal";
 import { HASH_VERSION, SHARDS } from "./entity-name.js";
 import { HostAdvert, readClaim } from "./host-advert.js";
-import { type EntityNode, type Placement, rendezvous } from "./placement.js";
+import { areSame, ownerTable } from "./owner-table.js";
+import { DEFAULT_PLACEMENT, type EntityNode, type Placement } from "./placement.js";
 import { type Host, type PlacedNode, Seating } from "./seating.js";
 import { fromBits, toBits } from "./shard-set.js";
 
-const DEFAULT = rendezvous();
 const RESOLVED = Promise.resolve();
 
 /** What a hosting node tells the others. */
@@ -32,8 +32,8 @@ export class HostDirectory {
   readonly placement: Placement;
   /** Whether the placement has failed, which is reported once. */
   #hasFailed = false;
-  /** By shard, the position of its node in {@link nodes}, or -1 until the placement has been asked. */
-  readonly #owners = new Int16Array(SHARDS);
+  /** See {@link ownerTable}. */
+  #owners: Int16Array = new Int16Array(0);
   readonly #onChange: () => void;
   #isStale = false;
   /** Changes whenever shards may have other owners. */
@@ -114,7 +114,7 @@ export class HostDirectory {
     if (isDue) return;
     // Each shard has a timer of its own, and each advert makes all nodes review all shards of the type.
     this.#services.node.turns.later(() => {
-      const bits = toBits(this.#ownKept ?? []);
+      const bits = toBits([...(this.#ownKept ?? [])]);
       this.#withdrawKept();
       this.#withdrawKept = this.#ownKept?.size
         ? this.#services.advertise(this.#keptKey, bits.toString("base64url"))
@@ -181,7 +181,7 @@ export class HostDirectory {
     } catch (err) {
       if (!this.#hasFailed) this.#services.node.logger.error({ type: this.#type, err }, `the placement ${name} failed`);
       this.#hasFailed = true;
-      return DEFAULT.choose(shard, this.nodes);
+      return DEFAULT_PLACEMENT.choose(shard, this.nodes);
     }
   }
 
@@ -235,9 +235,9 @@ export class HostDirectory {
     this.#alarm.ringAt(expiresAt);
     // Not at once: a review can run inside a listener of the adverts.
     if (this.#advert !== undefined) void RESOLVED.then(() => this.#advertiseSeat());
-    if (nodes.length === this.nodes.length && nodes.every((each, at) => isSame(each, this.nodes[at]))) return;
+    if (areSame(nodes, this.nodes)) return;
     this.nodes = nodes;
-    this.#owners.fill(-1);
+    this.#owners = ownerTable(this.#services, this.placement, nodes);
     this.#version++;
   }
 
@@ -248,9 +248,4 @@ export class HostDirectory {
     this.#advert.follow(self);
     this.#alarm.ringBy(this.#advert.nextAt);
   }
-}
-
-function isSame(one: PlacedNode, other: PlacedNode | undefined): boolean {
-  const fields = ["capacity", "zone", "version", "seat", "isWaiting"] as const;
-  return one.node.id === other?.node.id && fields.every((field) => one[field] === other[field]);
 }

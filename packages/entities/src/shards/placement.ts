@@ -66,6 +66,8 @@ export function rendezvous(): Placement {
   };
 }
 
+export const DEFAULT_PLACEMENT = rendezvous();
+
 /** A number between 0 and 1, exclusive, that depends on all bits of the hash (the finalizer of MurmurHash3). */
 function mix(hash: number): number {
   let mixed = hash ^ (hash >>> 16);

@@ -1,9 +1,11 @@
 import { SHARDS } from "./entity-name.js";
 
 /** One bit for each shard. */
-export function toBits(shards: Iterable<number>): Buffer {
+export function toBits(shards: readonly number[]): Buffer {
   const bits = Buffer.alloc(SHARDS / 8);
-  for (const shard of shards) bits[shard >> 3] = (bits[shard >> 3] as number) | (1 << (shard & 7));
+  shards.forEach((shard) => {
+    bits[shard >> 3] = (bits[shard >> 3] as number) | (1 << (shard & 7));
+  });
   return bits;
 }
 

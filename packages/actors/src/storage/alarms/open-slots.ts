@@ -11,9 +11,12 @@ export class OpenSlots {
     return this.#flags[slot] === 1;
   }
 
-  set(slot: number, isOpen: boolean): void {
-    this.size += Number(isOpen) - Number(this.has(slot));
-    this.#flags[slot] = Number(isOpen);
+  set(slots: readonly number[], isOpen: boolean): void {
+    const [flags, flag] = [this.#flags, Number(isOpen)];
+    slots.forEach((slot) => {
+      this.size += flag - (flags[slot] as number);
+      flags[slot] = flag;
+    });
   }
 
   *[Symbol.iterator](): Iterator<number> {

@@ -132,7 +132,7 @@ export class TypeAlarms {
   settled(slot: AlarmedSlot): void {
     const { isOpen, numbers } = slot;
     const before = this.#open.size;
-    for (const number of numbers) this.#open.set(number, isOpen);
+    this.#open.set(numbers, isOpen);
     if (this.#open.size > before) {
       this.#hasNewSlots = true;
       this.#stored?.expect();
