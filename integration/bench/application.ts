@@ -5,6 +5,8 @@ import { findPostgres, PostgresServer } from "../harness/servers/postgres.ts";
 import { Fleet } from "./application/fleet.ts";
 import { benchmark } from "./lib/benchmark.ts";
 import { flag, number, numbers, someOf } from "./lib/options.ts";
+import { inTurns } from "./lib/rounds.ts";
+import { spread } from "./lib/statistics.ts";
 import { Table } from "./lib/table.ts";
 import { verdicts } from "./lib/verdicts.ts";
 
@@ -15,6 +17,7 @@ const OPTIONS = {
   rate: number("calls a second of each node", { usual: 200 }),
   keys: number("of all types together", { usual: 150_000, quick: 15_000 }),
   running: numbers("keys that run during the deploys that are compared", { usual: [3_000, 30_000], quick: [3_000] }),
+  rounds: number("of those deploys", { usual: 5, quick: 1 }),
   quick: flag("20 seconds of load, and fewer keys"),
 };
 
@@ -107,17 +110,15 @@ async function rest(url: string, seconds: number): Promise<void> {
   table.print();
 }
 
-await benchmark(OPTIONS, async ({ keys, only = ["life", "deploy", "rest"], rate, running, seconds }) => {
+await benchmark(OPTIONS, async ({ keys, only = ["life", "deploy", "rest"], rate, rounds, running, seconds }) => {
   await using server = await PostgresServer.start(await findPostgres(), { fsync: "on" });
   if (only.includes("rest")) await rest(server.url(), Math.min(seconds, 60));
   for (const count of only.includes("deploy") ? running : []) {
-    const [one, many] = [await deployMs(server.url(), 1, count), await deployMs(server.url(), TYPES, count)];
-    verdicts.atMost(
-      `processor time of a deploy with ${TYPES} types, against ${Math.round(one)} ms`,
-      many / one,
-      2,
-      "×",
-    );
+    const measure = async (types: number) => ({ ms: await deployMs(server.url(), types, count) });
+    const measured = await inTurns({ one: 1, many: TYPES }, rounds, measure);
+    measured.print(`${count} keys`, { "processor ms": "ms" });
+    const title = `processor time of a deploy with ${TYPES} types (rounds: ${spread(measured.ratios("many", "one", "ms"))})`;
+    verdicts.atMost(title, measured.ratio("many", "one", "ms"), 2, " × one type");
   }
   if (only.includes("life")) await life(server.url(), keys, seconds, rate);
 });
