@@ -68,28 +68,31 @@ export function send(client: Pick<Client, "query">, request: string | Request, t
     const query = new Query(text, (error, results) => (error ? reject(error) : resolve(results)));
     const { handleCommandComplete, handleError } = Query.prototype as Query;
     let leading = begin ? 2 : 1;
-    query.query_timeout = timeoutMs;
-    query.submit = (connection) => {
-      const execute = (statement: string, name: string | undefined, values: string[]) => {
-        if (!name) connection.parse({ name: "", text: statement, types: [] }, false);
-        connection.bind({ statement: name ?? "", values }, false);
-        connection.execute({}, false);
-      };
-      connection.stream.cork?.();
-      if (begin) execute(begin, undefined, []);
-      execute(carrier, carrierName, values);
-      connection.query(text);
-      connection.stream.uncork?.();
+    // V8 creates the function of `query.submit = () => {}` in the old generation, where its garbage keeps the values alive.
+    const overrides: Query = {
+      query_timeout: timeoutMs,
+      submit(connection) {
+        const execute = (statement: string, name: string | undefined, values: string[]) => {
+          if (!name) connection.parse({ name: "", text: statement, types: [] }, false);
+          connection.bind({ statement: name ?? "", values }, false);
+          connection.execute({}, false);
+        };
+        connection.stream.cork?.();
+        if (begin) execute(begin, undefined, []);
+        execute(carrier, carrierName, values);
+        connection.query(text);
+        connection.stream.uncork?.();
+      },
+      handleCommandComplete(message, connection) {
+        if (leading > 0) leading--;
+        else handleCommandComplete.call(query, message, connection);
+      },
+      handleError(error, connection) {
+        // After an error in a leading statement, the server ignores all messages up to a `Sync`.
+        if (leading > 0 && "severity" in error) connection.sync();
+        handleError.call(query, error, connection);
+      },
     };
-    query.handleCommandComplete = (message, connection) => {
-      if (leading > 0) leading--;
-      else handleCommandComplete.call(query, message, connection);
-    };
-    query.handleError = (error, connection) => {
-      // After an error in a leading statement, the server ignores all messages up to a `Sync`.
-      if (leading > 0 && "severity" in error) connection.sync();
-      handleError.call(query, error, connection);
-    };
-    client.query(query);
+    client.query(Object.assign(query, overrides));
   });
 }
