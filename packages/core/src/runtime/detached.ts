@@ -42,9 +42,14 @@ export function disown(returned: unknown, onError: (error: unknown) => void = ()
 
 /** Calls `act` when the signal aborts, or at once if it has. Returns a function that removes the listener. */
 export function onAbort(signal: AbortSignal, act: () => void): () => void {
+  let pending: typeof act | undefined = act;
   // Listeners, and what they start, must not inherit the context of the code that aborts.
-  const listener = () => detached(act);
+  const listener = () => pending && detached(pending);
   if (signal.aborted) listener();
   else signal.addEventListener("abort", listener, { once: true });
-  return () => signal.removeEventListener("abort", listener);
+  return () => {
+    signal.removeEventListener("abort", listener);
+    // Node.js leaves a removed listener linked to the next one, so one in the old generation keeps all later ones alive.
+    pending = undefined;
+  };
 }
