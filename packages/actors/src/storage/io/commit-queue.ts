@@ -25,7 +25,7 @@ export interface CommitQueueContext {
  */
 export class CommitQueue {
   readonly #context: CommitQueueContext;
-  readonly #writers = new Set<Writer>();
+  #writers = new Set<Writer>();
   /** The writers that wait for the end of an outage. */
   readonly #held = new Set<Writer>();
   /** Since when the writers wait, as far as that is not their own crowd's fault. */
@@ -136,6 +136,8 @@ export class CommitQueue {
       const { error } = this.#context.outage;
       if (error !== undefined) for (const writer of this.#writers) void this.#hold(writer, error);
       while (this.#mayCommit()) void this.#commit();
+      // A set that has reached the old generation leaves its garbage there each time it grows or shrinks.
+      if (this.#writers.size === 0) this.#writers = new Set();
       this.#committing = undefined;
     });
   }
