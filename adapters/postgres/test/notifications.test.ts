@@ -13,7 +13,7 @@ function start(processID: number) {
     return { rows: [{ pid: 1 }] };
   };
   const lent = { client: session, query, release() {}, discard() {} } as unknown as Session;
-  const sessions: Sessions = { uses: new Set(), connect: async () => lent, end: async () => {} };
+  const sessions: Sessions = { uses: [], connect: async () => lent, end: async () => {} };
   const timing = { clock: systemClock, timeoutMs: 10_000 };
   const abort = new AbortController();
   const subject = { channel: 'the "table"', payload: "orders" };

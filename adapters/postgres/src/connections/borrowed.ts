@@ -35,7 +35,7 @@ function ofPool(pool: Pool, timing: Timing): Sessions {
     },
   });
   return {
-    uses: new Set(),
+    uses: [],
     connect: (signal) => limited(clock, timeoutMs, signal, "Pool timeout", checkOut).then(lend),
     end: () => cancellations.end(),
   };
@@ -54,7 +54,7 @@ function ofClient(client: Client & Session["client"], { timeoutMs }: Timing): Se
     return response;
   };
   return {
-    uses: new Set(),
+    uses: [],
     async connect() {
       if (!client.processID) throw new Error("Client is not connected. Call its method connect() first");
       return { client, isShared: true, query, release() {}, discard() {} };

@@ -63,7 +63,7 @@ export function sessionsTo(server: Server, max: number, shared?: Connections): S
   });
 
   return {
-    uses: new Set(),
+    uses: [],
     takeIdle() {
       const kept = lent < max ? connections.takeIdle() : undefined;
       if (kept) lent++;

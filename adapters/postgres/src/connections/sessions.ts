@@ -26,8 +26,11 @@ export interface Session {
 
 /** A pool of connections. */
 export interface Sessions {
-  /** The uses in progress, which {@link endSessions} gives up. */
-  readonly uses: Set<(reason: unknown) => void>;
+  /**
+   * The uses in progress, which {@link endSessions} gives up.
+   * Not a `Set`, whose outdated tables would carry ended requests into the old generation.
+   */
+  readonly uses: ((reason: unknown) => void)[];
   /** A connection that is free now, if the pool can tell. */
   takeIdle?(): Session | undefined;
   /** @param signal ends the wait for a connection */
@@ -120,11 +123,11 @@ export async function withSession<T>(
   const result = borrow();
   const onAbort = () => giveUp(parent.reason);
   parent.addEventListener("abort", onAbort);
-  sessions.uses.add(giveUp);
+  sessions.uses.push(giveUp);
   try {
     return await result;
   } finally {
-    sessions.uses.delete(giveUp);
+    sessions.uses.splice(sessions.uses.indexOf(giveUp), 1);
     parent.removeEventListener("abort", onAbort);
   }
 }

@@ -73,7 +73,8 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
     need(method, typeof definition[method] === "function", "a function");
   }
   need("timeoutMs", typeof timeoutMs === "number" && timeoutMs > 0, "more than 0 ms");
-  const inFlight = new Set<(reason: unknown) => void>();
+  // Not a `Set`, whose outdated tables would carry ended requests into the old generation.
+  const inFlight: ((reason: unknown) => void)[] = [];
   const isDisposed = () => failure(name, "DISPOSED", "it has been disposed. Create a new one.");
   let disposed: Promise<void> | undefined;
 
@@ -96,7 +97,8 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
       let cancel: (() => void) | undefined;
       let leave: typeof cancel;
       const end = () => {
-        inFlight.delete(abort);
+        const at = inFlight.indexOf(abort);
+        if (at >= 0) inFlight.splice(at, 1);
         cancel?.();
         leave?.();
       };
@@ -105,7 +107,7 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
         reject(reason);
         controller.abort(reason);
       };
-      inFlight.add(abort);
+      inFlight.push(abort);
       // The request leaves first, so that the database works while the rest is set up.
       const { signal } = controller;
       const maxBytes = method === "claim" || method === "read" ? request?.maxBytes : undefined;
@@ -152,7 +154,7 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
     ...(read && { read }),
     ...(typeof definition.collections === "function" && { collections }),
     [Symbol.asyncDispose]() {
-      for (const abort of inFlight) abort(isDisposed());
+      for (const abort of [...inFlight]) abort(isDisposed());
       disposed ??= (async () => definition.dispose?.())();
       return disposed;
     },

@@ -22,7 +22,8 @@ export interface OpenRequest {
 export class LostRequests {
   readonly #clock: Clock;
   readonly #probe: (signal: AbortSignal) => Promise<unknown>;
-  readonly #open = new Set<OpenRequest>();
+  /** Not a `Set`, whose outdated tables would carry ended requests into the old generation. */
+  #open: OpenRequest[] = [];
   readonly #next: Alarm;
   readonly #grace: Alarm;
   #probing: AbortController | undefined;
@@ -43,7 +44,7 @@ export class LostRequests {
   sent(isSmall: () => boolean, onLost: () => void): OpenRequest {
     const sentAt = this.#clock.now();
     const request = { sentAt, lateAt: sentAt + Math.max(LATE_MS, 2 * this.#slowestMs(sentAt)), isSmall, onLost };
-    this.#open.add(request);
+    this.#open.push(request);
     this.#next.ringBy(request.lateAt);
     return request;
   }
@@ -51,7 +52,7 @@ export class LostRequests {
   ended(request: OpenRequest, hasSucceeded: boolean): void {
     const at = this.#clock.now();
     const ms = at - request.sentAt;
-    this.#open.delete(request);
+    this.#forget(request);
     if (hasSucceeded && 2 * ms > Math.max(LATE_MS, this.#slowestMs(at))) this.#slowest = { ms, at };
   }
 
@@ -59,6 +60,10 @@ export class LostRequests {
     this.#next.stop();
     this.#grace.stop();
     this.#probing?.abort();
+  }
+
+  #forget(request: OpenRequest): void {
+    this.#open = this.#open.filter((other) => other !== request);
   }
 
   #slowestMs(now: number): number {
@@ -69,7 +74,7 @@ export class LostRequests {
     if (this.#probing !== undefined) this.#silentAt = now;
     this.#probing?.abort();
     this.#probing = undefined;
-    const lateAt = [...this.#open].reduce((first, each) => Math.min(first, each.lateAt), Infinity);
+    const lateAt = this.#open.reduce((first, each) => Math.min(first, each.lateAt), Infinity);
     this.#next.ringAt(lateAt <= now ? now + LATE_MS : lateAt);
     if (lateAt <= now) void detached(() => this.#sendProbe(now));
   }
@@ -91,12 +96,15 @@ export class LostRequests {
   }
 
   #reportLost(): void {
-    const overtaken = [...this.#open].filter(({ lateAt }) => lateAt <= this.#probedAt);
+    const overtaken = this.#open.filter(({ lateAt }) => lateAt <= this.#probedAt);
     if (overtaken.some(({ isSmall }) => isSmall())) this.#silentAt = this.#probedAt;
     for (const request of this.#open) {
       if (request.sentAt >= this.#silentAt) continue;
       if (request.lateAt > this.#probedAt) this.#next.ringBy(request.lateAt);
-      else if (this.#open.delete(request)) request.onLost();
+      else {
+        this.#forget(request);
+        request.onLost();
+      }
     }
   }
 }
