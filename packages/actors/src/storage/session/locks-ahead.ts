@@ -27,6 +27,13 @@ export class LocksAhead {
   #latencyMs = 0;
   #spentMs = 0;
   #restUntil = -Infinity;
+  /** By tenure, the members that were found to hold a slot, and the end of the rest for each. */
+  readonly #holders = new Map<string, number>();
+  readonly #isMember: (tenure: string) => boolean;
+
+  constructor(isMember: (tenure: string) => boolean) {
+    this.#isMember = isMember;
+  }
 
   get isDue(): boolean {
     return this.#tried.size > 0;
@@ -40,7 +47,7 @@ export class LocksAhead {
   /** An actor has to wait for a lock. @param types the number of types that use the store */
   missed(owner: LockOwner, now: number, types = 1): void {
     const misses = (this.#misses.get(owner.name) ?? 0) + 1;
-    if (now < this.#restUntil || owner.openSlots === undefined) return;
+    if (this.#isResting(now) || owner.openSlots === undefined) return;
     this.#misses.set(owner.name, misses);
     if (misses % MISSES !== 0 || this.#tried.has(owner)) return;
     const hasMost =
@@ -80,7 +87,13 @@ export class LocksAhead {
     this.#restUntil = now + 2 * UNUSED_MS;
   }
 
-  /** A request has failed, or another node still holds a slot. Further claims would fence its attempts to give slots back. */
+  /** A member still holds a slot. Until it has left, further claims would fence its attempts to give slots back. */
+  restFor(tenure: string, now: number): void {
+    this.#tried.clear();
+    this.#holders.set(tenure, now + REST_MS);
+  }
+
+  /** A request has failed. */
   rest(now: number): void {
     this.#tried.clear();
     this.#restUntil = Math.max(this.#restUntil, now + REST_MS);
@@ -89,5 +102,11 @@ export class LocksAhead {
   reset(): void {
     this.#misses.clear();
     this.#tried.clear();
+  }
+
+  #isResting(now: number): boolean {
+    for (const [tenure, until] of this.#holders)
+      if (until <= now || !this.#isMember(tenure)) this.#holders.delete(tenure);
+    return now < this.#restUntil || this.#holders.size > 0;
   }
 }

@@ -43,7 +43,7 @@ export class SlotLocks {
   readonly #locks = new Map<string, SlotLock>();
   /** When the records of locks have to be read or written. */
   readonly #dueAt = new Map<SlotLock, number>();
-  readonly #ahead = new LocksAhead();
+  readonly #ahead = new LocksAhead((tenure) => this.#context.others.isMember(tenure));
   readonly #alarm: Alarm;
   readonly #sweep: Alarm;
   /** The attempts in progress, and their locks. A lock is in one attempt at a time. */
@@ -294,7 +294,7 @@ export class SlotLocks {
         expiries.set(lock, standing.expiresAt);
         if (records.canPeek && others.isMember(holder.tenure)) {
           lock.watch(holder);
-          this.#ahead.rest(this.#now());
+          this.#ahead.restFor(holder.tenure, this.#now());
         }
       } else if (standing && lock.contest(standing.node, tenure.side - standing.side, holder.isTaken === true)) {
         asked.push({ key, holder });
