@@ -42,7 +42,7 @@ export function journaled(journal: Journal, store: Store): Store {
       if (added.length > 0) {
         const entry = { collection: JOURNAL, key: `${journal.testId}${randomUUID()}` };
         journal.keys.push(entry.key);
-        // Without the signal: after a killed run, nobody finds an entry that was claimed and not written.
+        // Without the signal: a later run cannot list an entry that was claimed and not written.
         const [{ version }] = (await store.claim([entry], { logger: request?.logger })) as [StoredRecord];
         journal.isWritten = true;
         await store.commit([{ ...entry, version, state: `[${added.join()}]`, alarms: [], shard: 0 }]);
