@@ -19,6 +19,7 @@ export { HAS_ROOM } from "./kernel/wire/overflow-queue.js";
 export type * from "./kinds/extensions/explanations.js";
 export { hostedSingleton } from "./kinds/singletons/singletons.js";
 export { OWNERSHIP_LIMITS, storeOf } from "./sharding/definition/type-options.js";
+export { type ReadinessChecks, ReadinessGate } from "./sharding/hosts/readiness-gate.js";
 export type { TroubledKey } from "./sharding/repairs/actor-failures.js";
 export {
   type EntityInspection,
@@ -28,6 +29,5 @@ export {
   type Repair,
   type SendRepair,
 } from "./sharding/repairs/entity-operations.js";
-export { type ReadinessChecks, ReadinessGate } from "./sharding/routing/readiness-gate.js";
 export type { JobLock } from "./storage/index.js";
-export { NodeStorage } from "./storage/index.js";
+export { NodeStorage, needsRelief } from "./storage/index.js";

@@ -24,6 +24,9 @@ export {
   type HandoverStatesContext,
   type Recipients,
 } from "./handover/handover-states.js";
+export { Host } from "./hosts/host.js";
+export { DRAINING_KEY, restingHosts, restingKey, UNPROVEN_KEY } from "./hosts/host-tags.js";
+export { ReadinessGate } from "./hosts/readiness-gate.js";
 export { BackgroundSteps } from "./moves/background-steps.js";
 export { ShardDrain } from "./moves/shard-drain.js";
 export { Ownership } from "./ownership.js";
@@ -39,8 +42,6 @@ export {
   type SendOperations,
   type SendRepair,
 } from "./repairs/entity-operations.js";
-export { Candidacy } from "./routing/candidacy.js";
 export { MovingCalls, type MovingPlace, MovingTarget } from "./routing/moving-calls.js";
-export { DRAINING_KEY, ReadinessGate, UNPROVEN_KEY } from "./routing/readiness-gate.js";
 export { Shard } from "./shard.js";
 export { ShardGroup } from "./shard-group.js";

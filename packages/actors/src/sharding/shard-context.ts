@@ -45,7 +45,7 @@ export class ShardContext implements OwnershipMachineContext {
   readonly yieldMs: number;
   readonly floor: (() => FenceFloor) | undefined;
   readonly downs: (() => number) | undefined;
-  readonly mayTakeOver?: () => boolean;
+  readonly mayTakeOver?: (owner?: string) => boolean;
   /**
    * Whether the owner has been asked to stop workers. A repeated claim is then urgent, although no call waits for it.
    */
@@ -139,8 +139,9 @@ export class ShardContext implements OwnershipMachineContext {
     });
   }
 
-  #mayTakeOver(): boolean {
+  #mayTakeOver(owner = ""): boolean {
     const { calls, host, numbers } = this.#shard;
+    if (host.type.isResting?.(owner)) return true;
     // Do not limit a claim of several shards. The owner paces that claim, or asks for a claim of each shard.
     if (numbers.length > 1 && !this.isClaimedSingly && host.protocol.allAskSingly?.()) return true;
     if (numbers.length > 1) {

@@ -244,7 +244,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
       const named = message.slots ?? [number];
       const numbers = (message.kind === "claim" && this.#deferred?.take(from, message, named)) || named;
       this.#step(this.table.covering(numbers), (shard) => {
-        if (isBulk && shard.runs && !shard.isBlank) inUse.push(shard.number);
+        if (isBulk && shard.runs && !shard.isBlank && !this.isCordoned) inUse.push(shard.number);
         else shard.machine.receive(from, message, now);
         changed.push(shard);
       });

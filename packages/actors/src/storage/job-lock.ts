@@ -1,4 +1,3 @@
-import { type Clock, DeadlineTimer } from "@rollcall/core";
 import type { RecordId, Store, StoredRecord, StoreRequest } from "@rollcall/core/store";
 import type { StoreQueue } from "./io/store-queue.js";
 import { writeOnce } from "./io/write-once.js";
@@ -6,8 +5,7 @@ import { claimShared, recordIdFor } from "./records/job-collection.js";
 import type { LockOwner } from "./session/shard-lock.js";
 import type { StoreSession } from "./session/store-session.js";
 import type { Term } from "./session/term.js";
-
-const RETURN_EVERY_MS = 1_000;
+import type { StorageHost } from "./session/vitals.js";
 
 export interface JobLockContext {
   readonly name: string;
@@ -15,31 +13,30 @@ export interface JobLockContext {
   readonly isBusy: () => boolean;
   /** Whether the job can move back to this node without interrupting another node. */
   readonly mayReturn: () => boolean;
-  readonly standAside: (isAside: boolean) => void;
 }
 
 /** The lock and the record of a scheduled job. A job has one shard. */
 export class JobLock implements LockOwner {
   readonly name: string;
+  readonly #host: (() => StorageHost | undefined) | undefined;
   readonly #session: StoreSession;
   readonly #context: JobLockContext;
-  readonly #return: DeadlineTimer;
-  readonly #clock: Clock;
   readonly #queue: StoreQueue;
   #place: RecordId | undefined;
   #entered: Promise<Term> | undefined;
 
-  constructor(session: StoreSession, clock: Clock, context: JobLockContext) {
+  constructor(session: StoreSession, context: JobLockContext, host?: () => StorageHost | undefined) {
+    this.#host = host;
     this.#queue = session.requests;
     this.name = context.name;
     this.#session = session;
     this.#context = context;
-    this.#return = new DeadlineTimer(clock, (now) => {
-      if (context.mayReturn()) context.standAside(false);
-      else this.#return.ringAt(now + RETURN_EVERY_MS);
-    });
-    this.#clock = clock;
     session.add(this);
+  }
+
+  /** @internal */
+  get host(): StorageHost | undefined {
+    return this.#host?.();
   }
 
   /** The store. Its requests have timeouts, and fail if the database is another one. */
@@ -98,9 +95,7 @@ export class JobLock implements LockOwner {
   }
 
   standAside(isAside: boolean): void {
-    this.#return.ringAt(isAside ? Infinity : this.#clock.now());
-    if (isAside) this.#context.standAside(true);
-    if (this.#session.isRefused(this)) this.release();
+    if (isAside && this.#session.isRefused(this)) this.release();
   }
 
   lost(): void {
@@ -117,7 +112,6 @@ export class JobLock implements LockOwner {
   }
 
   close(): void {
-    this.#return.stop();
     this.release();
     this.#session.remove(this);
   }

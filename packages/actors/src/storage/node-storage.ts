@@ -104,6 +104,11 @@ export class NodeStorage {
     services.onChange((change) => this.#changed(change));
   }
 
+  /** @internal Whether this node has left the keys of any type to other hosts. */
+  get isResting(): boolean {
+    return [...this.#sessions.values()].some(({ aside }) => aside.size > 0);
+  }
+
   stop(): void {
     this.#quiet.stop();
     this.live.stop();
@@ -167,4 +172,10 @@ export class NodeStorage {
   #listAlarmsAgain(): void {
     for (const alarms of this.alarms) alarms.doubt();
   }
+}
+
+/** Whether a node rests, and its event loop is still blocked much of the time. */
+export function needsRelief(services: ActorServices): boolean {
+  const { node, shared } = services;
+  return shared.storageInUse?.isResting === true && node.guard?.().loop?.isCalm?.() === false;
 }

@@ -1,6 +1,7 @@
 import { DeadlineTimer } from "@rollcall/core";
 import type { HostedActor, HostedGroup } from "./hosted-type.js";
 import type { LockOwner } from "./session/shard-lock.js";
+import type { StorageHost } from "./session/vitals.js";
 
 /** How long the methods of a node that has lost its store may go on, in milliseconds. */
 const HALT_AFTER_MS = 5_000;
@@ -21,6 +22,11 @@ export class TypeLocks implements LockOwner {
       const actors = group.slots.flatMap((_, number) => this.#actorsOf(number));
       for (const actor of actors) if (actor.stored?.failure !== undefined) actor.halt();
     });
+  }
+
+  /** @internal */
+  get host(): StorageHost | undefined {
+    return this.#group.type.storage?.host?.();
   }
 
   demand(shard: number): "call" | "start" | "alarm" {
@@ -45,8 +51,7 @@ export class TypeLocks implements LockOwner {
   }
 
   standAside(isAside: boolean): void {
-    const { services, slots: shards, type } = this.#group;
-    type.storage?.standAside?.(isAside);
+    const { services, slots: shards } = this.#group;
     if (!isAside) return;
     // Drop the instances at once. Streams and slow methods would delay the move, and their results are lost anyway.
     for (const number of shards.keys()) this.lost(number);

@@ -13,8 +13,8 @@ function job(isBusy = false) {
     close: vi.fn(),
     release: vi.fn(),
   };
-  const context = { name: "report", isBusy: () => isBusy, mayReturn: () => true, standAside() {} };
-  return { ...bench, session, lock: new JobLock(session as never, bench.clock, context) };
+  const context = { name: "report", isBusy: () => isBusy, mayReturn: () => true };
+  return { ...bench, session, lock: new JobLock(session as never, context) };
 }
 
 it("the write of a job returns false and changes nothing if another instance has claimed its record", async () => {

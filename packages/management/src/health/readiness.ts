@@ -5,6 +5,7 @@ import { describeThrown } from "@rollcall/core";
 import { callSafely, withoutSecrets } from "@rollcall/core/internal";
 import type { CheckReport, LiveReport, ReadyReport } from "../reports.js";
 import { FirstPass } from "./first-pass.js";
+import { loopCheck } from "./loop-check.js";
 import { storeCheck } from "./store-check.js";
 
 /** A condition of the application. It fails if the result is `false`, or the function throws. */
@@ -50,7 +51,7 @@ export class Readiness {
     const now = this.#situation(detailed);
     if (!now.ready) return now;
     this.#firstPass?.checked(checks);
-    Object.assign(checks, storeCheck(this.#system));
+    Object.assign(checks, storeCheck(this.#system), loopCheck(this.#system));
     const failed = Object.keys(checks).filter((name) => !checks[name]?.ready);
     const shown = Object.fromEntries(
       Object.entries(checks).map(([name, { ready, message }]) => [

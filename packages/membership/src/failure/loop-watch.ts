@@ -8,6 +8,8 @@ const BLOCK_MS = 500;
 const GAP_MS = 100;
 /** The node is starved when two or more blocks without such a gap have lasted this long, in milliseconds. */
 const STARVED_MS = 3_000;
+/** The loop is calm when its timers are late for less than this share of the time, or have been on time for so long. */
+const CALM = { share: 0.2, afterMs: 10_000 };
 /** So many blocks within this time cause a warning. */
 const WARNING = { blocks: 3, withinMs: 60_000, everyMs: 600_000 };
 
@@ -19,10 +21,11 @@ export class LoopWatch {
   readonly #listeners: ((blockedMs: number) => void)[] = [];
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #pauses = new PauseDetector(BLOCK_MS);
+  readonly #pauses = new PauseDetector(GAP_MS);
   readonly #gap: DeadlineTimer;
   #state: LoopState = "free";
   #since = 0;
+  #calmAt = -Infinity;
   /** When the last few blocks have ended. */
   #ends: number[] = [];
   #longest = { ms: 0, endedAt: -Infinity };
@@ -57,6 +60,10 @@ export class LoopWatch {
     return this.#state;
   }
 
+  isCalm(): boolean {
+    return this.state() === "free" && this.#calmAt <= this.#clock.now();
+  }
+
   /** For the log line of a node that was removed. Undefined unless a recent block can be the reason. */
   describeLongBlock(): string | undefined {
     const ms = Math.round(this.#longestRecentMs(this.#clock.now()));
@@ -77,15 +84,19 @@ export class LoopWatch {
     return now < this.#longest.endedAt + WARNING.withinMs ? this.#longest.ms : 0;
   }
 
-  /** @returns whether a block has ended that was not known yet */
+  /** @returns whether a block or a slow turn has ended that was not known yet */
   #check(dueAt: number): boolean {
     const now = this.#clock.now();
     const blockedMs = this.#pauses.check(now, dueAt);
     if (blockedMs === 0) return false;
+    const calmAt = Math.max(this.#calmAt, now - blockedMs) + blockedMs / CALM.share;
+    this.#calmAt = Math.min(calmAt, now + CALM.afterMs);
+    this.#gap.ringAt(now + GAP_MS);
+    // A slow turn is no block, but it is no gap between two blocks either.
+    if (blockedMs <= BLOCK_MS) return true;
     const isFirst = this.#state === "free";
     if (isFirst) this.#since = now - blockedMs;
     this.#state = isFirst || now < this.#since + STARVED_MS ? "blocked" : "starved";
-    this.#gap.ringAt(now + GAP_MS);
     if (blockedMs > this.#longestRecentMs(now)) this.#longest = { ms: blockedMs, endedAt: now };
     this.#warnIfRepeated(now, blockedMs);
     for (const listener of this.#listeners) listener(blockedMs);

@@ -43,7 +43,7 @@ export interface OwnerGuard {
   /** Number of living members that this node misses: suspected, unreachable, or absent from a roll call. */
   readonly missing?: number;
   /** @internal Whether the event loop is blocked again and again. `onChange` does not report that. */
-  readonly loop?: Pick<LoopWatch, "onBlock" | "state"> | undefined;
+  readonly loop?: (Pick<LoopWatch, "onBlock" | "state"> & Partial<Pick<LoopWatch, "isCalm">>) | undefined;
   /** The ids of missing members and of recorded predecessors. `onChange` reports when there are more. */
   absent?(): readonly string[];
   /**

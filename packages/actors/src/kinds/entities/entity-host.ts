@@ -1,7 +1,7 @@
 import type { UniqueNode } from "@rollcall/membership";
 import { type ActorClass, type ActorServices, type Delivery, methodTable } from "../../kernel/index.js";
 import {
-  Candidacy,
+  Host,
   hostsKey,
   type Ownership,
   type Shard,
@@ -63,7 +63,7 @@ export class EntityHost {
         store: storeOf(`The type ${type}`, spec.store, services.node),
         keyOf: (name) => keyOf(type, name),
         nameOf: (key) => nameOf(type, key),
-        standAside: (isAside) => candidacy.standAside(isAside),
+        host: () => host,
       },
       argsOf: (name) => [keyOf(type, name), ...args],
       slotOf: shardOf,
@@ -71,6 +71,7 @@ export class EntityHost {
       choose: (shard) => nodes.nextOwnerOf(shard)?.id,
       choices: nodes.refresh,
       hasSuccessor: () => mayKeep() && nodes.nodes.some(({ node }) => node.id !== self.id),
+      isResting: (nodeId) => nodes.resting.has(nodeId),
       onStart: (activation) => idle.starts(activation),
       onKept: nodes.keep,
       mayKeep,
@@ -81,11 +82,11 @@ export class EntityHost {
     });
     this.#supervisor = supervise?.(this.group);
     const idle = new IdleEntities(this.group, idleMs, maxLive, context.heapShare);
-    const candidacy = new Candidacy(services, {
+    const host = new Host(services, {
       hostsKey: hostsKey(type),
-      announce: () => nodes.host({ capacity, zone, spareMs: spec.spareMs }),
+      offer: (onOffered) => nodes.host({ capacity, zone, spareMs: spec.spareMs }, onOffered),
     });
-    this.withdraw = () => candidacy.withdraw();
+    this.withdraw = () => host.leave();
     this.group.review();
   }
 

@@ -3,8 +3,9 @@ import { disown } from "@rollcall/core/internal";
 import { compareNodes, type Member, type UniqueNode } from "@rollcall/membership";
 import { type ActorClass, type ActorServices, methodTable } from "../../kernel/index.js";
 import {
-  Candidacy,
+  Host,
   type Ownership,
+  restingHosts,
   type Shard,
   type ShardGroup,
   storageOptionsOf,
@@ -16,7 +17,7 @@ import type { NodeReceptionist } from "../receptionist/receptionist.js";
 import { type AllocationSituation, newestOf, onLeader, onOldest, type SingletonAllocation } from "./allocation.js";
 import { describeFailedStart, FailedStarts, failedStartsOf } from "./failed-starts.js";
 import type { SingletonHostExplanation, SingletonOptions } from "./singleton-api.js";
-import { faultyKey, hostsKey, instanceKey, instanceName, versionedKey } from "./singleton-message.js";
+import { hostsKey, instanceKey, instanceName, versionedKey } from "./singleton-message.js";
 
 export interface SingletonHostContext {
   readonly runtime: ActorServices;
@@ -24,11 +25,14 @@ export interface SingletonHostContext {
   readonly ownership: Ownership;
   /** Whether a member speaks protocol 1.1. */
   readonly hasOldMembers: () => boolean;
+  readonly mayReturn?: (() => boolean) | undefined;
 }
 
 /** A singleton as a type with one shard: its allocation chooses the owner, and the receptionist leads calls there. */
 export class SingletonHost {
   readonly group: ShardGroup;
+  /** @internal */
+  readonly state: Host;
   /** The node that should run the instance. */
   chosen: UniqueNode | undefined;
   readonly #name: string;
@@ -39,14 +43,7 @@ export class SingletonHost {
   readonly #context: SingletonHostContext;
   /** Ends the registration of the instance. */
   #unregister: (() => void) | undefined;
-  readonly #candidacy: Candidacy;
   readonly #failedStarts: FailedStarts;
-  /** Why this node is no candidate: it has ceased to host, cannot use its store, or lets another host try to start. */
-  #isWithdrawn = false;
-  #isCordoned = false;
-  #isYielding = false;
-  /** Set while this node tells the hosts of its version that the instance has failed at its work. */
-  #endFaultyTag: (() => void) | undefined;
   /** Why the allocation failed. */
   #problem: string | undefined;
 
@@ -75,7 +72,7 @@ export class SingletonHost {
         store: storeOf(`The singleton ${name}`, spec.store, context.runtime.node),
         keyOf: () => name,
         nameOf: () => instanceName(name),
-        standAside: (isAside) => this.standAside(isAside),
+        host: () => this.state,
       },
       argsOf: () => args,
       slotOf: () => 0,
@@ -90,43 +87,33 @@ export class SingletonHost {
         onFailedStart: () => this.#failedToStart(),
       },
     });
-    this.#candidacy = new Candidacy(context.runtime, {
+    this.state = new Host(context.runtime, {
       hostsKey: hostsKey(name),
-      announce: () => this.#announce(shape.key),
+      offer: (onOffered) => this.#announce(shape.key, onOffered),
+      mayReturn: context.mayReturn,
       accepts: (nodeIds) => this.#accepts(nodeIds),
     });
   }
 
   /** This node is no candidate any more. */
   withdraw(): void {
-    this.#isWithdrawn = true;
-    this.#candidacy.withdraw();
-    this.#forgetFault();
+    this.state.leave();
     this.#failedStarts.clear();
-  }
-
-  standAside(isAside: boolean): void {
-    this.#isCordoned = isAside;
-    this.#candidacy.standAside(isAside || this.#isYielding);
-    // No host may wait behind a node that cannot take its turn.
-    if (isAside) this.#failedStarts.clear();
   }
 
   /** The instance has failed at its work. That may be a bug of this release, so a host of another version gets it. */
   failedAtWork(): void {
-    if (this.#isWithdrawn || !this.#accepts(this.#hostsOfOtherVersions())) return;
-    this.#endFaultyTag ??= this.#context.runtime.advertise(faultyKey(this.#name), "yes");
-    this.review();
+    if (this.#accepts(this.#hostsOfOtherVersions())) this.state.setFault("version");
   }
 
-  /** See {@link Candidacy.patienceMs}. */
+  /** See {@link Host.canWait}. */
   canWait(ms: number): void {
-    this.#candidacy.patienceMs = ms;
+    this.state.canWait(ms);
   }
 
   /** Whether this node leaves the instance to other hosts because it cannot use its store. */
   get isCordoned(): boolean {
-    return this.#isCordoned;
+    return this.state.isCordoned;
   }
 
   get shard(): Shard {
@@ -136,13 +123,11 @@ export class SingletonHost {
   /** Must be called when the members or the hosts may have changed. */
   review(): void {
     if (this.group.isStopped) return;
+    // No host may wait behind a node that cannot take its turn.
+    if (this.isCordoned) this.#failedStarts.clear();
     const avoidsOwnVersion = this.#isVersionFaulty() && this.#accepts(this.#hostsOfOtherVersions());
-    if (!avoidsOwnVersion) this.#forgetFault();
-    if (this.#isYielding !== (avoidsOwnVersion || this.#shouldYield())) {
-      this.#isYielding = !this.#isYielding;
-      // Hosts of older releases know nothing of failed starts, but agree on the candidates.
-      this.#candidacy.standAside(this.#isCordoned || this.#isYielding);
-    }
+    if (avoidsOwnVersion) this.state.setFault("version");
+    else this.state.setFault(this.#shouldYield() ? "start" : undefined);
     this.chosen = this.#choose();
     this.group.review();
   }
@@ -172,12 +157,13 @@ export class SingletonHost {
   }
 
   /** @returns a function that takes the announcement back */
-  #announce(shape: string): () => void {
+  #announce(shape: string, onOffered: () => void): () => void {
     const { receptionist, runtime } = this.#context;
     const hasVersion = runtime.node.member(runtime.node.self.id)?.attributes?.version !== undefined;
     // The tag begins first and ends last, so that no node takes this one for a host of an older release.
     const endTag = hasVersion ? runtime.advertise(versionedKey(this.#name), "newest") : undefined;
     const unregister = receptionist.registerName(hostsKey(this.#name), instanceName(this.#name), shape);
+    onOffered();
     return () => {
       unregister();
       endTag?.();
@@ -185,7 +171,7 @@ export class SingletonHost {
   }
 
   #failedToStart(): void {
-    if (this.#isWithdrawn || this.#isCordoned || this.group.isStopped) return;
+    if (this.state.isLeaving || this.isCordoned || this.group.isStopped) return;
     this.#failedStarts.failed(this.group.troubles.lastErrorOf(instanceName(this.#name))?.message ?? "");
   }
 
@@ -196,7 +182,8 @@ export class SingletonHost {
     const own = failed.get(runtime.node.self.id);
     if (own === undefined) return false;
     // The last candidate stays one until the next host has returned.
-    const hosts = [...receptionist.origins(hostsKey(this.#name)), ...(this.#isYielding ? failed.keys() : [])];
+    const queued = this.state.fault === undefined ? [] : [...failed.keys()].filter((id) => !this.state.outranks(id));
+    const hosts = [...receptionist.origins(hostsKey(this.#name)), ...queued];
     // Unreachable hosts count: no instance could start here before they are down.
     return this.#accepts(hosts.filter((id) => (failed.get(id)?.position ?? 0) < own.position));
   }
@@ -205,15 +192,9 @@ export class SingletonHost {
   #isVersionFaulty(): boolean {
     const { runtime } = this.#context;
     const versionOf = (nodeId: string) => runtime.node.member(nodeId)?.attributes?.version;
-    return [...runtime.advertised(faultyKey(this.#name)).keys()]
-      .map(versionOf)
-      .includes(versionOf(runtime.node.self.id));
-  }
-
-  #forgetFault(): void {
-    const end = this.#endFaultyTag;
-    this.#endFaultyTag = undefined;
-    end?.();
+    const own = versionOf(runtime.node.self.id);
+    const resting = [...restingHosts(runtime, hostsKey(this.#name))];
+    return this.state.fault === "version" || resting.some(([id, why]) => why === "version" && versionOf(id) === own);
   }
 
   #hostsOfOtherVersions(): string[] {

@@ -18,11 +18,6 @@ export function failedKey(name: string): string {
   return `$singleton/${name}/failed`;
 }
 
-/** The key under which a host advertises that the instance has failed at its work in the host's version. */
-export function faultyKey(name: string): string {
-  return `$singleton/${name}/faulty`;
-}
-
 /** The reception key under which the instance of a singleton is registered. */
 export function instanceKey(name: string): ReceptionKey {
   return { id: `$singleton/${name}/instance` };

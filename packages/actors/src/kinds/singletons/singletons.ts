@@ -19,6 +19,7 @@ import {
   MovingTarget,
   Ownership,
   type OwnershipMessage,
+  restingKey,
   STORAGE_RULES,
   storageOptionsOf,
 } from "../../sharding/index.js";
@@ -27,16 +28,7 @@ import type { NodeReceptionist } from "../receptionist/receptionist.js";
 import { describeFailedStart } from "./failed-starts.js";
 import type { SingletonExplanation, SingletonOptions } from "./singleton-api.js";
 import { SingletonHost } from "./singleton-host.js";
-import {
-  failedKey,
-  faultyKey,
-  fromWire,
-  hostsKey,
-  instanceKey,
-  instanceName,
-  toWire,
-  versionedKey,
-} from "./singleton-message.js";
+import { failedKey, fromWire, hostsKey, instanceKey, instanceName, toWire, versionedKey } from "./singleton-message.js";
 
 /** Topics of the messages of singletons, and of those that hand over their states. */
 export const SINGLETON_TOPIC = "$singleton";
@@ -59,6 +51,8 @@ interface Known {
   host: SingletonHost | undefined;
   /** Whether this node has ceased to host it. */
   wasHosted?: boolean;
+  /** Set for a stored job. */
+  mayReturn?: JobLockContext["mayReturn"];
   /** What the claims of this node tell the other members, and the function that receives what others have told. */
   note?: string | undefined;
   onNote?: ((note: string) => void) | undefined;
@@ -136,6 +130,7 @@ export class NodeSingletons {
       runtime: this.#runtime,
       receptionist: this.#receptionist,
       ownership: this.#ownership,
+      mayReturn: known.mayReturn,
       hasOldMembers: () => this.#granted.hasOldMembers(),
     });
     known.host.review();
@@ -222,10 +217,11 @@ export class NodeSingletons {
   }
 
   /** For a hosted singleton that keeps a record in a store by itself: its shard there, which has to be closed. */
-  tenant(singleton: string, store: Store, context: Omit<JobLockContext, "standAside">): JobLock {
-    const standAside = (isAside: boolean) => this.#known.get(singleton)?.host?.standAside(isAside);
+  tenant(singleton: string, store: Store, context: JobLockContext): JobLock {
+    const known = this.#find(singleton);
+    known.mayReturn = context.mayReturn;
     const session = this.#runtime.shared.storage.sessionOf(store);
-    return new JobLock(session, this.#runtime.node.clock, { ...context, standAside });
+    return new JobLock(session, context, () => known.host?.state);
   }
 
   /** @internal Other packages call the function {@link hostedSingleton}. */
@@ -276,8 +272,8 @@ export class NodeSingletons {
     });
     const fresh: Known = { calls, target: new MovingTarget(calls, name), host: undefined };
     this.#receptionist.observe(key.id, () => calls.flush());
-    for (const keyOf of [hostsKey, versionedKey, failedKey, faultyKey])
-      this.#receptionist.observe(keyOf(name), () => fresh.host?.review());
+    for (const tag of [hostsKey(name), versionedKey(name), failedKey(name), restingKey(hostsKey(name))])
+      this.#receptionist.observe(tag, () => fresh.host?.review());
     this.#known.set(name, fresh);
     return fresh;
   }

@@ -44,7 +44,7 @@ export interface ActivationHost {
   readonly hookTimeoutMs: number;
   readonly isLeaving: boolean;
   readonly isStopped: boolean;
-  readonly storage?: { readonly isUnavailable: boolean } | undefined;
+  readonly storage?: { readonly isUnavailable: boolean; readonly isCordoned?: boolean } | undefined;
   /** Undefined if the instance needs no storage. */
   loadStorage(cell: ActorCell, instance: ActivationHooks): Promise<StoredInstance> | undefined;
   /** Calls `act` after a time, unless the type has stopped by then. */
@@ -215,7 +215,9 @@ export class Activation {
     const { protocol, services, type } = this.#shard.host;
     const { name, work } = this;
     const details = { ...type.about(name), waitedFor: work, isStateLost: this.holdsState };
-    services.node.logger.warn(details, `${protocol.noun} is given up, because its node is down or may be cut off`);
+    // A node that begins to rest gives up all its loads, which have run no code of the program.
+    if (this.stored !== undefined || this.#shard.host.storage?.isCordoned !== true)
+      services.node.logger.warn(details, `${protocol.noun} is given up, because its node is down or may be cut off`);
     this.#giveUp(
       `${work} of ${titleOf(name)} had not ended when its node had to stop it: the node is down or may be cut off.`,
     );

@@ -18,6 +18,8 @@ export interface ShardType<Activation> extends OwnershipLimits {
   readonly choices: () => unknown;
   /** Whether another node can take shards. If not, no move waits for the members. */
   readonly hasSuccessor?: () => boolean;
+  /** @internal Whether a host rests. Its shards serve no calls, so they all move at once. */
+  readonly isResting?: (nodeId: string) => boolean;
   /** Set if the only shard has one actor, which starts without a call. */
   readonly single?: SingleActor;
   /** Set if the actors are workers, which have a task. */

@@ -32,7 +32,7 @@ export interface OwnershipMachineContext {
    * Set it if many instances move at once, so that each pauses only for a short time. The owner then runs the instance
    * until the next owner claims it, and the next owner asks the present owner last.
    */
-  readonly mayTakeOver?: () => boolean;
+  readonly mayTakeOver?: (owner?: string) => boolean;
   /**
    * With `mayTakeOver`: whether the instance may stop while no node is chosen or claims it. If not, call `proceed`
    * later. Default: true.

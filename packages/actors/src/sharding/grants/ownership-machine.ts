@@ -391,7 +391,7 @@ export class OwnershipMachine {
       if (asked.has(nodeId)) continue;
       if (
         nodeId === last &&
-        (missing.length > 1 || context.mayStart?.() === false || context.mayTakeOver?.() === false)
+        (missing.length > 1 || context.mayStart?.() === false || context.mayTakeOver?.(last) === false)
       )
         continue;
       asked.add(nodeId);

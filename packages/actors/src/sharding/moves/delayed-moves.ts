@@ -19,6 +19,7 @@ interface MovingGroup<Shard> {
   readonly services: ActorServices;
   readonly guard: OwnerGuard;
   readonly isLeaving: boolean;
+  readonly isCordoned?: boolean;
   readonly type: { readonly single?: unknown; readonly hasSuccessor?: () => boolean };
   reviewSlots(shards: readonly Shard[]): void;
 }
@@ -46,7 +47,7 @@ export class DelayedMoves<Shard extends DelayedShard> {
   /** Whether this node can serve its shards, and waiting lets another node get them. */
   get mayDelay(): boolean {
     const { guard, services, type } = this.#group;
-    const canServe = guard.work === "running" || guard.work === "holding";
+    const canServe = (guard.work === "running" || guard.work === "holding") && !this.#group.isCordoned;
     const isInTime = services.node.clock.now() < this.#givesUpAt;
     return guard.isPatient === true && canServe && isInTime && type.hasSuccessor?.() === true;
   }

@@ -11,7 +11,7 @@ const PATIENCE_MS = 500;
 const BACKOFF_MS = 5_000;
 
 export interface MovingShard {
-  readonly host: ActivationHost & { readonly isTenureLate?: boolean };
+  readonly host: ActivationHost & { readonly isTenureLate?: boolean; readonly isCordoned?: boolean };
   readonly machine: OwnershipMachine;
   readonly residents: ReadonlyMap<string, Activation>;
   /** Packs the states for the next owner. @returns false if they have to stay */
@@ -172,8 +172,9 @@ export class ShardMove {
     if (this.#keptFor === undefined) {
       // Wait longer for hooks with each failed attempt. They are often slow in all actors, and then only time helps.
       const patienceMs = inCalls.length > 0 ? PATIENCE_MS : backoffMs(this.#failures, PATIENCE_MS);
-      // Postpone a slow attempt, unless the tenure is late: the other actors could not handle calls here either then.
-      if (host.type.single === undefined && this.#slowForMs() >= patienceMs && !host.isTenureLate) this.postpone();
+      // Postpone a slow attempt, unless the other actors could not handle calls here either.
+      const canServe = !host.isTenureLate && !host.isCordoned;
+      if (host.type.single === undefined && this.#slowForMs() >= patienceMs && canServe) this.postpone();
     } else if (this.#mayTryAgain()) {
       this.#release();
       this.#shard.review();

@@ -2,6 +2,7 @@
 import type { ActorClass, StorageOptions } from "../../kernel/index.js";
 import type { OutputGate } from "../gate/output-gate.js";
 import type { LiveBytes } from "../io/live-bytes.js";
+import type { StorageHost } from "../session/vitals.js";
 import type { AlarmAttempts } from "./alarm-attempts.js";
 import type { Waking } from "./alarm-timers.js";
 import type { InstanceAlarms } from "./instance-alarms.js";
@@ -13,7 +14,9 @@ export interface ShardStorage extends StorageOptions {
   /** The key in the store for the name of an actor, and the inverse. */
   readonly keyOf: (name: string) => string;
   readonly nameOf: (key: string) => string;
-  /** Withdraws this node as a candidate for shards while it cannot use the store, or makes it a candidate again. */
+  /** @internal */
+  readonly host?: () => StorageHost;
+  /** @deprecated Never called. */
   readonly standAside?: (isAside: boolean) => void;
 }
 

@@ -218,7 +218,7 @@ export class OtherTenures {
    */
   async #revoke(expired: readonly (readonly [string, Sighting])[]): Promise<string[]> {
     if (expired.length === 0) return [];
-    this.expiredAt = this.#now();
+    if (expired.some(([key, sighting]) => !this.#hasEnded(key, sighting))) this.expiredAt = this.#now();
     const { records } = this.#context;
     const claimed = await records.claim(expired.map(([key]) => key));
     const removals = expired.flatMap(([key, sighting], at) => {

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from "@rollcall/core";
 import type { Holder } from "./tenure-records.js";
 import type { Term } from "./term.js";
+import type { StorageHost } from "./vitals.js";
 
 /** How long actors wait for a shard, which is less than a call does by default. In milliseconds. */
 const WAIT_MS = 4_000;
@@ -30,7 +31,9 @@ export interface LockOwner {
    * @param isUrgent whether their time to stop is over
    */
   vacate(shard: number, isUrgent: boolean): void;
-  /** Stops hosting the owner on this node while only other hosts reach the store, or resumes hosting it. */
+  /** @internal Decides whether this node serves the owner's keys. */
+  readonly host?: StorageHost | undefined;
+  /** The node has left the keys to other hosts, or takes a share again. */
   standAside(isAside: boolean): void;
   /** @internal Gives up the actors that wait for their records. Jobs lack it, and stay on a starved node. */
   haltLoads?(): void;

@@ -173,7 +173,10 @@ export class StoreSession {
 
   add(owner: LockOwner): void {
     const { probes, services } = this.#context;
-    const onAside = () => owner.standAside(agreement.isAside || this.aside.has(owner));
+    const onAside = () => {
+      owner.host?.setMismatch(agreement.isAside);
+      owner.standAside(agreement.isAside || this.aside.has(owner));
+    };
     const agreement = new StoreAgreement({
       services,
       probes,

@@ -37,6 +37,8 @@ export class Tenure {
   term: Term | undefined;
   /** Whether two attempts in a row have failed, or the present request takes longer than a renewal is trusted. */
   isUnavailable = false;
+  /** @internal When the store has last become unavailable. */
+  lostAt = -Infinity;
   /** When the last renewal succeeded, and since when all have. */
   workedAt = -Infinity;
   worksSince = Infinity;
@@ -262,6 +264,7 @@ export class Tenure {
     this.worksSince = Infinity;
     if (this.isUnavailable || this.#isStopped) return;
     this.isUnavailable = true;
+    this.lostAt = this.#context.node.clock.now();
     this.#context.onUnavailable();
   }
 }

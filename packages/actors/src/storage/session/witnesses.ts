@@ -3,11 +3,11 @@ import { PauseDetector, queueMicrotask } from "@rollcall/core/internal";
 import type { ClusterChange } from "@rollcall/membership";
 import { isLiving } from "@rollcall/membership/internal";
 import type { ActorServices } from "../../kernel/index.js";
-import { CordonTimer } from "./cordon-timer.js";
 import { RENEW_MS, TRUST_MS, vouchedUntil } from "./one-writer.js";
 import type { LockOwner } from "./shard-lock.js";
 import { RIVAL_MS, type StoreSession } from "./store-session.js";
 import { type EndedTerm, nodeIdOf } from "./tenure-records.js";
+import type { Relief, Vitals } from "./vitals.js";
 
 const TOPIC = "$tenure";
 /** The time between two questions to a member, in milliseconds. */
@@ -18,11 +18,10 @@ const FRESH_MS = 2_000;
 const WATCH_EVERY_MS = 4_000;
 /** A member whose process has ended is down within this time of its last response, in milliseconds. */
 const LAST_WORD_MS = 5_000;
-/**
- * How long this node does not resign after a member has, in milliseconds. If this node starves so soon, the blocking
- * batch may have come with the member's keys.
- */
-const FOLLOWS_MS = 20_000;
+/** An idle node notices the loss of its store with the first call of a new member, within this time. In milliseconds. */
+const FIRST_CALL_MS = 60_000;
+/** A member that does not respond is asked at most so many times. */
+const MAX_OPEN = 8;
 
 /** Whether a member reaches the store of a lock owner. A member omits the owners that it does not host. */
 type Reach = "works" | "unavailable" | "unknown";
@@ -30,27 +29,39 @@ type Reach = "works" | "unavailable" | "unknown";
 type Message =
   | {
       readonly kind: "question";
+      readonly number?: number;
       readonly tenants: readonly string[];
       /** Set if the node has just been blocked: for how long, in milliseconds. Its next question may be late, too. */
       readonly blockedMs?: number;
     }
   | {
       readonly kind: "response";
+      /** That of the question. Older releases omit it. */
+      readonly number?: number | undefined;
       readonly reach: readonly (readonly [string, Reach])[];
       readonly mayHaveRival: boolean;
+      readonly isCalm?: boolean;
       /** The lock owners whose keys the member has left to other hosts. */
       readonly aside?: readonly string[];
     }
   | ({ readonly kind: "resigned" } & EndedTerm);
 
+interface Question {
+  readonly number: number;
+  readonly at: number;
+  readonly blockedSumMs: number;
+  readonly tenants: ReadonlySet<string>;
+}
+
 /** A member, as this node has asked it. */
 interface Witness {
-  /** When the question was sent that has no response yet, and the tenants in it. */
-  open: { readonly at: number; readonly blockedSumMs: number; readonly tenants: ReadonlySet<string> } | undefined;
+  /** The questions without a response, oldest first. */
+  readonly open: Question[];
   reach: ReadonlyMap<string, Reach>;
   aside?: readonly string[] | undefined;
   /** Whether a block of this node came between the last question and its response. */
   wasLate?: boolean;
+  isCalm?: boolean;
   /** When the question of the latest response was sent, less all blocks until then. */
   askedAt: number;
   /** By store, when this node sent the last question to which the member has promised to take no shard there. */
@@ -61,9 +72,8 @@ interface Witness {
  * What the members tell a node whose store is unavailable, or whose event loop is blocked.
  *
  * - If none of them reaches the store either, their responses extend the trust of the node: see `one-writer.ts`.
- * - If other hosts reach the store for a while, the node leaves its keys to them.
- * - A starved node does that as soon as a round trip outlasts a block. Each step that waits for a timer or the store
- *   would cost it another block, so it resigns with one message.
+ * - The responses also say whether other hosts could serve the keys. The `HostMachine` of each type then decides
+ *   whether the node rests.
  */
 export class Witnesses {
   readonly #services: ActorServices;
@@ -71,16 +81,16 @@ export class Witnesses {
   readonly #send: (to: string, message: Message) => boolean;
   readonly #timer: DeadlineTimer;
   readonly #witnesses = new Map<string, Witness>();
-  readonly #cordonTimers = new WeakMap<LockOwner, CordonTimer>();
+  /** When each member came up, if this node has seen that. */
+  readonly #joinedAt = new Map<string, number>();
   /** By member and owner, when this node last said that it cannot take a shard. */
   readonly #promisedAt = new Map<string, Map<string, number>>();
   /** When a member last went down that may have taken shards. Only a renewal shows that it has not. */
   #lostAt = -Infinity;
   /** The sum of the blocks that have delayed ticks. A busy process has only one tick after each block. */
   #blockedSumMs = 0;
-  #starvedAt = -Infinity;
-  /** Until then, this node does not resign. A batch in a stored actor would otherwise move on for ever. */
-  #noResignUntil = -Infinity;
+  #inheritedAt = -Infinity;
+  #questions = 0;
 
   constructor(services: ActorServices, sessions: () => Iterable<StoreSession>) {
     this.#services = services;
@@ -115,6 +125,10 @@ export class Witnesses {
     return this.#services.node.guard?.().loop?.state() ?? "free";
   }
 
+  #isCalm(): boolean {
+    return this.#services.node.guard?.().loop?.isCalm?.() !== false;
+  }
+
   /** Whether a node that is no member may be running, and would not ask before it takes a shard. */
   #mayHaveRival(): boolean {
     const isSeen = [...this.#sessions()].some(({ rivalAt }) => this.#now() < rivalAt + RIVAL_MS);
@@ -122,9 +136,12 @@ export class Witnesses {
   }
 
   #changed(change: ClusterChange): void {
-    if (change.kind !== "membership" || isLiving(change.member)) return;
+    if (change.kind !== "membership") return;
     const { id } = change.member.node;
     const now = this.#now();
+    if (change.to === "up") this.#joinedAt.set(id, now);
+    if (isLiving(change.member)) return;
+    this.#joinedAt.delete(id);
     if (change.from !== "down" && this.#mayHaveTaken(id)) this.#lostAt = now;
     this.#witnesses.delete(id);
     for (const [nodeId, times] of this.#promisedAt) {
@@ -146,53 +163,64 @@ export class Witnesses {
     const { members, self } = this.#services.node;
     this.#blockedSumMs += blockedMs;
     const loop = this.#loop();
-    if (loop === "starved") this.#starvedAt = now;
-    if (loop === "starved" && now < this.#noResignUntil) this.#noResignUntil = now + FOLLOWS_MS;
     const troubled = [...this.#sessions()].filter(({ aside, tenants, tenure }) => {
       return aside.size > 0 || ((tenure.isUnavailable || loop !== "free") && tenants.size > 0);
     });
     if (troubled.length === 0) return;
     const tenants = new Set(troubled.flatMap((session) => [...session.tenants].map(({ name }) => name)));
     for (const { node } of [...members()].filter(isLiving)) {
-      const witness = node.id === self.id ? undefined : this.#witnessOf(node.id);
-      // One question at a time, so that a response belongs to a known one.
-      if (witness === undefined || witness.open !== undefined) continue;
-      this.#ask(node.id, tenants, blockedMs);
+      if (node.id !== self.id && this.#isDue(this.#witnessOf(node.id))) this.#ask(node.id, tenants, blockedMs);
     }
     for (const session of troubled) {
       this.#extendTrust(session);
-      for (const owner of session.tenants) if (!session.isRefused(owner)) this.#review(session, owner, now, blockedMs);
+      this.#examine(session, ASK_EVERY_MS, blockedMs);
     }
-    this.#resignIfStarved();
     this.#timer.ringAt(now + ASK_EVERY_MS);
   }
 
+  /** Repeats a question without a response, because a node ignores the questions of a member that it does not know yet. */
+  #isDue({ open }: Witness): boolean {
+    const last = open.at(-1);
+    return last === undefined || (open.length < MAX_OPEN && !this.#isFresh(last.at - last.blockedSumMs));
+  }
+
+  /** @param at a time, less all blocks until then */
+  #isFresh(at: number): boolean {
+    return at > this.#now() - this.#blockedSumMs - FRESH_MS;
+  }
+
   #ask(nodeId: string, tenants: ReadonlySet<string>, blockedMs: number): void {
-    const open = { at: this.#now(), blockedSumMs: this.#blockedSumMs, tenants };
+    const number = ++this.#questions;
+    const open = { number, at: this.#now(), blockedSumMs: this.#blockedSumMs, tenants };
     const blocked = blockedMs > 0 && { blockedMs: Math.ceil(blockedMs) };
-    if (this.#send(nodeId, { kind: "question", tenants: [...tenants], ...blocked }))
-      this.#witnessOf(nodeId).open = open;
+    if (this.#send(nodeId, { kind: "question", number, tenants: [...tenants], ...blocked }))
+      this.#witnessOf(nodeId).open.push(open);
   }
 
   #witnessOf(nodeId: string): Witness {
     const known = this.#witnesses.get(nodeId);
-    const witness = known ?? { open: undefined, reach: new Map(), askedAt: -Infinity, vouchedAt: new Map() };
+    const witness = known ?? { open: [], reach: new Map(), askedAt: -Infinity, vouchedAt: new Map() };
     this.#witnesses.set(nodeId, witness);
     return witness;
   }
 
   #receive(from: string, message: Message): void {
-    if (message.kind === "question") this.#respond(from, new Set(message.tenants), message.blockedMs);
+    if (message.kind === "question") this.#respond(from, new Set(message.tenants), message.number, message.blockedMs);
     if (message.kind === "resigned" && nodeIdOf(message.tenure) === from) {
       for (const session of this.#sessions()) session.noteEnded(message);
-      if (this.#loop() === "free") this.#noResignUntil = this.#now() + FOLLOWS_MS;
+      if (this.#loop() === "free") this.#inheritedAt = this.#now();
     }
     const witness = this.#witnesses.get(from);
-    if (message.kind !== "response" || witness?.open === undefined) return;
-    const { at, blockedSumMs, tenants } = witness.open;
+    if (message.kind !== "response" || witness === undefined) return;
+    // A response without a number counts for the oldest question, which can only shorten the trust.
+    const position =
+      message.number === undefined ? 0 : witness.open.findIndex(({ number }) => number === message.number);
+    const question = witness.open.splice(0, position + 1).at(-1);
+    if (question === undefined) return;
+    const { at, blockedSumMs, tenants } = question;
     const reach = new Map(message.reach);
-    witness.open = undefined;
     witness.reach = reach;
+    witness.isCalm = message.isCalm !== false;
     witness.aside = message.aside;
     witness.wasLate = blockedSumMs < this.#blockedSumMs;
     witness.askedAt = at - blockedSumMs;
@@ -204,13 +232,14 @@ export class Witnesses {
       // enough for a trusted term.
       if (session.tenure.term?.isTrusted() === false) this.#extendTrust(session);
     }
-    this.#resignIfStarved();
+    // The next tick would cost a starved node another block.
+    if (this.#loop() === "starved") for (const session of this.#sessions()) this.#examine(session, 0, 0);
     // Ask again at once. The tick after the block has found this question open, and the next tick may follow another
     // block.
     if (witness.wasLate && this.#loop() !== "free") this.#ask(from, tenants, this.#blockedSumMs - blockedSumMs);
   }
 
-  #respond(to: string, asked: ReadonlySet<string>, blockedMs = 0): void {
+  #respond(to: string, asked: ReadonlySet<string>, number: number | undefined, blockedMs = 0): void {
     const { self, standing } = this.#services.node;
     if (standing(to) !== "member" || standing(self.id) !== "member") return;
     const reach: [string, Reach][] = [];
@@ -233,7 +262,14 @@ export class Witnesses {
     for (const name of asked) if (cannotTake(said, name)) promised.set(name, this.#now());
     this.#promisedAt.set(to, promised);
     const aside = [...this.#sessions()].flatMap((session) => Array.from(session.aside, ({ name }) => name));
-    this.#send(to, { kind: "response", reach, mayHaveRival: this.#mayHaveRival(), ...(aside.length > 0 && { aside }) });
+    this.#send(to, {
+      kind: "response",
+      number,
+      reach,
+      mayHaveRival: this.#mayHaveRival(),
+      isCalm: this.#isCalm(),
+      ...(aside.length > 0 && { aside }),
+    });
   }
 
   #extendTrust(session: StoreSession): void {
@@ -252,59 +288,73 @@ export class Witnesses {
     term.trustUntil(vouchedUntil(vouchedAt));
   }
 
-  /** The members that have lately said that they could serve the keys. */
-  #takersOf({ name }: LockOwner): Witness[] {
-    const freshSince = this.#now() - this.#blockedSumMs - FRESH_MS;
-    return [...this.#witnesses.values()].filter(
-      ({ askedAt, reach }) => reach.get(name) === "works" && askedAt > freshSince,
-    );
-  }
-
-  #resignIfStarved(): void {
-    if (this.#loop() !== "starved" || this.#now() < this.#noResignUntil) return;
-    for (const session of this.#sessions()) {
-      const { aside, requests, tenants, tenure } = session;
-      const owners = [...tenants].filter((owner) => {
-        if (owner.haltLoads === undefined || aside.has(owner) || session.isRefused(owner)) return false;
-        const takers = this.#takersOf(owner);
-        return takers.length > 0 && (tenure.isSlow || takers.every(({ wasLate }) => wasLate));
-      });
-      if (owners.length === 0) continue;
-      const details = { store: requests.name, types: owners.map(({ name }) => name) };
-      const what = "the event loop of this node is blocked nearly all the time, so other nodes get its stored keys";
-      this.#services.node.logger.warn(details, what);
-      for (const owner of owners) this.#cordonTimers.get(owner)?.add(0, this.#now());
-      const ended = session.resign(owners);
-      if (ended) for (const nodeId of this.#witnesses.keys()) this.#send(nodeId, { kind: "resigned", ...ended });
-    }
-  }
-
-  #review(session: StoreSession, owner: LockOwner, now: number, blockedMs: number): void {
-    const { aside, requests, tenure } = session;
+  /** Reports to the host of each lock owner, and carries out its decision. */
+  #examine(session: StoreSession, sinceMs: number, blockedMs: number): void {
     const { logger } = this.#services.node;
-    const { name } = owner;
-    const details = { store: requests.name, type: name };
-    const witnesses = [...this.#witnesses.values()];
-    const timer = this.#cordonTimers.get(owner) ?? new CordonTimer();
-    this.#cordonTimers.set(owner, timer);
-    if (aside.has(owner)) {
-      const hosts = witnesses.filter((each) => each.reach.has(name) && !each.aside?.includes(name));
-      // Ignore starvation if no other host reaches the store: a starved host is better than one without the store.
-      const starvedAt = hosts.every(({ reach }) => cannotTake(reach, name)) ? -Infinity : this.#starvedAt;
-      if (hosts.length > 0 && now < Math.max(tenure.worksSince, starvedAt) + timer.backAfterMs) return;
-      timer.returned(now);
-      logger.info(details, "this node takes its share of the keys again");
-      session.cordon(owner, false);
-    } else if (tenure.isUnavailable) {
-      const isAlone = this.#takersOf(owner).length > 0;
+    const starved: LockOwner[] = [];
+    for (const owner of [...session.tenants].filter((each) => !session.isRefused(each))) {
+      const illness = owner.host?.examine(this.#vitalsOf(session, owner, sinceMs, blockedMs));
+      if (session.aside.has(owner) === (illness !== undefined)) continue;
+      const details = { store: session.requests.name, type: owner.name };
+      if (illness === "starved") starved.push(owner);
+      else if (illness === "store") {
+        const advice = "Check its network and its credentials, and look for a blocked event loop";
+        logger.warn(
+          details,
+          `this node cannot use the store and other nodes can, so it gives them its keys. ${advice}`,
+        );
+        session.cordon(owner, true);
+      } else {
+        logger.info(details, "this node takes its share of the keys again");
+        session.cordon(owner, false);
+      }
+    }
+    if (starved.length > 0) this.#resign(session, starved);
+  }
+
+  /** Frees all locks with one message. Each step that waits for a timer or the store would cost another block. */
+  #resign(session: StoreSession, owners: readonly LockOwner[]): void {
+    const details = { store: session.requests.name, types: owners.map(({ name }) => name) };
+    const what = "the event loop of this node is blocked nearly all the time, so other nodes get its stored keys";
+    this.#services.node.logger.warn(details, what);
+    const ended = session.resign(owners);
+    if (ended) for (const nodeId of this.#witnesses.keys()) this.#send(nodeId, { kind: "resigned", ...ended });
+  }
+
+  #vitalsOf(session: StoreSession, owner: LockOwner, sinceMs: number, blockedMs: number): Vitals {
+    const { isSlow, isUnavailable, worksSince } = session.tenure;
+    const { relief, takers } = this.#reliefOf(session, owner);
+    return {
+      isCalm: this.#isCalm(),
+      isStarved: this.#loop() === "starved",
+      isTooSlow: owner.haltLoads !== undefined && (isSlow || takers.every(({ wasLate }) => wasLate)),
       // A node can be too busy to finish any request within its timeout. Its blocks are its own fault, and so they
       // count before any member has responded.
-      const ownMs = blockedMs + (isAlone ? ASK_EVERY_MS : 0);
-      if (ownMs === 0 || !timer.add(ownMs, now) || !isAlone) return;
-      const advice = "Check its network and its credentials, and look for a blocked event loop";
-      logger.warn(details, `this node cannot use the store and other nodes can, so it gives them its keys. ${advice}`);
-      session.cordon(owner, true);
+      lackedMs: isUnavailable ? blockedMs + (takers.length > 0 ? sinceMs : 0) : 0,
+      worksSince,
+      inheritedAt: this.#inheritedAt,
+      relief,
+    };
+  }
+
+  /** @returns as `takers` the members that have lately said that they could serve the keys */
+  #reliefOf({ tenure }: StoreSession, { host, name }: LockOwner): { relief: Relief; takers: Witness[] } {
+    const [peers, replacements]: [Witness[], Witness[]] = [[], []];
+    const lostAt = Math.max(tenure.workedAt, tenure.lostAt - FIRST_CALL_MS);
+    const lacksStore = tenure.isUnavailable && this.#loop() === "free";
+    for (const [nodeId, witness] of this.#witnesses) {
+      if (!witness.reach.has(name) || witness.aside?.includes(name)) continue;
+      if (host?.outranks(nodeId) !== true) peers.push(witness);
+      // The checks of such a node may fail only because they call an actor here.
+      else if (lacksStore && (this.#joinedAt.get(nodeId) ?? -Infinity) > lostAt) replacements.push(witness);
     }
+    const canTake = ({ askedAt, reach }: Witness) => reach.get(name) === "works" && this.#isFresh(askedAt);
+    const hosts = [...peers, ...replacements];
+    const takers = hosts.filter(canTake);
+    if (peers.some((peer) => canTake(peer) && peer.isCalm)) return { relief: "free", takers };
+    if (takers.length > 0) return { relief: peers.some(canTake) ? "strained" : "replacement", takers };
+    if (hosts.length === 0) return { relief: "none", takers };
+    return { relief: hosts.every(({ reach }) => cannotTake(reach, name)) ? "cut off" : "unknown", takers };
   }
 }
 

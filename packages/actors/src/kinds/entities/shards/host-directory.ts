@@ -3,7 +3,7 @@ import { disown } from "@rollcall/core/internal";
 import type { UniqueNode } from "@rollcall/membership";
 import { lacks } from "@rollcall/membership/internal";
 import type { ActorServices } from "../../../kernel/index.js";
-import { hostsKey } from "../../../sharding/index.js";
+import { hostsKey, restingHosts, restingKey } from "../../../sharding/index.js";
 import { HASH_VERSION, SHARDS } from "./entity-name.js";
 import { HostTag, readSeatTag } from "./host-tag.js";
 import { areSame, type OwnerTables } from "./owner-table.js";
@@ -28,6 +28,8 @@ export class HostDirectory {
   plan: { has(shard: number): boolean; nodeOf(shard: number): UniqueNode | undefined } | undefined;
   /** Sorted by address. */
   nodes: readonly PlacedNode[] = [];
+  /** Ids of the hosts that rest. They are not among {@link nodes}, but keep their seats. */
+  resting: ReadonlySet<string> = new Set();
   readonly #services: ActorServices;
   readonly #tables: OwnerTables;
   readonly #type: string;
@@ -76,6 +78,7 @@ export class HostDirectory {
     });
     services.onAdvertised(hostsKey(type), review);
     services.onAdvertised(this.#keptKey, review);
+    services.onAdvertised(restingKey(hostsKey(type)), review);
     services.onChange(review);
     this.#review();
   }
@@ -132,7 +135,7 @@ export class HostDirectory {
    *
    * @returns a function that withdraws this node as a host
    */
-  host({ capacity, spareMs, zone = "" }: HostingOptions): () => void {
+  host({ capacity, spareMs, zone = "" }: HostingOptions, onOffered: () => void): () => void {
     let isOver = false;
     const tag = new HostTag(this.#services, hostsKey(this.#type), `${this.#rules}:${capacity}:${zone}`, spareMs);
     void this.#services.caughtUp().then(() => {
@@ -141,6 +144,7 @@ export class HostDirectory {
       this.refresh();
       this.#tag = tag;
       tag.follow(this.#seating.preview(this.#hosts, { member, capacity, zone: zone || undefined, seatTag: "spare" }));
+      onOffered();
     });
     return () => {
       if (!isOver) tag.withdraw();
@@ -191,7 +195,9 @@ export class HostDirectory {
 
   #reviewKeepers(): void {
     const { member, self, standing } = this.#services.node;
-    const texts = [...this.#services.advertised(this.#keptKey)].filter(([nodeId]) => standing(nodeId) !== "gone");
+    const texts = [...this.#services.advertised(this.#keptKey)].filter(
+      ([nodeId]) => standing(nodeId) !== "gone" && !this.resting.has(nodeId),
+    );
     if (String(texts) === this.#keptTexts) return;
     this.#keptTexts = String(texts);
     this.#keepers = new Map();
@@ -209,6 +215,7 @@ export class HostDirectory {
   }
 
   #review(): void {
+    this.resting = new Set(restingHosts(this.#services, hostsKey(this.#type)).keys());
     this.#reviewKeepers();
     const { members } = this.#services.node;
     const texts = this.#services.advertised(hostsKey(this.#type));
@@ -236,7 +243,7 @@ export class HostDirectory {
     this.problem = problem;
     const fitting = isOurs ? hosts.filter(({ rules }) => rules === this.#rules) : [];
     this.#hosts = fitting.sort((a, b) => (a.member.node.address < b.member.node.address ? -1 : 1));
-    const { nodes, expiresAt } = this.#seating.review(this.#hosts, this.#services.node.clock.now());
+    const { nodes, expiresAt } = this.#seating.review(this.#hosts, this.#services.node.clock.now(), this.resting);
     this.#timer.ringAt(expiresAt);
     // Advertise the seat in a microtask, because a review can run inside a listener of the gossiped tags.
     if (this.#tag !== undefined) void RESOLVED.then(() => this.#advertiseSeat());

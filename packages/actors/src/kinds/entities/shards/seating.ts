@@ -56,24 +56,34 @@ export class Seating {
     this.#selfId = selfId;
   }
 
-  /** Must be called with all hosts that are up, after each change. */
-  review(hosts: readonly Host[], now: number): SeatPlan {
+  /**
+   * Must be called with all hosts that are up, after each change.
+   *
+   * @param resting ids of further hosts, whose seats do not become vacant
+   */
+  review(hosts: readonly Host[], now: number, resting: ReadonlySet<string> = new Set()): SeatPlan {
     const ids = new Set(hosts.map(({ member }) => member.node.id));
     for (const [seat, { expiresAt }] of this.#vacancies) if (expiresAt <= now) this.#vacancies.delete(seat);
     for (const [leaver, seat] of this.#seated) {
-      if (ids.has(leaver.member.node.id)) continue;
+      if (ids.has(leaver.member.node.id) || resting.has(leaver.member.node.id)) continue;
       const witnesses = new Set([this.#selfId, ...this.#hostIds]);
       this.#vacancies.set(seat, { leaver, witnesses, expiresAt: now + VACANCY_MS });
     }
     const { seated, ...plan } = this.#assign(hosts);
-    this.#seated = seated;
+    const kept = [...this.#seated].filter(([{ member }]) => resting.has(member.node.id));
+    this.#seated = new Map([...seated, ...kept]);
     this.#hostIds = [...ids];
     return plan;
   }
 
   /** Where a node would sit if it joined these hosts. */
   preview(hosts: readonly Host[], joiner: Host): PlacedNode {
-    return this.#assign([joiner, ...hosts]).nodes[0] as PlacedNode;
+    const kept = [...this.#seated].find(([{ member }]) => member.node.id === joiner.member.node.id)?.[1];
+    // After a rest, a host takes no keys back from a later version, which may have migrated their records.
+    const isLater = (host: Host) =>
+      host.seatTag !== "spare" && differInVersion(host, joiner) && byAge(joiner, host) < 0;
+    const seatTag = kept === undefined || hosts.some(isLater) ? joiner.seatTag : kept;
+    return this.#assign([{ ...joiner, seatTag }, ...hosts]).nodes[0] as PlacedNode;
   }
 
   #assign(hosts: readonly Host[]): SeatPlan & { readonly seated: ReadonlyMap<Host, number> } {

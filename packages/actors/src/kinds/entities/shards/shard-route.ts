@@ -26,8 +26,8 @@ export interface RoutedType {
 }
 
 /**
- * Sends the calls of this node to the owner of one shard. They go to the same node until it refuses one, or is gone:
- * a new owner only starts when the former one has stopped.
+ * Sends the calls of this node to the owner of one shard. They go to the same node until it refuses one, rests or is
+ * gone: a new owner only starts when the former one has stopped.
  */
 export class ShardRoute implements MovingPlace {
   readonly calls: MovingCalls;
@@ -57,7 +57,8 @@ export class ShardRoute implements MovingPlace {
 
   /** Must be called when other nodes may own the shards. */
   review(): void {
-    if (this.#place !== undefined && this.#services.node.standing(this.#place.node.id) !== "member") {
+    const id = this.#place?.node.id;
+    if (id !== undefined && (this.#services.node.standing(id) !== "member" || this.#nodes.resting.has(id))) {
       this.#place = undefined;
     }
     this.calls.flush();
@@ -71,7 +72,9 @@ export class ShardRoute implements MovingPlace {
 
   current(): Place | undefined {
     if (this.#place === undefined) {
-      const node = this.#host.isHere(this.#shard) ? this.#services.node.self : this.#nodes.ownerOf(this.#shard);
+      const { self } = this.#services.node;
+      const isHere = this.#host.isHere(this.#shard) && !this.#nodes.resting.has(self.id);
+      const node = isHere ? self : this.#nodes.ownerOf(this.#shard);
       if (node !== undefined && this.#isAbsent(node)) this.#flushLater();
       else if (node !== undefined) this.#place = { node };
     }

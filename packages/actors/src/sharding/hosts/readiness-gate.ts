@@ -1,11 +1,7 @@
 import { detached } from "@rollcall/core";
 import { queueMicrotask } from "@rollcall/core/internal";
 import type { ActorServices } from "../../kernel/index.js";
-
-/** A node advertises this key while it is unproven. See {@link ReadinessGate}. */
-export const UNPROVEN_KEY = "$probation";
-/** A node advertises this key from the beginning of its shutdown. Pools then treat the node as leaving. */
-export const DRAINING_KEY = "$draining";
+import { DRAINING_KEY, restingKey, UNPROVEN_KEY } from "./host-tags.js";
 
 /** Takes the results of one set of checks. */
 export interface ReadinessChecks {
@@ -21,14 +17,10 @@ declare module "../../kernel/index.js" {
   }
 }
 
-/**
- * Keeps shards away from a node that is not ready. A node is *unproven* until the readiness checks of its program have
- * passed once. Meanwhile it leaves each type to the proven hosts. If there is no such host, the node runs the type
- * itself: a check may call an entity, and the first nodes of a cluster would otherwise wait for each other.
- *
- * The node decides that alone, by not offering itself as a host. So nodes of older releases follow the decision.
- */
+/** Tells the hosts of a node whether the readiness checks of its program have passed once. Until then it is *unproven*. */
 export class ReadinessGate {
+  /** Whether this node knows what the members advertise. */
+  knowsHosts = false;
   readonly #services: ActorServices;
   /** The sets of checks that have not passed, with the names of the checks that failed last. */
   readonly #open = new Map<ReadinessChecks, readonly string[]>();
@@ -36,7 +28,6 @@ export class ReadinessGate {
   readonly #listeners = new Map<() => void, string>();
   readonly #watchedKeys = new Set<string>();
   #endings: readonly (() => void)[] = [];
-  #knowsHosts = false;
   #isReviewDue = false;
 
   /** For other packages, which do not see `services.shared`. */
@@ -50,6 +41,11 @@ export class ReadinessGate {
 
   get isUnproven(): boolean {
     return this.#open.size > 0;
+  }
+
+  get result(): "pending" | "failed" | "passed" {
+    if (!this.isUnproven) return "passed";
+    return this.failedChecks.length > 0 ? "failed" : "pending";
   }
 
   /** Empty until the checks have a first result. */
@@ -77,15 +73,6 @@ export class ReadinessGate {
     return checks;
   }
 
-  /** Ids of the hosts that are up and proven. Undefined until this node knows what the members advertise. */
-  provenHosts(hostsKey: string): string[] | undefined {
-    if (!this.#knowsHosts) return undefined;
-    const unproven = this.#services.advertised(UNPROVEN_KEY);
-    // An unreachable host counts: no other node could take its shards before it is down.
-    const isProven = (id: string) => !unproven.has(id) && this.#services.node.member(id)?.status === "up";
-    return [...this.#services.advertised(hostsKey).keys()].filter(isProven);
-  }
-
   /**
    * Calls `listener` when this node may have become proven or unproven. While the node is unproven, also calls it when
    * the hosts of the type may have changed.
@@ -106,17 +93,19 @@ export class ReadinessGate {
       services.advertise(DRAINING_KEY, "yes"),
       services.onChange(this.#reviewSoon),
     ];
-    for (const key of [UNPROVEN_KEY, ...this.#listeners.values()]) this.#watch(key);
+    for (const hostsKey of this.#listeners.values()) this.#watch(hostsKey);
     services.explainWith("probation", () => (this.isUnproven ? { failedChecks: this.failedChecks } : undefined));
     void services.caughtUp().then(() => {
-      this.#knowsHosts = true;
+      this.knowsHosts = true;
       this.#review();
     });
   }
 
-  #watch(key: string): void {
-    if (!this.#watchedKeys.has(key)) this.#services.onAdvertised(key, this.#reviewSoon);
-    this.#watchedKeys.add(key);
+  #watch(hostsKey: string): void {
+    for (const key of [UNPROVEN_KEY, hostsKey, restingKey(hostsKey)]) {
+      if (!this.#watchedKeys.has(key)) this.#services.onAdvertised(key, this.#reviewSoon);
+      this.#watchedKeys.add(key);
+    }
   }
 
   /** Calls the listeners in a microtask. They change gossiped tags, which is not allowed while a change is reported. */

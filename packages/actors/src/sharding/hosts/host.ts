@@ -1,0 +1,138 @@
+import { DeadlineTimer } from "@rollcall/core";
+import type { ActorServices } from "../../kernel/index.js";
+import type { Illness, StorageHost, Vitals } from "../../storage/index.js";
+import { HostMachine, type ProgramFault, type RestReason } from "./host-machine.js";
+import { provenHosts, restingKey, UNPROVEN_KEY } from "./host-tags.js";
+
+/** How often a host that is well again asks {@link HostOptions.mayReturn}, in milliseconds. */
+const RETURN_EVERY_MS = 1_000;
+
+export interface HostOptions {
+  /** The key under which the hosts of the type are advertised. */
+  readonly hostsKey: string;
+  /** Advertises the offer, and then calls `onOffered`. Returns a function that withdraws the offer. */
+  readonly offer: (onOffered: () => void) => () => void;
+  /** Whether the type could run on one of these hosts. Default: on any host. */
+  readonly accepts?: (nodeIds: readonly string[]) => boolean;
+  /** Whether the type can move back to this node without interrupting another node. Default: true. */
+  readonly mayReturn?: (() => boolean) | undefined;
+}
+
+/** This node as a host of one type. It passes events to a {@link HostMachine}, and publishes the resulting state. */
+export class Host implements StorageHost {
+  readonly #services: ActorServices;
+  readonly #options: HostOptions;
+  readonly #machine = new HostMachine();
+  readonly #unwatch: () => void;
+  readonly #timer: DeadlineTimer;
+  #endOffer: (() => void) | undefined;
+  #reason: RestReason | undefined;
+  #endRest: (() => void) | undefined;
+  #wasCordoned = false;
+  #hasTimer = false;
+  #reviews = 0;
+
+  constructor(services: ActorServices, options: HostOptions) {
+    this.#services = services;
+    this.#options = options;
+    this.#timer = new DeadlineTimer(services.node.clock, () => this.#review());
+    this.#unwatch = services.shared.readinessGate.onChange(options.hostsKey, () => this.#review());
+    this.#review();
+  }
+
+  get isCordoned(): boolean {
+    return this.#machine.isCordoned;
+  }
+
+  get isLeaving(): boolean {
+    return this.#machine.isLeaving;
+  }
+
+  get fault(): ProgramFault | undefined {
+    return this.#machine.fault;
+  }
+
+  /** See {@link HostMachine.patienceMs}. */
+  canWait(ms: number): void {
+    this.#machine.patienceMs = ms;
+  }
+
+  examine(vitals: Vitals): Illness | undefined {
+    const illness = this.#machine.examine(vitals, this.#services.node.clock.now());
+    this.#review();
+    return illness;
+  }
+
+  setMismatch(hasMismatch: boolean): void {
+    this.#machine.hasMismatch = hasMismatch;
+    this.#review();
+  }
+
+  setFault(fault: ProgramFault | undefined): void {
+    if (fault === this.#machine.fault) return;
+    this.#machine.fault = fault;
+    this.#review();
+  }
+
+  outranks(nodeId: string): boolean {
+    return this.#machine.checks === "passed" && this.#services.advertised(UNPROVEN_KEY).has(nodeId);
+  }
+
+  leave(): void {
+    this.#machine.isLeaving = true;
+    this.#unwatch();
+    this.#timer.stop();
+    this.#review();
+  }
+
+  /** The listeners of a tag can cause another review, which follows when this one has ended. */
+  #review(): void {
+    if (this.#reviews++ > 0) return;
+    try {
+      for (let done = 0; done < this.#reviews; done++) this.#publish();
+    } finally {
+      this.#reviews = 0;
+    }
+  }
+
+  /** The tags of the rest and of the offer overlap, so that no member takes this host for gone in between. */
+  #publish(): void {
+    const now = this.#services.node.clock.now();
+    this.#machine.checks = this.#services.shared.readinessGate.result;
+    const offersFrom = this.#offersFrom(now);
+    if (offersFrom <= now) {
+      this.#endOffer ??= this.#options.offer(() => this.#advertiseRest(undefined));
+      return;
+    }
+    if (offersFrom < Infinity && !this.#hasTimer) this.#services.onStop(() => this.#timer.stop());
+    this.#hasTimer ||= offersFrom < Infinity;
+    this.#timer.ringAt(offersFrom);
+    const { state } = this.#machine;
+    if (state.kind !== "ready") this.#advertiseRest(state.kind === "resting" ? state.reason : undefined);
+    this.#endOffer?.();
+    this.#endOffer = undefined;
+  }
+
+  #offersFrom(now: number): number {
+    const { member, self } = this.#services.node;
+    const mayOwn = this.#endOffer !== undefined && member(self.id)?.status === "up";
+    const from = this.#machine.offersFrom(this.#hasProvenHost(), mayOwn, now);
+    this.#wasCordoned = this.isCordoned || (this.#wasCordoned && this.#options.mayReturn?.() === false);
+    return this.#wasCordoned ? Math.max(from, now + RETURN_EVERY_MS) : from;
+  }
+
+  #hasProvenHost(): boolean | undefined {
+    if (this.#machine.checks === "passed") return true;
+    if (!this.#services.shared.readinessGate.knowsHosts) return undefined;
+    const hosts = provenHosts(this.#services, this.#options.hostsKey);
+    return hosts.length > 0 && this.#options.accepts?.(hosts) !== false;
+  }
+
+  #advertiseRest(reason: RestReason | undefined): void {
+    if (reason === this.#reason) return;
+    const endLast = this.#endRest;
+    this.#reason = reason;
+    this.#endRest = reason && this.#services.advertise(restingKey(this.#options.hostsKey), reason);
+    endLast?.();
+  }
+}

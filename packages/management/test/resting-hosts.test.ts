@@ -1,0 +1,138 @@
+import type { ClusterSystem } from "@rollcall/cluster";
+import { DistributedActor } from "@rollcall/cluster/actors";
+import { entities } from "@rollcall/entities";
+import { managementHandler } from "@rollcall/management";
+import { SimulatedCluster } from "@rollcall/testkit";
+import { describe, expect, it } from "vitest";
+import { ask } from "./support/ask.js";
+
+const KEYS = Array.from({ length: 30 }, (_, at) => `user-${at}`);
+
+class Service extends SimulatedCluster {
+  constructor() {
+    super({ backend: true });
+  }
+
+  async add(version: string, check: (call: () => Promise<void>) => unknown = () => true) {
+    const system = await this.start({ configure: (settings) => void Object.assign(settings.node, { version }) });
+    const handled: string[] = [];
+    class Cart extends DistributedActor.with("add") {
+      add(key: string): void {
+        handled.push(key);
+        this.context.storage.set("items", handled.length);
+      }
+    }
+    const carts = entities(system).host("cart", { actor: Cart, store: true });
+    const handler = managementHandler(system, { ready: { check: () => check(() => carts.get("a").add("a")) } });
+    await this.clock.advance(5_000);
+    return {
+      system,
+      handled,
+      owners: () => KEYS.map((key) => carts.ownerOf(key)),
+      callAll: () => Promise.allSettled(KEYS.map((key) => carts.get(key).add(key))),
+      readiness: async () => (await ask(handler, "/ready")).status,
+    };
+  }
+
+  /** Lets a node be ill for 15 s. */
+  async sicken(system: ClusterSystem, illness: string, call: () => unknown): Promise<void> {
+    if (illness === "lacks the store") this.store.cutOff([system.cluster.self.host]);
+    for (let step = 0; step < 10; step++) {
+      call();
+      if (illness === "is starved") this.pause(system, 1_500);
+      await this.clock.advance(1_501);
+    }
+    this.store.recover();
+  }
+}
+
+describe.each(["is starved", "lacks the store"])("a host that %s", (illness) => {
+  it("gives no key to a release that was never ready", async () => {
+    await using world = new Service();
+    const [old, broken] = [await world.add("1"), await world.add("2", () => false)];
+    await world.clock.settle(old.callAll());
+    await world.sicken(old.system, illness, old.callAll);
+    await world.clock.settle(old.callAll());
+    expect(broken.handled).toEqual([]);
+  });
+
+  it("gets the keys before such a release when the last ready host leaves", async () => {
+    await using world = new Service();
+    const [sick, well, broken] = [await world.add("1"), await world.add("1"), await world.add("2", () => false)];
+    await world.clock.settle(well.callAll());
+    await world.sicken(sick.system, illness, well.callAll);
+    void well.system.shutdown();
+    await world.sicken(sick.system, illness, broken.callAll);
+    expect([broken.handled, new Set(broken.owners())]).toEqual([[], new Set([String(sick.system.cluster.self)])]);
+  });
+
+  it("keeps its seat from a spare, and gets its keys back", async () => {
+    await using world = new Service();
+    const [sick, well, spare] = [await world.add("1"), await world.add("1"), await world.add("2")];
+    const before = well.owners();
+    await world.sicken(sick.system, illness, well.callAll);
+    expect(new Set(well.owners()).size).toBe(1);
+    await world.clock.advance(15_000);
+    expect([well.owners(), spare.handled]).toEqual([before, []]);
+  });
+
+  it("hands its seat to the spare if it ends while it rests", async () => {
+    await using world = new Service();
+    const [sick, well, spare] = [await world.add("1"), await world.add("1"), await world.add("2")];
+    const keysOf = ({ system }: typeof sick) => well.owners().map((owner) => owner === String(system.cluster.self));
+    const before = keysOf(sick);
+    await world.sicken(sick.system, illness, well.callAll);
+    world.kill(sick.system);
+    await world.clock.advance(15_000);
+    expect(keysOf(spare)).toEqual(before);
+  });
+
+  it("takes no keys back from a later version, which may have migrated them", async () => {
+    await using world = new Service();
+    const [sick, spare] = [await world.add("1"), await world.add("2")];
+    await world.sicken(sick.system, illness, spare.callAll);
+    await world.clock.advance(15_000);
+    expect(new Set(spare.owners())).toEqual(new Set([String(spare.system.cluster.self)]));
+  });
+});
+
+it("a new process whose check calls an entity replaces hosts that have lost the store for good", async () => {
+  await using world = new Service();
+  const old = [await world.add("1"), await world.add("1")] as const;
+  await world.clock.settle(old[0].callAll());
+  world.store.cutOff(old.map(({ system }) => system.cluster.self.host));
+  const next = await world.add("2", (call) => call());
+  await world.clock.advance(30_000);
+  expect(await world.clock.settle(next.readiness())).toBe(200);
+});
+
+it("a starved node gets neither keys nor requests until its blocks have become rare", async () => {
+  await using world = new Service();
+  const [sick, well] = [await world.add("1"), await world.add("1")];
+  await world.sicken(sick.system, "is starved", well.callAll);
+  sick.handled.length = 0;
+  const block = async (times: number, gapMs: number) => {
+    for (let round = 0; round < times; round++) {
+      void well.callAll();
+      world.pause(sick.system, 1_000);
+      await world.clock.advance(1_000 + gapMs);
+    }
+    return [await sick.readiness(), sick.handled.length > 0];
+  };
+  expect([await block(10, 1_000), await block(3, 10_000)]).toEqual([
+    [503, false],
+    [200, true],
+  ]);
+});
+
+it("calls do not wait for a resting node, also if it was the last owner that their node has called", async () => {
+  await using world = new Service();
+  const [sick, well] = [await world.add("1"), await world.add("1")];
+  await world.clock.settle(well.callAll());
+  await world.sicken(sick.system, "is starved", () => {});
+  well.handled.length = 0;
+  world.pause(sick.system, 1_500);
+  void well.callAll();
+  await world.clock.advance(1_000);
+  expect(well.handled).toHaveLength(KEYS.length);
+});
