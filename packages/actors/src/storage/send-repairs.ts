@@ -41,7 +41,8 @@ export async function repairSend(
     sections.wakeBy(request.now);
     const changed = sections.takeAlarms();
     alarms = [...record.alarms.filter(({ name }) => name !== BACKGROUND_ALARM), ...sections.storedAlarms];
-    const isLast = sections.isEmpty && alarms.length + Object.keys(state.values).length === 0;
+    const isLast =
+      sections.isEmpty && state.run === undefined && alarms.length + Object.keys(state.values).length === 0;
     return { state: isLast ? null : format(state, sections), alarms: changed, isLast };
   });
   if (repaired === undefined) return false;
@@ -115,12 +116,13 @@ function read(actor: string, record: StoredRecord) {
   }
 }
 
-function format({ attempts, migrations, values }: StoredState, sections: Sections): string {
+function format({ attempts, migrations, run, values }: StoredState, sections: Sections): string {
   const ofAlarms = attempts === undefined ? "" : `,"attempts":${JSON.stringify(attempts)}`;
+  const ofWorker = run === undefined ? "" : `,"run":${JSON.stringify(run)}`;
   return formatState(
     migrations,
     JSON.stringify(values).slice(1, -1),
-    ofAlarms,
+    ofAlarms + ofWorker,
     sections.format(),
     sections.hasBacklogs,
   );

@@ -74,6 +74,14 @@ describe("dropSend", () => {
     ]);
   });
 
+  it("keeps the crashes of a worker that the record counts", async () => {
+    const { repair, world } = await sent(note("one"));
+    const run = { failures: 3, interruptions: 3, nextAt: 0 };
+    await world.plant("a", JSON.stringify({ ...JSON.parse(`${world.recordOf("a")?.state}`), run }));
+    expect(await repair("dropSend")).toBe(true);
+    expect(JSON.parse(world.recordOf("a")?.state ?? "{}")).toMatchObject({ run });
+  });
+
   it("lets later sends pass a send in which the receiver hangs", async () => {
     const { clock, far, got, hostReceiver, repair } = await sent(() => new Promise(() => {}), note("two"));
     await hostReceiver();
