@@ -42,6 +42,8 @@ export class CrashCounts {
   readonly #suspects = new Map<string, Suspect>();
   /** The names whose changes the other hosts do not know yet. */
   readonly #unsent = new Set<string>();
+  /** The watched starts whose `run` has thrown. */
+  readonly #thrown = new WeakSet<Suspect>();
   #otherHosts = new Set<string>();
   #watchesUntil = -Infinity;
 
@@ -83,13 +85,20 @@ export class CrashCounts {
    * @returns a function that must be called after {@link CRASH_WINDOW_MS}
    */
   announce(name: string, onSent: () => void): () => void {
-    const crashes = this.#suspects.get(name)?.crashes ?? 0;
-    const suspect = { crashes, runsOn: this.#services.node.self.id, startsAt: this.#now };
+    const before = this.#suspects.get(name);
+    const fresh = { crashes: before?.crashes ?? 0, runsOn: this.#services.node.self.id, startsAt: this.#now };
+    const suspect = before !== undefined && this.#thrown.delete(before) ? before : fresh;
     this.#publish(name, suspect);
     queueMicrotask(onSent);
     return () => {
       if (this.#suspects.get(name) === suspect) this.forget(name);
     };
+  }
+
+  /** Lets the crash window of a run that has thrown go on. A worker that keeps throwing would never reach its end. */
+  threw(name: string): void {
+    const suspect = this.#suspects.get(name);
+    if (suspect?.runsOn === this.#services.node.self.id) this.#thrown.add(suspect);
   }
 
   /** A worker moves away in good order, and keeps its count. */

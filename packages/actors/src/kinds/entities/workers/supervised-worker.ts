@@ -295,6 +295,7 @@ export class SupervisedWorker {
       services.node.logger.warn({ ...type.about(this.name), err: thrown.error }, "a worker failed while it stopped");
     }
     if (this.state !== "running") return;
+    if (thrown !== undefined && lost === undefined && !wasAborted) this.#supervision.crashes.threw(this.name);
     if (this.#now - this.since >= this.#supervision.maxBackoffMs) this.failures = this.#outageFailures = 0;
     if (this.#now - this.since >= PROVEN_MS) this.#failuresHere = 0;
     if (lost !== undefined) this.#failed("run", lost);

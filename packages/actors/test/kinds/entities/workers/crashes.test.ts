@@ -41,6 +41,21 @@ it("crashes that are more than 30 s apart delay no worker", async () => {
   await world.clock.advance(LEASE_MS);
 });
 
+it("a worker that has only thrown for 30 s is not blamed for the next crash", async () => {
+  await using world = new WorkerWorld({ count: 1, minBackoffMs: 15_000, maxBackoffMs: 20_000 });
+  await world.add(2);
+  await crash(world);
+  const { work } = world;
+  world.work = () => Promise.reject(new Error("closed"));
+  await crash(world);
+  await world.clock.advance(150_000);
+  world.work = work;
+  world.logged.length = 0;
+  await crash(world);
+  await world.clock.advance(LEASE_MS);
+  expect(world.logged.map(({ err }) => String(err)).join()).not.toContain("2 nodes went down");
+});
+
 it("the only host counts crashes in the store, until the worker is restarted and has run for 30 s", async () => {
   await using world = new WorkerWorld({ count: 1, store: true });
   const stored = () => world.store.read({ collection: "simulated/workers/pump", key: "0" })?.state ?? null;
