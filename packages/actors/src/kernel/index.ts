@@ -114,6 +114,7 @@ export {
 export { LocalActors } from "./lifecycle/local-actors.js";
 export type { DrainingStreams } from "./lifecycle/open-streams.js";
 export { movingWork, SlowHooks } from "./lifecycle/slow-hooks.js";
+export { HungTasks } from "./retries/hung-tasks.js";
 export { type Attempts, afterFailure, afterInterruption, begunAttempt, LAST_RETRY_MS } from "./retries/retry-policy.js";
 export { type Task, WorkLimit } from "./retries/work-limit.js";
 export { checkSize, sizeOf, sizeOfCall } from "./values/check-size.js";

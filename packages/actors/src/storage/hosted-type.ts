@@ -6,6 +6,8 @@ import type { StoredInstance } from "./instance/stored-instance.js";
 export interface HostedGroup {
   readonly services: ActorServices;
   readonly type: HostedType;
+  /** @internal */
+  readonly hookTimeoutMs: number;
   readonly slots: readonly HostedShard[];
   /** @internal */
   readonly protocol: { readonly hosts: (type: string) => Iterable<string> };

@@ -6,6 +6,7 @@ import {
   type CallContext,
   contextOfSend,
   entityOf,
+  type HungTasks,
   type KeyNearLimit,
   needsUpgrade,
   Refusal,
@@ -52,12 +53,14 @@ export class TypeSections implements SectionRules {
   readonly buckets: BucketCache;
   readonly mailboxes: MailboxShares;
   readonly stuck: StuckSends;
+  readonly hungTasks: HungTasks;
   readonly #group: HostedGroup;
   readonly #shared: Shared;
   readonly #manyReceipts = new Map<string, number>();
   readonly #warnedAt = new Map<string, number>();
 
-  constructor(group: HostedGroup, shared: Shared, collection: string) {
+  constructor(group: HostedGroup, shared: Shared, collection: string, hungTasks: HungTasks) {
+    this.hungTasks = hungTasks;
     this.#group = group;
     this.#shared = shared;
     this.clock = shared.clock;

@@ -1,7 +1,7 @@
 import { type Clock, describeThrown, detached } from "@rollcall/core";
 import { Ranking } from "@rollcall/core/internal";
 import type { StoredRecord } from "@rollcall/core/store";
-import { type ActorCell, type ActorServices, Refusal, titleOf, type WireContext } from "../kernel/index.js";
+import { type ActorCell, type ActorServices, HungTasks, Refusal, titleOf, type WireContext } from "../kernel/index.js";
 import type { AttemptRules } from "./alarms/alarm-attempts.js";
 import type { AlarmHook } from "./alarms/instance-alarms.js";
 import { TypeAlarms } from "./alarms/type-alarms.js";
@@ -84,10 +84,21 @@ export class TypeStorage implements StoredType {
     this.#records = session
       ? new StoreRecords(session, this.#locks, collection, (shard) => needsLock(shards[shard]))
       : memoryRecords(collection, (shard) => shards[shard]?.states.alarms);
-    this.alarms = new TypeAlarms({ services, troubles, type, slots: shards, nameOf, node, session, collection });
+    const hungTasks = new HungTasks(clock, group.hookTimeoutMs);
+    this.alarms = new TypeAlarms({
+      services,
+      troubles,
+      type,
+      slots: shards,
+      nameOf,
+      node,
+      session,
+      collection,
+      hungTasks,
+    });
     this.attemptRules = this.alarms.rules;
     this.#loader = new InstanceLoader({ group, shared: this, records: this.#records, alarms: this.alarms });
-    this.sectionRules = new TypeSections(group, this, collection);
+    this.sectionRules = new TypeSections(group, this, collection, hungTasks);
     node.alarms.add(this.alarms);
     node.sections.add(this.sectionRules);
     if (store !== undefined) node.noteHosted(store, this.name);

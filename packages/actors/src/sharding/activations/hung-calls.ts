@@ -1,10 +1,6 @@
 import type { Delivery } from "../../kernel/index.js";
 import type { Activation, ActivationHost } from "./activation.js";
 
-/** Number of actors whose raised limits are kept, and the highest factor. */
-const REMEMBERED = 10_000;
-const MOST_FACTOR = 64;
-
 /**
  * Frees the actors of one type from methods and handlers that never end. A call hangs if no caller waits for it, and
  * other calls wait behind it. It is reported after the default timeout of a call, and given up after `hookTimeoutMs`.
@@ -14,11 +10,6 @@ export class HungCalls {
   /** The actors that have a timer. */
   readonly #watched = new WeakSet<Activation>();
   readonly #reported = new WeakSet<Delivery>();
-  /**
-   * By actor, the factor of the time limit for its tasks. A task may only be slow, and would never end if each attempt
-   * got the same time.
-   */
-  readonly #factors = new Map<string, number>();
   #warnedAt = -Infinity;
 
   constructor(host: ActivationHost) {
@@ -29,7 +20,7 @@ export class HungCalls {
   watch(activation: Activation | undefined): void {
     const call = activation?.cell.orphan;
     if (activation === undefined || call === undefined || this.#watched.has(activation)) return;
-    const dueMs = this.#reported.has(call) ? this.#limitMs(activation, call) : this.#reportMs;
+    const dueMs = this.#reported.has(call) ? this.#limitMs(activation) : this.#reportMs;
     this.#watched.add(activation);
     this.#host.later(Math.max(1, dueMs - (activation.cell.runningMs ?? 0)), () => {
       this.#watched.delete(activation);
@@ -42,13 +33,8 @@ export class HungCalls {
     return Math.min(this.#host.services.node.settings.callTimeoutMs, this.#host.hookTimeoutMs);
   }
 
-  #limitMs(activation: Activation, call: Delivery): number {
-    return this.#host.hookTimeoutMs * (isTask(activation, call) ? (this.#factors.get(activation.name) ?? 1) : 1);
-  }
-
-  #raiseLimit({ name }: Activation): void {
-    this.#factors.set(name, Math.min(2 * (this.#factors.get(name) ?? 1), MOST_FACTOR));
-    if (this.#factors.size > REMEMBERED) this.#factors.delete(this.#factors.keys().next().value as string);
+  #limitMs({ stored }: Activation): number {
+    return stored?.hungTasks.limitMs(stored) ?? this.#host.hookTimeoutMs;
   }
 
   #judge(activation: Activation, call: Delivery): void {
@@ -57,8 +43,8 @@ export class HungCalls {
     const { runningMs = 0 } = activation.cell;
     // Never give up an instance that has the only copy of its state. An operator has to decide that.
     const mayGiveUp = !activation.holdsState || type.storage?.store !== undefined;
-    if (mayGiveUp && runningMs >= this.#limitMs(activation, call)) {
-      if (isTask(activation, call)) this.#raiseLimit(activation);
+    if (mayGiveUp && runningMs >= this.#limitMs(activation)) {
+      activation.stored?.hungTasks.giveUp(activation.stored);
       call.abort?.();
       activation.abandon();
       return;
@@ -75,9 +61,4 @@ export class HungCalls {
     this.#reported.add(call);
     if (mayGiveUp) this.watch(activation);
   }
-}
-
-/** Whether the node repeats the work: an alarm, a compensation or a send. */
-function isTask({ stored }: Activation, { isPersonal }: Delivery): boolean {
-  return isPersonal === true || stored?.isReceiving === true;
 }

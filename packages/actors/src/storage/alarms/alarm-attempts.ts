@@ -1,5 +1,5 @@
 import { type Clock, type Random, wallTime } from "@rollcall/core";
-import { afterFailure, begunAttempt, inScope } from "../../kernel/index.js";
+import { afterFailure, begunAttempt, type HungTasks, inScope, LAST_RETRY_MS } from "../../kernel/index.js";
 import type { Writable } from "../gate/output-gate.js";
 import type { SetAlarm } from "../gate/stored-state.js";
 import type { IsolatedAttempt } from "./isolated-attempt.js";
@@ -10,6 +10,8 @@ type Count = Pick<SetAlarm, "failures" | "interruptions" | "nextAt">;
 
 /** Number of untried attempts that a type remembers. */
 const REMEMBERED = 100_000;
+
+const taskOf = (alarm: string) => `alarm ${alarm}`;
 
 /** An attempt whose commit has failed, so that no handler ran. The store may have counted it all the same. */
 export interface UntriedAttempt {
@@ -23,6 +25,8 @@ export interface AttemptRules {
   readonly maxAttempts: number;
   readonly random: Random;
   readonly lone: IsolatedAttempt;
+  /** @internal */
+  readonly hungTasks: HungTasks;
   /** By actor. */
   readonly untried?: Map<string, UntriedAttempt>;
   /** Reports that the previous attempt of an alarm has begun and never ended. */
@@ -67,6 +71,7 @@ export class AlarmAttempts {
     const { lone, maxAttempts } = this.#rules;
     // Give up at `maxAttempts`, except after a first interruption, which any handler of the node may have caused.
     const isSpent = failures >= maxAttempts && interruptions !== 1;
+    if (!isSpent && this.#postpone(next, now)) return;
     this.isWaiting = !isSpent && interruptions > 0 && failures + 1 >= maxAttempts && !lone.take(this.#actor);
     if (this.isWaiting) return;
     if (interruptions > 0) this.#rules.interrupted(this.#actor, next);
@@ -83,6 +88,11 @@ export class AlarmAttempts {
   /** The attempt is durable, so its handler may be called. */
   confirmed(): void {
     this.begun = undefined;
+  }
+
+  /** @internal See `HungTasks.begin`. */
+  calling(name: string): (isDone: boolean) => void {
+    return this.#rules.hungTasks.begin(this.#gate, this.#actor, taskOf(name));
   }
 
   /** Schedules the retry of an alarm whose handler has thrown, or gives the alarm up after its last attempt. */
@@ -120,6 +130,19 @@ export class AlarmAttempts {
   /** Whether no call has replaced or deleted the alarm. */
   isCurrent(named: NamedAlarm | undefined): named is NamedAlarm {
     return named !== undefined && this.#gate.contents.alarms.get(named[0]) === named[1];
+  }
+
+  /**
+   * Moves an alarm that pauses because it has hung. Stores only a short step, so that a deploy or a repair ends the pause.
+   *
+   * @returns false if the alarm does not pause
+   */
+  #postpone([name, alarm]: NamedAlarm, now: number): boolean {
+    const pauseMs = this.#rules.hungTasks.pauseMs(this.#actor, taskOf(name));
+    if (pauseMs === 0) return false;
+    alarm.nextAt = Math.ceil(now + Math.min(pauseMs, LAST_RETRY_MS));
+    this.#store(name, alarm);
+    return true;
   }
 
   #takeBackUntried(): void {

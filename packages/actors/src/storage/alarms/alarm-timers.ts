@@ -1,6 +1,6 @@
 import { type Clock, type Timer, wallTime } from "@rollcall/core";
 import { Queue } from "@rollcall/core/internal";
-import { afterFailure, type Task } from "../../kernel/index.js";
+import { afterFailure, LAST_RETRY_MS, type Task } from "../../kernel/index.js";
 
 /** Alarms that are due within this time have timers. Later ones stay in the store. In milliseconds. */
 export const HORIZON_MS = 10_000;
@@ -14,6 +14,8 @@ const CROWDED_AT_ONCE = 64;
 const COUNT_EVERY_MS = 1_000;
 /** The first pause after an actor could not be started, or has not got to its alarm, in milliseconds. */
 const WAKE_AGAIN_MS = 250;
+/** Maximum number of entries for alarms that have failed. Further ones are dropped, and a listing finds them again. */
+const MAX_REPEATED = 20_000;
 
 /** When an actor has to be woken, in milliseconds since 1970. */
 export interface Waking {
@@ -36,6 +38,8 @@ export interface AlarmTimersContext {
   readonly runs: (name: string) => boolean;
   /** See `WorkLimit.run`. */
   readonly limit: (kind: string, task: Task) => void;
+  /** An alarm has got no timer, so a listing has to find it. */
+  readonly dropped?: () => void;
   /** Fires the first alarm of an actor. Calls `done` once. */
   readonly wake: (name: string, done: (woken: Woken) => void) => void;
 }
@@ -46,6 +50,7 @@ interface Entry {
   /** Undefined once the actor is due. */
   timer: Timer | undefined;
   failures: number;
+  readonly isRepeated: boolean;
   /** Whether it comes from a listing, and has not been tried yet. */
   isListed: boolean;
 }
@@ -65,6 +70,12 @@ export class AlarmTimers {
   readonly #waking = new Set<Entry>();
   /** The queues whose first actor waits for the node's limit. */
   readonly #asking = new Set<Queue<Entry>>();
+  #repeated = 0;
+  /** The dropped alarms share one backoff: the time of the latest one, and the end of their pause. */
+  #droppedUpTo = -Infinity;
+  #droppedUntil: number | undefined;
+  /** The present listing leaves out the alarms up to this time. */
+  #skipsUpTo = -Infinity;
   #pause: Timer | undefined;
   #isStopped = false;
 
@@ -81,9 +92,16 @@ export class AlarmTimers {
     if (next !== undefined && next.at <= wallTime(this.#context.clock) + HORIZON_MS) this.#add(name, next, 0, false);
   }
 
+  /** @param mayFindOld whether the listing may find overdue alarms that this node has never tried */
+  beginListing(mayFindOld: boolean): void {
+    const isPaused = !mayFindOld && this.#context.clock.now() < (this.#droppedUntil ?? -Infinity);
+    this.#skipsUpTo = isPaused ? this.#droppedUpTo : -Infinity;
+    if (!isPaused) this.#droppedUntil = undefined;
+  }
+
   /** Adds an alarm from a listing, unless the actor has an entry: a listing may be out of date. */
   list(name: string, at: number): void {
-    if (!this.#entries.has(name)) this.#add(name, { at, nextAt: at }, 0, true);
+    if (at > this.#skipsUpTo && !this.#entries.has(name)) this.#add(name, { at, nextAt: at }, 0, true);
   }
 
   /** Ends the pause after an actor could not be woken. */
@@ -122,26 +140,39 @@ export class AlarmTimers {
     for (const entry of this.#entries.values()) this.#remove(entry);
   }
 
-  #add(name: string, { at, nextAt }: Waking, failures: number, isListed: boolean): void {
+  #add(name: string, { at, nextAt }: Waking, failures: number, isListed: boolean, retryWithinMs = LAST_RETRY_MS): void {
     if (this.#isStopped) return;
+    const isRepeated = nextAt > at;
+    if (isRepeated && this.#repeated >= MAX_REPEATED) {
+      this.#drop(at, retryWithinMs);
+      return;
+    }
     const { clock } = this.#context;
     const schedule = () => clock.schedule(Math.max(0, nextAt - wallTime(clock)), ring);
     const ring = () => {
       // Schedule again if the timer has fired early: timers do not follow the wall clock exactly.
       entry.timer = wallTime(clock) < nextAt ? schedule() : undefined;
       if (entry.timer !== undefined) return;
-      const queue = nextAt > at ? this.#dueAgain : this.#due;
+      const queue = isRepeated || (isListed && at <= this.#droppedUpTo) ? this.#dueAgain : this.#due;
       (this.#context.isCrowded() && this.#context.runs(name) ? this.#dueRunning : queue).push(entry);
       this.#proceed();
     };
-    const entry: Entry = { name, at, timer: schedule(), failures, isListed };
+    const entry: Entry = { name, at, timer: schedule(), failures, isListed, isRepeated };
     this.#entries.set(name, entry);
     if (isListed) this.listed++;
+    if (isRepeated) this.#repeated++;
+  }
+
+  #drop(at: number, retryWithinMs: number): void {
+    this.#droppedUpTo = Math.max(this.#droppedUpTo, at);
+    this.#droppedUntil = Math.min(this.#droppedUntil ?? Infinity, this.#context.clock.now() + retryWithinMs);
+    this.#context.dropped?.();
   }
 
   #remove(entry: Entry): void {
     entry.timer?.cancel();
     this.#entries.delete(entry.name);
+    if (entry.isRepeated) this.#repeated--;
     this.#unlist(entry);
   }
 
@@ -188,7 +219,7 @@ export class AlarmTimers {
       if ("next" in woken) this.set(name, woken.next);
       else {
         const nextAt = wallTime(this.#context.clock) + afterFailure(failures + 1, WAKE_AGAIN_MS, woken.retryWithinMs);
-        this.#add(name, { at, nextAt }, failures + 1, false);
+        this.#add(name, { at, nextAt }, failures + 1, false, woken.retryWithinMs);
       }
       release();
       this.#proceed();

@@ -116,13 +116,16 @@ export class InstanceAlarms {
     const [name, alarm] = begun;
     const firing: Firing = { name, scope: outputScope(), next: alarm, over: alarm };
     this.#firing = firing;
+    const ended = attempts.calling(name);
     try {
       if (actor.onAlarm === undefined) throw new Error("the class has no method onAlarm(name)");
       const result = actor.onAlarm(name, { attempt: alarm.failures, at: alarm.at });
       // Await only a promise. The deletion has to join the writes of a synchronous handler, whose message can begin
       // their commit.
       if (typeof Object(result).then === "function") await result;
+      ended(true);
     } catch (error) {
+      ended(false);
       if (this.#gate.failure !== undefined) throw error;
       // Undo the writes now, before a stream or another call can see them, which would commit them.
       this.#gate.undo?.();

@@ -7,6 +7,7 @@ import {
   type AlarmsExplanation,
   afterInterruption,
   type Delivery,
+  type HungTasks,
   inScope,
   isActorError,
   LAST_RETRY_MS,
@@ -42,6 +43,8 @@ export interface TypeAlarmsContext {
   readonly troubles: { end(name: string, kinds: readonly "alarm"[]): void };
   readonly session: StoreSession | undefined;
   readonly collection: string;
+  /** @internal */
+  readonly hungTasks: HungTasks;
   /** The name of the actor for a key of the store. */
   readonly nameOf: (key: string) => string;
 }
@@ -61,6 +64,7 @@ export class TypeAlarms {
   readonly #slow: SlowHooks<string>;
   #isListing = false;
   #hasNewShards = false;
+  #hasListingFailed = false;
   #isUsed: boolean;
   #fired = 0;
   #failed = 0;
@@ -81,6 +85,7 @@ export class TypeAlarms {
       isCrowded,
       runs,
       limit: (kind, task) => context.services.shared.workLimit.run(context.type, kind, task),
+      dropped: () => this.#stored?.expect(),
       wake: (name, done) => this.#wake(name, done),
     });
     this.#listing = new DeadlineTimer(clock, () => void this.#list());
@@ -103,6 +108,7 @@ export class TypeAlarms {
       maxAttempts,
       random,
       lone: context.node.lone,
+      hungTasks: context.hungTasks,
       untried: new Map(),
       interrupted: (name, [alarm, { failures: attempt, interruptions = 0 }]) => {
         const details = { ...type.about(name), alarm, attempt };
@@ -171,6 +177,7 @@ export class TypeAlarms {
    * @param alarms its present alarms, if they have changed
    */
   repaired(name: string, alarms?: readonly StoredAlarm[]): void {
+    this.rules.hungTasks.forget(name);
     if (alarms === undefined) {
       this.#timers.retry(name);
       return;
@@ -258,6 +265,8 @@ export class TypeAlarms {
     const until = Math.ceil(wallTime(clock)) + HORIZON_MS;
     let nextAt = clock.now() + LIST_EVERY_MS;
     this.#isListing = true;
+    this.#timers.beginListing(this.#hasNewShards || this.#hasListingFailed);
+    this.#hasListingFailed = false;
     this.#hasNewShards = false;
     if (this.#stored === undefined) {
       for (const number of this.#open)
@@ -266,6 +275,7 @@ export class TypeAlarms {
       // The queue has logged and counted the error.
       await this.#stored.list(until).catch(() => {
         this.#context.session?.suspect();
+        this.#hasListingFailed = true;
         nextAt = clock.now() + LIST_AGAIN_MS;
         this.#hasNewShards = false;
       });

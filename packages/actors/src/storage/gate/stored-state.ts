@@ -69,9 +69,9 @@ export function formatState(
   return `{"format":${format},"migrations":${migrations},"values":{${values}}${attempts}${sections}}`;
 }
 
-/** Empty if no alarm has been tried. */
+/** Empty if no alarm has been tried or postponed. */
 export function formatAttempts(alarms: ReadonlyMap<string, SetAlarm>): string {
-  const tried = [...alarms].filter(([, { failures }]) => failures > 0);
+  const tried = [...alarms].filter(([, { at, failures, nextAt }]) => failures > 0 || nextAt > at);
   const attempts = tried.map(([name, { at, failures, interruptions = 0, nextAt }]) => {
     return { name, at, nextAt, count: failures, interruptions };
   });

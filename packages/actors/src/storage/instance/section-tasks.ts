@@ -67,11 +67,6 @@ export class SectionTasks {
     return once.closes === null ? this.#receiver.ticket() : this.#receiver.close(once.closes);
   }
 
-  /** Whether the method of a send runs. */
-  get isReceiving(): boolean {
-    return this.#receiver?.isReceiving === true;
-  }
-
   holdsCalls(): boolean {
     return this.#pager.holdsCalls();
   }

@@ -5,6 +5,7 @@ import {
   type ActorServices,
   type CallEnd,
   type CellStorage,
+  type HungTasks,
   needsStore,
   type Once,
   Refusal,
@@ -101,8 +102,9 @@ export class StoredInstance extends OutputGate implements CellStorage {
     return this.#sectionTasks;
   }
 
-  get isReceiving(): boolean {
-    return this.#sectionTasks?.isReceiving === true;
+  /** @internal */
+  get hungTasks(): HungTasks {
+    return this.#type.sectionRules.hungTasks;
   }
 
   /** @returns whether the alarm of the sections was due */

@@ -3,6 +3,7 @@ import {
   type Attempts,
   entityOf,
   explainOldReceiver,
+  type HungTasks,
   isActorError,
   isPassedOn,
   isSafeToRepeat,
@@ -33,6 +34,7 @@ const WINDOW_MS = 100;
 const ALL_WINDOWS_MS = 500;
 
 export interface SendRules extends RetryRules {
+  readonly hungTasks: HungTasks;
   readonly stuck: StuckSends;
   readonly mailboxes: MailboxShares;
   readonly callTimeoutMs: number;
@@ -58,6 +60,8 @@ export class ChannelDelivery implements SendWork {
   #ticket: Ticket | undefined;
   /** The instance of the receiver at which the next send has timed out. */
   #timedOutAt: string | undefined;
+  /** Whether the last attempt has failed in the call of a send, and not before that call. */
+  #hasCallFailed = false;
   #window = WINDOW.first;
 
   constructor(gate: OutputGate, rules: SendRules, to: string, backlogs: Backlogs, onAmended: () => void) {
@@ -84,6 +88,7 @@ export class ChannelDelivery implements SendWork {
   }
 
   attempt(): Promise<void> {
+    this.#hasCallFailed = false;
     return this.#rules.mailboxes.during(this.target, () => this.#deliver());
   }
 
@@ -106,11 +111,18 @@ export class ChannelDelivery implements SendWork {
     }
     for (const [at, response] of responses.entries()) this.#count(target, channel.queue[at] as Send, response);
     if (responses.length > 0) return this.#acknowledge(channel, responses);
-    if (results[0]?.status === "rejected") throw results[0].reason;
+    if (results[0]?.status === "rejected") {
+      this.#hasCallFailed = true;
+      throw results[0].reason;
+    }
     if (!hadTicket) throw new Error("the receiver has restarted");
     // Get a new ticket. The receiver has moved since the last delivery, which is no failure.
     this.#ticket = undefined;
     return this.#deliver();
+  }
+
+  isThrown(error: unknown): boolean {
+    return this.#hasCallFailed && (!isActorError(error) || error.code === "REMOTE_ERROR" || isPassedOn(error));
   }
 
   /**

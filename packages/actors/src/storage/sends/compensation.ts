@@ -25,6 +25,8 @@ export class Compensation implements SendWork {
   readonly #cell: ActorCell;
   readonly #rules: SendRules;
   readonly #id: string;
+  /** Set once the present attempt has called the hook. See `HungTasks.begin`. */
+  #ended: ((isDone: boolean) => void) | undefined;
 
   constructor(gate: OutputGate, cell: ActorCell, rules: SendRules, id: string) {
     this.#gate = gate;
@@ -41,7 +43,20 @@ export class Compensation implements SendWork {
     this.#gate.contents.useSections().rejected.amend(this.#id, (send) => send && { ...send, attempts });
   }
 
+  pauseMs(): number {
+    return this.#rules.hungTasks.pauseMs(this.#gate.name, this.#task);
+  }
+
+  isThrown(): boolean {
+    return this.#ended !== undefined;
+  }
+
+  get #task(): string {
+    return `compensation ${this.#id}`;
+  }
+
   async attempt(): Promise<void> {
+    this.#ended = undefined;
     const [id, send] = [this.#id, this.next()];
     if (send === undefined) return;
     const remove = () => this.#gate.amend(({ rejected }) => rejected.amend(id, () => undefined));
@@ -49,8 +64,14 @@ export class Compensation implements SendWork {
       committing: (hasWritten: boolean) => {
         if (hasWritten) this.#gate.amend(({ rejected }) => rejected.amend(id, () => ({ ...send, isBegun: true })));
       },
-      returned: remove,
-      threw: (error: unknown) => Promise.reject(error),
+      returned: () => {
+        this.#ended?.(true);
+        remove();
+      },
+      threw: (error: unknown) => {
+        this.#ended?.(false);
+        return Promise.reject(error);
+      },
     };
     const slow = this.#rules.clock.schedule(STUCK_MS, () => this.report("onSendFailed has not ended yet"));
     await new Promise((succeed, fail) => {
@@ -82,6 +103,7 @@ export class Compensation implements SendWork {
     }
     const args = decode(this.#rules, this.#gate.name, `the arguments of ${method}`, send.args) as unknown[];
     const receiver = entityOf(to) ?? { type: to.slice(to.indexOf(".") + 1), key: undefined };
+    this.#ended = this.#rules.hungTasks.begin(this.#gate, this.#gate.name, this.#task);
     return adopt(actor[hook]({ ...receiver, method, args, error, isPartial } satisfies FailedSend));
   }
 

@@ -1,4 +1,13 @@
-import { isActorError, isExpectedError, type SentCall, type Stored, type Ticket } from "../../kernel/index.js";
+import {
+  ActorError,
+  type HungTasks,
+  isActorError,
+  isExpectedError,
+  type SentCall,
+  type Stored,
+  type Ticket,
+  titleOf,
+} from "../../kernel/index.js";
 import type { OutputGate, Turn } from "../gate/output-gate.js";
 import type { Cursor, Rejection } from "../gate/section-forms.js";
 import type { SharedRules } from "../gate/section-values.js";
@@ -10,6 +19,7 @@ const REMEMBER_MS = 10_000;
 
 export interface ReceiverRules extends SharedRules {
   readonly retrySends: boolean;
+  readonly hungTasks: HungTasks;
 }
 
 /** `again`: the ticket is out of date, or an earlier send of the channel is missing. */
@@ -32,16 +42,11 @@ export class Receiver {
   /** When the latest channels were closed, and how many earlier ones there were. */
   readonly #closed = new Map<string, number>();
   #forgotten = 0;
-  #lastTurn: Turn | undefined;
 
   constructor(gate: OutputGate, rules: ReceiverRules) {
     this.#gate = gate;
     this.#rules = rules;
     this.#id = rules.newId();
-  }
-
-  get isReceiving(): boolean {
-    return this.#lastTurn?.isOver === false;
   }
 
   ticket(): Ticket {
@@ -76,7 +81,11 @@ export class Receiver {
   }
 
   #run(turn: Turn, sent: SentCall, method: string, run: () => unknown): unknown {
-    this.#lastTurn = turn;
+    const [{ name }, { hungTasks }] = [this.#gate, this.#rules];
+    const task = `send ${sent.channel}.${sent.number}`;
+    const pauseMs = hungTasks.pauseMs(name, task);
+    if (pauseMs > 0) throw paused(name, method, pauseMs);
+    const ended = hungTasks.begin(this.#gate, name, task);
     let effects: Omit<Rejection, "error"> = { isPartial: false };
     const reject = (error: unknown) => this.#store(sent, { error: storeError(this.#rules, error), ...effects });
     const refuse = () => {
@@ -87,9 +96,14 @@ export class Receiver {
         effects = { isPartial: hasWritten, hasCommitted: true };
         reject(interrupted(this.#gate.name, method));
       },
-      returned: () => this.#store(sent, undefined),
+      returned: () => {
+        ended(true);
+        return this.#store(sent, undefined);
+      },
       threw: (error) => {
-        if (!turn.hasCommitted && this.#isTransient(error)) throw error;
+        const isRepeated = !turn.hasCommitted && this.#isTransient(error);
+        ended(!isRepeated);
+        if (isRepeated) throw error;
         return reject(error);
       },
     });
@@ -110,6 +124,12 @@ export class Receiver {
   #cursorOf(channel: string): Cursor | undefined {
     return this.#gate.contents.sections?.received.now.get(channel);
   }
+}
+
+function paused(actor: string, method: string, pauseMs: number): ActorError {
+  const what = `${method} of ${titleOf(actor)} has blocked calls for longer than hookTimeoutMs`;
+  const advice = "Give its work a timeout. Restart the receiver to end the pause";
+  return new ActorError("TIMED_OUT", `${what}, so the send pauses for ${Math.ceil(pauseMs / 1_000)} s. ${advice}.`);
 }
 
 /**

@@ -27,7 +27,11 @@ export interface SendWork {
   next(): Send | undefined;
   /** Stores the attempts in the send that `next` returns. */
   note(attempts: Attempts): void;
+  /** A pause besides the stored one, in milliseconds. */
+  pauseMs?(): number;
   attempt(): Promise<void>;
+  /** Whether an error of `attempt` comes from the handler, which therefore has not ended its process. */
+  isThrown(error: unknown): boolean;
   /** Whether an error of `attempt` leaves open that the handler has ended its process. */
   isInterruption?(error: unknown): boolean;
   report(error: unknown): void;
@@ -77,7 +81,8 @@ export class SendAttempts {
     else if (failures > 0) work.report(undefined);
     return {
       isDue: () => !this.#isStopping && work.next() !== undefined,
-      pauseMs: () => (work.next()?.attempts?.nextAt ?? 0) - wallTime(this.#rules.clock),
+      pauseMs: () =>
+        Math.max((work.next()?.attempts?.nextAt ?? 0) - wallTime(this.#rules.clock), work.pauseMs?.() ?? 0),
       step: async () => {
         const kind = work.next()?.attempts === undefined ? work.kind : `repeated ${work.kind}`;
         const release = await new Promise<() => void>((begin) => this.#rules.limit(kind, begin, work.target));
@@ -101,7 +106,8 @@ export class SendAttempts {
     const begunAt = wallTime(clock);
     const begun = begunAttempt(before, begunAt, random);
     const { failures } = begun;
-    const fail = () => this.#store(work, { ...before, failures, nextAt: this.#retryAt(failures, begunAt) });
+    const fail = (interruptions = before.interruptions ?? 0) =>
+      this.#store(work, { ...before, failures, interruptions, nextAt: this.#retryAt(failures, begunAt) });
     // Begin no retry during an outage, because the reads of the actor would wait behind its commit.
     if (failures > 1 && gate.queue?.problem !== undefined) throw new Error(gate.queue.problem);
     try {
@@ -115,6 +121,7 @@ export class SendAttempts {
       if (gate.failure !== undefined || (failures === 1 && gate.queue?.problem !== undefined)) throw error;
       const isInterrupted = work.isInterruption?.(error) === true;
       if (isInterrupted) this.#store(work, begun);
+      else if (work.isThrown(error)) fail(0);
       else fail();
       work.report(isInterrupted && begun.interruptions > 1 ? interrupted(begun.interruptions, error) : error);
     } finally {

@@ -35,6 +35,19 @@ describe("the retry policy", () => {
     expect(stuckOf(node)).toMatchObject([{ key: "a", method: "run", problem: expect.stringContaining("4 attempts") }]);
   });
 
+  it.each(HANDLERS)("forgets the interruptions of a %s once it has thrown", async (handler) => {
+    await using world = new StoredWorld({ retrySends: handler === "receiver" });
+    let runs = 0;
+    const faulty = () => (++runs > 1 ? refuse() : new Promise(() => world.kill(world.running[0]!)));
+    world.onSendFailed = faulty;
+    await send(world, await world.add(), handler === "receiver" ? faulty : refuse);
+    await world.clock.until(() => runs === 1, 60_000, "the crash");
+    await world.add();
+    await world.clock.until(() => runs === 3, 60_000, "two errors");
+    await world.clock.advance(500);
+    expect(world.recordOf("a")?.state).toContain('"interruptions":0');
+  });
+
   it("lets a send back off whose sender outlives the crashes of the receiver", async () => {
     await using world = new StoredWorld({}, { backend: true });
     const system = await world.start();
@@ -92,7 +105,7 @@ describe("the retry policy", () => {
     const slow = () => sleep(world.clock, 90_000 + runs++);
     world.onAlarm = slow;
     await (kind === "send" ? send(world, node, slow) : world.run(box, (storage) => storage.setAlarm("a", world.now)));
-    for (let polls = 0; polls < 20; polls++) {
+    for (let polls = 0; polls < 30; polls++) {
       void Promise.allSettled([box.run(world.script(() => {}))]);
       await world.clock.advance(20_000);
     }
