@@ -227,8 +227,8 @@ function listAlarms(alarms: Iterable<readonly [string, SetAlarm]>): InspectedAla
 function hasNoValues(state: string | null): boolean {
   try {
     if (state === null) return true;
-    const { format, values } = parseState(state);
-    return format === 1 && Object.keys(values).length === 0;
+    const { format, run, values } = parseState(state);
+    return format === 1 && run === undefined && Object.keys(values).length === 0;
   } catch {
     // Assume that an unreadable state has values, so that it is not deleted.
     return false;
