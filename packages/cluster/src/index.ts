@@ -41,6 +41,7 @@ export {
   MEMBER_STATUSES,
   type Member,
   type MemberAttributes,
+  type MemberProcess,
   type MemberStatus,
   Membership,
   type MembershipChange,

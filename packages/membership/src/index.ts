@@ -28,6 +28,7 @@ export {
   type ReachabilityChange,
 } from "./members/member.js";
 export type { MemberAttributes } from "./members/member-attributes.js";
+export type { MemberProcess } from "./members/member-process.js";
 export { Membership } from "./members/membership.js";
 export { compareNodes, Node, UniqueNode } from "./members/node.js";
 export { ClusterShell, type FramePort, type NodeStanding, PORT_FRAME } from "./node/cluster-shell.js";

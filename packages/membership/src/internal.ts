@@ -18,6 +18,7 @@ export { guardedLogger, Reminders } from "./logging/logger.js";
 export { combine, type Digest, digestKey, EMPTY_DIGEST, hashText, lowHashAfter, sameDigest } from "./members/digest.js";
 export { isLiving, statusRank } from "./members/member.js";
 export { isAttribute, isProgramVersion, MAX_ROLES } from "./members/member-attributes.js";
+export { readProcess } from "./members/member-process.js";
 export { isSystemName, isUniqueNode } from "./members/node.js";
 export type { RecordPart } from "./node/cluster-shell.js";
 export { nodeSituation } from "./node/node-situation.js";

@@ -3,6 +3,7 @@ import type { JoinExplanation } from "@rollcall/join/scheduler";
 import type {
   AssociationCounters,
   MemberAttributes,
+  MemberProcess,
   MemberStatus,
   NodeSituation,
   RefusalExplanation,
@@ -15,6 +16,7 @@ import type { AddressExplanation } from "../address/address-rules.js";
 import type { SharedServiceExplanation } from "../address/shared-service.js";
 import type { TurnedOff } from "../backend/turned-off.js";
 import type { LeaseExplanation } from "../lease/node-leases.js";
+import type { LostMember } from "../node/lost-members.js";
 import type { RecentChange } from "../node/recent-changes.js";
 
 /** The state of a node and its cluster, with reasons. Plain data. */
@@ -37,6 +39,7 @@ export interface ClusterExplanation {
     readonly status: string;
     readonly reachability: string;
     readonly attributes?: MemberAttributes;
+    readonly process?: MemberProcess;
   }[];
   /** Discovery and join attempts. */
   readonly join: JoinExplanation;
@@ -46,6 +49,8 @@ export interface ClusterExplanation {
   readonly actors: ActorsExplanation | undefined;
   /** The latest changes that this node has seen, newest first. At most 50. */
   readonly changes: readonly RecentChange[];
+  /** The members that this node has lost in the last hour, newest first. At most 20. Absent if there are none. */
+  readonly losses?: readonly LostMember[];
   /** The downing strategy and the reason for its current decision, and why singletons, entities and jobs wait. */
   readonly downing: {
     readonly strategy: string;

@@ -13,14 +13,16 @@ function reportsOf(node: RunningNode): ClusterExplanation {
   const { self, situation, isStopped, shell, scheduler, actors, announcement, transport } = node;
   const { lastError, state } = announcement;
   const { core, detector, associations, peerLog, refusals, undecodable } = shell;
-  const members = [...core.table.snapshot].map(({ node, status, reachability, attributes }) => ({
+  const members = [...core.table.snapshot].map(({ node, status, reachability, attributes, process }) => ({
     node: node.toString(),
     status,
     reachability,
     ...(attributes && { attributes }),
+    ...(process && { process }),
   }));
   const differentSettings = shell.sharedSettings.explain();
   const fatalLoss = isStopped ? undefined : node.fatalLoss.explain();
+  const losses = node.losses.explain();
   const join = scheduler.explain();
   const shared = node.sharedAddress.explain(join.members < 2);
   const sharedServices = node.sharedService.explain();
@@ -45,6 +47,7 @@ function reportsOf(node: RunningNode): ClusterExplanation {
     failureDetector: detector.explain(),
     actors: actors.running?.explain(),
     changes: node.changes.explain(),
+    ...(losses.length > 0 && { losses }),
     downing: { strategy: node.settings.downing.name, ...shell.guard.explain(), ...(fatalLoss && { fatalLoss }) },
     ...(differentSettings.length > 0 && { differentSettings }),
     ...(node.backend && { backend: explainBackend(node.backend) }),

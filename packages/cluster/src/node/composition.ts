@@ -1,6 +1,14 @@
 // tsyringe throws an error if no Reflect polyfill has been loaded before it.
 import "reflect-metadata/lite";
-import { type Announcer, canAnnounce, merge, type ServiceDiscovery, systemClock, systemRandom } from "@rollcall/core";
+import {
+  type Announcer,
+  type Clock,
+  canAnnounce,
+  merge,
+  type ServiceDiscovery,
+  systemClock,
+  systemRandom,
+} from "@rollcall/core";
 import {
   createJoinScheduler,
   JOIN_TOKENS,
@@ -8,8 +16,8 @@ import {
   type JoinScheduler,
   registerJoinDefaults,
 } from "@rollcall/join";
-import { ClusterError } from "@rollcall/membership";
-import { guardedLogger, loadTls } from "@rollcall/membership/internal";
+import { ClusterError, type MemberProcess } from "@rollcall/membership";
+import { guardedLogger, loadTls, readProcess } from "@rollcall/membership/internal";
 import { type DependencyContainer, type InjectionToken, instanceCachingFactory, container as root } from "tsyringe";
 import { type AddressOrigin, settleAddress } from "../address/own-address.js";
 import type { UsedBackend } from "../backend/use-backend.js";
@@ -151,6 +159,12 @@ function delegatingTo(find: () => NodeParts | undefined): NodeParts {
       onChange: (listener) => node().membership.onChange(listener),
     },
   };
+}
+
+/** Undefined in a simulation, which must not depend on the machine. */
+export function ownProcess(clock: Clock): MemberProcess | undefined {
+  if (clock !== systemClock) return undefined;
+  return readProcess({ hostname: process.getBuiltinModule("node:os").hostname(), pid: process.pid });
 }
 
 export function heapBytes(): number {

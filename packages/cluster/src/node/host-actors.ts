@@ -11,6 +11,10 @@ export function hostActors(node: NodeParts, { clock, logger, random }: Compositi
     self,
     settings: settings.actors,
     heapBytes,
+    hasLosses: () => node.losses.explain().length > 0,
+    onWakeUp: (listener) => {
+      node.shell.onWakeUp = listener;
+    },
     backend: node.backend,
     receptionist: settings.receptionist,
     singletons: settings.singletons,

@@ -11,6 +11,7 @@ import type { UsedBackend } from "../backend/use-backend.js";
 import type { NodeLeases } from "../lease/node-leases.js";
 import type { ClusterSettings } from "../settings.js";
 import type { ClusterEvents } from "./cluster-events.js";
+import type { LostMembers } from "./lost-members.js";
 
 /** What a `RunningNode` has put together. */
 export interface NodeParts {
@@ -19,6 +20,7 @@ export interface NodeParts {
   readonly actors: ActorHost;
   readonly shell: ClusterShell;
   readonly events: ClusterEvents;
+  readonly losses: LostMembers;
   readonly scheduler: JoinScheduler;
   readonly announcement: SelfAnnouncement;
   readonly sharedAddress: SharedAddress;

@@ -21,7 +21,7 @@ export interface RecentChange {
 }
 
 /** The parts of a node that know why a member is gone. */
-type Witnesses = Pick<ClusterShell, "detector" | "leaving">;
+type Witnesses = Pick<ClusterShell, "detector" | "leaving"> & { readonly replacedId?: string | undefined };
 
 const MOST = 50;
 
@@ -56,13 +56,13 @@ function inShort(change: ClusterChange): Omit<RecentChange, "agoMs"> {
   return { node: node.toString(), change: change.kind === "membership" ? change.to : reachability };
 }
 
-function causeOf(change: ClusterChange, { detector, leaving }: Witnesses): RecentChange["cause"] {
+export function causeOf(change: ClusterChange, { detector, leaving, replacedId }: Witnesses): RecentChange["cause"] {
   if (change.kind === "leadership") return undefined;
   const { node, reachability } = change.member;
   const isDowning = change.kind === "membership" && change.to === "down" && change.from !== undefined;
   // Gossip can skip the status `leaving`, but not the leave message.
   if (isDowning && (change.from === "leaving" || leaving.hasLeft(node.id))) return "left";
   if (!isDowning && (change.kind === "membership" || reachability === "reachable")) return undefined;
-  if (detector.hasEnded(node.id)) return "ended";
+  if (detector.hasEnded(node.id) || node.id === replacedId) return "ended";
   return reachability === "unreachable" ? "silent" : "downed";
 }

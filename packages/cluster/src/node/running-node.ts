@@ -25,10 +25,11 @@ import type { ClusterSettings } from "../settings.js";
 import { TestWorkers, testWorker } from "../testing/test-workers.js";
 import { requireRecordToSuspend } from "../validate-settings.js";
 import { ClusterEvents } from "./cluster-events.js";
-import { type Composition, compose } from "./composition.js";
+import { type Composition, compose, ownProcess } from "./composition.js";
 import { listenEarly } from "./early-listener.js";
 import { hostActors } from "./host-actors.js";
 import { denialOf, hasRefusingPeer, warnIfJoining } from "./join-diagnosis.js";
+import { LostMembers } from "./lost-members.js";
 import { NodeEnding, type Termination } from "./node-ending.js";
 import { RecentChanges } from "./recent-changes.js";
 import type { Stopping } from "./stopping.js";
@@ -45,6 +46,8 @@ export class RunningNode {
   readonly shell: ClusterShell;
   readonly events: ClusterEvents;
   readonly changes: RecentChanges;
+  /** @internal */
+  readonly losses: LostMembers;
   readonly scheduler: JoinScheduler;
   readonly announcement: SelfAnnouncement;
   readonly sharedAddress: SharedAddress;
@@ -153,6 +156,7 @@ export class RunningNode {
     this.addressOrigin = { ...parts.addressOrigin, listensOn };
     const turns = new TurnScheduler(clock);
     this.changes = new RecentChanges(clock);
+    this.losses = new LostMembers(clock, logger);
     this.actors = hostActors(this, parts, turns);
     this.shell = new ClusterShell({
       self,
@@ -170,6 +174,8 @@ export class RunningNode {
       downingLease: leases?.downing,
       formationLease: leases?.formation,
       record: parts.record,
+      process: ownProcess(clock),
+      onSucceeded: (members) => this.losses.notePredecessors(self.system, members),
       survivorsLease: leases?.survivors,
       listed: {
         hasUntried: () => this.scheduler.hasUntried,
@@ -180,6 +186,7 @@ export class RunningNode {
       // Not in onChange: a listener of an earlier change may subscribe before that, and its snapshot has both changes.
       note: (change) => {
         this.changes.note(change, this.shell);
+        this.losses.note(change, this.shell);
         this.events.publish(change);
       },
       onChange: (change) => this.#changed(change),

@@ -1,6 +1,7 @@
 import type { Digest } from "../members/digest.js";
 import { MEMBER_STATUSES, statusRank } from "../members/member.js";
 import { readAttributes } from "../members/member-attributes.js";
+import { readProcess } from "../members/member-process.js";
 import type { MembershipEntry } from "../members/membership-entry.js";
 import type { UniqueNode } from "../members/node.js";
 import { readJson } from "../transport/frame-decoder.js";
@@ -123,20 +124,28 @@ function toFields(message: ClusterMessage): unknown[] {
   }
 }
 
-/** Nodes of version 0.1 ignore what follows the number. */
-function toRow({ node, status, upNumber, attributes }: MembershipEntry): unknown[] {
-  return [node.id, node.host, node.port, statusRank(status), upNumber, ...(attributes ? [attributes] : [])];
+/** Older nodes ignore the fields at the end that they do not know. */
+function toRow({ node, status, upNumber, attributes, process }: MembershipEntry): unknown[] {
+  const optional = process ? [attributes ?? null, process] : attributes ? [attributes] : [];
+  return [node.id, node.host, node.port, statusRank(status), upNumber, ...optional];
 }
 
 function toEntries(rows: unknown, toNode: NodeReader): MembershipEntry[] {
   if (!Array.isArray(rows)) throw new Error("entries must be an array");
   return rows.map((row: unknown) => {
     if (!Array.isArray(row)) throw new Error("an entry must be an array");
-    const [id, host, port, rank, upNumber, described] = row as [string, string, number, ...unknown[]];
+    const [id, host, port, rank, upNumber, described, runBy] = row as [string, string, number, ...unknown[]];
     const status = at(MEMBER_STATUSES, rank);
     if (status === undefined || !isUint32(upNumber)) throw new Error("an entry needs a valid status and number");
     const attributes = readAttributes(described);
-    return { node: toNode(id, host, port), status, upNumber, ...(attributes && { attributes }) };
+    const process = readProcess(runBy);
+    return {
+      node: toNode(id, host, port),
+      status,
+      upNumber,
+      ...(attributes && { attributes }),
+      ...(process && { process }),
+    };
   });
 }
 

@@ -108,10 +108,10 @@ export class Gossip {
     this.#sendEntries([peer], [...this.#table.members()], true, true);
   }
 
-  /** Tells a connected member this node's attributes. It may have learnt of this node through one of version 0.1. */
+  /** Tells a connected member this node's attributes and process. It may have learnt of this node from an older one. */
   describe(peer: UniqueNode): void {
     const own = this.#table.get(this.#context.self.id);
-    if (own?.attributes === undefined) return;
+    if (own === undefined || (own.attributes ?? own.process) === undefined) return;
     if (this.#table.get(peer.id) === undefined) this.#undescribed.add(peer.id);
     else this.#sendEntries([peer], [own], true);
   }

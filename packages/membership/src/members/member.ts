@@ -1,4 +1,5 @@
 import type { MemberAttributes } from "./member-attributes.js";
+import type { MemberProcess } from "./member-process.js";
 import type { UniqueNode } from "./node.js";
 
 /** The statuses of a member in their order. A status never moves back. */
@@ -25,6 +26,8 @@ export interface Member {
    * but while the cluster has nodes of version 0.1, they may arrive after the member is up.
    */
   readonly attributes?: MemberAttributes;
+  /** Undefined for nodes of older releases, and in simulations. It can arrive after the member, without an event. */
+  readonly process?: MemberProcess;
 }
 
 /** The position of a status in `MEMBER_STATUSES`, from 0. */

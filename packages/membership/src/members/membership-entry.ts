@@ -6,7 +6,7 @@ import { type Member, statusRank } from "./member.js";
  * status and the lower number. The result does not depend on the order or the number of deliveries (a state-based
  * CRDT; Shapiro et al., "Conflict-free Replicated Data Types", SSS 2011, section 2.2).
  */
-export type MembershipEntry = Pick<Member, "node" | "status" | "upNumber" | "attributes">;
+export type MembershipEntry = Pick<Member, "node" | "status" | "upNumber" | "attributes" | "process">;
 
 /**
  * Whether merging `news` changes `known`, an entry of the same node id. An entry with an earlier status can still
@@ -30,7 +30,8 @@ export function mergeEntries(a: MembershipEntry, b: MembershipEntry): Membership
   const later = statusRank(a.status) >= statusRank(b.status) ? a : b;
   const upNumber = Math.min(a.upNumber || b.upNumber, b.upNumber || a.upNumber);
   const attributes = b.attributes ?? a.attributes;
-  const common = { upNumber, ...(attributes && { attributes }) };
+  const process = b.process ?? a.process;
+  const common = { upNumber, ...(attributes && { attributes }), ...(process && { process }) };
   if (!haveDifferentAddresses(a, b)) return { node: later.node, status: later.status, ...common };
   const node = a.node.address < b.node.address ? a.node : b.node;
   return { node, status: statusRank(later.status) < DOWN ? "down" : later.status, ...common };
@@ -43,7 +44,7 @@ export function haveDifferentAddresses(a: MembershipEntry, b: MembershipEntry): 
 
 const DOWN = statusRank("down");
 
-/** Without the attributes, because nodes of version 0.1 do not pass them on. */
+/** Without the attributes and the process, because older nodes do not pass them on. */
 export function hashEntry(entry: MembershipEntry): Digest {
   return hashText(`${entry.node.id} ${entry.node.address} ${statusRank(entry.status)} ${entry.upNumber}`);
 }

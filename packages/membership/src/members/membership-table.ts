@@ -124,7 +124,10 @@ export class MembershipTable {
       this.#write({ ...entry, reachability: "reachable" }, undefined);
       return "news";
     }
-    if (!supersedes(entry, known)) return "known";
+    if (!supersedes(entry, known)) {
+      this.#addProcess(entry);
+      return "known";
+    }
     const merged = { ...mergeEntries(entry, known), reachability: known.reachability };
     this.#write(merged, known.status);
     return haveDifferentAddresses(entry, known) ? "duplicate-id" : "news";
@@ -155,9 +158,24 @@ export class MembershipTable {
     return true;
   }
 
+  /** Completes a member that an older node has passed on. That is no change, because no decision depends on it. */
+  #addProcess({ node, process }: MembershipEntry): void {
+    const row = this.#rows.get(node.id) as Row;
+    if (process === undefined || row.member.process !== undefined) return;
+    this.#rows.set(node.id, { ...row, member: Object.freeze({ ...row.member, process }) });
+    this.#snapshot = undefined;
+  }
+
   #write(member: Member, from: MemberStatus | undefined): void {
-    const { node, status, reachability, upNumber, attributes } = member;
-    const plain: Member = Object.freeze({ node, status, reachability, upNumber, ...(attributes && { attributes }) });
+    const { node, status, reachability, upNumber, attributes, process } = member;
+    const plain: Member = Object.freeze({
+      node,
+      status,
+      reachability,
+      upNumber,
+      ...(attributes && { attributes }),
+      ...(process && { process }),
+    });
     const before = this.#rows.get(node.id);
     const hash = hashEntry(plain);
     if (before !== undefined) this.#digest = combine(this.#digest, before.hash);

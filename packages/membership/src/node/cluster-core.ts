@@ -16,6 +16,7 @@ import { Convergence } from "../members/convergence.js";
 import { type Digest, sameDigest } from "../members/digest.js";
 import type { ClusterChange, Member, MemberStatus, Reachability } from "../members/member.js";
 import type { MemberAttributes } from "../members/member-attributes.js";
+import type { MemberProcess } from "../members/member-process.js";
 import { MembershipTable } from "../members/membership-table.js";
 import type { UniqueNode } from "../members/node.js";
 import type { MembershipSettings } from "../settings/membership-settings.js";
@@ -53,6 +54,7 @@ export interface ClusterCoreContext
   readonly client?: { readonly hasDiscovery: boolean; readonly denial: () => string | undefined } | undefined;
   /** What this node says about itself. */
   readonly attributes?: MemberAttributes | undefined;
+  readonly process?: MemberProcess | undefined;
   /** The lease of the downing strategy. */
   readonly downingLease?: DecidingLease | undefined;
   /** Called with every change, in order, while it is being made. It may only record the change. */
@@ -170,8 +172,9 @@ export class ClusterCore {
   }
 
   start(): void {
-    const { attributes, clock, self } = this.#context;
-    this.table.merge({ node: self, status: "joining", upNumber: 0, ...(attributes && { attributes }) }, clock.now());
+    const { attributes, clock, process, self } = this.#context;
+    const described = { ...(attributes && { attributes }), ...(process && { process }) };
+    this.table.merge({ node: self, status: "joining", upNumber: 0, ...described }, clock.now());
     this.#settle();
   }
 

@@ -37,6 +37,7 @@ import { LEAVE_FRAME, Leaving } from "./leaving.js";
 import { NodeGuard } from "./owner-guard.js";
 import type { RecordKeeper, RecordKeeperContext } from "./record-keeper.js";
 import { SharedTimer } from "./shared-timer.js";
+import { reportingWakeUps } from "./wake-ups.js";
 
 /** The first byte of the frames of a {@link FramePort}. */
 export const PORT_FRAME = 3;
@@ -85,7 +86,15 @@ export interface RecordPart {
 export interface ClusterShellContext
   extends Pick<
       ClusterCoreContext,
-      "downingLease" | "formationLease" | "listed" | "note" | "onChange" | "random" | "self" | "survivorsLease"
+      | "downingLease"
+      | "formationLease"
+      | "listed"
+      | "note"
+      | "onChange"
+      | "process"
+      | "random"
+      | "self"
+      | "survivorsLease"
     >,
     Pick<AssociationsContext, "authentication" | "clock" | "listedAt" | "logger" | "transport"> {
   /** Called when the cluster has removed this node. */
@@ -98,6 +107,8 @@ export interface ClusterShellContext
   readonly port: FramePort;
   /** @internal */
   readonly record?: RecordPart | undefined;
+  /** @internal */
+  readonly onSucceeded?: RecordKeeperContext["onSucceeded"];
   /** @internal */
   readonly client?: ClusterCoreContext["client"];
   /** @internal */
@@ -122,6 +133,10 @@ export class ClusterShell implements Joiner, MembershipView {
   readonly servers: ServerLinks | undefined;
   /** The number of invalid frames from members. */
   undecodable = 0;
+  /** @internal Called after each timer of the membership. */
+  onWakeUp: ((lateMs: number) => void) | undefined;
+  /** @internal The id of the latest member from whose address a new process has connected. */
+  replacedId: string | undefined;
   readonly #context: ClusterShellContext;
   readonly #loop: LoopWatch;
   readonly #reminders: Reminders;
@@ -139,7 +154,7 @@ export class ClusterShell implements Joiner, MembershipView {
     const common = { ...settings, failureDetector: context.record?.leaseDetector ?? settings.failureDetector };
     this.sharedSettings = new SharedSettings({ ...sharedValues(common), ...context.sharedValues }, this.peerLog);
     this.#loop = new LoopWatch(clock, logger);
-    const watched = this.#loop.watchedClock();
+    const watched = reportingWakeUps(this.#loop.watchedClock(), (lateMs) => this.onWakeUp?.(lateMs));
     const shared = new SharedTimer(watched);
     this.core = new ClusterCore({
       ...common,
@@ -284,6 +299,7 @@ export class ClusterShell implements Joiner, MembershipView {
       clock: watched,
       self,
       onExpelled,
+      onSucceeded: context.onSucceeded,
       wasRefused: () => this.refusals.hasDenial,
       failureDetector: settings.failureDetector,
     });
@@ -449,6 +465,7 @@ export class ClusterShell implements Joiner, MembershipView {
     const { settings } = this.#context;
     const former = this.core.table.livingAt(peer)?.node;
     if (former !== undefined && former.id !== peer.id) {
+      this.replacedId = former.id;
       const nodes = { former: former.toString(), peer: peer.toString() };
       this.peerLog.info(nodes, "a new incarnation runs at a member's address; the former one is down");
     }

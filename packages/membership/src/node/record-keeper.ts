@@ -7,7 +7,13 @@ import type { FailureDetector } from "../failure/failure-detector.js";
 import type { KeptLease } from "../lease/kept-lease.js";
 import type { Logger } from "../logging/logger.js";
 import type { UniqueNode } from "../members/node.js";
-import { formatRecord, parseRecord } from "../record/cluster-record.js";
+import {
+  type ClusterRecord,
+  formatRecord,
+  isListed,
+  parseRecord,
+  type RecordedMember,
+} from "../record/cluster-record.js";
 import { RecordMachine } from "../record/machine/record-machine.js";
 import { stoppedWithinMs } from "../record/one-instance.js";
 import type { WithoutRegistry } from "../record/promise.js";
@@ -43,6 +49,8 @@ export interface RecordKeeperContext {
   readonly onExpelled: (reason: string, isAtOnce?: boolean) => void;
   /** See `RecordView.wasRefused`. */
   readonly wasRefused: () => boolean;
+  /** Called when this node has taken the place of a cluster, with those of its members that never left. */
+  readonly onSucceeded?: ((members: readonly RecordedMember[]) => void) | undefined;
 }
 
 /** The shell of the {@link RecordMachine}: it gives the machine its inputs and the time, and performs its outputs. */
@@ -175,9 +183,19 @@ export class RecordKeeper implements Arbiter {
 
   #step(input: RecordInput, now = this.#context.clock.now()): void {
     if (this.#isStopped) return;
+    const before = this.#machine.record;
     for (const output of this.#machine.step(input, now)) this.#perform(output);
+    if (before !== undefined && before.id !== this.#machine.record?.id) this.#reportSuccession(before);
     this.#timer.ringBy(this.#machine.nextAt);
     if (this.#machine.recordAfterLeave === undefined) this.#onLeft?.();
+  }
+
+  #reportSuccession(before: ClusterRecord): void {
+    const { core, onSucceeded, self } = this.#context;
+    if (isListed(before, self.id) || !isListed(this.#machine.record, self.id)) return;
+    onSucceeded?.(
+      before.members.filter(({ id }) => core.table.get(id) === undefined && !core.table.tombstones.has(id)),
+    );
   }
 
   #perform(output: RecordOutput): void {

@@ -49,6 +49,10 @@ export interface ActorRuntimeContext {
   readonly settings: ActorSettings;
   /** The limit of the heap of this process. */
   readonly heapBytes?: () => number;
+  /** Whether `explain()` lists lost members. It costs much less than that call. */
+  readonly hasLosses?: () => boolean;
+  /** Sets the one listener that learns how late each timer of the membership is. */
+  readonly onWakeUp?: (listener: (lateMs: number) => void) => void;
   readonly receptionist: ReceptionistSettings;
   readonly singletons: SingletonSettings;
   /** Undefined without `settings.lease`. */
