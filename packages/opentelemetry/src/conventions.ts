@@ -5,7 +5,8 @@ import type { ActorCall } from "@rollcall/cluster/actors";
 // The semantic conventions for RPC: https://opentelemetry.io/docs/specs/semconv/rpc/rpc-spans/, version 1.45.
 
 /** The method with its class: `Orders/place`. Without the class if the caller's node does not know it. */
-export function nameOf({ actorClass, method }: ActorCall): string {
+export function nameOf({ actorClass, method, stream }: ActorCall): string {
+  if (stream !== undefined) return `${stream.actorClass}/${stream.method}.${method}`;
   return actorClass === undefined ? method : `${actorClass}/${method}`;
 }
 

@@ -202,3 +202,16 @@ it("a send continues the trace of the call that has made it", async () => {
     "      server Mailer/mail",
   ]);
 });
+
+it("the spans of a stream have the name of its method on both nodes", async () => {
+  class Feed extends DistributedActor.with("items") {
+    async *items() {
+      yield 1;
+    }
+  }
+  await using world = await shop();
+  await world.clock.settle(Array.fromAsync(world.b.resolve(Feed, String(world.a.spawn(Feed))).items()));
+  expect(new Set(exporter.getFinishedSpans().map(({ name }) => name))).toEqual(
+    new Set(["Feed/items", "Feed/items.read"]),
+  );
+});

@@ -285,7 +285,12 @@ export function callerOf(name: string, shape: RefShape): (this: Reference, ...ar
 
 /** @param call calls the generator, which responds with a reference to the source of its values */
 export function readerOf(ref: Reference, name: string, call: () => Promise<unknown>): StreamReader {
-  return new StreamReader(name, async () => targetOf((await call()) as AnyActorRef), ref[OPTIONS]);
+  const target = ref[TARGET];
+  const countFailure = (error: unknown) => {
+    const likelyClass = shapesByPrototype.get(Object.getPrototypeOf(ref))?.className ?? undefined;
+    target.tallyOf?.(name, likelyClass)?.failed(target.id.name, error, false);
+  };
+  return new StreamReader(name, async () => targetOf((await call()) as AnyActorRef), ref[OPTIONS], countFailure);
 }
 
 function callIn(scope: OutputScope, ref: Reference, method: string, args: unknown[]): Promise<unknown> {

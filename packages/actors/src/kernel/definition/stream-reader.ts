@@ -45,6 +45,8 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
   readonly #method: string;
   readonly #open: () => Promise<CallSource>;
   readonly #options: ReadOptions | undefined;
+  /** Called if the open stream fails. A stream that ends with its actor or by its signal has not failed. */
+  readonly #onFailure: ((error: unknown) => void) | undefined;
   /** The `AsyncLocalStorage` context in which the method was called. All requests are made in it. */
   readonly #scope = new CallerContext();
   /** Has the stack of the call. Requests run ahead of the reader, so nothing may await the one that fails. */
@@ -72,7 +74,13 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
   /** Reads wait for each other, because a program may call `next` without waiting for the last one. */
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(method: string, open: () => Promise<CallSource>, options: ReadOptions | undefined) {
+  constructor(
+    method: string,
+    open: () => Promise<CallSource>,
+    options: ReadOptions | undefined,
+    onFailure?: (error: unknown) => void,
+  ) {
+    this.#onFailure = onFailure;
     this.#method = method;
     this.#open = open;
     this.#options = options;
@@ -128,6 +136,7 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
       this.#failure = undefined;
       this.#isDone = true;
       const named = this.#opened === undefined ? this.#named(error) : begun(this.#named(error));
+      if (this.#opened !== undefined && !signal?.aborted && !hasEnded(error)) this.#onFailure?.(named);
       throw signal?.aborted ? named : withFrames(named, this.#place);
     }
     return { done: false, value: this.#values[this.#at++] };

@@ -16,6 +16,8 @@ export interface ActorCall {
    */
   readonly actorClass: string | undefined;
   readonly method: string;
+  /** Present if the call reads or ends an open stream: the method of the program that yields the values. */
+  readonly stream?: { readonly actorClass: string; readonly method: string };
   /**
    * Texts that travel with the call. On the caller's node, interceptors and subscribers of `tracing:rollcall.call:start`
    * can add some. At most 64 texts, of 16,384 bytes with their names.

@@ -4,6 +4,7 @@ import { type ActorCall, CHANNELS, publish } from "./call-channels.js";
 import type { CallCounter } from "./call-tally.js";
 import { type CallLimits, InterceptorChain, type InterceptorChainContext } from "./interceptor-chain.js";
 import type { CallInterceptor } from "./interceptors.js";
+import { streamOf } from "./stream-names.js";
 
 /** The node whose calls are intercepted. */
 export interface InterceptionContext {
@@ -70,6 +71,8 @@ export class Interception {
       context,
       startedAt: performance.now(),
     };
+    const stream = streamOf(actor);
+    if (stream !== undefined) Object.assign(call, { stream });
     const chain = this.#chain;
     const run = () => (chain === undefined ? action(call) : new InterceptorChain(chain, call, limits, action).run());
     return this.#channel.hasSubscribers ? publish(this.#channel, call, run) : run();

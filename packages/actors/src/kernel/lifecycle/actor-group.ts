@@ -51,8 +51,11 @@ export class ActorGroup {
   #callsToFollow = FOLLOWED_CALLS;
   #observer: CallObserver | undefined;
   readonly #methods = new Map<string, ObservedMethod>();
+  readonly #isObserved: boolean;
 
-  constructor(table: MethodTable) {
+  /** @param isObserved false for the sources of streams, whose calls only wait for values */
+  constructor(table: MethodTable, isObserved = true) {
+    this.#isObserved = isObserved;
     this.table = table;
   }
 
@@ -84,6 +87,11 @@ export class ActorGroup {
     this.guard = guard ?? this.guard;
   }
 
+  /** @internal Reports that a generator has thrown, after the call that opened its stream has ended. */
+  observeFailure(method: string, thrown: unknown, observer: CallObserver): void {
+    this.observed({ method, succeed() {}, fail() {} }, observer).fail(thrown);
+  }
+
   /** Returns an end that reports to the observer, too. Call it when the call starts. */
   observed(call: CallEnd & { readonly method: string }, observer: CallObserver, actor?: string): CallEnd {
     if (this.#observer !== observer) {
@@ -95,7 +103,7 @@ export class ActorGroup {
     let method = this.#methods.get(name);
     if (method === undefined) {
       // Notifications are no calls, and other nodes could send any number of unknown names.
-      if (!methods.has(name)) return call;
+      if (!methods.has(name) || !this.#isObserved) return call;
       method = observer.method(className, name);
       this.#methods.set(name, method);
     }

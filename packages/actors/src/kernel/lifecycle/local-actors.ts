@@ -22,6 +22,7 @@ import { ErrorLog } from "../diagnosis/error-log.js";
 import { ActorError, isStoreRefusal, Refusal } from "../errors/actor-error.js";
 import { entityOf, titleOf } from "../errors/actor-title.js";
 import { inScope } from "../interception/output-scope.js";
+import { streamSourceName } from "../interception/stream-names.js";
 import { ActorCell, type CellOwner } from "./actor-cell.js";
 import { ActorGroup, type CallObserver } from "./actor-group.js";
 import type { ActorServices } from "./actor-services.js";
@@ -49,6 +50,7 @@ export class LocalActors implements CalledActors, CellOwner {
   /** By class. Without those that have no actors. */
   readonly #groups = new Map<MethodTable, ActorGroup>();
   #isStopped = false;
+  #openedStreams = 0;
 
   constructor(runtime: ActorServices) {
     this.#runtime = runtime;
@@ -121,7 +123,7 @@ export class LocalActors implements CalledActors, CellOwner {
       throw new ActorError("INVALID_OPTION", `mailboxSize is ${mailboxSize}; it has to be a number, at least 1.`);
     }
     const actor = new (actorClass as new (...args: readonly unknown[]) => AnyActor)(...args);
-    const group = this.#groups.get(table) ?? new ActorGroup(table);
+    const group = this.#groups.get(table) ?? new ActorGroup(table, actorClass !== StreamSource);
     const cell = new ActorCell(name, actor, group, { mailboxSize, reentrant }, this);
     this.#cells.set(name, cell);
     this.#groups.set(table, group);
@@ -228,11 +230,15 @@ export class LocalActors implements CalledActors, CellOwner {
     }
     if (this.#isStopped) throw shutDown();
     const isNodeStopped = () => this.#isStopped;
-    const threw = (error: unknown) => this.#methodThrew(cell, method, error);
+    const threw = (error: unknown) => {
+      if (this.observer !== undefined) cell.group.observeFailure(method, error, this.observer);
+      return this.#methodThrew(cell, method, error);
+    };
+    const name = streamSourceName(++this.#openedStreams, { actorClass: cell.group.table.className, method });
     const context = { node: runtime.node, streams: this.streams, actor: cell, method, scope, isNodeStopped, threw };
     // Not `runtime.spawn`, which throws while a leaving node handles its last calls.
-    const { group, name } = detached(() =>
-      this.spawn(StreamSource, {}, [new GeneratorRun(generator, context), runtime, from]),
+    const { group } = detached(() =>
+      this.spawn(StreamSource, { name }, [new GeneratorRun(generator, context), runtime, from]),
     );
     return runtime.refTo(new ActorId(runtime.node.self, name), group.table.shape, group.table.className);
   }
