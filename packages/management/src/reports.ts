@@ -1,6 +1,7 @@
 import type {
   ClusterExplanation,
   MemberAttributes,
+  MemberProcess,
   MemberStatus,
   NodeSituation,
   Reachability,
@@ -56,6 +57,8 @@ export interface MemberReport {
   readonly isClient?: boolean;
   /** Its roles, zone and version, if it has any. */
   readonly attributes?: MemberAttributes;
+  /** Its host name and process id. Absent for nodes of older releases. */
+  readonly process?: MemberProcess;
 }
 
 /** `GET /nodes`: what each member says of itself. */
@@ -66,7 +69,7 @@ export interface NodesReport {
   readonly leftOut: number;
 }
 
-/** A node's report on itself. If it has an `error`, the node did not answer, and all other fields are missing. */
+/** A node's report on itself. If it has an `error`, the node did not answer, and all other fields but `load` are missing. */
 export interface NodeReport {
   readonly node: string;
   /** When the report was made: milliseconds since 1970, by the clock of that node. */
@@ -82,6 +85,10 @@ export interface NodeReport {
   readonly memory?: { readonly rssBytes: number; readonly heapUsedBytes: number };
   /** How late timers were since the last report, as the 99th percentile. Absent in the first one. */
   readonly eventLoopDelayMs?: number;
+  /** With an `error`: what the node has last sent by itself, if it was strained. Absent in reports of older releases. */
+  readonly load?: LoadFigures;
+  /** The members that the cluster has lost in the last hour, also before this node joined. Newest first, at most 20. */
+  readonly losses?: readonly LossReport[];
   /** `cluster.explain()` of that node. Long lists are cut, and contain the unusual entries first. */
   readonly explanation?: ClusterExplanation;
   /** The calls that its actors have handled. */
@@ -92,6 +99,21 @@ export interface NodeReport {
   readonly place?: ManagementPlace;
   readonly error?: ReportedError;
 }
+
+/** The event loop and the memory of a node. A simulated node has only `blocks`. */
+export interface LoadFigures {
+  /** The timers of the last 20 s that were late by 250 ms or more, and their delays. */
+  readonly blocks: { readonly count: number; readonly totalMs: number; readonly maxMs: number };
+  /** The busy share of the last 10 s, from 0 to 1, and the mean length of a turn. Absent in the first 10 s. */
+  readonly eventLoop?: { readonly utilization: number; readonly turnMs: number };
+  /** The old generation after the last full garbage collection. `usedBytes` is 0 before the first collection. */
+  readonly heap?: { readonly usedBytes: number; readonly limitBytes: number };
+  /** The memory limit of the container, if it has one. */
+  readonly containerBytes?: number;
+}
+
+/** A member that has gone without leaving. It has `load` if it was strained shortly before. */
+export type LossReport = NonNullable<ClusterExplanation["losses"]>[number] & { readonly load?: LoadFigures };
 
 /** Where other machines reach the management of a node, at the node's host. */
 export interface ManagementPlace {

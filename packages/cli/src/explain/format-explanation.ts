@@ -1,5 +1,6 @@
 import type { ClusterExplanation } from "@rollcall/cluster";
 import { addressOf, count, enumerate, indent, seconds } from "@rollcall/core/internal";
+import { processText } from "@rollcall/management/internal";
 import { type Palette, plainPalette } from "../terminal/terminal.js";
 import { columns } from "../terminal/text.js";
 import { optionalFacts } from "./optional-facts.js";
@@ -79,7 +80,12 @@ function convergence(converged: boolean, leads: boolean): string {
 }
 
 function memberRow(member: ClusterExplanation["members"][number], called: (address: string) => string): string[] {
-  return [called(addressOf(member.node)), member.status, member.reachability];
+  return [
+    called(addressOf(member.node)),
+    member.status,
+    member.reachability,
+    ...(member.process ? [processText(member.process)] : []),
+  ];
 }
 
 function refusalRow({ code, reason, peer, remote, refusedBy, agoMs }: RefusalExplanation): string[] {

@@ -42,6 +42,12 @@ export function isProblem({ severity }: Finding): boolean {
   return severity !== "notice";
 }
 
+/** The verdict if no finding is a problem. */
+export function allClear(findings: readonly Finding[]): string {
+  const crashes = findings.find(({ code }) => code === "RECENT_CRASHES");
+  return crashes === undefined ? "Nothing is wrong." : `The cluster works now, but ${crashes.what}`;
+}
+
 function findingsText(
   { isClient, members, self, status }: ClusterExplanation,
   findings: readonly Finding[],
@@ -49,7 +55,7 @@ function findingsText(
   paint: Palette,
 ): string {
   const problems = findings.filter(isProblem).length;
-  const verdict = problems === 0 ? "Nothing is wrong." : `${count(problems, "problem")}:`;
+  const verdict = problems === 0 ? allClear(findings) : `${count(problems, "problem")}:`;
   const known = members.filter(({ node }) => !isClient || node !== self);
   const heading = `${addressOf(self)} is ${isClient ? "a client" : status} and knows ${count(known.length, "member")}. ${verdict}`;
   const blocks = findings.map((finding) => {

@@ -2,14 +2,14 @@ import { setTimeout as pause } from "node:timers/promises";
 import { count, indent } from "@rollcall/core/internal";
 import type { MembersReport, NodesReport } from "@rollcall/management";
 import { findAll } from "@rollcall/management/findings";
-import { spareNotes } from "@rollcall/management/internal";
+import { processText, spareNotes } from "@rollcall/management/internal";
 import { type OptionValues, UsageError } from "../command-line/command.js";
 import { columns, systemOf, wrap } from "../terminal/text.js";
 import { EXIT_CODES, LiveFailure } from "./connection/live-failure.js";
 import type { ManagementClient } from "./connection/management-client.js";
 import { readNumber } from "./live-options.js";
 import type { LiveSession } from "./live-session.js";
-import { isProblem } from "./run-explain.js";
+import { allClear, isProblem } from "./run-explain.js";
 
 const ASK_EVERY_MS = 500;
 
@@ -21,14 +21,13 @@ export async function showMembers(session: LiveSession, values: OptionValues): P
     wanted === undefined ? await fetchView(session) : await waitFor(session, wanted, performance.now() + timeoutMs);
   const { client, report } = view;
   const { leftOut, nodes: reports } = await client.get<NodesReport>("nodes");
-  const found = findAll({ cluster: report, reports, leftOut })
-    .filter(isProblem)
-    .map(({ what }) => what);
+  const findings = findAll({ cluster: report, reports, leftOut });
+  const found = findings.filter(isProblem).map(({ what }) => what);
   // A deployment that waits for its members must not fail on other problems: it may be their repair.
   const hasFailed = wanted === undefined ? found.length > 0 : view.problems.length > 0;
   const problems = wanted === undefined ? found : [...view.problems, ...found];
   session.print({ ...report, members: serversOf(report), problems }, (shown) =>
-    membersText(shown, shown.problems, spareNotes({ reports }), session),
+    membersText(shown, shown.problems, allClear(findings), spareNotes({ reports }), session),
   );
   return hasFailed ? EXIT_CODES.wrong : EXIT_CODES.fine;
 }
@@ -85,6 +84,7 @@ function problemsOf({ leader, members }: MembersReport): string[] {
 function membersText(
   report: MembersReport,
   problems: readonly string[],
+  verdict: string,
   spares: ReadonlyMap<string, string>,
   session: LiveSession,
 ): string {
@@ -99,12 +99,17 @@ function membersText(
     return status === "up" && shown === "reachable" ? cells : cells.map((cell) => paint("yellow", cell));
   });
   const heading = ["ADDRESS", "STATUS", "REACHABILITY"].map((text) => paint("dim", text));
+  const lines = columns([heading, ...rows]).flatMap((line, index) => {
+    // The process gets its own line, because the name of a pod does not fit into a column.
+    const process = members[index - 1]?.process;
+    return process === undefined ? [line] : [line, paint("dim", `  ${processText(process)}`)];
+  });
   return [
     `${systemOf(self)} has ${count(members.length, "member")}.`,
     "",
-    indent(columns([heading, ...rows]).join("\n"), "  "),
+    indent(lines.join("\n"), "  "),
     "",
     ...problems.map((problem) => `${paint("red", "!")} ${wrap(problem, session.columns - 2).join("\n  ")}`),
-    problems.length === 0 ? "Nothing is wrong." : "rollcall explain says why, and what to do.",
+    problems.length === 0 ? wrap(verdict, session.columns).join("\n") : "rollcall explain says why, and what to do.",
   ].join("\n");
 }

@@ -1,3 +1,4 @@
+import { hostname } from "node:os";
 import type { MembersReport } from "@rollcall/management";
 import { describe, expect, it } from "vitest";
 import { rollcall, startCluster, startServer } from "../support/live-node.js";
@@ -32,6 +33,7 @@ describe("rollcall members", () => {
     expect([code, err]).toEqual([0, ""]);
     expect(out).toMatch(/^orders has 2 members\.\n\n {2}ADDRESS +STATUS {2}REACHABILITY\n/);
     for (const { cluster } of systems) expect(out).toContain(`  ${cluster.self.address}  up      reachable`);
+    expect(out.split(`pid ${process.pid} on ${hostname()}\n`)).toHaveLength(3);
     expect(out).toMatch(/\n\nNothing is wrong\.\n$/);
     expect(Math.max(...out.split("\n").map((line) => line.length))).toBeLessThanOrEqual(80);
   });

@@ -15,7 +15,7 @@ export interface CallSummary {
 const MINUTE_MS = 60_000;
 /** Its calls collect the reports. */
 const OWN_ACTOR = "ManagementActor";
-/** Its calls wait for the next values of streams. */
+/** Its calls wait for the next values of streams. Only older nodes report them. */
 const STREAM_ACTOR = "StreamSource";
 
 export function summariseCalls({ reports }: Pick<ClusterReport, "reports">): CallSummary {

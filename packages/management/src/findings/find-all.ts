@@ -6,7 +6,7 @@ import { callFindings } from "./failing-calls.js";
 import { jobFindings } from "./jobs.js";
 import { joinFindings, ownEnd, registryFindings } from "./join-findings.js";
 import { leaseFindings, leaseOutages } from "./leases.js";
-import { loadFindings } from "./load-findings.js";
+import { loadFindings, unmanagedMembers } from "./load-findings.js";
 import { lossFindings } from "./losses.js";
 import { mergeOutages, ofMembers } from "./outages.js";
 import { probationFindings } from "./probation.js";
@@ -37,6 +37,7 @@ export function findAll(clusterReport: ClusterReport): PublicFinding[] {
       ...sideFindings(clusterReport),
       ...lossFindings(clusterReport),
     ]),
+    ...loadFindings(clusterReport),
     ...storageFindings(clusterReport),
     ...leaseOutages(clusterReport),
     ...singletonFindings(clusterReport),
@@ -49,7 +50,7 @@ export function findAll(clusterReport: ClusterReport): PublicFinding[] {
     ...leaseFindings(clusterReport),
     ...jobFindings(clusterReport),
     ...topicFindings(clusterReport),
-    ...loadFindings(clusterReport),
+    ...unmanagedMembers(clusterReport),
     ...certificateFindings(clusterReport),
     ...registryFindings(clusterReport),
     ...sharedServiceFindings(clusterReport),

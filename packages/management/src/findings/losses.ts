@@ -2,6 +2,8 @@ import { addressOf } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { type Cause, causeOf, historyOf, type PastChange } from "./history.js";
 import { findRefused } from "./outsiders.js";
+import { withProcesses } from "./processes.js";
+import { recentLosses } from "./recent-losses.js";
 import { clockTime, enumerate } from "./text.js";
 
 /** How long a lost member is a warning, and then a notice, in milliseconds. */
@@ -12,6 +14,7 @@ const SAME_EVENT_MS = { ended: 5_000, silent: 30_000, downed: 5_000 } as const;
 
 /** A member that is down. */
 interface Departure {
+  readonly node: string;
   readonly address: string;
   readonly cause: Cause;
   /** When it became unreachable, or else when it was downed. */
@@ -20,7 +23,7 @@ interface Departure {
 
 type Loss = Departure & { readonly cause: Exclude<Cause, "left"> };
 
-/** Members that the cluster has lost, and that no node has replaced. One finding for each event, newest first. */
+/** Members that the cluster has lost. Those that no node has replaced get one finding for each event, newest first. */
 export function lossFindings(clusterReport: ClusterReport): Finding[] {
   const now = Math.max(...clusterReport.reports.map(({ at = 0 }) => at));
   const living = clusterReport.cluster.members.filter(({ status }) => status !== "down");
@@ -29,10 +32,16 @@ export function lossFindings(clusterReport: ClusterReport): Finding[] {
   const losses = findVacancies(clusterReport)
     .filter(isLoss)
     .filter(({ address, at }) => !taken.has(address) && at > now - REMEMBERED_MS);
-  return groupByEvent(losses.reverse()).map((event) => {
+  const vacant = groupByEvent(losses.reverse()).map((event) => {
     const [{ at }] = event;
-    return { severity: at < now - RECENT_MS ? "notice" : "warning", ...describe(event, clusterReport) };
+    const severity = at < now - RECENT_MS ? "notice" : "warning";
+    return withProcesses({ severity, ...describe(event, clusterReport) }, nodesOf(event), clusterReport);
   });
+  return [...vacant, ...recentLosses(clusterReport, nodesOf(losses))];
+}
+
+function nodesOf(losses: readonly Loss[]): string[] {
+  return losses.map(({ node }) => node);
 }
 
 function isLoss(departure: Departure): departure is Loss {
@@ -61,7 +70,7 @@ function findVacancies(clusterReport: ClusterReport): Departure[] {
       .find(
         (each) => each.node !== node && each.change === "joining" && addressOf(each.node ?? "") === addressOf(node),
       );
-    departures.set(successor ?? start, { address: addressOf(node), cause, at: start.at });
+    departures.set(successor ?? start, { node, address: addressOf(node), cause, at: start.at });
   }
   const vacancies: Departure[] = [];
   for (const step of history) {

@@ -1,6 +1,7 @@
 import { addressOf } from "@rollcall/core/internal";
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
 import { causeOf } from "./history.js";
+import { withProcesses } from "./processes.js";
 import { type ReachabilityMatrix, reachabilityMatrix } from "./reachability.js";
 import { silentIdsOf } from "./silence.js";
 import { enumerate, idOf, withShortTimes } from "./text.js";
@@ -47,15 +48,20 @@ function lostMembers(clusterReport: ClusterReport, lost: readonly string[]): Fin
     return [{ code: "NODE_ISOLATED", severity: "critical", what, todo, more }];
   }
   return [
-    ...(silent.length > 0 ? [{ ...silentMembers(silent.map(addressOf), members.length), more }] : []),
-    ...(ended.length > 0 ? [{ ...endedProcesses(ended.map(addressOf)), more }] : []),
+    ...(silent.length > 0
+      ? [withProcesses({ ...silentMembers(silent.map(addressOf), members.length), more }, silent, clusterReport)]
+      : []),
+    ...(ended.length > 0
+      ? [withProcesses({ ...endedProcesses(ended.map(addressOf)), more }, ended, clusterReport)]
+      : []),
   ];
 }
 
 function silentMembers(addresses: readonly string[], members: number): Finding {
   const names = enumerate(addresses);
   if (addresses.length === 1) {
-    const todo = "Check whether its process is paused or its machine is off. If it runs, the network to it is broken.";
+    const todo =
+      "Check whether its process is paused, its event loop is blocked, or its machine is off. If it runs, the network to it is broken.";
     return { code: "MEMBER_UNREACHABLE", severity: "critical", what: `No member reaches ${names}.`, todo };
   }
   const todo =

@@ -6,6 +6,7 @@ import { describeThrown } from "@rollcall/core";
 import { VERSION, withoutSecrets } from "@rollcall/core/internal";
 import { type CallRecorder, recordCalls } from "../calls/index.js";
 import { LISTED, mergeKeys, ownKeys } from "../calls/key-figures.js";
+import { LoadWatch } from "../load/load-watch.js";
 import { ManagementError } from "../management-error.js";
 import { EventLoopDelay } from "../metrics/event-loop-delay.js";
 import type { KeysReport, ManagementPlace, NodeReport, NodesReport, TypeKeys } from "../reports.js";
@@ -18,6 +19,7 @@ import {
   resultOf,
 } from "./cluster-entities.js";
 import { askActor, type Question, spawnActor } from "./management-actor.js";
+import { SharedTroubles } from "./shared-troubles.js";
 
 const MAX_MEMBERS = 100;
 /** Maximum number of entries of each other list. */
@@ -54,6 +56,9 @@ export class ClusterNodes {
   readonly #waits = new Set<() => void>();
   readonly #calls: CallRecorder;
   readonly #delay = new EventLoopDelay();
+  /** Both are undefined without the extension. */
+  readonly #load: LoadWatch | undefined;
+  readonly #troubles: SharedTroubles | undefined;
   /** All who ask at the same time share one answer. */
   #gathering: Promise<NodesReport> | undefined;
   #gatheringKeys: Promise<KeysReport> | undefined;
@@ -72,6 +77,14 @@ export class ClusterNodes {
     this.#system = system;
     this.#extension = extension;
     this.#calls = recordCalls(system);
+    if (extension !== undefined) {
+      const { hasLosses, onWakeUp } = actorsOf(system).node;
+      this.#troubles = new SharedTroubles(extension, () =>
+        hasLosses?.() ? (system.cluster.explain().losses ?? []) : [],
+      );
+      this.#load = new LoadWatch(extension.clock, (load) => this.#troubles?.tellLoad(load));
+      onWakeUp?.((lateMs) => this.#load?.wokeUp(lateMs));
+    }
     const review = () => {
       for (const wait of this.#waits) wait();
     };
@@ -80,6 +93,7 @@ export class ClusterNodes {
       responded: review,
       stop: () => {
         this.#isStopped = true;
+        this.#load?.stop();
         review();
       },
     });
@@ -91,6 +105,7 @@ export class ClusterNodes {
     const { count, quantiles } = this.#delay.read();
     const { heapUsed, rss } = process.memoryUsage();
     const { cluster } = this.#system;
+    const losses = this.#troubles?.losses() ?? [];
     return {
       node: cluster.self.toString(),
       at: Date.now(),
@@ -98,6 +113,8 @@ export class ClusterNodes {
       versions: { node: process.versions.node, rollcall: VERSION },
       memory: { rssBytes: rss, heapUsedBytes: heapUsed },
       ...(count === 0 ? {} : { eventLoopDelayMs: Math.round((quantiles["0.99"] ?? 0) * 1_000) }),
+      ...(this.#load && { load: this.#load.read() }),
+      ...(losses.length > 0 && { losses }),
       explanation: shortened(cluster.explain()),
       calls: this.#calls.handledCalls.figures(),
       madeCalls: this.#calls.madeCalls.figures(),
@@ -182,7 +199,9 @@ export class ClusterNodes {
       return (await this.#ask(member, "report")) as NodeReport;
     } catch (error) {
       const { code, message } = error as ManagementError;
-      return { node: member.node.toString(), error: { code, message } };
+      const node = member.node.toString();
+      const load = code === "NO_ANSWER" ? this.#troubles?.loadOf(node) : undefined;
+      return { node, error: { code, message }, ...(load && { load }) };
     }
   }
 

@@ -27,7 +27,7 @@ export function membersReport(
 
 /** @param leaderId the node id of the leader */
 export function memberReport(member: Member, selfId: string, leaderId: string | undefined): MemberReport {
-  const { node, status, reachability, attributes } = member;
+  const { node, status, reachability, attributes, process } = member;
   return {
     node: node.toString(),
     address: node.address,
@@ -36,5 +36,6 @@ export function memberReport(member: Member, selfId: string, leaderId: string | 
     isLeader: node.id === leaderId,
     isSelf: node.id === selfId,
     ...(attributes && { attributes }),
+    ...(process && { process }),
   };
 }

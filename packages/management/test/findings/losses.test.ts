@@ -94,7 +94,7 @@ describe("the findings on members that are gone", () => {
     expect(said(world, a)).toEqual([ended(b)]);
     await world.start();
     await world.clock.advance(10_000);
-    expect(said(world, a)).toEqual([]);
+    expect(said(world, a)).toEqual(["1 member crashed or stopped responding in the last hour."]);
   });
 
   it("tell a member that was downed by a program from a crash, and the downed node reports only its removal", async () => {

@@ -1,6 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { type ManagementHandler, type ManagementOptions, managementHandler } from "@rollcall/management";
 import { SimulatedCluster } from "@rollcall/testkit";
+import { findAll } from "../../src/findings/find-all.js";
 import { ask, type Question, TOKEN } from "./ask.js";
 
 /** A simulated cluster whose nodes have a management. Requests to it take virtual time. */
@@ -21,6 +22,12 @@ export class ManagedCluster extends SimulatedCluster {
   /** Gives these nodes a handler. */
   manage(systems: readonly ClusterSystem[], options: ManagementOptions = {}): void {
     for (const system of systems) this.#handlers.set(system, managementHandler(system, { token: TOKEN, ...options }));
+  }
+
+  /** What `rollcall explain` finds if it asks this node. */
+  async findings(system: ClusterSystem) {
+    const { leftOut, nodes } = (await this.ask(system, "/nodes")).report;
+    return findAll({ cluster: (await this.ask(system, "/members")).report, reports: nodes, leftOut });
   }
 
   /** Sends a request to the handler of a node. */

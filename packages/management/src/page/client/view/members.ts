@@ -2,6 +2,7 @@ import { count, grouped } from "@rollcall/core/internal";
 import { type ClusterReport, reportOf } from "../../../findings/cluster-report.js";
 import { entitiesOf } from "../../../findings/entities.js";
 import { causeOf } from "../../../findings/history.js";
+import { processText } from "../../../findings/processes.js";
 import { isTrouble, type ReachabilityMatrix } from "../../../findings/reachability.js";
 import { findSingletons } from "../../../findings/singletons.js";
 import { spareNotes } from "../../../findings/spares.js";
@@ -95,6 +96,7 @@ const COLUMNS: readonly Column<Row>[] = [
     cell: ({ observers, reachedBy }) =>
       observers > 0 && (observers === reachedBy ? `all ${observers}` : `${reachedBy} of ${observers}`),
   },
+  { title: "Process", cell: ({ member }) => member.process && processText(member.process) },
   { title: "Runs for", cell: ({ report }) => report?.uptimeMs !== undefined && duration(report.uptimeMs) },
   { title: "Links", isNumber: true, cell: ({ report }) => report?.explanation?.associations.open },
   {
