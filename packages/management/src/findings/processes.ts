@@ -2,11 +2,18 @@ import type { MemberProcess } from "@rollcall/cluster";
 import { addressOf } from "@rollcall/core/internal";
 import type { LossReport, NodeReport } from "../reports.js";
 import type { ClusterReport, Finding } from "./cluster-report.js";
+import { isHeapFull } from "./strain.js";
 import { enumerate } from "./text.js";
 
 /** `pid 4711 on web-1` */
 export function processText({ hostname, pid }: MemberProcess): string {
   return `pid ${pid} on ${hostname}`;
+}
+
+/** What a lost member has last said of its load, as the end of a sentence. */
+export function lastStateText(load: LossReport["load"]): string {
+  if (load === undefined) return "";
+  return isHeapFull(load) ? ", with a heap near its limit" : ", with a blocked event loop";
 }
 
 export function lossesOf({ explanation, losses }: NodeReport): readonly LossReport[] {
@@ -19,10 +26,10 @@ export function withProcesses(
   nodes: readonly string[],
   { cluster, reports }: ClusterReport,
 ): Finding {
-  const known = [...cluster.members, ...reports.flatMap(lossesOf)];
+  const known: Pick<LossReport, "load" | "node" | "process">[] = [...reports.flatMap(lossesOf), ...cluster.members];
   const names = nodes.flatMap((node) => {
-    const process = known.find((each) => each.node === node && each.process !== undefined)?.process;
-    return process === undefined ? [] : `${addressOf(node)} is ${processText(process)}`;
+    const { load, process } = known.find((each) => each.node === node && each.process !== undefined) ?? {};
+    return process === undefined ? [] : `${addressOf(node)} is ${processText(process)}${lastStateText(load)}`;
   });
   return names.length === 0 ? finding : { ...finding, more: `${enumerate(names)}. ${finding.more ?? ""}`.trimEnd() };
 }

@@ -2,8 +2,7 @@ import { addressOf, count } from "@rollcall/core/internal";
 import type { LossReport } from "../reports.js";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { causeOf } from "./history.js";
-import { lossesOf, processText } from "./processes.js";
-import { isHeapFull } from "./strain.js";
+import { lastStateText, lossesOf, processText } from "./processes.js";
 import { clockTime } from "./text.js";
 
 /** The number of losses that the finding describes. */
@@ -38,7 +37,5 @@ export function recentLosses(clusterReport: ClusterReport, reported: readonly st
 
 function describe({ at, cause, load, node, process }: LossReport & { readonly at: number }): string {
   const name = process === undefined ? addressOf(node) : `${addressOf(node)} (${processText(process)})`;
-  const state =
-    load === undefined ? "" : isHeapFull(load) ? ", with a heap near its limit" : ", with a blocked event loop";
-  return `${name} ${HAPPENED[cause]} ${clockTime(at)}${state}.`;
+  return `${name} ${HAPPENED[cause]} ${clockTime(at)}${lastStateText(load)}.`;
 }
