@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import { context, propagation, SpanKind, SpanStatusCode, TraceFlags, trace } from "@opentelemetry/api";
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
 import type { ClusterSettings } from "@rollcall/cluster";
@@ -210,7 +211,7 @@ it("the spans of a stream have the name of its method on both nodes", async () =
     }
   }
   await using world = await shop();
-  await world.clock.settle(Array.fromAsync(world.b.resolve(Feed, String(world.a.spawn(Feed))).items()));
+  await world.clock.settle(Readable.from(world.b.resolve(Feed, String(world.a.spawn(Feed))).items()).toArray());
   expect(new Set(exporter.getFinishedSpans().map(({ name }) => name))).toEqual(
     new Set(["Feed/items", "Feed/items.read"]),
   );

@@ -65,7 +65,7 @@ function slowMembers(clusterReport: ClusterReport): Finding[] {
   const finding: Finding = {
     code: "EVENT_LOOP_SLOW",
     severity: "warning",
-    what: `The event loop is ${lateMs >= SLOW_MS ? "blocked" : "saturated"} on ${enumerate(nodes.map(addressOf))}.`,
+    what: `The event loop is blocked or saturated on ${enumerate(nodes.map(addressOf))}.`,
     todo: "Look for synchronous work, long garbage collections, or too little processor time. If the load is too high, add nodes.",
     more: figures.filter(Boolean).join(" "),
   };

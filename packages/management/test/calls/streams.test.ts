@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { expect, it } from "vitest";
 import { ManagedCluster } from "../support/world.js";
@@ -14,7 +15,7 @@ it("findings and metrics charge a failing stream to the method of the program", 
   const [a, b] = await world.form(2);
   world.manage([a, b]);
   const items = a.resolve(Feed, String(b.spawn(Feed))).items();
-  await expect(world.clock.settle(Array.fromAsync(items))).rejects.toThrow("the feed is broken");
+  await expect(world.clock.settle(Readable.from(items).toArray())).rejects.toThrow("the feed is broken");
   expect((await world.findings(a)).find(({ code }) => code === "CALLS_FAILING")).toMatchObject({
     what: "Calls to Feed.items fail with REMOTE_ERROR.",
     more: expect.stringContaining(`has failed on ${b.cluster.self.address}`),

@@ -17,7 +17,7 @@ it.each([900, 4_000])(
     }
     world.pause(b, ms);
     expect((await world.findings(a)).map(({ what }) => what)).toContain(
-      `The event loop is blocked on ${b.cluster.self.address}.`,
+      `The event loop is blocked or saturated on ${b.cluster.self.address}.`,
     );
     await world.clock.advance(30_000);
     expect((await world.ask(b, "/nodes")).report.nodes[0].load.blocks.count).toBe(0);

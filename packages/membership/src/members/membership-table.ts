@@ -124,10 +124,8 @@ export class MembershipTable {
       this.#write({ ...entry, reachability: "reachable" }, undefined);
       return "news";
     }
-    if (!supersedes(entry, known)) {
-      this.#addProcess(entry);
-      return "known";
-    }
+    this.#addProcess(entry);
+    if (!supersedes(entry, known)) return "known";
     const merged = { ...mergeEntries(entry, known), reachability: known.reachability };
     this.#write(merged, known.status);
     return haveDifferentAddresses(entry, known) ? "duplicate-id" : "news";
