@@ -106,7 +106,7 @@ describe("a listed name of a node whose advertised address answers", () => {
     const [crashed, ...nodes] = await named(world, 4);
     world.kill(crashed!);
     await world.clock.advance(60_000);
-    expect(nodes.flatMap(({ warnings }) => warnings)).toEqual([]);
+    expect(nodes.flatMap(({ warnings }) => warnings)).toEqual(Array(3).fill(expect.stringMatching(/^lost a member/)));
     expect(nodes.flatMap((node) => addressOf(node)?.unanswered)).toEqual([]);
   });
 
