@@ -88,6 +88,65 @@ describe("a turn scheduler", () => {
     expect(handledMeanwhile).toBeLessThan(30);
   });
 
+  it("slow input gets as much time as actors whose calls each fill a turn", async () => {
+    const { clock, turns, until } = setUp();
+    let [handled, read] = [0, 0];
+    turns.act(
+      times(100, (done) => {
+        clock.work(50);
+        handled = done;
+      }),
+    );
+    turns.take(
+      times(500, (done) => {
+        clock.work(1);
+        read = done;
+      }),
+    );
+    await until(() => read === 500);
+    expect(handled).toBeGreaterThan(8);
+    expect(handled).toBeLessThan(14);
+  });
+
+  // Since https://github.com/libuv/libuv/pull/3696, a server accepts one connection in each turn.
+  it.each([
+    { requestMs: 0, least: 30, most: 50 },
+    { requestMs: 50, least: 1, most: 3 },
+  ])("a server whose requests take $requestMs ms gets $least to $most turns for each slow call", async (server) => {
+    const { clock, turns, until } = setUp();
+    let [handled, accepted] = [0, 0];
+    const schedule = clock.schedule.bind(clock);
+    clock.schedule = (delayMs, callback) =>
+      schedule(delayMs, () => {
+        accepted++;
+        clock.work(server.requestMs);
+        callback();
+      });
+    turns.act(
+      times(50, (done) => {
+        clock.work(50);
+        if (done === 10) accepted = 0;
+        handled = done;
+      }),
+    );
+    await until(() => handled === 50);
+    expect(accepted / 40).toBeGreaterThanOrEqual(server.least);
+    expect(accepted / 40).toBeLessThanOrEqual(server.most);
+  });
+
+  it("quick steps between slow ones do not lead to a batch of slow steps", async () => {
+    const { clock, turns, until } = setUp();
+    let handled = 0;
+    turns.act(
+      times(150, (done) => {
+        if (done < 10 || done > 100) clock.work(50);
+        handled = done;
+      }),
+    );
+    await until(() => handled === 150);
+    expect(clock.longestTurnMs).toBeLessThanOrEqual(100);
+  });
+
   it("input is processed while an actor has much to do", async () => {
     const { clock, turns, until } = setUp();
     let handled = 0;

@@ -33,6 +33,9 @@ class Line extends Queue<Work> {
  *
  * Input and actors alternate, so that a busy actor delays neither answers nor the calls of other actors. Steps settle
  * promises. Their reactions run before the clock is read and are included in the time.
+ *
+ * A step cannot be interrupted, so sockets and input catch up after slow steps. Otherwise the backlog of an overloaded
+ * node would grow there, where the node cannot see which callers have given up.
  */
 export class TurnScheduler {
   readonly #clock: Clock;
@@ -46,6 +49,14 @@ export class TurnScheduler {
   #since = -Infinity;
   #isOver = false;
   #isWorking = false;
+  /** Whether work has gone on without a break since this turn began, so that all of its time was spent on steps. */
+  #isUnbroken = false;
+  /** The turns that the event loop gets before work goes on, and when work goes on at the latest. */
+  #spareTurns = 0;
+  #spareUntil = -Infinity;
+  /** The length of the last turn, if a slow step of an actor has ended it. Input then goes first for as long. */
+  #owedMs = 0;
+  #owedUntil = -Infinity;
   #nextTurn: Timer | undefined;
   #waiting: (() => void)[] = [];
   #turn = 0;
@@ -171,6 +182,7 @@ export class TurnScheduler {
         if (line.length === 0 && this.#input.length > 0 && this.#input.pace < MAX_STEPS) this.#steps = 0;
       }
       this.#isWorking = false;
+      this.#isUnbroken = false;
     } catch (error) {
       // The rest of this work and all other work continue after an error.
       void RESOLVED.then(this.#goOn);
@@ -190,28 +202,57 @@ export class TurnScheduler {
   /** @param slow the maximum number of next steps if the last reading of the clock is long ago */
   #readClock(slow: number): void {
     const now = this.#clock.now();
-    const { pace } = this.#line;
-    this.#line.pace = now - this.#readAt > SLOW_MS ? Math.min(pace, slow) : Math.min(pace * 2, MAX_STEPS);
+    const line = this.#line;
+    const { pace } = line;
+    const tookMs = now - this.#readAt;
+    const isOwing = now < this.#owedUntil;
+    if (tookMs > SLOW_MS) line.pace = Math.min(pace, slow);
+    // Dropping calls that were given up is quick, and says nothing about the slow calls behind them.
+    else if (!isOwing || line === this.#input) line.pace = Math.min(pace * 2, MAX_STEPS);
     this.#readAt = now;
-    if (this.#other().length > 0) this.#line = this.#other();
+    if (isOwing && this.#input.length > 0) this.#line = this.#input;
+    else if (this.#other().length > 0) this.#line = this.#other();
     this.#steps = this.#line.pace;
-    if (this.#nextTurn !== undefined) this.#isOver = now - this.#since >= TURN_MS;
-    else if (now - this.#since > SHORT_MS) this.#awaitTurn(now);
+    if (this.#nextTurn === undefined && now - this.#since > SHORT_MS)
+      this.#awaitTurn(this.#isUnbroken ? this.#since : now);
+    this.#isOver = now - this.#since >= TURN_MS;
+    if (this.#isOver && this.#isUnbroken && tookMs > pace * SLOW_MS) this.#planCatchUp(now, line === this.#actors);
   }
 
-  #awaitTurn(now: number): void {
-    this.#since = now;
+  /**
+   * Gives the event loop a turn for each millisecond that this turn was too long. A server accepts only one connection
+   * in each turn, and a turn with nothing to do takes microseconds.
+   */
+  #planCatchUp(now: number, isActorSlow: boolean): void {
+    const turnMs = now - this.#since;
+    this.#spareTurns = Math.floor(turnMs - TURN_MS);
+    this.#spareUntil = now + turnMs - TURN_MS;
+    if (isActorSlow) this.#owedMs = turnMs;
+  }
+
+  #awaitTurn(since: number): void {
+    this.#since = since;
     this.#nextTurn = this.#clock.schedule(0, this.#begin);
   }
 
   readonly #begin = (): void => {
     const now = this.#clock.now();
+    if (now < this.#spareUntil && this.#spareTurns-- > 0) {
+      this.#awaitTurn(this.#since);
+      return;
+    }
+    if (this.#owedMs > 0) {
+      this.#owedUntil = now + this.#owedMs;
+      this.#owedMs = 0;
+      if (this.#input.length > 0) this.#line = this.#input;
+    }
     this.#nextTurn = undefined;
     this.#turn++;
     this.#since = now;
     this.#readAt = now;
     this.#isOver = false;
     const wasInterrupted = this.#isWorking;
+    this.#isUnbroken = wasInterrupted;
     // If each step of an actor fills a turn, one step of input for each turn would let the input pile up unread.
     this.#steps = wasInterrupted && this.#line === this.#input && !this.isFree ? this.#input.pace : 1;
     const waiting = this.#waiting;
