@@ -86,6 +86,8 @@ export class LoadShedder {
   #detectOverload(waiting: Iterable<Delivery>, now: number): void {
     const [first] = waiting;
     if (first?.timeoutMs === undefined || first.timeoutMs <= this.#missedMs || first.timeoutMs === Infinity) return;
+    // Run a call that has hardly waited, whatever the estimate says. Only a call that runs can correct the estimate.
+    if (!hasWaitedLong(first, now)) return;
     const { method, timeoutMs } = first;
     if (this.#spareMs(first, now) > timeoutMs * LAST_SHARE + this.#durations.expectedMs(method)) return;
     let waitMs = 0;

@@ -113,6 +113,23 @@ describe.each(["its own node", "another node"])("an actor that is called from %s
     expect(only("refused", await world.settle(made))).toEqual([]);
   });
 
+  it("answers again after a time in which each call took longer than its timeout", async () => {
+    await using world = await shop();
+    // The actor always has a next call, until it has measured enough calls to refuse one.
+    const made = [world.call(1_500, 1_000)];
+    for (let atMs = 0; atMs <= 6_000; atMs += 100) {
+      if (atMs % 1_500 === 1_000) made.push(world.call(1_500, 1_000));
+      await world.clock.advance(100);
+    }
+    expect(only("refused", await world.settle(made))).toHaveLength(1);
+    const bursts: Outcome[] = [];
+    for (let round = 0; round < 20; round++) {
+      bursts.push(...(await world.settle(world.burst(3, 10, 1_000))));
+      await world.clock.advance(200);
+    }
+    expect(only("answered", bursts)).toHaveLength(60);
+  });
+
   it("accepts calls with a longer timeout while it refuses others", async () => {
     await using world = await shop();
     await world.traffic(200, 3, 50, 1_000);
