@@ -134,6 +134,21 @@ describe("a turn scheduler", () => {
     expect(accepted / 40).toBeLessThanOrEqual(server.most);
   });
 
+  it("many actors with one call each do not run in one turn", async () => {
+    const { clock, turns, until } = setUp();
+    let handled = 0;
+    const work = (steps: number) => {
+      clock.work(1);
+      handled++;
+      return Math.max(1, steps - 1);
+    };
+    turns.each([0], () => {
+      for (let actor = 0; actor < 200; actor++) turns.act({ work });
+    });
+    await until(() => handled === 200);
+    expect(clock.longestTurnMs).toBeLessThanOrEqual(TURN_MS);
+  });
+
   it("quick steps between slow ones do not lead to a batch of slow steps", async () => {
     const { clock, turns, until } = setUp();
     let handled = 0;

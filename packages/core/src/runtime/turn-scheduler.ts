@@ -57,6 +57,7 @@ export class TurnScheduler {
   /** The length of the last turn, if a slow step of an actor has ended it. Input then goes first for as long. */
   #owedMs = 0;
   #owedUntil = -Infinity;
+  #crowdedSince = Infinity;
   #nextTurn: Timer | undefined;
   #waiting: (() => void)[] = [];
   #turn = 0;
@@ -78,6 +79,11 @@ export class TurnScheduler {
    */
   get isFree(): boolean {
     return !this.#isOver && this.#actors.length === 0 && this.#input.pace === MAX_STEPS;
+  }
+
+  /** Since when actors have been waiting for each other without a break. Infinite if they are not. */
+  get crowdedSince(): number {
+    return this.#crowdedSince;
   }
 
   /** Schedules the processing of input. It starts now if no other work is running. */
@@ -175,7 +181,8 @@ export class TurnScheduler {
         try {
           left = work.work(steps);
         } finally {
-          this.#steps -= steps - left;
+          // Work that ends with its only step reports that step as left. Count it, or a whole line would run at once.
+          this.#steps -= line.length > 0 && steps === 1 ? 1 : steps - left;
           if (left === 0) line.push(work);
         }
         // The clock is read before slow input goes on. Otherwise the time of the actors would keep its pace low.
@@ -183,6 +190,7 @@ export class TurnScheduler {
       }
       this.#isWorking = false;
       this.#isUnbroken = false;
+      this.#crowdedSince = Infinity;
     } catch (error) {
       // The rest of this work and all other work continue after an error.
       void RESOLVED.then(this.#goOn);
@@ -210,6 +218,7 @@ export class TurnScheduler {
     // Dropping calls that were given up is quick, and says nothing about the slow calls behind them.
     else if (!isOwing || line === this.#input) line.pace = Math.min(pace * 2, MAX_STEPS);
     this.#readAt = now;
+    this.#crowdedSince = this.#actors.length > 1 ? Math.min(this.#crowdedSince, now) : Infinity;
     if (isOwing && this.#input.length > 0) this.#line = this.#input;
     else if (this.#other().length > 0) this.#line = this.#other();
     this.#steps = this.#line.pace;
