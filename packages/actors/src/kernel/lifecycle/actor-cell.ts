@@ -11,6 +11,7 @@ import { type Limit, MailboxAdmission } from "./admission-control.js";
 import { actorStopped, explainDelay, mailboxFull } from "./cell-diagnosis.js";
 import { CellStop } from "./cell-stop.js";
 import { heldBy } from "./held-by.js";
+import type { NodeOverload } from "./node-overload.js";
 import type { OpenStreams } from "./open-streams.js";
 import type { WaitingBytes } from "./waiting-bytes.js";
 
@@ -23,6 +24,8 @@ export interface CellOwner {
   readonly clock: Clock;
   /** @internal */
   readonly waitingBytes: WaitingBytes;
+  /** @internal */
+  readonly overload: NodeOverload;
   readonly callTimeoutMs: number;
   readonly observer: CallObserver | undefined;
   readonly hooks: { began(cell: ActorCell): void; ended(cell: ActorCell): void };
@@ -240,6 +243,7 @@ export class ActorCell implements Work {
     if (!isAborted) {
       this.group.followAgain();
       this.#keptWaiting();
+      if (this.#isScheduled) this.#admission?.noteMissedTurn();
     }
     this.#admission?.noteGivenUp();
     this.#noteOrphan();
@@ -342,7 +346,7 @@ export class ActorCell implements Work {
   refuse(delivery: Delivery, limit: Limit): void {
     const { current, name } = this;
     if (limit === "time") this.group.watcher?.keptWaiting({ name, current, isOverloaded: true });
-    else this.#keptWaiting();
+    else if (limit !== "node") this.#keptWaiting();
     const calls = this.waiting + (this.#admission?.delayed ?? 0);
     this.#dropUnusedAdmission();
     this.#observed(delivery).fail(mailboxFull(name, limit, calls, this.#owner.waitingBytes));

@@ -5,19 +5,21 @@ import { type Delivery, REPEATED_SEND } from "../calls/delivery.js";
 import type { ActorGroup } from "./actor-group.js";
 import { hasWaitedLong, LoadShedder } from "./load-shedder.js";
 import { Mailbox } from "./mailbox.js";
+import type { NodeOverload } from "./node-overload.js";
 import type { WaitingBytes } from "./waiting-bytes.js";
 
 /** Maximum size of the calls that wait although the actor is not busy, in bytes. The rest stays with its sender. */
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;
 
-/** Why a call cannot wait: the number of waiting calls, their size, or the time that they will take. */
-export type Limit = "calls" | "bytes" | "time";
+/** Why a call cannot wait: the number of waiting calls, their size, their time, or an overloaded node. */
+export type Limit = "calls" | "bytes" | "time" | "node";
 
 interface AdmissionNode {
   readonly turns: TurnScheduler;
   readonly time: number;
   readonly clock: Clock;
   readonly waitingBytes: WaitingBytes;
+  readonly overload: NodeOverload;
 }
 
 interface AdmissionCell {
@@ -104,13 +106,19 @@ export class MailboxAdmission {
     this.hasCalls = true;
   }
 
-  /** Removes the first call. @returns undefined if it was given up, or all calls were shed */
+  /** Removes the first call. @returns undefined if it was given up or refused, or all calls were shed */
   next(): Delivery | undefined {
     if (this.#shedder !== undefined) this.#shed(this.#shedder, this.#mailbox as Mailbox);
     const call = this.#mailbox?.shift();
     this.#dropEmptyMailbox();
     if (call === undefined || call.isGivenUp === true) return undefined;
-    if (hasWaitedLong(call, this.#node.time)) this.#shedder ??= new LoadShedder();
+    if (hasWaitedLong(call, this.#node.time)) {
+      if (this.#node.overload.refuses(call, this.#node.time)) {
+        this.#refuseSoon([call], "node");
+        return undefined;
+      }
+      this.#shedder ??= new LoadShedder();
+    }
     this.#shedder?.began(call, this.#node.clock.now());
     return call;
   }
@@ -120,6 +128,12 @@ export class MailboxAdmission {
     const calls = this.#mailbox?.drain() ?? [];
     this.#dropEmptyMailbox();
     return calls;
+  }
+
+  /** A call has timed out while the actor was waiting for its turn. */
+  noteMissedTurn(): void {
+    const first = this.#mailbox?.first;
+    if (first?.isGivenUp === true) this.#node.overload.missed(first.timeoutMs ?? 0, this.#node.time);
   }
 
   noteGivenUp(): void {
@@ -167,8 +181,12 @@ export class MailboxAdmission {
     const refused = shedder.review(mailbox, this.#node.clock.now());
     if (refused.size === 0) return;
     this.sweep(refused);
+    this.#refuseSoon([...refused], "time");
+  }
+
+  #refuseSoon(calls: readonly Delivery[], limit: Limit): void {
     // Later, because the scheduler may run other work at once, and no call must overtake the next one.
-    queueMicrotask(() => this.#node.turns.each([...refused], (call) => this.#cell.refuse(call, "time")));
+    queueMicrotask(() => this.#node.turns.each(calls, (call) => this.#cell.refuse(call, limit)));
   }
 
   #dropEmptyMailbox(): void {

@@ -44,6 +44,8 @@ export function mailboxFull(actor: string, limit: Limit, calls: number, memory: 
 
 function explainLimit(title: string, limit: Limit, calls: number, memory: WaitingBytes): string {
   if (limit === "bytes") return memory.whyFull(title);
+  if (limit === "node")
+    return `The node of ${title} gets more calls than its event loop can handle within their timeouts. Call less often, add nodes, or move computations to a worker thread.`;
   if (limit === "time") return `${title} gets more calls than it can handle within their timeouts. ${LESS_LOAD}`;
   return `${calls} calls wait for ${title}. ${LESS_LOAD} For bursts, raise settings.actors.mailboxSize.`;
 }

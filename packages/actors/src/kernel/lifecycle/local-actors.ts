@@ -27,6 +27,7 @@ import { ActorCell, type CellOwner } from "./actor-cell.js";
 import { ActorGroup, type CallObserver } from "./actor-group.js";
 import type { ActorServices } from "./actor-services.js";
 import { GeneratorRun } from "./generator-run.js";
+import { NodeOverload } from "./node-overload.js";
 import { OpenStreams } from "./open-streams.js";
 import { MOVING_HOOKS, SlowHooks } from "./slow-hooks.js";
 import { StreamSource } from "./stream-source.js";
@@ -37,6 +38,7 @@ export class LocalActors implements CalledActors, CellOwner {
   readonly turns: TurnScheduler;
   readonly clock: Clock;
   readonly waitingBytes: WaitingBytes;
+  readonly overload: NodeOverload;
   readonly callTimeoutMs: number;
   readonly streams = new OpenStreams();
   readonly hooks: SlowHooks<ActorCell>;
@@ -57,6 +59,7 @@ export class LocalActors implements CalledActors, CellOwner {
     this.turns = runtime.node.turns;
     this.clock = runtime.node.clock;
     this.waitingBytes = runtime.waitingBytes;
+    this.overload = new NodeOverload(this.turns);
     this.callTimeoutMs = runtime.node.settings.callTimeoutMs;
     this.#errors = new ErrorLog(runtime.node, runtime.wire.types);
     this.chains = new CallChains({

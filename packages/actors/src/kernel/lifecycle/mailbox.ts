@@ -24,6 +24,11 @@ export class Mailbox {
     return this.#calls.length;
   }
 
+  /** The mailbox must not be empty. */
+  get first(): Delivery {
+    return this.#calls.at(0);
+  }
+
   /** The calls that were not given up. */
   *[Symbol.iterator](): Iterator<Delivery> {
     for (let at = 0; at < this.length; at++) {
@@ -60,7 +65,7 @@ export class Mailbox {
   /** A caller has given up. Calls mostly expire in order; the others are removed together, which bounds the work. */
   noteGivenUp(): void {
     const { length } = this;
-    while (this.length > 0 && this.#calls.at(0).isGivenUp === true) this.shift();
+    while (this.length > 0 && this.first.isGivenUp === true) this.shift();
     if (this.length === length) this.#givenUp++;
     if (this.hasGivenUp && this.#givenUp * 2 >= this.length) this.sweep();
   }
