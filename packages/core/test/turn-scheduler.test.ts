@@ -55,6 +55,25 @@ describe("a turn scheduler", () => {
     expect(clock.longestTurnMs).toBeLessThanOrEqual(TURN_MS);
   });
 
+  it("work gets a share of the time if other code blocks each turn", async () => {
+    const { clock, turns, until } = setUp();
+    let [done, blocks] = [0, 0];
+    const block = () => {
+      clock.work(500);
+      blocks++;
+      if (done < 500) clock.schedule(0, block);
+    };
+    clock.schedule(0, block);
+    turns.act(
+      times(500, (count) => {
+        clock.work(1);
+        done = count;
+      }),
+    );
+    await until(() => done === 500);
+    expect(blocks).toBeLessThan(6);
+  });
+
   it("short work needs no further turn", async () => {
     const { clock, turns } = setUp();
     let done = 0;

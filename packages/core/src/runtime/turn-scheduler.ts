@@ -4,6 +4,11 @@ import { Queue } from "./queue.js";
 
 /** How long one system may work before timers and sockets have their turn, in milliseconds. */
 const TURN_MS = 10;
+/**
+ * After other code has kept the event loop for this long, the next turn may take a share of that time. In milliseconds.
+ * Otherwise a starved node would need a minute to give its keys away.
+ */
+const AFTER_BLOCK = { leastMs: 100, share: 0.5, mostMs: 250 };
 /** Shorter work continues in the same turn, because a new one costs several microseconds. */
 const SHORT_MS = 4;
 /** The next reading of the clock follows sooner if the last steps took longer than this, in milliseconds. */
@@ -47,6 +52,7 @@ export class TurnScheduler {
   #readAt = -Infinity;
   /** When this turn began, or the first of several short ones. */
   #since = -Infinity;
+  #turnMs = TURN_MS;
   #isOver = false;
   #isWorking = false;
   /** Whether work has gone on without a break since this turn began, so that all of its time was spent on steps. */
@@ -224,7 +230,7 @@ export class TurnScheduler {
     this.#steps = this.#line.pace;
     if (this.#nextTurn === undefined && now - this.#since > SHORT_MS)
       this.#awaitTurn(this.#isUnbroken ? this.#since : now);
-    this.#isOver = now - this.#since >= TURN_MS;
+    this.#isOver = now - this.#since >= this.#turnMs;
     if (this.#isOver && this.#isUnbroken && tookMs > pace * SLOW_MS) this.#planCatchUp(now, line === this.#actors);
   }
 
@@ -234,8 +240,8 @@ export class TurnScheduler {
    */
   #planCatchUp(now: number, isActorSlow: boolean): void {
     const turnMs = now - this.#since;
-    this.#spareTurns = Math.floor(turnMs - TURN_MS);
-    this.#spareUntil = now + turnMs - TURN_MS;
+    this.#spareTurns = Math.floor(turnMs - this.#turnMs);
+    this.#spareUntil = now + turnMs - this.#turnMs;
     if (isActorSlow) this.#owedMs = turnMs;
   }
 
@@ -257,6 +263,9 @@ export class TurnScheduler {
     }
     this.#nextTurn = undefined;
     this.#turn++;
+    // The spare turns are this scheduler's own choice, and no block.
+    const awayMs = this.#isWorking ? now - Math.max(this.#readAt, this.#spareUntil) : 0;
+    this.#turnMs = awayMs < AFTER_BLOCK.leastMs ? TURN_MS : Math.min(awayMs * AFTER_BLOCK.share, AFTER_BLOCK.mostMs);
     this.#since = now;
     this.#readAt = now;
     this.#isOver = false;

@@ -159,8 +159,8 @@ function tenureFindings({ reports }: ClusterReport): Finding[] {
       follows: ["the store"],
       code: "KEYS_GIVEN_AWAY",
       severity: "warning",
-      what: `Other nodes have the stored actors of ${enumerate(aside)}, which cannot use the store.`,
-      todo: "Check the network and the credentials there, and look for a blocked event loop. The keys return by themselves when the store works.",
+      what: `Other nodes have the stored actors of ${enumerate(aside)}, which cannot use the store or is too busy for it.`,
+      todo: "Check the network and the credentials there, and look for a blocked event loop. The keys return by themselves when the node is well.",
     });
   }
   if (contested.length > 0) {
