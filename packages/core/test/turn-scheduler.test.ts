@@ -61,7 +61,7 @@ describe("a turn scheduler", () => {
     const block = () => {
       clock.work(500);
       blocks++;
-      if (done < 500) clock.schedule(0, block);
+      if (done < 500) clock.schedule(1, block);
     };
     clock.schedule(0, block);
     turns.act(

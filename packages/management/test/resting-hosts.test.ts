@@ -9,6 +9,8 @@ import { ask } from "./support/ask.js";
 const KEYS = Array.from({ length: 30 }, (_, at) => `user-${at}`);
 
 class Service extends SimulatedCluster {
+  onStop: (() => void) | undefined;
+
   constructor() {
     super({ backend: true });
   }
@@ -22,6 +24,7 @@ class Service extends SimulatedCluster {
         this.context.storage.set("items", handled.length);
       }
     }
+    if (this.onStop) Object.assign(Cart.prototype, { onStop: this.onStop });
     const carts = entities(system).host("cart", { actor: Cart, store: true });
     const handler = managementHandler(system, { ready: { check: () => check(() => carts.get("a").add("a")) } });
     await this.clock.advance(5_000);
@@ -135,4 +138,25 @@ it("calls do not wait for a resting node, also if it was the last owner that the
   void well.callAll();
   await world.clock.advance(1_000);
   expect(well.handled).toHaveLength(KEYS.length);
+});
+
+it.each([
+  ["start elsewhere without its help", undefined, true],
+  ["wait for it if their onStop has to run", () => {}, false],
+])("if a node blocks as soon as it rests, its keys %s", async (_, onStop, areServed) => {
+  await using world = Object.assign(new Service(), { onStop });
+  const [sick, well] = [await world.add("1"), await world.add("1")];
+  await world.clock.settle(well.callAll());
+  while (new Set(well.owners()).size > 1) {
+    await world.clock.advance(1_400.01);
+    world.pause(sick.system, 1_500);
+    await world.clock.advance(100);
+  }
+  well.handled.length = 0;
+  const calls = well.callAll();
+  await world.clock.advance(1_000);
+  expect(well.handled.length === KEYS.length).toBe(areServed);
+  await world.clock.advance(20_000);
+  const results = [...(await calls), ...(await world.clock.settle(sick.callAll()))];
+  expect([results.filter(({ status }) => status === "rejected"), new Set(well.owners()).size]).toEqual([[], 2]);
 });

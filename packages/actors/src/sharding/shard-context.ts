@@ -85,7 +85,9 @@ export class ShardContext implements OwnershipMachineContext {
   }
 
   mayStartWithout(missing: readonly string[]): boolean {
-    return this.#shard.inheritance?.replaces(missing) === true;
+    const { host, inheritance, numbers } = this.#shard;
+    if (inheritance === undefined) return false;
+    return missing.every((nodeId) => host.type.hasVacated?.(nodeId, numbers)) || inheritance.replaces(missing);
   }
 
   /**

@@ -66,6 +66,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
   running = 0;
   isLeaving = false;
   isStopped = false;
+  /** @internal Whether an actor has read its fence. */
+  hasGivenFence = false;
   /** Undefined until the type needs it. */
   storage: TypeStorage | undefined;
   readonly #timer: DeadlineTimer;
@@ -264,6 +266,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
 
   /** The fence for an actor that runs on this node. */
   fenceOf(name: string): number | undefined {
+    this.hasGivenFence = true;
     return this.slotOf(name).machine.fence;
   }
 

@@ -51,11 +51,13 @@ export class TypeLocks implements LockOwner {
   }
 
   standAside(isAside: boolean): void {
-    const { services, slots: shards } = this.#group;
-    if (!isAside) return;
-    // Drop the instances at once. Streams and slow methods would delay the move, and their results are lost anyway.
-    for (const number of shards.keys()) this.lost(number);
-    this.#halting.ringAt(services.node.clock.now() + HALT_AFTER_MS);
+    const { services, slots: shards, type } = this.#group;
+    if (isAside) {
+      // Drop the instances at once. Streams and slow methods would delay the move, and their results are lost anyway.
+      for (const number of shards.keys()) this.lost(number);
+      this.#halting.ringAt(services.node.clock.now() + HALT_AFTER_MS);
+    }
+    type.storage?.standAside?.(isAside);
   }
 
   haltLoads(): void {

@@ -64,6 +64,7 @@ export class EntityHost {
         keyOf: (name) => keyOf(type, name),
         nameOf: (key) => nameOf(type, key),
         host: () => host,
+        standAside: () => nodes.vacated.review(this.group),
       },
       argsOf: (name) => [keyOf(type, name), ...args],
       slotOf: shardOf,
@@ -72,6 +73,7 @@ export class EntityHost {
       choices: nodes.refresh,
       hasSuccessor: () => mayKeep() && nodes.nodes.some(({ node }) => node.id !== self.id),
       isResting: (nodeId) => nodes.resting.has(nodeId),
+      hasVacated: (nodeId, shards) => nodes.resting.has(nodeId) && nodes.vacated.has(nodeId, shards),
       onStart: (activation) => idle.starts(activation),
       onKept: nodes.keep,
       mayKeep,
@@ -86,7 +88,10 @@ export class EntityHost {
       hostsKey: hostsKey(type),
       offer: (onOffered) => nodes.host({ capacity, zone, spareMs: spec.spareMs }, onOffered),
     });
-    this.withdraw = () => host.leave();
+    this.withdraw = () => {
+      host.leave();
+      nodes.vacated.withdraw();
+    };
     this.group.review();
   }
 

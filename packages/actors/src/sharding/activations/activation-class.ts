@@ -32,6 +32,7 @@ export function activationClass(
     await undefined;
     const activation = activationOf(this.context.id.name) as Activation;
     activations.set(this, activation);
+    activation.hasStopHook = ((fields.get(this) ?? prototype).onStop ?? this.onPassivate) !== undefined;
     // Spread the starts over several turns: thousands of entities start or stop together when shards move.
     if (!turns.tryStep()) await turns.step();
     await activation.start(this, (fields.get(this) ?? prototype).onStart);

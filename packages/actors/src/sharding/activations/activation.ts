@@ -78,6 +78,8 @@ export class Activation {
   failingSince: number | undefined;
   /** What a worker does besides its calls. */
   task: ActivationTask | undefined;
+  /** @internal Whether the program has an `onStop` or an `onPassivate`. */
+  hasStopHook = false;
   readonly #shard: ActivationShard;
   #awaitsStopHook = false;
 
@@ -111,6 +113,15 @@ export class Activation {
   /** Whether the instance could be passivated now. False while `onPassivate` fails, which has its own retry timer. */
   get isIdle(): boolean {
     return this.cell.isIdle && !this.cell.isStopping && this.failingSince === undefined && this.task === undefined;
+  }
+
+  /** @internal Whether code of the program may still run in a stored instance that was dropped. */
+  get mayRunCode(): boolean {
+    const { cell, stored } = this;
+    if (stored === undefined) return false;
+    return (
+      this.hasStopHook || stored.alarms.isStarting || cell.isInProgress || cell.streams > 0 || this.task !== undefined
+    );
   }
 
   /**
@@ -215,8 +226,8 @@ export class Activation {
     const { protocol, services, type } = this.#shard.host;
     const { name, work } = this;
     const details = { ...type.about(name), waitedFor: work, isStateLost: this.holdsState };
-    // A node that begins to rest gives up all its loads, which have run no code of the program.
-    if (this.stored !== undefined || this.#shard.host.storage?.isCordoned !== true)
+    // A node that begins to rest gives up many instances. Only those with code to run lose anything.
+    if (this.mayRunCode || this.#shard.host.storage?.isCordoned !== true)
       services.node.logger.warn(details, `${protocol.noun} is given up, because its node is down or may be cut off`);
     this.#giveUp(
       `${work} of ${titleOf(name)} had not ended when its node had to stop it: the node is down or may be cut off.`,

@@ -20,6 +20,8 @@ export interface ShardType<Activation> extends OwnershipLimits {
   readonly hasSuccessor?: () => boolean;
   /** @internal Whether a host rests. Its shards serve no calls, so they all move at once. */
   readonly isResting?: (nodeId: string) => boolean;
+  /** @internal Whether a resting host has said that these shards need no grant from it. */
+  readonly hasVacated?: (nodeId: string, shards: readonly number[]) => boolean;
   /** Set if the only shard has one actor, which starts without a call. */
   readonly single?: SingleActor;
   /** Set if the actors are workers, which have a task. */

@@ -32,8 +32,8 @@
  * A member that does not host the type has no machine, and grants in `Ownership.receive`. It applies parts 3 and 5 only
  * if the strategy keeps one side, and only to a claimant that does not run the shard yet.
  *
- * Part 1 has one exception. For a stored type, the lock of the shard can stand in for the grants of silent members. See
- * `LockInheritance`.
+ * Part 1 has two exceptions, both for stored types. The lock of the shard can stand in for the grants of silent members
+ * (`LockInheritance`), and a resting host can give its grants in advance (`VacatedShards`).
  *
  * The race for the state: one node holds the state of the last owner, and says so in its grant. The claimant fetches
  * the state before it starts. But the state can move while the claimant collects the grants:

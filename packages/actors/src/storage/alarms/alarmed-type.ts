@@ -16,7 +16,7 @@ export interface ShardStorage extends StorageOptions {
   readonly nameOf: (key: string) => string;
   /** @internal */
   readonly host?: () => StorageHost;
-  /** @deprecated Never called. */
+  /** The node has dropped its instances and leaves the keys to other hosts, or takes a share again. */
   readonly standAside?: (isAside: boolean) => void;
 }
 

@@ -10,6 +10,7 @@ import { areSame, type OwnerTables } from "./owner-table.js";
 import { DEFAULT_PLACEMENT, type EntityNode, type Placement } from "./placement.js";
 import { type Host, type PlacedNode, Seating } from "./seating.js";
 import { fromBits, toBits } from "./shard-set.js";
+import { VacatedShards } from "./vacated-shards.js";
 
 const RESOLVED = Promise.resolve();
 
@@ -30,6 +31,7 @@ export class HostDirectory {
   nodes: readonly PlacedNode[] = [];
   /** Ids of the hosts that rest. They are not among {@link nodes}, but keep their seats. */
   resting: ReadonlySet<string> = new Set();
+  readonly vacated: VacatedShards;
   readonly #services: ActorServices;
   readonly #tables: OwnerTables;
   readonly #type: string;
@@ -66,6 +68,7 @@ export class HostDirectory {
       this.#isStale = true;
       void RESOLVED.then(this.refresh);
     };
+    this.vacated = new VacatedShards(services, type);
     this.#seating = new Seating(services.node.self.id);
     this.#timer = new DeadlineTimer(services.node.clock, review);
     services.onStop(() => this.#timer.stop());
