@@ -111,7 +111,7 @@ describe("a node whose readiness checks have never passed", () => {
     expect(JSON.stringify(findings)).toContain("NODE_NEVER_READY");
   });
 
-  it("takes its share when they pass, without a probe, and keeps it when they fail again", async () => {
+  it("takes its share when they pass, without a probe, and keeps all but its stored keys when they fail again", async () => {
     await using world = new Service();
     const old = await world.add();
     await world.work(old);
@@ -126,7 +126,7 @@ describe("a node whose readiness checks have never passed", () => {
     old.takeKinds();
     expect(await next.readiness()).toBe(503);
     await world.work(old);
-    expect([next.takeKinds(), old.runs.includes("worker")]).toEqual([["entity", "pool"], false]);
+    expect([next.takeKinds(), old.runs.includes("worker")]).toEqual([["pool"], false]);
   });
 
   it.each([1, 3])("becomes ready by a check that calls actors, if %i such nodes start alone", async (length) => {

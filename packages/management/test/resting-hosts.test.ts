@@ -2,13 +2,14 @@ import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import { managementHandler } from "@rollcall/management";
-import { SimulatedCluster } from "@rollcall/testkit";
+import { SimulatedCluster, SimulatedStore } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
 import { ask } from "./support/ask.js";
 
 const KEYS = Array.from({ length: 30 }, (_, at) => `user-${at}`);
 
 class Service extends SimulatedCluster {
+  readonly hanging = new Set<ClusterSystem>();
   onStop: (() => void) | undefined;
 
   constructor() {
@@ -17,9 +18,11 @@ class Service extends SimulatedCluster {
 
   async add(version: string, check: (call: () => Promise<void>) => unknown = () => true) {
     const system = await this.start({ configure: (settings) => void Object.assign(settings.node, { version }) });
+    const { hanging } = this;
     const handled: string[] = [];
     class Cart extends DistributedActor.with("add") {
-      add(key: string): void {
+      async add(key: string): Promise<void> {
+        if (hanging.has(system)) await new Promise(() => {});
         handled.push(key);
         this.context.storage.set("items", handled.length);
       }
@@ -33,6 +36,7 @@ class Service extends SimulatedCluster {
       handled,
       owners: () => KEYS.map((key) => carts.ownerOf(key)),
       callAll: () => Promise.allSettled(KEYS.map((key) => carts.get(key).add(key))),
+      findings: async () => JSON.stringify(await this.clock.settle(ask(handler, "/metrics/findings"))),
       readiness: async () => (await ask(handler, "/ready")).status,
     };
   }
@@ -159,4 +163,48 @@ it.each([
   await world.clock.advance(20_000);
   const results = [...(await calls), ...(await world.clock.settle(sick.callAll()))];
   expect([results.filter(({ status }) => status === "rejected"), new Set(well.owners()).size]).toEqual([[], 2]);
+});
+
+describe("checks that fail after they have passed", () => {
+  it("move the stored keys away from that node, also keys whose calls hang, until they pass again", async () => {
+    await using world = new Service();
+    const [sick, well] = [await world.add("1", () => world.hanging.size === 0), await world.add("1")];
+    const before = well.owners();
+    world.hanging.add(sick.system);
+    void well.callAll();
+    await sick.readiness();
+    await world.clock.advance(10_000);
+    well.handled.length = 0;
+    await world.clock.settle(sick.callAll());
+    expect(well.handled).toHaveLength(KEYS.length);
+    expect(await well.findings()).toContain("NODE_NOT_READY");
+    world.hanging.clear();
+    await world.clock.advance(10_000);
+    expect(well.owners()).toEqual(before);
+  });
+
+  it("move no key if they fail on all nodes, although only one has had a probe", async () => {
+    await using world = new Service();
+    let isUp = true;
+    const [one, other] = [await world.add("1", () => isUp), await world.add("1", () => isUp)];
+    const before = other.owners();
+    isUp = false;
+    await one.readiness();
+    for (let second = 0; second < 20; second++, await world.clock.advance(1_000)) {
+      isUp = second > 10;
+      expect(other.owners()).toEqual(before);
+    }
+  });
+});
+
+it("the findings name a slow store", async () => {
+  let lagMs = 1;
+  await using world = new Service();
+  Object.assign(world, { store: new SimulatedStore({ clock: world.clock, random: () => 0.5, lagMs: () => lagMs }) });
+  const node = await world.add("1");
+  await world.clock.settle(node.callAll());
+  expect(await node.findings()).not.toContain("STORE_SLOW");
+  lagMs = 600;
+  await world.clock.advance(10_000);
+  expect(await node.findings()).toContain("STORE_SLOW");
 });

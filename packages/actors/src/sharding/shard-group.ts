@@ -113,7 +113,12 @@ export class ShardGroup implements ShardHost, ActivationHost {
     const hasStore = type.storage?.store !== undefined;
     this.#deferred = hasStore && this.#hasEntities ? new DeferredClaims(this) : undefined;
     const hungCalls = new HungCalls(this);
-    this.troubles = new ActorFailures(clock, hasStore, (name) => hungCalls.watch(activationOf(name)));
+    this.troubles = new ActorFailures(
+      clock,
+      hasStore,
+      (name) => hungCalls.watch(activationOf(name)),
+      (name) => activationOf(name)?.work,
+    );
     const needsHooks = type.single !== undefined || type.workers !== undefined || hasStore;
     this.actor = activationClass(type.actor, needsHooks, activationOf, turns);
     this.table = new ShardTable(this, (copy, original) => {

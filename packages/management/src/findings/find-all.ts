@@ -9,7 +9,7 @@ import { leaseFindings, leaseOutages } from "./leases.js";
 import { loadFindings, unmanagedMembers } from "./load-findings.js";
 import { lossFindings } from "./losses.js";
 import { mergeOutages, ofMembers } from "./outages.js";
-import { probationFindings } from "./probation.js";
+import { probationFindings, unreadyFindings } from "./probation.js";
 import { protectionFindings } from "./protection.js";
 import { reachabilityFindings } from "./reachability-findings.js";
 import { limitFindings, sendFindings } from "./sections.js";
@@ -40,6 +40,7 @@ export function findAll(clusterReport: ClusterReport): PublicFinding[] {
     ...loadFindings(clusterReport),
     ...storageFindings(clusterReport),
     ...leaseOutages(clusterReport),
+    ...unreadyFindings(clusterReport),
     ...singletonFindings(clusterReport),
     ...entityFindings(clusterReport),
     ...workerFindings(clusterReport),

@@ -3,20 +3,40 @@ import type { ClusterReport, Finding } from "./cluster-report.js";
 import { extensionsOf } from "./reported.js";
 import { enumerate } from "./text.js";
 
-/** The members whose readiness checks have never passed. */
-export function probationFindings({ reports }: ClusterReport): Finding[] {
+function failingChecks({ reports }: ClusterReport, part: "probation" | "unready") {
   const unready = reports.flatMap(({ explanation, node }) => {
-    const checks = extensionsOf(explanation).probation?.failedChecks;
+    const checks = extensionsOf(explanation)[part]?.failedChecks;
     return checks?.length ? { address: addressOf(node), checks } : [];
   });
-  if (unready.length === 0) return [];
   const nodes = enumerate(unready.map(({ address }) => address));
   const checks = enumerate([...new Set(unready.flatMap((each) => each.checks))]);
+  return { checks, count: unready.length, nodes };
+}
+
+/** The members whose readiness checks fail after they have passed. */
+export function unreadyFindings(clusterReport: ClusterReport): Finding[] {
+  const { checks, count, nodes } = failingChecks(clusterReport, "unready");
+  if (count === 0) return [];
+  return [
+    {
+      code: "NODE_NOT_READY",
+      severity: "warning",
+      what: `These readiness checks fail on ${nodes}: ${checks}.`,
+      todo: "Read the errors at /ready or in the log there. Correct the cause, or restart the process.",
+      more: "If the checks pass on at least half of the hosts, those hosts get the stored keys.",
+    },
+  ];
+}
+
+/** The members whose readiness checks have never passed. */
+export function probationFindings(clusterReport: ClusterReport): Finding[] {
+  const { checks, count, nodes } = failingChecks(clusterReport, "probation");
+  if (count === 0) return [];
   return [
     {
       code: "NODE_NEVER_READY",
       severity: "warning",
-      what: `${nodes} ${unready.length === 1 ? "has" : "have"} never been ready. These checks fail: ${checks}.`,
+      what: `${nodes} ${count === 1 ? "has" : "have"} never been ready. These checks fail: ${checks}.`,
       todo: "Unless the node is still warming up, read the errors at its /ready. Correct the cause, or roll back.",
       more: "Such a node runs a type only if no other host of that type has passed its checks.",
     },

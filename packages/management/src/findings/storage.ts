@@ -151,15 +151,34 @@ function givenUp({ givenUp = 0, type }: AlarmsSummary): Finding[] {
 function tenureFindings({ reports }: ClusterReport): Finding[] {
   const nodesWith = (holds: (store: StoreExplanation) => unknown) =>
     addresses(reports.filter(({ explanation }) => explanation?.actors?.storage?.stores.some(holds)));
-  const aside = nodesWith(({ leftToOthers }) => leftToOthers?.length);
+  const aside = nodesWith(({ hasStarved, leftToOthers }) => leftToOthers?.length && !hasStarved);
+  const starved = nodesWith(({ hasStarved }) => hasStarved);
+  const slow = nodesWith(({ problem, slowMs }) => slowMs && !problem);
   const contested = nodesWith(({ hasOtherCluster }) => hasOtherCluster);
   const findings: RelatedFinding[] = [];
+  if (slow.length > 0) {
+    findings.push({
+      follows: ["the store"],
+      code: "STORE_SLOW",
+      severity: "warning",
+      what: `The store needs more than half a second for each request of ${enumerate(slow)}.`,
+      todo: "Check the load of the database, and the network between it and these nodes.",
+    });
+  }
+  if (starved.length > 0) {
+    findings.push({
+      code: "KEYS_GIVEN_AWAY",
+      severity: "warning",
+      what: `Other nodes have the stored actors of ${enumerate(starved)}, whose event loop was blocked nearly all the time.`,
+      todo: "Look for synchronous work, a full heap, or too little processor time. The keys return by themselves when the node is well.",
+    });
+  }
   if (aside.length > 0) {
     findings.push({
       follows: ["the store"],
       code: "KEYS_GIVEN_AWAY",
       severity: "warning",
-      what: `Other nodes have the stored actors of ${enumerate(aside)}, which cannot use the store or is too busy for it.`,
+      what: `Other nodes have the stored actors of ${enumerate(aside)}, which cannot use the store.`,
       todo: "Check the network and the credentials there, and look for a blocked event loop. The keys return by themselves when the node is well.",
     });
   }

@@ -4,7 +4,7 @@ import { endOf } from "@rollcall/cluster/internal";
 import { describeThrown } from "@rollcall/core";
 import { callSafely, withoutSecrets } from "@rollcall/core/internal";
 import type { CheckReport, LiveReport, ReadyReport } from "../reports.js";
-import { FirstPass } from "./first-pass.js";
+import { CheckRunner } from "./check-runner.js";
 import { loopCheck } from "./loop-check.js";
 import { storeCheck } from "./store-check.js";
 
@@ -19,7 +19,7 @@ export class Readiness {
   readonly #system: ClusterSystem;
   readonly #checks: Readonly<Record<string, ReadyCheck>>;
   /** Undefined without checks, and on a client, which hosts nothing. */
-  readonly #firstPass: FirstPass | undefined;
+  readonly #runner: CheckRunner | undefined;
   #wasDowned = false;
   /** The checks in progress. Any client may ask, so all that ask at the same time share one run. */
   #running: Promise<Readonly<Record<string, CheckReport>>> | undefined;
@@ -28,7 +28,7 @@ export class Readiness {
     this.#system = system;
     this.#checks = checks;
     const isHeldBack = Object.keys(checks).length > 0 && !actorsOf(system).node.isClient;
-    this.#firstPass = isHeldBack ? new FirstPass(system, () => this.ready(false)) : undefined;
+    this.#runner = isHeldBack ? new CheckRunner(system, () => this.ready(false)) : undefined;
     void endOf(system).then(({ reason }) => {
       this.#wasDowned = reason === "downed";
     });
@@ -50,7 +50,7 @@ export class Readiness {
     // The node may have begun to leave in the meantime.
     const now = this.#situation(detailed);
     if (!now.ready) return now;
-    this.#firstPass?.checked(checks);
+    this.#runner?.checked(checks);
     Object.assign(checks, storeCheck(this.#system), loopCheck(this.#system));
     const failed = Object.keys(checks).filter((name) => !checks[name]?.ready);
     const shown = Object.fromEntries(

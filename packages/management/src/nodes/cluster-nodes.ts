@@ -82,7 +82,7 @@ export class ClusterNodes {
       this.#troubles = new SharedTroubles(extension, () =>
         hasLosses?.() ? (system.cluster.explain().losses ?? []) : [],
       );
-      this.#load = new LoadWatch(extension.clock, (load) => this.#troubles?.tellLoad(load));
+      this.#load = new LoadWatch(extension.clock, extension.logger, (load) => this.#troubles?.tellLoad(load));
       onWakeUp?.((lateMs) => this.#load?.wokeUp(lateMs));
     }
     const review = () => {

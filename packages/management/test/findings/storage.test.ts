@@ -118,7 +118,7 @@ it("reports a node that has given its stored actors away, because only it has lo
   world.store.cutOff(["10.0.0.1"]);
   await world.clock.advance(20_000);
   expect(findAll(pictureFrom(world, nodes[1]))[0]?.more).toContain(
-    "Other nodes have the stored actors of 10.0.0.1:7337, which cannot use the store or is too busy for it.",
+    "Other nodes have the stored actors of 10.0.0.1:7337, which cannot use the store.",
   );
   world.store.recover();
 });

@@ -219,6 +219,10 @@ export interface StoreExplanation {
   readonly hasOtherCluster?: boolean;
   /** The types, singletons and jobs that this node has left to other hosts, because only those can use the store. */
   readonly leftToOthers?: readonly string[];
+  /** Set if the reason for that is a blocked event loop. */
+  readonly hasStarved?: boolean;
+  /** The time of a request, if that is half a second or more although the event loop is free. In milliseconds. */
+  readonly slowMs?: number;
   /** What tells its database from others. Undefined until the store has responded. */
   readonly identity?: string | undefined;
   /** How often this node has found that the store has gone back in time. */

@@ -71,9 +71,10 @@ export class EntityHost {
       about: (name) => ({ type, key: keyOf(type, name) }),
       choose: (shard) => nodes.nextOwnerOf(shard)?.id,
       choices: nodes.refresh,
+      isUnready: () => host.isUnready,
       hasSuccessor: () => mayKeep() && nodes.nodes.some(({ node }) => node.id !== self.id),
-      isResting: (nodeId) => nodes.resting.has(nodeId),
-      hasVacated: (nodeId, shards) => nodes.resting.has(nodeId) && nodes.vacated.has(nodeId, shards),
+      isResting: (nodeId) => nodes.cordoned.has(nodeId),
+      hasVacated: (nodeId, shards) => nodes.cordoned.has(nodeId) && nodes.vacated.has(nodeId, shards),
       onStart: (activation) => idle.starts(activation),
       onKept: nodes.keep,
       mayKeep,
@@ -86,6 +87,7 @@ export class EntityHost {
     const idle = new IdleEntities(this.group, idleMs, maxLive, context.heapShare);
     const host = new Host(services, {
       hostsKey: hostsKey(type),
+      isStored: this.group.type.storage?.store !== undefined,
       offer: (onOffered) => nodes.host({ capacity, zone, spareMs: spec.spareMs }, onOffered),
     });
     this.withdraw = () => {

@@ -14,6 +14,8 @@ export interface ExtensionExplanations {
   readonly pools?: readonly PoolExplanation[];
   /** Set until the readiness checks of the program have passed for the first time. */
   readonly probation?: { readonly failedChecks: readonly string[] } | undefined;
+  /** Set while readiness checks fail that have passed before. */
+  readonly unready?: { readonly failedChecks: readonly string[] } | undefined;
 }
 
 /** Nodes of older releases report no numbers. */

@@ -79,6 +79,7 @@ export class SingletonHost {
       about: () => ({ singleton: name }),
       choose: () => this.chosen?.id,
       choices: () => this.chosen?.id,
+      isUnready: () => this.state.isUnready,
       hasSuccessor: () => this.#hasSuccessor,
       single: {
         name: instanceName(name),
@@ -89,6 +90,7 @@ export class SingletonHost {
     });
     this.state = new Host(context.runtime, {
       hostsKey: hostsKey(name),
+      isStored: this.group.type.storage?.store !== undefined,
       offer: (onOffered) => this.#announce(shape.key, onOffered),
       mayReturn: context.mayReturn,
       accepts: (nodeIds) => this.#accepts(nodeIds),

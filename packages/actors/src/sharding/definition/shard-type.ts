@@ -22,6 +22,8 @@ export interface ShardType<Activation> extends OwnershipLimits {
   readonly isResting?: (nodeId: string) => boolean;
   /** @internal Whether a resting host has said that these shards need no grant from it. */
   readonly hasVacated?: (nodeId: string, shards: readonly number[]) => boolean;
+  /** @internal Whether the shards leave this node because its readiness checks fail. */
+  readonly isUnready?: () => boolean;
   /** Set if the only shard has one actor, which starts without a call. */
   readonly single?: SingleActor;
   /** Set if the actors are workers, which have a task. */

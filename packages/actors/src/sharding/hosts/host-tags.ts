@@ -6,6 +6,8 @@ import type { ActorServices } from "../../kernel/index.js";
 
 /** A node advertises this key while it is unproven. */
 export const UNPROVEN_KEY = "$probation";
+/** A node advertises this key while checks fail that have passed before. */
+export const UNREADY_KEY = "$unready";
 /** A node advertises this key from the beginning of its shutdown. Pools then treat the node as leaving. */
 export const DRAINING_KEY = "$draining";
 
@@ -26,4 +28,12 @@ export function provenHosts(services: ActorServices, hostsKey: string): string[]
   const unproven = services.advertised(UNPROVEN_KEY);
   const hosts = [...services.advertised(hostsKey).keys(), ...restingHosts(services, hostsKey).keys()];
   return hosts.filter((id) => !unproven.has(id) && services.node.member(id)?.status === "up");
+}
+
+/** Ids of the hosts that could relieve a host whose checks fail. Empty if most hosts fail, as when a shared service does. */
+export function passingHosts(services: ActorServices, hostsKey: string): string[] {
+  const [offers, unready] = [services.advertised(hostsKey), services.advertised(UNREADY_KEY)];
+  const hosts = provenHosts(services, hostsKey);
+  const passing = hosts.filter((id) => offers.has(id) && !unready.has(id) && id !== services.node.self.id);
+  return 2 * passing.length >= hosts.length ? passing : [];
 }

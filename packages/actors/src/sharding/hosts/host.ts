@@ -2,14 +2,16 @@ import { DeadlineTimer } from "@rollcall/core";
 import type { ActorServices } from "../../kernel/index.js";
 import type { Illness, StorageHost, Vitals } from "../../storage/index.js";
 import { HostMachine, type ProgramFault, type RestReason } from "./host-machine.js";
-import { provenHosts, restingKey, UNPROVEN_KEY } from "./host-tags.js";
+import { passingHosts, provenHosts, restingKey, UNPROVEN_KEY } from "./host-tags.js";
 
-/** How often a host that is well again asks {@link HostOptions.mayReturn}, in milliseconds. */
-const RETURN_EVERY_MS = 1_000;
+/** How often a host looks at the other hosts while its checks fail, or while it waits to return. In milliseconds. */
+const POLL_MS = 500;
 
 export interface HostOptions {
   /** The key under which the hosts of the type are advertised. */
   readonly hostsKey: string;
+  /** Only stored types leave a node whose checks fail again. Other actors could lose their fields in a move. */
+  readonly isStored: boolean;
   /** Advertises the offer, and then calls `onOffered`. Returns a function that withdraws the offer. */
   readonly offer: (onOffered: () => void) => () => void;
   /** Whether the type could run on one of these hosts. Default: on any host. */
@@ -42,6 +44,10 @@ export class Host implements StorageHost {
 
   get isCordoned(): boolean {
     return this.#machine.isCordoned;
+  }
+
+  get isUnready(): boolean {
+    return this.#machine.isUnready;
   }
 
   get isLeaving(): boolean {
@@ -99,18 +105,35 @@ export class Host implements StorageHost {
   #publish(): void {
     const now = this.#services.node.clock.now();
     this.#machine.checks = this.#services.shared.readinessGate.result;
+    this.#recheck(now);
     const offersFrom = this.#offersFrom(now);
     if (offersFrom <= now) {
       this.#endOffer ??= this.#options.offer(() => this.#advertiseRest(undefined));
       return;
     }
-    if (offersFrom < Infinity && !this.#hasTimer) this.#services.onStop(() => this.#timer.stop());
-    this.#hasTimer ||= offersFrom < Infinity;
-    this.#timer.ringAt(offersFrom);
+    if (offersFrom < Infinity) this.#wakeBy(offersFrom);
     const { state } = this.#machine;
     if (state.kind !== "ready") this.#advertiseRest(state.kind === "resting" ? state.reason : undefined);
     this.#endOffer?.();
     this.#endOffer = undefined;
+  }
+
+  #wakeBy(at: number): void {
+    if (!this.#hasTimer) this.#services.onStop(() => this.#timer.stop());
+    this.#hasTimer = true;
+    this.#timer.ringBy(at);
+  }
+
+  #recheck(now: number): void {
+    const { hasRelapsed } = this.#services.shared.readinessGate;
+    if (!this.#options.isStored) return;
+    const isTroubled = hasRelapsed || this.isUnready;
+    this.#machine.recheck(
+      hasRelapsed,
+      isTroubled && this.#accepts(passingHosts(this.#services, this.#options.hostsKey)),
+      now,
+    );
+    if (isTroubled) this.#wakeBy(now + POLL_MS);
   }
 
   #offersFrom(now: number): number {
@@ -118,13 +141,16 @@ export class Host implements StorageHost {
     const mayOwn = this.#endOffer !== undefined && member(self.id)?.status === "up";
     const from = this.#machine.offersFrom(this.#hasProvenHost(), mayOwn, now);
     this.#wasCordoned = this.isCordoned || (this.#wasCordoned && this.#options.mayReturn?.() === false);
-    return this.#wasCordoned ? Math.max(from, now + RETURN_EVERY_MS) : from;
+    return this.#wasCordoned ? Math.max(from, now + POLL_MS) : from;
   }
 
   #hasProvenHost(): boolean | undefined {
     if (this.#machine.checks === "passed") return true;
     if (!this.#services.shared.readinessGate.knowsHosts) return undefined;
-    const hosts = provenHosts(this.#services, this.#options.hostsKey);
+    return this.#accepts(provenHosts(this.#services, this.#options.hostsKey));
+  }
+
+  #accepts(hosts: readonly string[]): boolean {
     return hosts.length > 0 && this.#options.accepts?.(hosts) !== false;
   }
 

@@ -1,12 +1,11 @@
 import { detached } from "@rollcall/core";
 import { queueMicrotask } from "@rollcall/core/internal";
 import type { ActorServices } from "../../kernel/index.js";
-import { DRAINING_KEY, restingKey, UNPROVEN_KEY } from "./host-tags.js";
+import { DRAINING_KEY, restingKey, UNPROVEN_KEY, UNREADY_KEY } from "./host-tags.js";
 
 /** Takes the results of one set of checks. */
 export interface ReadinessChecks {
   failed(names: readonly string[]): void;
-  /** Later results are ignored. */
   passed(): void;
 }
 
@@ -24,6 +23,9 @@ export class ReadinessGate {
   readonly #services: ActorServices;
   /** The sets of checks that have not passed, with the names of the checks that failed last. */
   readonly #open = new Map<ReadinessChecks, readonly string[]>();
+  /** The same for the sets that fail after they have passed. */
+  readonly #relapsed = new Map<ReadinessChecks, readonly string[]>();
+  #endUnready: (() => void) | undefined;
   /** The listeners, with the key under which the hosts of their type are advertised. */
   readonly #listeners = new Map<() => void, string>();
   readonly #watchedKeys = new Set<string>();
@@ -43,6 +45,20 @@ export class ReadinessGate {
     return this.#open.size > 0;
   }
 
+  get hasRelapsed(): boolean {
+    return this.#relapsed.size > 0;
+  }
+
+  /** Calls `listener` when the checks of a member have begun or ceased to fail. */
+  onRelapse(listener: () => void): void {
+    this.#services.onAdvertised(UNREADY_KEY, listener);
+  }
+
+  /** Whether checks fail on any member on which they have passed before. */
+  get hasAnyRelapsed(): boolean {
+    return this.#services.advertised(UNREADY_KEY).size > 0;
+  }
+
   get result(): "pending" | "failed" | "passed" {
     if (!this.isUnproven) return "passed";
     return this.failedChecks.length > 0 ? "failed" : "pending";
@@ -57,11 +73,11 @@ export class ReadinessGate {
   begin(): ReadinessChecks {
     const checks: ReadinessChecks = {
       failed: (names) => {
-        if (!this.#open.has(checks)) return;
-        this.#open.set(checks, names);
+        (this.#open.has(checks) ? this.#open : this.#relapsed).set(checks, names);
         this.#review();
       },
       passed: () => {
+        if (this.#relapsed.delete(checks)) this.#review();
         if (!this.#open.delete(checks) || this.isUnproven) return;
         for (const end of this.#endings) end();
         this.#review();
@@ -74,7 +90,7 @@ export class ReadinessGate {
   }
 
   /**
-   * Calls `listener` when this node may have become proven or unproven. While the node is unproven, also calls it when
+   * Calls `listener` when this node has a new result of its checks. While the node is unproven, also calls it when
    * the hosts of the type may have changed.
    *
    * @returns a function that removes the listener
@@ -95,6 +111,9 @@ export class ReadinessGate {
     ];
     for (const hostsKey of this.#listeners.values()) this.#watch(hostsKey);
     services.explainWith("probation", () => (this.isUnproven ? { failedChecks: this.failedChecks } : undefined));
+    services.explainWith("unready", () =>
+      this.hasRelapsed ? { failedChecks: [...this.#relapsed.values()].flat() } : undefined,
+    );
     void services.caughtUp().then(() => {
       this.knowsHosts = true;
       this.#review();
@@ -117,6 +136,11 @@ export class ReadinessGate {
 
   #review(): void {
     this.#isReviewDue = false;
+    if (this.hasRelapsed) this.#endUnready ??= detached(() => this.#services.advertise(UNREADY_KEY, "yes"));
+    else {
+      this.#endUnready?.();
+      this.#endUnready = undefined;
+    }
     for (const listener of this.#listeners.keys()) detached(listener);
   }
 }

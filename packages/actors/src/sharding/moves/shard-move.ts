@@ -165,7 +165,9 @@ export class ShardMove {
     const inCalls = [...(this.#awaited ?? [])].filter(
       (activation) => activation.cell.isStopping && activation.isInCall,
     );
-    if (this.#slowForMs() >= host.hookTimeoutMs) {
+    // On a node whose checks fail, a slow call probably hangs, and would work on the next owner.
+    const unreadyMs = host.type.isUnready?.() ? host.services.node.settings.callTimeoutMs : Infinity;
+    if (this.#slowForMs() >= Math.min(host.hookTimeoutMs, unreadyMs)) {
       // Give up the slow calls. A move that is only for balance spares a call for as long as its caller waits.
       for (const slow of inCalls) if (host.isLeaving || this.isFinal || !slow.cell.isAwaited) slow.abandon();
     }

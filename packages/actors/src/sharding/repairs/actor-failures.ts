@@ -50,9 +50,16 @@ export class ActorFailures implements GroupWatcher {
   readonly #errors = new Map<string, Entry>();
   readonly #troubles = new Map<Kind, Map<string, Entry>>();
   readonly #isStored: boolean;
+  readonly #workOf: ((name: string) => string | undefined) | undefined;
   readonly blocked: (name: string) => void;
 
-  constructor(clock: Clock, isStored: boolean, onBlocked: (name: string) => void = () => {}) {
+  constructor(
+    clock: Clock,
+    isStored: boolean,
+    onBlocked: (name: string) => void = () => {},
+    workOf?: (name: string) => string | undefined,
+  ) {
+    this.#workOf = workOf;
     this.blocked = onBlocked;
     this.#isStored = isStored;
     this.#clock = clock;
@@ -77,7 +84,12 @@ export class ActorFailures implements GroupWatcher {
   keptWaiting(cell: Parameters<GroupWatcher["keptWaiting"]>[0]): void {
     const { isOverloaded, name } = cell;
     this.end(name, [isOverloaded ? "slow" : "overloaded"]);
-    this.#note(this.#of(isOverloaded ? "overloaded" : "slow"), name, movingWork(cell, this.#isStored), "");
+    this.#note(
+      this.#of(isOverloaded ? "overloaded" : "slow"),
+      name,
+      this.#workOf?.(name) ?? movingWork(cell, this.#isStored),
+      "",
+    );
   }
 
   /** @param kinds default: all */

@@ -24,6 +24,9 @@ const RETURN_MS = 1_000;
  */
 const POLL_MS = { inUse: 4_900, idle: 3_600_000 };
 
+/** A store counts as slow if renewals take this long, in milliseconds. */
+const SLOW_MS = 500;
+
 const CORDONED = "this node has given its keys to other nodes";
 
 /** The part of {@link Witnesses} that a session uses. */
@@ -64,6 +67,7 @@ export class StoreSession {
   readonly #shards: Records<ShardRecord>;
   readonly #suffix: string;
   readonly #hasAccessRecord: boolean;
+  #hasStarved = false;
   #warnedAt = -Infinity;
   #polledAt = -Infinity;
   /** When another cluster may last have stored an alarm. */
@@ -269,6 +273,7 @@ export class StoreSession {
   cordon(owner: LockOwner, isCordoned: boolean): void {
     if (isCordoned) this.aside.add(owner);
     else this.aside.delete(owner);
+    this.#hasStarved &&= this.aside.size > 0;
     owner.standAside(isCordoned);
   }
 
@@ -280,6 +285,7 @@ export class StoreSession {
    */
   resign(owners: readonly LockOwner[]): EndedTerm | undefined {
     const ended = this.tenure.resign();
+    this.#hasStarved = true;
     for (const owner of owners) {
       this.cordon(owner, true);
       owner.haltLoads?.();
@@ -342,7 +348,8 @@ export class StoreSession {
   }
 
   explain(): StoreExplanation {
-    const { isUnavailable, term } = this.tenure;
+    const { isUnavailable, latencyMs, term } = this.tenure;
+    const isSlow = term !== undefined && latencyMs >= SLOW_MS && this.#node.guard?.().loop?.isCalm?.() !== false;
     const trusted = isUnavailable ? "vouched" : "held";
     return {
       ...this.requests.explain(),
@@ -350,6 +357,8 @@ export class StoreSession {
       tenure: term === undefined ? "none" : term.isTrusted() ? trusted : "late",
       hasOtherCluster: this.#node.clock.now() < this.rivalAt + WARN_EVERY_MS,
       leftToOthers: Array.from(this.aside, ({ name }) => name),
+      ...(this.#hasStarved && { hasStarved: true }),
+      ...(isSlow && { slowMs: Math.round(latencyMs) }),
     };
   }
 

@@ -39,6 +39,8 @@ export class Tenure {
   isUnavailable = false;
   /** @internal When the store has last become unavailable. */
   lostAt = -Infinity;
+  /** @internal The duration of the faster one of the last two renewals, in milliseconds. */
+  latencyMs = 0;
   /** When the last renewal succeeded, and since when all have. */
   workedAt = -Infinity;
   worksSince = Infinity;
@@ -47,6 +49,7 @@ export class Tenure {
   readonly #late: DeadlineTimer;
   /** The version of the record. Undefined after a request has failed or was fenced. */
   #version: number | undefined;
+  #lastMs = 0;
   #beat = 0;
   #confirmedBeat = 0;
   /** Whether the term has to end with the next attempt, whatever its record says. */
@@ -211,6 +214,8 @@ export class Tenure {
     if (!isWritten || this.#isStopped) return undefined;
     this.#version = version + 1;
     this.#confirmedBeat = this.#beat;
+    this.latencyMs = Math.min(this.#lastMs, clock.now() - sentAt);
+    this.#lastMs = clock.now() - sentAt;
     // Adapt the trust to the latency. With a slow store or a busy process, each renewal would otherwise have expired
     // before the next one is confirmed.
     const enoughMs = Math.ceil(RENEW_MS + 3 * (clock.now() - sentAt));

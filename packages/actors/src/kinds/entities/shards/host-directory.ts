@@ -29,8 +29,8 @@ export class HostDirectory {
   plan: { has(shard: number): boolean; nodeOf(shard: number): UniqueNode | undefined } | undefined;
   /** Sorted by address. */
   nodes: readonly PlacedNode[] = [];
-  /** Ids of the hosts that rest. They are not among {@link nodes}, but keep their seats. */
-  resting: ReadonlySet<string> = new Set();
+  /** Ids of the resting hosts that serve no calls, not even until their shards have moved. */
+  cordoned: ReadonlySet<string> = new Set();
   readonly vacated: VacatedShards;
   readonly #services: ActorServices;
   readonly #tables: OwnerTables;
@@ -199,7 +199,7 @@ export class HostDirectory {
   #reviewKeepers(): void {
     const { member, self, standing } = this.#services.node;
     const texts = [...this.#services.advertised(this.#keptKey)].filter(
-      ([nodeId]) => standing(nodeId) !== "gone" && !this.resting.has(nodeId),
+      ([nodeId]) => standing(nodeId) !== "gone" && !this.cordoned.has(nodeId),
     );
     if (String(texts) === this.#keptTexts) return;
     this.#keptTexts = String(texts);
@@ -218,7 +218,8 @@ export class HostDirectory {
   }
 
   #review(): void {
-    this.resting = new Set(restingHosts(this.#services, hostsKey(this.#type)).keys());
+    const resting = restingHosts(this.#services, hostsKey(this.#type));
+    this.cordoned = new Set([...resting.keys()].filter((nodeId) => resting.get(nodeId) !== "checks"));
     this.#reviewKeepers();
     const { members } = this.#services.node;
     const texts = this.#services.advertised(hostsKey(this.#type));
@@ -246,7 +247,11 @@ export class HostDirectory {
     this.problem = problem;
     const fitting = isOurs ? hosts.filter(({ rules }) => rules === this.#rules) : [];
     this.#hosts = fitting.sort((a, b) => (a.member.node.address < b.member.node.address ? -1 : 1));
-    const { nodes, expiresAt } = this.#seating.review(this.#hosts, this.#services.node.clock.now(), this.resting);
+    const { nodes, expiresAt } = this.#seating.review(
+      this.#hosts,
+      this.#services.node.clock.now(),
+      new Set(resting.keys()),
+    );
     this.#timer.ringAt(expiresAt);
     // Advertise the seat in a microtask, because a review can run inside a listener of the gossiped tags.
     if (this.#tag !== undefined) void RESOLVED.then(() => this.#advertiseSeat());

@@ -58,7 +58,7 @@ export class ShardRoute implements MovingPlace {
   /** Must be called when other nodes may own the shards. */
   review(): void {
     const id = this.#place?.node.id;
-    if (id !== undefined && (this.#services.node.standing(id) !== "member" || this.#nodes.resting.has(id))) {
+    if (id !== undefined && (this.#services.node.standing(id) !== "member" || this.#nodes.cordoned.has(id))) {
       this.#place = undefined;
     }
     this.calls.flush();
@@ -73,7 +73,7 @@ export class ShardRoute implements MovingPlace {
   current(): Place | undefined {
     if (this.#place === undefined) {
       const { self } = this.#services.node;
-      const isHere = this.#host.isHere(this.#shard) && !this.#nodes.resting.has(self.id);
+      const isHere = this.#host.isHere(this.#shard) && !this.#nodes.cordoned.has(self.id);
       const node = isHere ? self : this.#nodes.ownerOf(this.#shard);
       if (node !== undefined && this.#isAbsent(node)) this.#flushLater();
       else if (node !== undefined) this.#place = { node };

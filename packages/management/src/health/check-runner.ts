@@ -9,19 +9,26 @@ const PAUSE_MS = { first: 50, longest: 1_000 };
 /** Checks that wait for a warm-up fail at first. A warning follows after this time, in milliseconds. */
 const WARN_AFTER_MS = 30_000;
 
-/** Keeps a node on probation until its checks have passed, and runs them, because there may be no probe that does. */
-export class FirstPass {
+/**
+ * Passes the results of the checks on to the hosts of this node. It also runs the checks, because a probe may be rare or
+ * missing: until they first pass, and while they fail again on any member.
+ */
+export class CheckRunner {
   readonly #services: ActorServices;
   readonly #readinessGate: ReadinessChecks;
   readonly #over = new AbortController();
   #warnAt: number | undefined;
+  #hasPassed = false;
+  #isRepeating = false;
 
   /** @param check runs the checks, and passes the results to {@link checked}. Never rejects */
   constructor(system: ClusterSystem, check: () => Promise<unknown>) {
     this.#services = actorsOf(system);
     this.#readinessGate = ReadinessGate.of(this.#services).begin();
     this.#services.onStop(() => this.#over.abort());
-    void detached(() => this.#repeat(check));
+    const repeat = () => void detached(() => this.#repeat(check));
+    ReadinessGate.of(this.#services).onRelapse(repeat);
+    repeat();
   }
 
   checked(checks: Readonly<Record<string, CheckReport>>): void {
@@ -29,27 +36,34 @@ export class FirstPass {
     const { clock, logger } = this.#services.node;
     const failed = Object.entries(checks).filter(([, { ready }]) => !ready);
     if (failed.length === 0) {
-      this.#over.abort();
+      this.#hasPassed = true;
       this.#readinessGate.passed();
       if (this.#warnAt !== undefined) logger.info({}, "the readiness checks have passed, so this node takes its share");
+      this.#warnAt = undefined;
       return;
     }
     this.#readinessGate.failed(failed.map(([name]) => name));
-    this.#warnAt ??= clock.now() + WARN_AFTER_MS;
+    this.#warnAt ??= clock.now() + (this.#hasPassed ? 0 : WARN_AFTER_MS);
     if (clock.now() < this.#warnAt) return;
     this.#warnAt = Infinity;
     logger.warn(
       { failed: Object.fromEntries(failed.map(([name, { message }]) => [name, message])) },
-      "the readiness checks of this node have never passed, so it leaves the work to other hosts. Correct the cause, or roll back",
+      this.#hasPassed
+        ? "the readiness checks of this node fail. If they pass on the other hosts, those get its stored keys"
+        : "the readiness checks of this node have never passed, so it leaves the work to other hosts. Correct the cause, or roll back",
     );
   }
 
   async #repeat(check: () => Promise<unknown>): Promise<void> {
     const { signal } = this.#over;
-    await this.#services.caughtUp();
-    for (let pauseMs = PAUSE_MS.first; !signal.aborted; pauseMs = Math.min(2 * pauseMs, PAUSE_MS.longest)) {
+    if (this.#isRepeating) return;
+    this.#isRepeating = true;
+    await (this.#hasPassed || this.#services.caughtUp());
+    const isDue = () => !signal.aborted && (!this.#hasPassed || ReadinessGate.of(this.#services).hasAnyRelapsed);
+    for (let pauseMs = PAUSE_MS.first; isDue(); pauseMs = Math.min(2 * pauseMs, PAUSE_MS.longest)) {
       await check();
-      await sleep(this.#services.node.clock, pauseMs, signal);
+      if (isDue()) await sleep(this.#services.node.clock, this.#hasPassed ? PAUSE_MS.longest : pauseMs, signal);
     }
+    this.#isRepeating = false;
   }
 }
