@@ -79,11 +79,13 @@ function findingOf(handler: Handler, bug: Bug, size: number, minutes: number): R
   return byBug[handler][BUGS.indexOf(bug)];
 }
 
-export function bugTable(size: number, minutes: number): void {
+export function bugTable(size: number, usualMinutes: number): void {
   it.for(HANDLERS.flatMap((handler) => BUGS.map((bug) => [handler, bug] as const)))(
-    `${size} nodes, ${minutes} minutes: %s %s`,
+    `${size} nodes, ${usualMinutes} minutes: %s %s`,
     { timeout: 900_000 },
     async ([handler, bug]) => {
+      // A hung alarm pauses for four minutes before its second attempt.
+      const minutes = handler === "alarm" && bug === "hangs" ? Math.max(usualMinutes, 8) : usualMinutes;
       const { attempts, failedCalls, findings, ...afterDeploy } = await play(handler, bug, size, minutes);
       expect(attempts).toBeGreaterThan(handler === "alarm" && bug === "hangs" ? 1 : 0);
       expect(attempts).toBeLessThanOrEqual(mostAttempts(handler, bug, minutes));

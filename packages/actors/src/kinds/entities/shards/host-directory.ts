@@ -29,6 +29,8 @@ export class HostDirectory {
   plan: { has(shard: number): boolean; nodeOf(shard: number): UniqueNode | undefined } | undefined;
   /** Sorted by address. */
   nodes: readonly PlacedNode[] = [];
+  /** Ids of the hosts that rest. They are not among {@link nodes}, but keep their seats. */
+  resting: ReadonlySet<string> = new Set();
   /** Ids of the resting hosts that serve no calls, not even until their shards have moved. */
   cordoned: ReadonlySet<string> = new Set();
   readonly vacated: VacatedShards;
@@ -219,6 +221,7 @@ export class HostDirectory {
 
   #review(): void {
     const resting = restingHosts(this.#services, hostsKey(this.#type));
+    this.resting = new Set(resting.keys());
     this.cordoned = new Set([...resting.keys()].filter((nodeId) => resting.get(nodeId) !== "checks"));
     this.#reviewKeepers();
     const { members } = this.#services.node;
@@ -247,11 +250,7 @@ export class HostDirectory {
     this.problem = problem;
     const fitting = isOurs ? hosts.filter(({ rules }) => rules === this.#rules) : [];
     this.#hosts = fitting.sort((a, b) => (a.member.node.address < b.member.node.address ? -1 : 1));
-    const { nodes, expiresAt } = this.#seating.review(
-      this.#hosts,
-      this.#services.node.clock.now(),
-      new Set(resting.keys()),
-    );
+    const { nodes, expiresAt } = this.#seating.review(this.#hosts, this.#services.node.clock.now(), this.resting);
     this.#timer.ringAt(expiresAt);
     // Advertise the seat in a microtask, because a review can run inside a listener of the gossiped tags.
     if (this.#tag !== undefined) void RESOLVED.then(() => this.#advertiseSeat());

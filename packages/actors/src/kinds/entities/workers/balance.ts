@@ -14,6 +14,8 @@ export interface ShardFailure {
 
 export interface Seat {
   readonly seat: number;
+  /** Whether no running worker moves here for balance. */
+  readonly isAvoided?: boolean;
   readonly capacity: number;
   /** How many workers of other types the host has beyond its share. Breaks ties between hosts. */
   readonly others: number;
@@ -93,6 +95,7 @@ export function balance(
   // gap by two, and closing that gap would move healthy workers to the host.
   const margins = new Map<Load, number>();
   for (const load of loads) {
+    if (load.isAvoided) margins.set(load, 2 * total);
     for (const [shard, { failures, position }] of load.failed ?? []) {
       margins.set(load, (margins.get(load) ?? 0) + 2 * weightOf(shard));
       if (failures === 0 || !load.shards.has(shard)) continue;

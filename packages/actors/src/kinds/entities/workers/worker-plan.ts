@@ -45,6 +45,8 @@ export class WorkerPlan {
   readonly #texts = new Map<number, string>();
   #seated: { readonly nodes: readonly EntityNode[]; readonly bySeat: ReadonlyMap<number, EntityNode> } | undefined;
   readonly #all: () => readonly WorkerPlan[];
+  /** The hosts that have rested while a spare waits. A worker that moved back there would soon move again. */
+  #rested: ReadonlySet<string> = new Set();
   #seats: ReadonlySet<number> = new Set();
   #settlesAt = Infinity;
   #reviewedAt = -Infinity;
@@ -127,11 +129,13 @@ export class WorkerPlan {
     this.#timer.ringBy(this.#failed.update(now));
     let hasChanged = this.#read();
     const isAcrossTypes = this.#hasSettled(now);
+    const isDeploying = this.#hosts.nodes.some(({ isWaiting }) => isWaiting);
+    this.#rested = isDeploying ? this.#rested.union(this.#hosts.resting) : new Set();
     if (isPlanner) {
       const excesses = this.#all().flatMap((plan) => (plan === this ? [] : plan.#excesses()));
       const seats = [...this.#bySeat].map(([seat, { capacity, node }]) => {
         const others = excesses.reduce((sum, byNode) => sum + (byNode.get(node.id) ?? 0), 0);
-        return { seat, capacity, others, failed: this.#failed.on(node.id) };
+        return { seat, capacity, others, failed: this.#failed.on(node.id), isAvoided: this.#rested.has(node.id) };
       });
       const homeOf = (shard: number) => WORKER_PLACEMENT.choose(shard, this.#hosts.nodes).seat;
       this.#plans.publish(balance(this.#entries, this.#weights(), { seats, homeOf, isAcrossTypes }), true);
