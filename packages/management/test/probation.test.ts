@@ -229,3 +229,26 @@ it.each([
     await expect(world.clock.settle(call)).rejects.toMatchObject(expected);
   },
 );
+
+it("stored work leaves the nodes whose checks fail later, also if those are most nodes", async () => {
+  await using world = new Service();
+  let isWell = true;
+  const sick = [await world.add({ check: () => isWell }), await world.add({ check: () => isWell })];
+  const well = await world.add();
+  await world.work(well);
+  isWell = false;
+  await sick[0]?.readiness();
+  await world.work(well);
+  for (const node of sick) node.takeKinds();
+  await world.work(well);
+  expect(sick.map((node) => node.takeKinds())).toEqual([["pool", "singleton"], ["pool"]]);
+  expect(well.takeKinds()).toContain("job");
+});
+
+it("a job leaves a starved node between its runs", async () => {
+  await using world = new Service();
+  const [sick, well] = [await world.add(), await world.add()];
+  await world.work(well);
+  for (let block = 0; block < 25; block++, await world.clock.advance(800.01)) world.pause(sick.system, 800);
+  expect(well.takeKinds()).toContain("job");
+});

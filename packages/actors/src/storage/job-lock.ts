@@ -39,6 +39,11 @@ export class JobLock implements LockOwner {
     return this.#host?.();
   }
 
+  /** @internal */
+  get isBusy(): boolean {
+    return this.#context.isBusy();
+  }
+
   /** The store. Its requests have timeouts, and fail if the database is another one. */
   get store(): Store {
     return this.#queue.store;

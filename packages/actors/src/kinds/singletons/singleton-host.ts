@@ -25,6 +25,7 @@ export interface SingletonHostContext {
   readonly ownership: Ownership;
   /** Whether a member speaks protocol 1.1. */
   readonly hasOldMembers: () => boolean;
+  /** Set for a job with a store. */
   readonly mayReturn?: (() => boolean) | undefined;
 }
 
@@ -90,7 +91,7 @@ export class SingletonHost {
     });
     this.state = new Host(context.runtime, {
       hostsKey: hostsKey(name),
-      isStored: this.group.type.storage?.store !== undefined,
+      isStored: this.group.type.storage?.store !== undefined || context.mayReturn !== undefined,
       offer: (onOffered) => this.#announce(shape.key, onOffered),
       mayReturn: context.mayReturn,
       accepts: (nodeIds) => this.#accepts(nodeIds),

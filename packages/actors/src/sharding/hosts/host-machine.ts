@@ -89,7 +89,7 @@ export class HostMachine {
     return this.#isUnready;
   }
 
-  /** Like {@link examine}, for checks that have passed before. @param hasRelief whether they pass on enough other hosts */
+  /** Like {@link examine}, for checks that have passed before. @param hasRelief whether they pass on another host */
   recheck(isFailing: boolean, hasRelief: boolean, now: number): void {
     if (isFailing) this.#failedAt = now;
     this.#failsSince = isFailing && hasRelief ? Math.min(this.#failsSince, now) : Infinity;

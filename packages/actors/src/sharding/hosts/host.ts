@@ -130,7 +130,7 @@ export class Host implements StorageHost {
     const isTroubled = hasRelapsed || this.isUnready;
     this.#machine.recheck(
       hasRelapsed,
-      isTroubled && this.#accepts(passingHosts(this.#services, this.#options.hostsKey)),
+      isTroubled && this.#accepts(passingHosts(this.#services, this.#options.hostsKey, !this.isUnready)),
       now,
     );
     if (isTroubled) this.#wakeBy(now + POLL_MS);

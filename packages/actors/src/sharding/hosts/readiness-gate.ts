@@ -1,7 +1,7 @@
 import { detached } from "@rollcall/core";
 import { queueMicrotask } from "@rollcall/core/internal";
 import type { ActorServices } from "../../kernel/index.js";
-import { DRAINING_KEY, restingKey, UNPROVEN_KEY, UNREADY_KEY } from "./host-tags.js";
+import { DRAINING_KEY, PASSING_KEY, restingKey, UNPROVEN_KEY, UNREADY_KEY } from "./host-tags.js";
 
 /** Takes the results of one set of checks. */
 export interface ReadinessChecks {
@@ -25,6 +25,7 @@ export class ReadinessGate {
   readonly #open = new Map<ReadinessChecks, readonly string[]>();
   /** The same for the sets that fail after they have passed. */
   readonly #relapsed = new Map<ReadinessChecks, readonly string[]>();
+  #endPassing: (() => void) | undefined;
   #endUnready: (() => void) | undefined;
   /** The listeners, with the key under which the hosts of their type are advertised. */
   readonly #listeners = new Map<() => void, string>();
@@ -78,6 +79,8 @@ export class ReadinessGate {
       },
       passed: () => {
         if (this.#relapsed.delete(checks)) this.#review();
+        if (this.hasAnyRelapsed && !this.hasRelapsed)
+          this.#endPassing ??= detached(() => this.#services.advertise(PASSING_KEY, "yes"));
         if (!this.#open.delete(checks) || this.isUnproven) return;
         for (const end of this.#endings) end();
         this.#review();
@@ -114,6 +117,11 @@ export class ReadinessGate {
     services.explainWith("unready", () =>
       this.hasRelapsed ? { failedChecks: [...this.#relapsed.values()].flat() } : undefined,
     );
+    this.onRelapse(() => {
+      if (this.hasAnyRelapsed && !this.hasRelapsed) return;
+      if (this.#endPassing !== undefined) queueMicrotask(this.#endPassing);
+      this.#endPassing = undefined;
+    });
     void services.caughtUp().then(() => {
       this.knowsHosts = true;
       this.#review();

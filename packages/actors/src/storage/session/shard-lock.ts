@@ -35,8 +35,10 @@ export interface LockOwner {
   readonly host?: StorageHost | undefined;
   /** The node has left the keys to other hosts, or takes a share again. */
   standAside(isAside: boolean): void;
-  /** @internal Gives up the actors that wait for their records. Jobs lack it, and stay on a starved node. */
+  /** @internal Gives up the actors that wait for their records. */
   haltLoads?(): void;
+  /** @internal Whether the owner stays on a starved node, because its own work may be the batch. */
+  readonly isBusy?: boolean;
 }
 
 /** A node of another cluster holds the shard, and goes on renewing its tenure. */

@@ -327,7 +327,7 @@ export class Witnesses {
     return {
       isCalm: this.#isCalm(),
       isStarved: this.#loop() === "starved",
-      isTooSlow: owner.haltLoads !== undefined && (isSlow || takers.every(({ wasLate }) => wasLate)),
+      isTooSlow: owner.isBusy !== true && (isSlow || takers.every(({ wasLate }) => wasLate)),
       // A node can be too busy to finish any request within its timeout. Its blocks are its own fault, and so they
       // count before any member has responded.
       lackedMs: isUnavailable ? blockedMs + (takers.length > 0 ? sinceMs : 0) : 0,
