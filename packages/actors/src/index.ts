@@ -56,6 +56,7 @@ export {
   isActorRef,
   withOptions,
 } from "./kernel/definition/reference.js";
+export { hasTask, startTask, stopTask, type TaskRun } from "./kernel/definition/tasks.js";
 export { errorType, type WireType, wireType } from "./kernel/definition/wire-types.js";
 export {
   ACTOR_ERROR_CODES,

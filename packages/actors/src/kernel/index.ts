@@ -66,6 +66,7 @@ export {
   targetOf,
   UNSENDABLE_POOL,
 } from "./definition/reference.js";
+export type { TaskControl, TaskRun } from "./definition/tasks.js";
 export { integer, list, text, type WireContext, WireTypes } from "./definition/wire-types.js";
 export { CHAIN_TOPIC } from "./diagnosis/call-chains.js";
 export { describeCauses } from "./diagnosis/error-causes.js";

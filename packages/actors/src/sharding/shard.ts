@@ -260,7 +260,10 @@ export class Shard implements CalledShard, MovingShard, ActivationShard {
     this.move.end();
     this.inheritance?.end();
     this.fence.settled();
-    for (const { task } of this.residents.values()) task?.abort();
+    for (const { stored, task } of this.residents.values()) {
+      task?.abort();
+      stored?.abortTasks();
+    }
     const held = [...this.residents.values()].filter(({ holdsState }) => holdsState).map(({ name }) => name);
     return new Set([...this.states.names, ...held, ...(this.states.alarms.packed?.keys() ?? [])]).size;
   }

@@ -8,6 +8,10 @@ export interface HostedGroup {
   readonly type: HostedType;
   /** @internal */
   readonly hookTimeoutMs: number;
+  /** @internal */
+  readonly isLeaving: boolean;
+  /** @internal */
+  later(delayMs: number, act: () => void): void;
   readonly slots: readonly HostedShard[];
   /** @internal */
   readonly protocol: { readonly hosts: (type: string) => Iterable<string> };
@@ -34,4 +38,6 @@ export interface HostedActor {
   readonly isIdle: boolean;
   passivate(): void;
   halt(): void;
+  /** @internal */
+  abandon(): void;
 }

@@ -4,7 +4,7 @@ import type { StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import { type PendingSends, Refusal, titleOf } from "../kernel/index.js";
 import type { Channel, RejectedSend, Send } from "./gate/section-forms.js";
 import { BACKGROUND_ALARM, Sections } from "./gate/sections.js";
-import { formatState, parseState, type StoredState } from "./gate/stored-state.js";
+import { formatState, HAS_TASKS, parseState, type StoredState } from "./gate/stored-state.js";
 import { idOfHead } from "./inspect-sections.js";
 import { pendingSends } from "./sends/stuck-sends.js";
 import type { TypeStorage } from "./type-storage.js";
@@ -116,13 +116,13 @@ function read(actor: string, record: StoredRecord) {
   }
 }
 
-function format({ attempts, migrations, run, values }: StoredState, sections: Sections): string {
+function format({ attempts, hasTasks, migrations, run, values }: StoredState, sections: Sections): string {
   const ofAlarms = attempts === undefined ? "" : `,"attempts":${JSON.stringify(attempts)}`;
   const ofWorker = run === undefined ? "" : `,"run":${JSON.stringify(run)}`;
   return formatState(
     migrations,
     JSON.stringify(values).slice(1, -1),
-    ofAlarms + ofWorker,
+    (hasTasks ? HAS_TASKS : "") + ofAlarms + ofWorker,
     sections.format(),
     sections.hasBacklogs,
   );

@@ -104,6 +104,16 @@ export class TypeSections implements SectionRules {
       throw new Refusal("INVALID_OPTION", needsUpgrade(member(old)?.node.address ?? old), { actor });
   }
 
+  requireTasks(actor: string): void {
+    const { services, type } = this.#group;
+    if (!("onTask" in type.actor.prototype))
+      throw new ActorError("INVALID_ACTOR", `${titleOf(actor)} starts a task, but has no method onTask(name).`);
+    const old = this.#hostWithout("tasks");
+    if (old === undefined) return;
+    const why = `${services.node.member(old)?.node.address ?? old} runs a release of Rollcall without tasks`;
+    throw new Refusal("INVALID_OPTION", `${why}. Upgrade all hosts of ${type.name} first.`, { actor });
+  }
+
   allowsBacklogs(): boolean {
     return this.#hostWithout("backlogs") === undefined;
   }
@@ -159,7 +169,7 @@ export class TypeSections implements SectionRules {
     ];
   }
 
-  #hostWithout(feature: "backlogs" | "sections"): string | undefined {
+  #hostWithout(feature: "backlogs" | "tasks" | "sections"): string | undefined {
     const { protocol, services, type } = this.#group;
     return [...protocol.hosts(type.name)].find((nodeId) => lacks(services.node.minorVersion(nodeId), feature));
   }

@@ -22,6 +22,7 @@ import type { InheritedLock } from "./session/shard-locks.js";
 import type { StoreSession } from "./session/store-session.js";
 import { TypeLocks } from "./type-locks.js";
 import { TypeSections } from "./type-sections.js";
+import { TypeTasks } from "./type-tasks.js";
 
 /** Default of `maxStorageBytes`. */
 const MAX_STORAGE_BYTES = 1024 * 1024;
@@ -95,6 +96,7 @@ export class TypeStorage implements StoredType {
       session,
       collection,
       hungTasks,
+      tasks: new TypeTasks(group),
     });
     this.attemptRules = this.alarms.rules;
     this.#loader = new InstanceLoader({ group, shared: this, records: this.#records, alarms: this.alarms });

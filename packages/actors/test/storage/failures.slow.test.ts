@@ -128,7 +128,7 @@ describe("a state that cannot be read (orleans 713)", () => {
   it.each([
     ["{", "JSON"],
     ["[]", "is not of the form"],
-    ['{"format":4}', "format 4 of a later release"],
+    ['{"format":5}', "format 5 of a later release"],
     ['{"format":2,"migrations":0,"values":{},"lists":{"log":{}}}', 'its member "lists" is damaged'],
     [stateOf({ count: 1 }, 3), "has been through 3 migrations, and this node has 0"],
   ])("%s fails its key alone, and is never overwritten", async (state, why) => {

@@ -84,7 +84,7 @@ describe("an export", () => {
     expect(found.map((each, at) => each.state === rows[at]?.state)).toEqual(rows.map(() => true));
   });
 
-  it.each(['{"format":2,"li', '{"format":4}', state({ lists: { log: null } })])(
+  it.each(['{"format":2,"li', '{"format":5}', state({ lists: { log: null } })])(
     "keeps the pages of the unreadable state %s",
     async (damaged) => {
       const rows = listed("shop/cart ada", 0, 2).with(0, row("shop/cart ada", damaged));
@@ -196,7 +196,7 @@ describe("a rename", () => {
     ["in another system", sender("shop/cart bob", "$entity.order.1"), "market"],
     ["under both", row("shop/order 1", state({ sends: { "$entity.cart.a": {}, "$entity.basket.a": {} } })), "shop"],
     ["has a backlog", row("shop/order 1", state({ lists: { ...backlog("cart.*"), ...backlog("basket.a") } })), "shop"],
-    ["cannot be read", row("shop/order 1", state({ format: 4, sends: { "$entity.cart.a": {} } })), "shop"],
+    ["cannot be read", row("shop/order 1", state({ format: 5, sends: { "$entity.cart.a": {} } })), "shop"],
     ["or for workers/cart", sender("shop/workers/cart 1", "$entity.cart.a"), "shop"],
   ])('refuses with "%s", and changes nothing (%#)', async (why, record, system) => {
     const rows = [row("shop/cart ada"), record];

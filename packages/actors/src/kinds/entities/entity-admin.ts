@@ -9,6 +9,7 @@ import {
   parseState,
   repairSend,
   type SetAlarm,
+  shownAlarm,
 } from "../../storage/index.js";
 import { keyOf } from "./shards/entity-name.js";
 
@@ -141,11 +142,15 @@ export class EntityAdmin extends DistributedActor.with(
   }
 
   /** @param at null deletes the alarm. @returns whether it was there */
-  async #setAlarm(name: string, alarm: string, at: number | null): Promise<boolean> {
+  async #setAlarm(name: string, shown: string, at: number | null): Promise<boolean> {
     const { group, shard } = this.#context;
+    let alarm = shown;
     let isFound = false;
     let after: StoredAlarm[] = [];
     const change = (alarms: readonly StoredAlarm[]) => {
+      alarm =
+        (alarms.find((each) => each.name === shown) ?? alarms.find((each) => shownAlarm(each.name) === shown))?.name ??
+        shown;
       after = alarms.filter((each) => each.name !== alarm);
       isFound = after.length < alarms.length;
       if (isFound && at !== null) after.push({ name: alarm, at });
@@ -220,7 +225,12 @@ function listStored(alarms: readonly StoredAlarm[], attempts: unknown): Inspecte
 }
 
 function listAlarms(alarms: Iterable<readonly [string, SetAlarm]>): InspectedAlarm[] {
-  const listed = Array.from(alarms, ([name, { at, failures, nextAt }]) => ({ name, at, attempts: failures, nextAt }));
+  const listed = Array.from(alarms, ([name, { at, failures, nextAt }]) => ({
+    name: shownAlarm(name),
+    at,
+    attempts: failures,
+    nextAt,
+  }));
   return listed.sort((one, other) => one.nextAt - other.nextAt);
 }
 

@@ -100,6 +100,7 @@ export class Activation {
 
   /** The method or hook that it began last, as the program names it. */
   get work(): string {
+    if (this.stored?.hasTasks && !this.cell.isInProgress) return "onTask";
     if (this.task !== undefined && this.cell.current === "onStop") return "run";
     if (this.stored !== undefined && this.cell.current === "onStop" && !this.#awaitsStopHook) return "storing";
     return movingWork(this.cell, this.#shard.host.type.storage?.store !== undefined);
@@ -112,16 +113,19 @@ export class Activation {
 
   /** Whether the instance could be passivated now. False while `onPassivate` fails, which has its own retry timer. */
   get isIdle(): boolean {
-    return this.cell.isIdle && !this.cell.isStopping && this.failingSince === undefined && this.task === undefined;
+    return this.cell.isIdle && !this.cell.isStopping && this.failingSince === undefined && !this.hasTasks;
+  }
+
+  /** @internal Whether `run` or `onTask` is in progress. */
+  get hasTasks(): boolean {
+    return this.task !== undefined || this.stored?.hasTasks === true;
   }
 
   /** @internal Whether code of the program may still run in a stored instance that was dropped. */
   get mayRunCode(): boolean {
     const { cell, stored } = this;
     if (stored === undefined) return false;
-    return (
-      this.hasStopHook || stored.alarms.isStarting || cell.isInProgress || cell.streams > 0 || this.task !== undefined
-    );
+    return this.hasStopHook || stored.alarms.isStarting || cell.isInProgress || cell.streams > 0 || this.hasTasks;
   }
 
   /**
@@ -149,6 +153,7 @@ export class Activation {
     this.#shard.host.type.single?.onServing(false);
     void (drains ? this.#shard.host.services.drainNamed(this.name) : this.#shard.host.services.stopNamed(this.name));
     this.task?.abort();
+    this.stored?.abortTasks();
   }
 
   async start(instance: ActivationHooks, onStart: ActivationHooks["onStart"]): Promise<void> {
@@ -189,6 +194,7 @@ export class Activation {
     let goesOn = false;
     try {
       if (this.task !== undefined) await this.task.stop();
+      if (stored?.hasTasks) await stored.stopTasks();
       if (!this.holdsState || this.cell.hasEnded || stored?.failure !== undefined) return;
       const state = await this.#run(() => this.#watch(instance.onPassivate?.()));
       if (this.cell.hasEnded) return;

@@ -48,6 +48,14 @@ export interface AlarmedInstance extends Pick<OutputGate, "contents" | "failure"
   readonly nextAlarm: Waking | undefined;
   /** @internal */
   wakeSectionTasks(): boolean;
+  /** @internal */
+  readonly cell: { readonly isStopping: boolean };
+  /** @internal */
+  readonly hasEnded: boolean;
+  /** @internal */
+  readonly write: OutputGate["write"];
+  /** @internal */
+  readonly runTimer: OutputGate["runTimer"];
 }
 
 /** An alarm that the store has under another shard than that of its key. */

@@ -3,8 +3,8 @@ import { type Clock, describeValue, wallTime } from "@rollcall/core";
 import { ActorError, type AlarmAttempt, type OutputScope, outputScope } from "../../kernel/index.js";
 import type { Writable } from "../gate/output-gate.js";
 import { BACKGROUND_ALARM } from "../gate/sections.js";
-import { type SetAlarm, setAlarm } from "../gate/stored-state.js";
-import type { AlarmAttempts } from "./alarm-attempts.js";
+import { type SetAlarm, setAlarm, taskOfAlarm } from "../gate/stored-state.js";
+import type { AlarmAttempts, NamedAlarm } from "./alarm-attempts.js";
 
 const MAX_NAME = 256;
 /** A time in 1973. Smaller numbers are meant as durations, or as seconds. */
@@ -63,6 +63,7 @@ export class InstanceAlarms {
       else if (own === undefined) contents.putAlarm(name, next);
       else Object.assign(own, { next, over: contents.alarms.get(name) });
     });
+    if (next === undefined) contents.runningTasks?.get(name)?.abort();
   }
 
   /** @throws ActorError `INVALID_OPTION` */
@@ -78,7 +79,8 @@ export class InstanceAlarms {
         `The name ${JSON.stringify(name)} of an alarm contains U+0000 or a lone surrogate, which databases refuse`,
       );
     }
-    if (name === BACKGROUND_ALARM) throw invalid(`The name ${JSON.stringify(name)} of an alarm is reserved`);
+    if (name === BACKGROUND_ALARM || taskOfAlarm(name) !== undefined)
+      throw invalid(`The name ${JSON.stringify(name)} of an alarm is reserved`);
     const example = "such as this.context.now() + 60_000";
     if (typeof at !== "number" || !(Math.abs(at) <= LAST_TIME)) {
       throw invalid(
@@ -97,6 +99,7 @@ export class InstanceAlarms {
     actor: AlarmHook,
     onFailure: (alarm: string, error: unknown, attempt?: number) => void,
     attempts?: AlarmAttempts,
+    runTask?: (begun: NamedAlarm) => void,
   ): Promise<string | undefined> {
     const { contents } = this.#gate;
     // Seal the draft with an empty write. Another call of a reentrant actor may have changed alarms, and all changes
@@ -114,6 +117,7 @@ export class InstanceAlarms {
     attempts.confirmed();
     if (!attempts.isCurrent(begun)) return undefined;
     const [name, alarm] = begun;
+    if (taskOfAlarm(name) !== undefined) return void runTask?.(begun);
     const firing: Firing = { name, scope: outputScope(), next: alarm, over: alarm };
     this.#firing = firing;
     const ended = attempts.calling(name);

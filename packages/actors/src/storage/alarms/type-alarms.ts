@@ -14,10 +14,10 @@ import {
   SlowHooks,
   titleOf,
 } from "../../kernel/index.js";
-import type { SetAlarm } from "../gate/stored-state.js";
+import { type SetAlarm, shownAlarm } from "../gate/stored-state.js";
 import { ForeignLockError } from "../session/shard-lock.js";
 import type { StoreSession } from "../session/store-session.js";
-import type { AttemptRules } from "./alarm-attempts.js";
+import type { AttemptRules, NamedAlarm } from "./alarm-attempts.js";
 import { AlarmListing } from "./alarm-listing.js";
 import { AlarmTimers, HORIZON_MS, type Woken } from "./alarm-timers.js";
 import type { AlarmedInstance, AlarmedNode, AlarmedShard, AlarmedType, StrayAlarm } from "./alarmed-type.js";
@@ -45,6 +45,11 @@ export interface TypeAlarmsContext {
   readonly collection: string;
   /** @internal */
   readonly hungTasks: HungTasks;
+  /** @internal See `TypeTasks`. */
+  readonly tasks: {
+    readonly areHeld: boolean;
+    run(instance: AlarmedInstance, actor: object, begun: NamedAlarm, onEnd: (isDone: boolean) => void): void;
+  };
   /** The name of the actor for a key of the store. */
   readonly nameOf: (key: string) => string;
 }
@@ -111,7 +116,7 @@ export class TypeAlarms {
       hungTasks: context.hungTasks,
       untried: new Map(),
       interrupted: (name, [alarm, { failures: attempt, interruptions = 0 }]) => {
-        const details = { ...type.about(name), alarm, attempt };
+        const details = { ...type.about(name), alarm: shownAlarm(alarm), attempt };
         const remedy = maxAttempts === Infinity ? ". Set maxAlarmAttempts to end that" : "";
         const advice = `Its handler may be what ends the process, so it fires ever later${remedy}`;
         // Log a first interruption only as information: each crash interrupts the alarms that happen to run.
@@ -123,7 +128,7 @@ export class TypeAlarms {
         this.#givenUp++;
         this.#clearSuspicion(name);
         logger.error(
-          { ...type.about(name), alarm, at, attempt },
+          { ...type.about(name), alarm: shownAlarm(alarm), at, attempt },
           "an alarm has reached maxAlarmAttempts, and is deleted",
         );
       },
@@ -290,7 +295,10 @@ export class TypeAlarms {
     try {
       const shard = type.slotOf(nameOf(key));
       if (shards?.has(shard) !== false || this.#open.has(shard)) {
-        this.#timers.list(nameOf(key), at);
+        const running = this.#context.slots[shard]?.residents.get(nameOf(key))?.stored;
+        // The store lists a task as due for as long as it runs.
+        if (running?.contents.runningTasks?.size) this.#timers.set(running.name, running.nextAlarm);
+        else this.#timers.list(nameOf(key), at);
         return;
       }
       // Pass the alarm to the owner of its key. The shard depends on the name of the type, so a rename with SQL leaves
@@ -329,8 +337,22 @@ export class TypeAlarms {
     if (!services.deliver(name, this.#delivery(name, done), SENDER)) done({ retryWithinMs: LIST_SOON_MS });
   }
 
+  #taskEnded(instance: AlarmedInstance, isDone: boolean): void {
+    if (isDone) this.#fired++;
+    this.#clearSuspicion(instance.name);
+    this.#reviewTrouble(instance);
+    this.changed(instance);
+  }
+
+  #reviewTrouble({ contents, name }: AlarmedInstance): void {
+    const isFailing = [...contents.alarms].some(
+      ([alarm, { failures }]) => failures > Number(contents.runningTasks?.has(alarm) ?? 0),
+    );
+    if (!isFailing) this.#context.troubles.end(name, ["alarm"]);
+  }
+
   #delivery(name: string, onDone: (woken: Woken) => void): Delivery {
-    const { services, slots: shards, troubles, type } = this.#context;
+    const { services, slots: shards, tasks, type } = this.#context;
     let instance: AlarmedInstance | undefined;
     let hasThrown = false;
     let isDone = false;
@@ -358,10 +380,14 @@ export class TypeAlarms {
         const running = instance;
         running.wakeSectionTasks();
         this.#slow.began(name);
-        const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report, running.attempts));
+        if (tasks.areHeld) running.contents.holdsTasks = true;
+        const runTask = (begun: NamedAlarm) =>
+          tasks.run(running, actor, begun, (isDone) => this.#taskEnded(running, isDone));
+        const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report, running.attempts, runTask));
         const fired = await firing.finally(() => this.#slow.ended(name));
         // If no alarm was due, check the record's version: the store may have an alarm unknown to this instance.
-        if (fired === undefined && !running.attempts.isWaiting) running.verify();
+        if (fired === undefined && !running.attempts.isWaiting && !running.contents.runningTasks?.size)
+          running.verify();
         return fired;
       },
       succeed: (fired) => {
@@ -369,8 +395,7 @@ export class TypeAlarms {
           this.#fired++;
           this.#clearSuspicion(name);
         }
-        const isFailing = [...(instance?.contents.alarms.values() ?? [])].some(({ failures }) => failures > 0);
-        if (!isFailing) troubles.end(name, ["alarm"]);
+        if (instance !== undefined) this.#reviewTrouble(instance);
         done(instance?.attempts.isWaiting ? { retryWithinMs: LIST_SOON_MS } : { next: instance?.nextAlarm });
       },
       abort: () => done({ retryWithinMs: LAST_RETRY_MS }),

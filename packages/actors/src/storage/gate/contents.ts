@@ -13,6 +13,7 @@ import {
   parseState,
   type SetAlarm,
   type StoredState,
+  taskOfAlarm,
 } from "./stored-state.js";
 
 export interface StoredValue {
@@ -43,6 +44,10 @@ export class Contents {
   sections: Sections | undefined;
   /** The attempts of a worker after a crash, until a run ends or lasts long enough. Changed outside the draft. */
   run: Attempts | undefined;
+  /** @internal The tasks that run, by the names of their alarms. Those alarms do not fire meanwhile. */
+  declare runningTasks: Map<string, { readonly over: Promise<void>; abort(): void }> | undefined;
+  /** @internal Set if further tasks have to wait for the next owner. */
+  declare holdsTasks: boolean | undefined;
   readonly #ownMigrations: number;
   readonly #values = new DraftMap<StoredValue>();
   readonly #alarms = new DraftMap<SetAlarm>();
@@ -73,7 +78,7 @@ export class Contents {
       );
     }
     for (const alarm of own) this.#alarms.load(alarm.name, alarmOf(alarm, attempts));
-    this.#storedAttempts = state === null ? undefined : attempts === undefined ? "" : "unknown";
+    this.#storedAttempts = state === null ? undefined : (attempts ?? parsed.hasTasks) === undefined ? "" : "unknown";
     this.#areValuesChanged = isEmpty && state !== null && this.sections === undefined && this.run === undefined;
     for (const [name, stored] of Object.entries(values)) {
       const value = storedValue(name, stored);
@@ -99,7 +104,10 @@ export class Contents {
   /** The sealed alarm that fires first. */
   get nextAlarm(): readonly [name: string, alarm: SetAlarm] | undefined {
     let next: [string, SetAlarm] | undefined;
-    for (const entry of this.#alarms.sealed) if (next === undefined || entry[1].nextAt < next[1].nextAt) next = entry;
+    for (const entry of this.#alarms.sealed) {
+      if (this.runningTasks?.has(entry[0]) || (this.holdsTasks && taskOfAlarm(entry[0]) !== undefined)) continue;
+      if (next === undefined || entry[1].nextAt < next[1].nextAt) next = entry;
+    }
     return next;
   }
 

@@ -9,6 +9,21 @@ const FORMAT = 1;
 export const SECTIONS_FORMAT = 2;
 /** Only for states with a backlog of sends, which the nodes of format 2 would overtake and never deliver. */
 const BACKLOG_FORMAT = 3;
+/** Only for states with a task, which earlier releases would pass to `onAlarm` and delete. */
+const TASK_FORMAT = 4;
+export const HAS_TASKS = ',"hasTasks":true';
+const TASK_PREFIX = "\ufffftask:";
+
+/** The name of the alarm under which a task is stored. */
+export const alarmOfTask = (task: string): string => TASK_PREFIX + task;
+
+/** The name of an alarm or a task as operators see and type it. */
+export const shownAlarm = (alarm: string): string => (alarm.startsWith(TASK_PREFIX) ? alarm.slice(1) : alarm);
+
+/** Undefined for an ordinary alarm. */
+export function taskOfAlarm(alarm: string): string | undefined {
+  return alarm.startsWith(TASK_PREFIX) ? alarm.slice(TASK_PREFIX.length) : undefined;
+}
 
 /** An alarm. Setting it again creates another object. */
 export interface SetAlarm {
@@ -30,6 +45,7 @@ export interface StoredState {
   readonly migrations: number;
   readonly values: Readonly<Record<string, Stored>>;
   readonly attempts?: unknown;
+  readonly hasTasks?: unknown;
   readonly run?: unknown;
 }
 
@@ -46,11 +62,12 @@ export function parseState(state: string): StoredState {
     throw new Error("it is not valid JSON");
   }
   const { format, migrations, values } = parsed;
-  if (typeof format === "number" && format > BACKLOG_FORMAT) {
+  if (typeof format === "number" && format > TASK_FORMAT) {
     throw new NewerFormatError(`it has the format ${format} of a later release. Upgrade Rollcall on this node`);
   }
   const isObject = typeof values === "object" && values !== null && !Array.isArray(values);
-  const isKnown = format === FORMAT || format === SECTIONS_FORMAT || format === BACKLOG_FORMAT;
+  const isKnown =
+    format === FORMAT || format === SECTIONS_FORMAT || format === BACKLOG_FORMAT || format === TASK_FORMAT;
   if (!isKnown || !isObject || !Number.isSafeInteger(migrations) || (migrations as number) < 0) {
     throw new Error('it is not of the form {"format":1,"migrations":0,"values":{…}}');
   }
@@ -65,17 +82,19 @@ export function formatState(
   sections = "",
   hasBacklogs = false,
 ): string {
-  const format = sections === "" ? FORMAT : hasBacklogs ? BACKLOG_FORMAT : SECTIONS_FORMAT;
+  const ofSections = sections === "" ? FORMAT : hasBacklogs ? BACKLOG_FORMAT : SECTIONS_FORMAT;
+  const format = attempts.startsWith(HAS_TASKS) ? TASK_FORMAT : ofSections;
   return `{"format":${format},"migrations":${migrations},"values":{${values}}${attempts}${sections}}`;
 }
 
-/** Empty if no alarm has been tried or postponed. */
+/** Empty if no alarm has been tried or postponed, or is a task. */
 export function formatAttempts(alarms: ReadonlyMap<string, SetAlarm>): string {
   const tried = [...alarms].filter(([, { at, failures, nextAt }]) => failures > 0 || nextAt > at);
   const attempts = tried.map(([name, { at, failures, interruptions = 0, nextAt }]) => {
     return { name, at, nextAt, count: failures, interruptions };
   });
-  return attempts.length === 0 ? "" : `,"attempts":${JSON.stringify(attempts)}`;
+  const tasks = [...alarms.keys()].some((name) => name.startsWith(TASK_PREFIX)) ? HAS_TASKS : "";
+  return attempts.length === 0 ? tasks : `${tasks},"attempts":${JSON.stringify(attempts)}`;
 }
 
 /**

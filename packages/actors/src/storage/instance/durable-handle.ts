@@ -1,31 +1,37 @@
+import { describeValue, wallTime } from "@rollcall/core";
 import {
+  ActorError,
   type AnyActorRef,
   type DurableStorage,
   type ListsAndSends,
   needsStore,
   type Sender,
   type StoredList,
+  type TaskControl,
   type TypedStorage,
 } from "../../kernel/index.js";
 import type { InstanceAlarms } from "../alarms/instance-alarms.js";
 import type { Writable } from "../gate/output-gate.js";
+import { alarmOfTask, setAlarm } from "../gate/stored-state.js";
 import { ListHandle, type SectionAccess } from "../lists/list-handle.js";
 import { senderOf } from "../sends/sender.js";
 import type { SectionRules } from "./section-tasks.js";
-import { StorageHandle, type StorageRules } from "./storage-handle.js";
+import { MAX_ALARMS, StorageHandle, type StorageRules } from "./storage-handle.js";
 
 export interface DurableRules extends StorageRules {
   readonly sectionRules: SectionRules;
 }
 
-/** Adds lists and sends to the values and alarms of `this.context.storage`. */
-export class DurableHandle extends StorageHandle implements DurableStorage {
+/** Adds lists, sends and tasks to the values and alarms of `this.context.storage`. */
+export class DurableHandle extends StorageHandle implements DurableStorage, TaskControl {
+  readonly #alarms: InstanceAlarms;
   readonly #gate: Writable;
   readonly #rules: DurableRules;
   readonly #actor: string;
 
   constructor(gate: Writable, alarms: InstanceAlarms, rules: DurableRules, actor: string, hasOnAlarm: boolean) {
     super(gate, alarms, rules, actor, hasOnAlarm);
+    this.#alarms = alarms;
     this.#gate = gate;
     this.#rules = rules;
     this.#actor = actor;
@@ -41,6 +47,26 @@ export class DurableHandle extends StorageHandle implements DurableStorage {
 
   send<Ref extends AnyActorRef>(receiver: Ref): Sender<Ref> {
     return senderOf(receiver, this.#access(), this.#rules.sectionRules) as Sender<Ref>;
+  }
+
+  startTask(name: string): void {
+    const { clock, queue, sectionRules } = this.#rules;
+    const [alarm, { alarms, runningTasks }] = [checkedAlarmOf(name), this.#gate.contents];
+    if (queue === undefined) throw needsStore(this.#actor);
+    // A task that waits keeps its attempts and its pause. Otherwise a start hook or a busy caller would reset them.
+    if (alarms.has(alarm) && !runningTasks?.has(alarm)) return;
+    sectionRules.requireTasks(this.#actor);
+    if (alarms.size >= MAX_ALARMS && !alarms.has(alarm))
+      throw sectionRules.tooLarge(this.#actor, `has ${MAX_ALARMS} alarms and tasks, and can have no more`);
+    this.#alarms.put(alarm, setAlarm(Math.floor(wallTime(clock))));
+  }
+
+  stopTask(name: string): boolean {
+    return this.deleteAlarm(checkedAlarmOf(name));
+  }
+
+  hasTask(name: string): boolean {
+    return this.getAlarm(checkedAlarmOf(name)) !== undefined;
   }
 
   override clear(): void {
@@ -71,4 +97,10 @@ export class DurableHandle extends StorageHandle implements DurableStorage {
       },
     };
   }
+}
+
+function checkedAlarmOf(task: unknown): string {
+  if (typeof task === "string" && task.length <= 200 && /^[^\0\p{Surrogate}]+$/u.test(task)) return alarmOfTask(task);
+  const rule = "a string of 1 to 200 characters, without U+0000 and lone surrogates";
+  throw new ActorError("INVALID_OPTION", `The name of a task is ${describeValue(task)}; it has to be ${rule}.`);
 }

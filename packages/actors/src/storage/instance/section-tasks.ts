@@ -20,6 +20,8 @@ const LAST_RESUME_MS = 60_000;
 const COMPENSATIONS_AT_ONCE = 16;
 
 export interface SectionRules extends ReceiptRules, ReceiverRules, SenderRules, SendRules {
+  /** @throws ActorError unless the class and all hosts of the type can run tasks */
+  requireTasks(actor: string): void;
   /** @throws ActorError `INVALID_OPTION` if another host could not read the record with sections */
   requireFormat(actor: string, sections: Sections | undefined): void;
 }

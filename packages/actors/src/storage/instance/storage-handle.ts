@@ -16,7 +16,7 @@ import type { Writable } from "../gate/output-gate.js";
 import type { StoreQueue } from "../io/store-queue.js";
 
 /** Maximum number of alarms of one actor, which are loaded together. */
-const MAX_ALARMS = 1_000;
+export const MAX_ALARMS = 1_000;
 
 /** What the storages of one type share. */
 export interface StorageRules {

@@ -107,6 +107,22 @@ export class StoredInstance extends OutputGate implements CellStorage {
     return this.#type.sectionRules.hungTasks;
   }
 
+  /** @internal Whether `onTask` is in progress. */
+  get hasTasks(): boolean {
+    return Boolean(this.contents.runningTasks?.size);
+  }
+
+  /** @internal */
+  abortTasks(): void {
+    for (const task of this.contents.runningTasks?.values() ?? []) task.abort();
+  }
+
+  /** @internal Aborts the tasks, and resolves when they have ended. */
+  async stopTasks(): Promise<void> {
+    this.abortTasks();
+    await Promise.all(Array.from(this.contents.runningTasks?.values() ?? [], ({ over }) => over));
+  }
+
   /** @returns whether the alarm of the sections was due */
   wakeSectionTasks(): boolean {
     return this.contents.sections !== undefined && this.failure === undefined && this.sectionTasks.wake();
@@ -169,6 +185,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
   override end(): void {
     if (this.hasEnded) return;
     super.end();
+    this.abortTasks();
     this.#sectionTasks?.stop();
     this.#type.live.remove(this);
     this.handle.ended();

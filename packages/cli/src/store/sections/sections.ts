@@ -24,7 +24,7 @@ export function sectionsOf({ collection, state }: Entry): Sections | undefined {
   try {
     const parsed = JSON.parse(state);
     if (parsed.format === 1) return {};
-    return [2, 3].includes(parsed.format) && isIntact(parsed) ? parsed : undefined;
+    return [2, 3, 4].includes(parsed.format) && isIntact(parsed) ? parsed : undefined;
   } catch {
     // Damaged records are copied, too.
     return undefined;

@@ -45,6 +45,8 @@ const FEATURES = Object.freeze({
   storeOfStates: 10,
   /** One claim or grant can be about many shards. */
   shardSets: 10,
+  /** Stored actors have tasks. */
+  tasks: 11,
 });
 
 export type ProtocolFeature = keyof typeof FEATURES;

@@ -1,0 +1,89 @@
+import { type Clock, detached, wallTime } from "@rollcall/core";
+import { inScope, type TaskRun } from "../../kernel/index.js";
+import { type SetAlarm, taskOfAlarm } from "../gate/stored-state.js";
+import type { NamedAlarm } from "./alarm-attempts.js";
+import type { AlarmedInstance } from "./alarmed-type.js";
+
+export interface TaskHook {
+  onTask?(name: string, run: TaskRun): unknown;
+}
+
+export interface RunningTaskContext {
+  readonly clock: Clock;
+  readonly instance: AlarmedInstance;
+  /** The signal has aborted while the task runs. */
+  readonly onAbort: () => void;
+  readonly onFailure: (error: unknown) => void;
+  /** @param isDone whether the task has done its work */
+  readonly onEnd: (isDone: boolean) => void;
+}
+
+/**
+ * One run of a task. A task is stored as an alarm, so it is counted, repeated and found after a crash like one. Only its
+ * handler differs, which runs outside the mailbox.
+ */
+export class RunningTask {
+  /** Never rejects. */
+  readonly over: Promise<void>;
+  readonly #context: RunningTaskContext;
+  readonly #begun: NamedAlarm;
+  readonly #controller = new AbortController();
+
+  /** @param begun its attempt is durable */
+  constructor(context: RunningTaskContext, actor: TaskHook, begun: NamedAlarm) {
+    const { contents } = context.instance;
+    this.#context = context;
+    this.#begun = begun;
+    contents.runningTasks ??= new Map();
+    contents.runningTasks.set(begun[0], this);
+    const running = new Promise((resolve) =>
+      detached(() => context.instance.runTimer(() => resolve(this.#run(actor)))),
+    );
+    this.over = running.then(
+      () => this.#end(undefined),
+      (error: unknown) => this.#end({ error }),
+    );
+  }
+
+  abort(): void {
+    const { instance, onAbort } = this.#context;
+    if (this.#controller.signal.aborted) return;
+    if (instance.contents.runningTasks?.has(this.#begun[0])) detached(onAbort);
+    // The listeners are code of the actor, whose messages must wait for its writes.
+    detached(() => instance.runTimer(() => this.#controller.abort()));
+  }
+
+  async #run(actor: TaskHook): Promise<void> {
+    const [name, { failures: attempt }] = this.#begun;
+    const { cell, contents } = this.#context.instance;
+    if (cell.isStopping || contents.holdsTasks) this.abort();
+    else if (actor.onTask === undefined) throw new Error("the class has no method onTask(name)");
+    else await actor.onTask(taskOfAlarm(name) as string, { attempt, signal: this.#controller.signal });
+  }
+
+  #end(thrown: { readonly error: unknown } | undefined): void {
+    const { clock, instance, onEnd, onFailure } = this.#context;
+    const [name, alarm] = this.#begun;
+    const wasAborted = this.#controller.signal.aborted;
+    instance.contents.runningTasks?.delete(name);
+    // The task may have left something running that listens to the signal.
+    this.abort();
+    if (instance.failure !== undefined) return;
+    if (wasAborted) {
+      const nextAt = Math.ceil(wallTime(clock));
+      this.#store(Object.assign(alarm, { failures: alarm.failures - 1, interruptions: 0, nextAt }));
+    } else if (thrown === undefined) this.#store(undefined);
+    else {
+      onFailure(thrown.error);
+      instance.attempts.fail(this.#begun);
+    }
+    onEnd(!wasAborted && thrown === undefined);
+  }
+
+  /** Does nothing if a call has stopped the task, or started it anew. */
+  #store(alarm: SetAlarm | undefined): void {
+    const { instance } = this.#context;
+    if (!instance.attempts.isCurrent(this.#begun)) return;
+    inScope(undefined, () => instance.write(() => instance.contents.putAlarm(this.#begun[0], alarm)));
+  }
+}
